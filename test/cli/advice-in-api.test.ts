@@ -123,7 +123,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
     ).not.toMatch(/forbid/i);
   });
 
-  it("approves a kubelet's request", async () => {
+  it("approves a kubelet's request", needs("openssl"), async () => {
     const request = await must(
       "openssl req -new -newkey ed25519 -nodes -keyout w1.key -subj /CN=w1 | base64 -w0",
     );
@@ -142,63 +142,67 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
     expect(await must("kubectl get csr w1")).toContain("Approved");
   });
 
-  it("renews TKEStack's copies and takes that back, and leaves other clusters alone", async () => {
-    const root = await controlPlane();
-    layTkestackOver(root, { cluster: "global" });
-    const client = pki(root, "apiserver-etcd-client");
-    const read = (form: BufferEncoding) =>
-      ["crt", "key"].map((end) => readFileSync(`${client}.${end}`, form));
-    const onDisk = () => [...read("utf8"), ...read("base64")].join("");
-    const inApi = () =>
-      must(
-        String.raw`kubectl -n tke get cm certs -o jsonpath='{.data.etcd\.crt}{.data.etcd\.key}' && kubectl get clustercredentials global -o jsonpath='{.etcdAPIClientCert}{.etcdAPIClientKey}'`,
-      );
-    // TKEStack serves this kind from an API server of its own.
-    const [group, kind] = ["platform.tkestack.io", "ClusterCredential"];
-    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-    await create({
-      apiVersion: "apiextensions.k8s.io/v1",
-      kind: "CustomResourceDefinition",
-      metadata: { name: `clustercredentials.${group}` },
-      spec: {
-        group,
-        scope: "Cluster",
-        names: { kind, plural: "clustercredentials" },
-        versions: [{ name: "v1", served: true, storage: true, schema }],
-      },
-    });
-    await must(
-      `kubectl -n tke create cm certs --from-file etcd.crt=${client}.crt --from-file etcd.key=${client}.key`,
-    );
-    await must("kubectl wait --for condition=established crd --all");
-    const [etcdAPIClientCert, etcdAPIClientKey] = read("base64");
-    for (const name of ["global", "other"])
+  it(
+    "renews TKEStack's copies and takes that back, and leaves other clusters alone",
+    needs("openssl"),
+    async () => {
+      const root = await controlPlane();
+      layTkestackOver(root, { cluster: "global" });
+      const client = pki(root, "apiserver-etcd-client");
+      const read = (form: BufferEncoding) =>
+        ["crt", "key"].map((end) => readFileSync(`${client}.${end}`, form));
+      const onDisk = () => [...read("utf8"), ...read("base64")].join("");
+      const inApi = () =>
+        must(
+          String.raw`kubectl -n tke get cm certs -o jsonpath='{.data.etcd\.crt}{.data.etcd\.key}' && kubectl get clustercredentials global -o jsonpath='{.etcdAPIClientCert}{.etcdAPIClientKey}'`,
+        );
+      // TKEStack serves this kind from an API server of its own.
+      const [group, kind] = ["platform.tkestack.io", "ClusterCredential"];
+      const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
       await create({
-        apiVersion: `${group}/v1`,
-        kind,
-        metadata: { name },
-        clusterName: name,
-        etcdAPIClientCert,
-        etcdAPIClientKey,
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: `clustercredentials.${group}` },
+        spec: {
+          group,
+          scope: "Cluster",
+          names: { kind, plural: "clustercredentials" },
+          versions: [{ name: "v1", served: true, storage: true, schema }],
+        },
       });
+      await must(
+        `kubectl -n tke create cm certs --from-file etcd.crt=${client}.crt --from-file etcd.key=${client}.key`,
+      );
+      await must("kubectl wait --for condition=established crd --all");
+      const [etcdAPIClientCert, etcdAPIClientKey] = read("base64");
+      for (const name of ["global", "other"])
+        await create({
+          apiVersion: `${group}/v1`,
+          kind,
+          metadata: { name },
+          clusterName: name,
+          etcdAPIClientCert,
+          etcdAPIClientKey,
+        });
 
-    const before = onDisk();
-    const plan = await runCli(["plan", "apiserver-etcd-client", "--root", root, "-o", "json"]);
-    await must(`perennial renew apiserver-etcd-client --root ${root}`);
-    const onNode = {
-      shell: (script: string) => shell(`set -e\n${script.replaceAll("=/etc/", `=${root}/etc/`)}`),
-      // Heads of columns, no blanks.
-      fill: { N: "N", NAME: "NAME" },
-    };
-    await typeAdvice("manual config-map: umask", plan, onNode);
-    await typeAdvice("manual cluster-credential: umask", plan, onNode);
-    expect(onDisk()).not.toBe(before);
-    expect(await inApi()).toBe(onDisk());
+      const before = onDisk();
+      const plan = await runCli(["plan", "apiserver-etcd-client", "--root", root, "-o", "json"]);
+      await must(`perennial renew apiserver-etcd-client --root ${root}`);
+      const onNode = {
+        shell: (script: string) => shell(`set -e\n${script.replaceAll("=/etc/", `=${root}/etc/`)}`),
+        // Heads of columns, no blanks.
+        fill: { N: "N", NAME: "NAME" },
+      };
+      await typeAdvice("manual config-map: umask", plan, onNode);
+      await typeAdvice("manual cluster-credential: umask", plan, onNode);
+      expect(onDisk()).not.toBe(before);
+      expect(await inApi()).toBe(onDisk());
 
-    await must("kubectl label clustercredentials other changed=since");
-    await typeAdvice("undo config-map: grep", plan, onNode);
-    await typeAdvice("undo cluster-credential: grep", plan, onNode);
-    expect(await inApi()).toBe(before);
-    expect(await must("kubectl get clustercredentials -l changed")).toContain("other");
-  });
+      await must("kubectl label clustercredentials other changed=since");
+      await typeAdvice("undo config-map: grep", plan, onNode);
+      await typeAdvice("undo cluster-credential: grep", plan, onNode);
+      expect(await inApi()).toBe(before);
+      expect(await must("kubectl get clustercredentials -l changed")).toContain("other");
+    },
+  );
 });

@@ -70,6 +70,23 @@ describe("a single node", needs("cluster"), () => {
     expect(storedFiles(cluster)).toEqual(renewed);
   });
 
+  it("gets a new loopback certificate if the current one would expire before the renewed certificates", async () => {
+    const cluster = await getCluster();
+    const loopbackCertificate = () =>
+      cluster.exec(
+        "m1",
+        "openssl s_client -connect 127.0.0.1:6443 -servername apiserver-loopback-client </dev/null 2>/dev/null | openssl x509 -noout -serial -dates",
+      );
+    const before = await loopbackCertificate();
+
+    // The loopback certificate lives for one year before Kubernetes 1.33, and for three years since.
+    const output = await cluster.exec("m1", "perennial renew apiserver --validity 1200d --yes");
+
+    expect(output).toContain("loopback");
+    expect(await loopbackCertificate()).not.toBe(before);
+    expect(await cluster.ssh("m1", "perennial verify")).toMatchObject({ code: 0 });
+  });
+
   // This test is the last one, because it leaves the cluster expired.
   it("with expired CAs, is left unchanged by renew, which advises --authority", async () => {
     const cluster = await getCluster();

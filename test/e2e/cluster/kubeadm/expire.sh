@@ -20,14 +20,16 @@ expire() {
   wait_for "the cluster is healthy" 60 cluster_is_healthy
   mark
 
+  # On 1.20, restarted pods become Ready late.
+  local margin=$((MINOR > 20 ? 0 : 30))
   if [ "$soon" ]; then
     not_after=$((EPOCHSECONDS + 10 * DAY))
   elif [ "$ca" ]; then
-    not_after=$((EPOCHSECONDS + ${HA_GRACE:-150}))
+    not_after=$((EPOCHSECONDS + ${HA_GRACE:-150} + margin))
   elif [ "$power_cut" ]; then
     not_after=$((EPOCHSECONDS - 30 * DAY))
   else
-    not_after=$((EPOCHSECONDS + ${HA_GRACE:-90}))
+    not_after=$((EPOCHSECONDS + ${HA_GRACE:-90} + margin))
   fi
   mapfile -t files < <(each "$NODES" certificate_files)
   redate leaves 365 "$not_after" "${files[@]}"

@@ -105,13 +105,24 @@ add_image() {
 
 # restart_containers HOST NAME...: kills the containers, and restarts the kubelet to reset its back-off.
 restart_containers() {
+  if [ "$MINOR" -gt 20 ]; then
+    kill_containers "$@"
+    on "$1" systemctl restart kubelet
+  else
+    # A new 1.20 kubelet that cannot reach the API server needs over a minute to start a static pod, so let it connect first.
+    on "$1" systemctl restart kubelet
+    sleep 8
+    kill_containers "$@"
+  fi
+}
+
+kill_containers() {
   on "$1" bash -s "${@:2}" <<'SCRIPT'
 for name; do
   for id in $(ctr -n k8s.io containers ls -q "labels.\"io.kubernetes.container.name\"==$name"); do
-    ctr -n k8s.io tasks kill -s KILL "$id" 2>/dev/null
+    ctr -n k8s.io tasks kill -s KILL "$id" 2>/dev/null || true
   done
 done
-systemctl restart kubelet
 SCRIPT
 }
 
