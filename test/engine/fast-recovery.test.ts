@@ -107,6 +107,44 @@ describe("API servers that are out of service", () => {
   });
 });
 
+describe("a kubelet that waits for the API server before it starts etcd", () => {
+  /** On m2, etcd starts only once the API server has been stopped. */
+  function blockedOnM2(scene: ManyScene): ManyScene {
+    const live = scene.many.live("m2");
+    Object.assign(live.behaviour("etcd"), { returnsAfterMs: null, canBeRevived: false });
+    const { onLine } = live;
+    live.onLine = (line) => {
+      onLine(line);
+      if (line === "stop kube-apiserver") live.startAgain("etcd");
+    };
+    return scene;
+  }
+
+  it("is released by stopping that API server, which is not restarted a second time", async () => {
+    const scene = blockedOnM2(manyScene({ order: "outage", etcdReloads: false }));
+    await run(scene);
+    expect(stopsOn(scene, "m2").filter((name) => /etcd|apiserver/.test(name))).toEqual([
+      "etcd",
+      "kube-apiserver",
+    ]);
+    expect(scene.many.live("m2").graces.get("kube-apiserver")).toBe(0);
+    expectRunning(scene);
+  });
+
+  it("is not released by stopping a healthy API server", async () => {
+    const scene = blockedOnM2(manyScene({ order: "outage", etcdReloads: false }));
+    const result = await scene.many.once(({ ports }) => {
+      const live = (node: string): Live => {
+        const own = ports.live!(node);
+        return { ...own, probes: { ...own.probes, ailment: async () => null } };
+      };
+      return runPlan({ ...ports, live }, scene.plan, {});
+    });
+    expect(result.outcome).toBe("interrupted");
+    expect(stopsOn(scene, "m2")).not.toContain("kube-apiserver");
+  });
+});
+
 describe("static pods that a restarted kubelet starts", () => {
   it("are not restarted again, except for the controller-manager, whose kubeconfig is replaced later", async () => {
     const scene = manyScene({ order: "outage", etcdReloads: false });

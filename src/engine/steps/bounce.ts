@@ -13,6 +13,7 @@ import { guardQuorum } from "../quorum-guard.ts";
 import { checkSignal, liveOf, nodeOf, type RunContext, viewOf } from "../run-context.ts";
 import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
 import { type BackOffHelp, backOffHelp } from "./back-off.ts";
+import { withKubeletRelease } from "./blocked-kubelet.ts";
 import { isClient, isOneByOne } from "../../core/policy/consumers.ts";
 import { changeLife, runningOf, tellProcess } from "./change-life.ts";
 import { healthShortfall, type Shortfall, servedShortfall, untilSatisfied } from "./demands.ts";
@@ -106,7 +107,7 @@ async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean
     }
     checkSignal(context);
   }
-  const help = backOffHelp(context, live, step);
+  const help = withKubeletRelease(context, { live, step }, backOffHelp(context, live, step));
   const restart = (): Promise<ProcessInstance> => replace(context, live, { step, help });
   const instance = await (step.consumer === "kubelet"
     ? notingStaticPods(context, { live, kubelet: step }, restart)

@@ -1,0 +1,60 @@
+// Frees a kubelet that does not start etcd because it is waiting for the API server, which in turn is waiting for etcd.
+//
+// A kubelet that has not reached the API since it started creates a mirror pod before it starts a static pod. An API server without etcd
+// accepts that request and does not respond. Stopping the API server makes the request fail, and the kubelet continues.
+import type { BounceStep } from "../../core/model/live-step.ts";
+import { bounceSteps, planOfNode } from "../../core/plan/steps.ts";
+import type { Live } from "../ports/live.ts";
+import { nodeOf, type RunContext, viewOf } from "../run-context.ts";
+import type { BackOffHelp } from "./back-off.ts";
+import { stopIfThere, tellProcess } from "./change-life.ts";
+import { healthShortfall } from "./demands.ts";
+
+/** A kubelet that is not blocked replaces a stopped static pod within about three seconds. */
+const blockedAfterMs = 8000;
+
+/** Extends the help for an etcd that does not come back. It only stops an unhealthy API server that the plan may restart later anyway. */
+export function withKubeletRelease(
+  context: RunContext,
+  { live, step }: { readonly live: Live; readonly step: BounceStep },
+  help: BackOffHelp,
+): BackOffHelp {
+  if (step.consumer !== "etcd" || !live.processes.returnsByItself("etcd")) return help;
+  let waitingSince: number | undefined;
+  let isTried = false;
+  return {
+    ...help,
+    async seen(instances) {
+      await help.seen(instances);
+      waitingSince ??= live.timer.elapsedMs();
+      if (isTried || live.timer.elapsedMs() - waitingSince < blockedAfterMs) return;
+      isTried = true;
+      const apiServer = findPendingApiServer(context, step);
+      if (apiServer !== undefined) await stopIfHanging(context, live, apiServer);
+    },
+  };
+}
+
+function findPendingApiServer(context: RunContext, etcd: BounceStep): BounceStep | undefined {
+  return bounceSteps(planOfNode(context.plan, nodeOf(context, etcd.id))).find(
+    ({ id, consumer, workload }) =>
+      consumer === "kube-apiserver" &&
+      workload === undefined &&
+      (viewOf(context).steps.get(id)?.effect ?? null) === null,
+  );
+}
+
+async function stopIfHanging(context: RunContext, live: Live, step: BounceStep): Promise<void> {
+  const { id, consumer, health: check } = step;
+  // An old kubelet that has just started is slow for another reason, and a stop would make its attempt fail.
+  if (!live.processes.returnsByItself(consumer) || (await live.processes.startsSoon?.("etcd")) === true)
+    return;
+  const { instances } = await live.processes.look(consumer);
+  if (!instances.some(({ state }) => state === "running")) return;
+  if ((await healthShortfall(context, live, { consumer, check, access: null })) === null) return;
+  // The API server's own step then waits for the successor, and does not restart it again.
+  await context.journal.append({ type: "bounce-begun", step: id, instances: instances.map((one) => one.id) });
+  await context.lock.fence(nodeOf(context, id));
+  tellProcess(context, step, "stopping");
+  await stopIfThere(live, consumer, step.commands?.stop === undefined ? 0 : 1);
+}
