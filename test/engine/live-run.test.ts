@@ -118,6 +118,24 @@ describe("a run on a running node", () => {
     expect(scene.live.log).not.toContain("stop etcd");
   });
 
+  it.each([
+    { reloadsAfterMs: 4000, stops: 0 },
+    { reloadsAfterMs: null, stops: 1 },
+  ])("ends a rollback only when a reloading process serves its previous certificate: %j", async (later) => {
+    const scene = liveScene({ expired: false });
+    expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
+    scene.live.behaviour("etcd").reloadsAfterMs = later.reloadsAfterMs;
+    // The other restarts take no time, so that only a wait for etcd lets it reload.
+    for (const name of ["kube-apiserver", "kube-scheduler"]) scene.live.behaviour(name).returnsAfterMs = 0;
+
+    expect(await rollbackRun(scene.world.spawn().ports, "last", { acceptExpired: false })).toMatchObject({
+      outcome: "rolled-back",
+    });
+
+    expect(scene.live.holds("etcd", paths.etcdServer)).toBe(serialAt(scene, paths.etcdServer));
+    expect(scene.live.log.filter((line) => line === "stop etcd")).toHaveLength(later.stops);
+  });
+
   it("starts a process that nobody starts any more", async () => {
     const scene = liveScene();
     scene.live.end("kube-apiserver", { held: true });

@@ -1,7 +1,8 @@
 // Taking steps of the kind `bounce` back.
 import { AppError, type ErrorParams, wordsOf } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
-import { swapSteps } from "../../core/plan/steps.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import { installSteps, issueSteps, swapSteps } from "../../core/plan/steps.ts";
 import { noSuccessor } from "../derive-run.ts";
 import type { Live } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
@@ -11,6 +12,7 @@ import { checkSignal, liveOf, nodeOf, type RunContext, viewOf } from "../run-con
 import { touchedNodes } from "../touched-nodes.ts";
 import { backOffHelp } from "./back-off.ts";
 import { changeLife, letGo, tellProcess } from "./change-life.ts";
+import { servedShortfall, type Shortfall, untilSatisfied } from "./demands.ts";
 import type { PreparedUndo } from "./step-handler.ts";
 
 /**
@@ -25,12 +27,15 @@ export async function prepareRebounce(
   const view = viewOf(context);
   const wrote = swapSteps(context.plan).some(({ id }) => view.steps.get(id)?.intent === true);
   const touched = await touchedNodes(context, view);
-  const begun = steps.filter(({ id }) => {
-    const record = view.steps.get(id);
+  // Restoring the files clears this from the view.
+  const reloaded = new Set(steps.filter(({ id }) => view.steps.get(id)?.effect === "reloaded"));
+  const begun = steps.filter((step) => {
+    const record = view.steps.get(step.id);
     if (record?.undone === true) return false;
-    // It read its new files by itself, and will read the old ones.
-    if (record !== undefined && record.effect !== null && record.instances === null) return false;
-    return touched.has(nodeOf(context, id)) || (wrote && record !== undefined && record.instances !== null);
+    return (
+      touched.has(nodeOf(context, step.id)) ||
+      (wrote && (reloaded.has(step) || (record?.instances ?? null) !== null))
+    );
   });
   return {
     restored: [],
@@ -43,12 +48,42 @@ export async function prepareRebounce(
       context.memory.beforeKubelet.clear();
       for (const step of begun.toReversed().toSorted((one, other) => rank(one) - rank(other))) {
         checkSignal(context);
+        if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
         failures.push(...(await tryRebounce(context, step)));
       }
       if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
     },
     discard: async () => {},
   };
+}
+
+/**
+ * Waits for a process that loaded its new files without a restart to load the restored ones too. Returns false if it needs a restart.
+ * An API server before 1.23 takes up to a minute.
+ */
+async function reloadsPreviousFiles(context: RunContext, step: BounceStep): Promise<boolean> {
+  // A process that still serves a valid certificate is not made to load an expired one.
+  if (context.ports.live === undefined || isHopeless(context, step) || restoresExpired(context, step))
+    return true;
+  const live = liveOf(context, step);
+  const findRenewed = async (): Promise<Shortfall | null> => {
+    for (const demand of step.demands.filter(({ slot }) => slot !== null))
+      if ((await servedShortfall(context, live, demand)) === null)
+        return { what: "served", where: demand.id, reason: "" };
+    return null;
+  };
+  if ((await findRenewed()) === null) return true;
+  tellProcess(context, step, "reloading");
+  const renewed = await untilSatisfied(live, step.reloadSeconds * 1000, findRenewed, context.signal);
+  checkSignal(context);
+  return renewed === null;
+}
+
+function restoresExpired({ plan, ports }: RunContext, { demands }: BounceStep): boolean {
+  return [...issueSteps(plan), ...installSteps(plan)].some(
+    ({ slot, old }) =>
+      demands.some((demand) => demand.slot === slot) && (old === null || isExpired(old, ports.clock.now())),
+  );
 }
 
 type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];

@@ -89,7 +89,7 @@ export const live = {
     v2Data:
       "[snapshot] data of etcd's v2 API seen: it is not in a v3 snapshot; keep a copy of the data directory",
     process: {
-      reloading: (consumer: string) => `[restart] ${consumer}: waiting for it to read its new files`,
+      reloading: (consumer: string) => `[restart] ${consumer}: waiting for it to reload its files`,
       reloaded: (consumer: string) => `[restart] ${consumer} serves the new certificate, no restart needed`,
       stopping: (consumer: string) => `[restart] ${consumer}: stopping`,
       down: (consumer: string) => `[restart] ${consumer} is not running: starting it`,

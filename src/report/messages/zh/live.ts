@@ -76,7 +76,7 @@ export const live: typeof english = {
     v2Saved: (file) => `[snapshot] etcd v2 API 的数据（快照不包含）已保存到 ${file}`,
     v2Data: "[snapshot] 发现 etcd v2 API 的数据：v3 快照不包含它，请另行保存数据目录",
     process: {
-      reloading: (consumer) => `[restart] ${consumer}：等待其读取新文件`,
+      reloading: (consumer) => `[restart] ${consumer}：等待其重新加载文件`,
       reloaded: (consumer) => `[restart] ${consumer} 已使用新证书，无需重启`,
       stopping: (consumer) => `[restart] ${consumer}：正在停止`,
       down: (consumer) => `[restart] ${consumer} 未在运行：正在启动`,
