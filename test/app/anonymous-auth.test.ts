@@ -13,7 +13,7 @@ import { type EtcdProcess, freePorts, startEtcd } from "../support/etcd-server.t
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
 
-describe("an API server with --anonymous-auth=false", needs("api-server"), () => {
+describe("an API server with --anonymous-auth=false", needs("api-server", "openssl"), () => {
   const made = {} as { root: string; port: number; etcd: EtcdProcess; server: ChildProcess };
   const endpoint = () => ({ scheme: "https", host: "127.0.0.1", port: made.port, serverName: null }) as const;
 

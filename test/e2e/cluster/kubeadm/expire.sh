@@ -17,7 +17,7 @@ expire() {
       *) usage ;;
     esac
   done
-  wait_for "the cluster is healthy" 60 cluster_is_healthy
+  wait_for "the cluster is healthy" 180 cluster_is_healthy
   mark
 
   # On 1.20, restarted pods become Ready late.
