@@ -330,6 +330,29 @@ describe("verify", () => {
     ]);
   });
 
+  it("reports a container that keeps failing while it is listed as terminated, and advises its current log", async () => {
+    const pod = (name: string, phase: string, restartCount: number, exitCode: number): object => ({
+      metadata: { namespace: "kube-system", name },
+      spec: { nodeName: "w1" },
+      status: {
+        phase,
+        containerStatuses: [{ name: "c", restartCount, state: { terminated: { exitCode } } }],
+      },
+    });
+    const { root } = await node({
+      pods: [
+        pod("crashing", "Running", 2, 1),
+        pod("first-failure", "Running", 0, 1),
+        pod("completed", "Succeeded", 2, 0),
+        pod("given-up", "Failed", 6, 1),
+      ],
+    });
+    const found = (await verified(root)).findings.filter(({ code }) => code === "pod-crashing");
+    expect(found).toMatchObject([
+      { name: "kube-system/crashing", next: [expect.stringContaining("logs crashing -c c | perennial")] },
+    ]);
+  });
+
   it("says when APIServices could not be looked at; an API server without them is no reason", async () => {
     const incomplete = async (backends: number): Promise<readonly unknown[]> => {
       const { findings } = await verified((await node({ backends })).root);

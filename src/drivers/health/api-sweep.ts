@@ -122,9 +122,17 @@ function podOf(item: Json): Pod {
       container: textOf(each["name"]),
       node: textOf(objectOf(item["spec"])["nodeName"]),
       restarts: typeof each["restartCount"] === "number" ? each["restartCount"] : 0,
-      isCrashLooping: objectOf(objectOf(each["state"])["waiting"])["reason"] === "CrashLoopBackOff",
+      isCrashLooping: status["phase"] !== "Failed" && isCrashLooping(each),
     })),
   };
+}
+
+/** During the back-off, the kubelet of 1.34 mostly reports a container as terminated, and not as waiting. */
+function isCrashLooping(status: Json): boolean {
+  const state = objectOf(status["state"]);
+  if (objectOf(state["waiting"])["reason"] === "CrashLoopBackOff") return true;
+  const { exitCode = 0 } = objectOf(state["terminated"]);
+  return exitCode !== 0 && Number(status["restartCount"]) >= 2;
 }
 
 /** Running now, or the last life that ended. */

@@ -143,7 +143,7 @@ export const findingsLive = {
   "pod-crashing": {
     sentence: ({ params: p }) =>
       `container ${p.container} of pod ${p.pod} is in CrashLoopBackOff, ${p.restarts} restarts`,
-    next: ({ params }) => [`why: ${kubectlLogs(params)} --previous | perennial diagnose -`],
+    next: ({ params }) => [`why: ${kubectlLogs(params)} | perennial diagnose -`],
   },
   "api-backend-old": {
     sentence: ({ params: p }) =>

@@ -126,7 +126,7 @@ export const findingsLive: typeof english = {
   "pod-crashing": {
     sentence: ({ params: p }) =>
       `pod ${p.pod} 的容器 ${p.container} 处于 CrashLoopBackOff，已重启 ${p.restarts} 次`,
-    next: ({ params }) => [`查看原因：${kubectlLogs(params)} --previous | perennial diagnose -`],
+    next: ({ params }) => [`查看原因：${kubectlLogs(params)} | perennial diagnose -`],
   },
   "api-backend-old": {
     sentence: ({ params: p }) =>
