@@ -210,6 +210,9 @@ backups:
 # Certificates beside the known ones are shown, never written.
 scan: ["{pkiDir}/*.crt", "{pkiDir}/*.pem", "{pkiDir}/etcd/*.crt", "{pkiDir}/etcd/*.pem"]
 
+# Where kubespray, KubeKey and TKEStack leave kubeadm's configuration. Renewals follow its certificateValidityPeriod.
+kubeadmConfig: "{kubernetesDir}/kubeadm-config.yaml"
+
 # Never renewed, and the same on every control-plane node.
 keyPairs:
   - name: sa

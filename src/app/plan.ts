@@ -11,6 +11,7 @@ import type { Facts } from "../core/policy/facts.ts";
 import { readAnswers } from "./answers.ts";
 import { withAuthorityKey } from "./authority-key.ts";
 import { askForTime, witnessOf } from "./clock-witnesses.ts";
+import { withConfiguredValidity } from "./configured-validity.ts";
 import { storeOfNodes } from "./node-ports.ts";
 import { probeOutsideMembers } from "./outside-members.ts";
 import { factsOf, type ReadPlaces, type UnreadPlace } from "./read-places.ts";
@@ -73,7 +74,8 @@ export async function planFrom(
     const frame = await frameOf(session, { asked, places, facts, members });
     const pairing =
       signed === undefined ? undefined : await pairingOf(session, signed, { facts, places, request, stores });
-    return buildPlan(facts, request, frame, pairing);
+    const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
+    return buildPlan(facts, await withConfiguredValidity(request, session, nodes), frame, pairing);
   });
 }
 

@@ -1,30 +1,12 @@
 // Durations, instants and windows as operators write them: `30d`, `12h`, `8760h0m0s` (kubeadm's form), `1y`.
+import { tryParseDuration } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 
-const secondsOf: Readonly<Record<string, number>> = {
-  s: 1,
-  m: 60,
-  h: 3600,
-  d: 86_400,
-  w: 604_800,
-  y: 31_536_000,
-};
-
-/** 8,000 years: from now on, X.509 ends with the year 9999. */
-const longestSeconds = 8000 * 31_536_000;
-
-/** Whole seconds; throws `value-invalid` for anything that is not a positive duration. */
+/** Returns whole seconds; throws `value-invalid` for anything that is not a duration. */
 export function parseDuration(text: string): number {
-  const parts = [...text.matchAll(/(\d+)([smhdwy])/g)];
-  const isWhole = parts.length > 0 && parts.map((part) => part[0]).join("") === text;
-  const seconds = parts.reduce(
-    (sum, [, count = "0", unit = "s"]) => sum + Number(count) * (secondsOf[unit] ?? 0),
-    0,
-  );
-  if (!isWhole || seconds > longestSeconds) {
-    throw new AppError("value-invalid", { what: "duration", value: text, expected: "30d, 12h, 8760h, 1y" });
-  }
-  return seconds;
+  const seconds = tryParseDuration(text);
+  if (seconds !== null) return seconds;
+  throw new AppError("value-invalid", { what: "duration", value: text, expected: "30d, 12h, 8760h, 1y" });
 }
 
 /** An instant: `2027-11-22`, `2027-11-22T15:35:00Z`; a day alone is its first moment in UTC. Milliseconds. */

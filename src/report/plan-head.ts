@@ -20,6 +20,7 @@ export function headLines(plan: Plan, text: Messages["plan"], again: readonly st
     ...plan.notices.flatMap((notice) => (notice.code === "clock-ahead" ? [head.clock(notice)] : [])),
     ...plan.notices.flatMap((notice) => (notice.code === "manifests-copied" ? [head.first(notice)] : [])),
     head.dead(expiredIn(plan), text.comma),
+    ...plan.notices.flatMap((notice) => (notice.code === "lifetime-changes" ? [head.lifetime(notice)] : [])),
     head.restarts(restartedIn(bounces, text), restartedByHand(plan), text.comma),
     head.takes(bounces.length, plan.nodes?.order === "outage"),
     withOwnInit(head.together(togetherIn(plan)), again),

@@ -87,6 +87,20 @@ describe("a single node", needs("cluster"), () => {
     expect(await cluster.ssh("m1", "perennial verify")).toMatchObject({ code: 0 });
   });
 
+  it("gets the lifetime that kubeadm's ConfigMap sets, from Kubernetes 1.31 on", async () => {
+    const cluster = await getCluster();
+    await cluster.exec(
+      "m1",
+      "kubectl -n kube-system get configmap kubeadm-config -o yaml | sed 's/8760h0m0s/17520h/' | kubectl replace -f -",
+    );
+
+    await cluster.exec("m1", "perennial renew front-proxy-client --yes");
+
+    const { validFrom, validTo } = storedCertificate(cluster, "front-proxy-client.crt");
+    const days = Math.round((Date.parse(validTo) - Date.parse(validFrom)) / 86_400_000);
+    expect(days).toBe(Number(cluster.version.split(".")[1]) < 31 ? 365 : 730);
+  });
+
   // This test is the last one, because it leaves the cluster expired.
   it("with expired CAs, is left unchanged by renew, which advises --authority", async () => {
     const cluster = await getCluster();

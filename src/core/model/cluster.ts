@@ -50,6 +50,8 @@ export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** Set for a control plane that another cluster runs in pods. */
   readonly api?: ApiReach;
+  /** The lifetime of new certificates, unless `--validity` is given. */
+  readonly validitySeconds?: number;
   /** How `perennial serve` renews it. */
   readonly upkeep: Upkeep;
 }

@@ -3,6 +3,7 @@ import type { FindingParams } from "./finding.ts";
 import type { Refusal } from "./refusal.ts";
 import type { SlotId } from "./inventory.ts";
 import type { Correction } from "./making-step.ts";
+import type { ValiditySource } from "./plan.ts";
 import type { PlatformFacts } from "./platform.ts";
 
 export type Notice =
@@ -16,6 +17,16 @@ export type Notice =
       readonly slots: readonly SlotId[];
       readonly notAfter: number;
       readonly newNotAfter: number;
+    }
+  /** The new certificates get another lifetime than the old ones had. `source` is absent for the default. */
+  | {
+      readonly code: "lifetime-changes";
+      readonly slots: readonly SlotId[];
+      readonly oldSeconds: number;
+      readonly newSeconds: number;
+      /** The value of `--validity` that comes closest to the old lifetime and that no CA of the plan refuses. */
+      readonly closestDays: number;
+      readonly source?: ValiditySource | { readonly kind: "flag" };
     }
   /** The kubelet may run these in place of what is restarted. */
   | { readonly code: "manifests-copied"; readonly node: string; readonly paths: readonly string[] }

@@ -27,6 +27,8 @@ export interface RenewRequest {
   readonly validitySeconds: number;
   /** True when the operator named a validity: then one past the authority is refused, not capped. */
   readonly validityIsExplicit: boolean;
+  /** Set if `validitySeconds` comes from a configuration, and is neither `--validity` nor the default. */
+  readonly validitySource?: ValiditySource;
   readonly keepKey: boolean;
   /** kubeadm's name of an algorithm (`RSA-2048`, `ECDSA-P256`), or null for "as the old key". */
   readonly keyAlgorithm: string | null;
@@ -53,6 +55,16 @@ export interface RenewRequest {
   readonly authorityKey?: string;
   /** How the operator has processes stopped, started, looked at; the steps say it again. */
   readonly processes?: CommandsByProcess;
+}
+
+export type ValiditySource =
+  | { readonly kind: "cluster-file" }
+  | { readonly kind: "kubeadm-config-map" }
+  | { readonly kind: "kubeadm-file"; readonly node: NodeName; readonly path: string };
+
+export interface ConfiguredValidity {
+  readonly seconds: number;
+  readonly source: ValiditySource;
 }
 
 /** An encrypted archive: a place on the machine that the tool runs on, and who can read it. */

@@ -13,9 +13,10 @@ export function keepsKey(
 
 export function validityOf(
   { slot, certificate }: SlotFacts,
-  request: Pick<RenewRequest, "validitySeconds" | "validityIsExplicit">,
+  request: Pick<RenewRequest, "validitySeconds" | "validityIsExplicit" | "validitySource">,
 ): number {
-  if (slot.keepsValidity !== true || request.validityIsExplicit || certificate.state !== "present")
+  const isChosen = request.validityIsExplicit || request.validitySource?.kind === "cluster-file";
+  if (slot.keepsValidity !== true || isChosen || certificate.state !== "present")
     return request.validitySeconds;
   const { notBefore, notAfter } = certificate.value.leaf;
   const seconds = Math.round((notAfter - notBefore) / 1000);

@@ -12,6 +12,7 @@ import {
 } from "../policy/facts.ts";
 import { keepsKey, validityOf } from "./as-before.ts";
 import { withCorrection } from "./corrected.ts";
+import { lifetimeNotices } from "./lifetimes.ts";
 import { plainClient } from "../policy/kubeconfig-checks.ts";
 import { signingBundle } from "./signing-bundle.ts";
 import { membersExpiredApart } from "../policy/several-members.ts";
@@ -44,6 +45,7 @@ export function noticesOf(facts: Facts, changed: Changed): readonly Notice[] {
     ...modes(changed),
     ...closedKeys(changed),
     ...plainClients(facts, changed),
+    ...(changed.isSigned === true ? [] : lifetimeNotices(facts, changed.renewed, changed.request)),
   ];
 }
 

@@ -10,6 +10,7 @@ import type {
   SlotId,
   ExpectedSan,
 } from "../model/inventory.ts";
+import type { ConfiguredValidity } from "../model/plan.ts";
 import { isExpired } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { KeySpec } from "../pki/keys.ts";
@@ -239,4 +240,6 @@ export interface Remains {
   readonly clusterName: string;
   /** The kubelet's bootstrap kubeconfig when it is not there. */
   readonly missingBootstrap: string | null;
+  /** Set if kubeadm configures the cluster. `validity` comes from its configuration file on a node. */
+  readonly kubeadm?: { readonly validity: ConfiguredValidity | null };
 }

@@ -37,7 +37,9 @@ function mergedRemains(parts: readonly Facts[]): Remains | null {
   const all = parts.flatMap(({ remains }) => (remains === undefined ? [] : [remains]));
   const [first] = all;
   if (first === undefined) return null;
+  const { kubeadm } = all.find((one) => one.kubeadm?.validity) ?? first;
   return {
+    ...(kubeadm && { kubeadm }),
     roles: new Map(all.flatMap(({ roles }) => [...roles])),
     certificates: new Map(all.flatMap(({ certificates }) => [...certificates])),
     authorities: new Map(all.flatMap(({ authorities }) => [...authorities])),

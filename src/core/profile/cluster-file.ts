@@ -1,5 +1,6 @@
 // cluster.yaml -> Cluster: which nodes there are and the way to each. Checked by hand: the schema library costs more than the reading.
 import type { ApiReach, Cluster, ClusterFault, ClusterNode, NodeRole } from "../model/cluster.ts";
+import { tryParseDuration } from "../model/duration.ts";
 import { AppError, attempt, isAppError, reasonOf } from "../model/errors.ts";
 import { parseYaml } from "../kubeconfig/yaml-source.ts";
 import type { YamlMap, YamlNode } from "../kubeconfig/yaml-tree.ts";
@@ -11,7 +12,7 @@ import { lateFaults } from "./cluster-rules.ts";
 
 const clusterApiVersion = "perennial/v1";
 
-const commonKeys = ["apiVersion", "kind", "name", "profile", "set", "upkeep"];
+const commonKeys = ["apiVersion", "kind", "name", "profile", "set", "validity", "upkeep"];
 /** Of a control plane on nodes, and of one that a cluster runs in pods. */
 const topKeys = { nodes: [...commonKeys, "ssh", "nodes"], api: [...commonKeys, "kubeconfig", "context"] };
 const nodeKeys = ["name", "address", "roles", "local", "root", "ssh"];
@@ -69,8 +70,19 @@ function readCluster(root: YamlMap, reader: ClusterReader): Cluster {
     ...(isInApi
       ? { nodes: [], api: readApi(root, reader) }
       : { nodes: readNodes(root, sshDefaults(root, reader), reader) }),
+    ...readValidity(root, reader),
     upkeep: readUpkeep(root, reader),
   };
+}
+
+function readValidity(root: YamlMap, reader: ClusterReader): Pick<Cluster, "validitySeconds"> {
+  const value = reader.text(root, "validity", "");
+  if (value === null) return {};
+  const seconds = tryParseDuration(value);
+  if (seconds !== null && seconds > 0) return { validitySeconds: seconds };
+  const node = root.entries.get("validity") ?? root;
+  reader.fault(node, "validity", "not-of-form", { value, detail: "730d, 17520h, 2y" });
+  return {};
 }
 
 function readApi(root: YamlMap, reader: ClusterReader): ApiReach {

@@ -157,6 +157,8 @@ export interface Profile {
     /** Where anything may lie: only kubeconfigs that this control plane's CA has signed are copies. */
     readonly search?: readonly string[] | undefined;
   };
+  /** Set if kubeadm configures the cluster: where installers leave its configuration file. */
+  readonly kubeadmConfig?: string | undefined;
   /** Where old files lie. */
   readonly backups?:
     | {

@@ -132,6 +132,7 @@ const profileSchema = v.strictObject({
   certificates: v.array(certificate),
   kubeconfigs: v.array(kubeconfig),
   copies,
+  kubeadmConfig: v.optional(path),
   backups: v.optional(
     v.strictObject({
       kubernetes: v.array(path),

@@ -4,6 +4,7 @@
 // OUTPUTS  nothing
 import { posix } from "node:path";
 import type { NodeInventory, SlotId } from "../../core/model/inventory.ts";
+import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
 import { currentUser, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { AuthorityRemains, Facts, Remain, Remains } from "../../core/policy/facts.ts";
@@ -30,7 +31,7 @@ export async function discoverRemains(
   // Only kubeadm's kubelet asks for a file of that name.
   const bootstrap = profile.processes === "units" ? undefined : profile.kubelet.bootstrap;
   const isBootstrapMissing = await missingPath(discovery, bootstrap);
-  const base = emptyRemains(profile, isBootstrapMissing);
+  const base = { ...emptyRemains(profile, isBootstrapMissing), ...(await readKubeadmConfig(discovery)) };
   if (!node) return base;
   const truncated = new Set([...slots.values()].filter(isTruncatedLeaf).map(({ slot }) => slot.id));
   if (truncated.size === 0 && !(await isAnythingMissing(view, node)))
@@ -77,6 +78,17 @@ function emptyRemains(profile: Profile, missingBootstrap: string | null): Remain
     clusterName: "kubernetes",
     missingBootstrap,
   };
+}
+
+async function readKubeadmConfig(discovery: Discovery): Promise<Pick<Remains, "kubeadm">> {
+  const { view, profile } = discovery;
+  if (profile.kubeadmConfig === undefined) return {};
+  const path = pathIn(discovery, profile.kubeadmConfig);
+  const reading = await view.read(path);
+  const seconds =
+    reading.state === "present" ? readValidityPeriod(Buffer.from(reading.bytes).toString()) : null;
+  const source = { kind: "kubeadm-file", node: view.node, path } as const;
+  return { kubeadm: { validity: seconds === null ? null : { seconds, source } } };
 }
 
 async function missingPath(discovery: Discovery, template: string | undefined): Promise<string | null> {

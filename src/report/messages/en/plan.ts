@@ -1,6 +1,7 @@
 // English: reasons, notices and headings of a plan.
 import type { IdentityGap, KeepReason, RenewReason } from "../../../core/model/decision.ts";
 import type { Notice } from "../../../core/model/notice.ts";
+import { lifetimes } from "./lifetimes.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { formatDate, formatDay, spanEn } from "../../time.ts";
@@ -98,6 +99,7 @@ const notices: MessagesOf<Notice> = {
     n.hasQuorum
       ? `etcd's certificates have expired on most members: the plan renews all nodes first and then restarts at most ${n.restarts} processes; the API may be unavailable meanwhile`
       : `etcd has no quorum: the plan renews all nodes first, then starts etcd on all of them, then the API servers, then the other components (at most ${n.restarts} restarts)`,
+  "lifetime-changes": lifetimes.notice,
   "loopback-expires-first": (n) =>
     `kube-apiserver generates an in-memory loopback certificate when it starts, and the next one expires on ${formatDate(n.notAfter)}, before the new certificates: restart the API servers again before that date`,
   "nodes-skipped": (n) =>
@@ -215,6 +217,7 @@ const head = {
     };
     return `Together:  ${how[together]}`;
   },
+  lifetime: lifetimes.summary,
   first: ({ node, paths }: Extract<Notice, { readonly code: "manifests-copied" }>) =>
     `First:     on ${node}, take old manifests out of the kubelet's folder: ${awayCommand(paths)}`,
   clock: (notice: Extract<Notice, { readonly code: "clock-ahead" }>) => `Clock:     ${clockAheadEn(notice)}`,

@@ -1,5 +1,6 @@
 // 中文：计划中的原因、提示与标题。
 import type { IdentityGap } from "../../../core/model/decision.ts";
+import { lifetimes } from "./lifetimes.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { formatDateIso as date, formatDayIso, spanZh } from "../../time.ts";
@@ -64,6 +65,7 @@ export const plan: typeof english = {
       };
       return `范围：    ${how[together]}`;
     },
+    lifetime: lifetimes.summary,
     first: ({ node, paths }) => `先做：    在 ${node} 上把旧清单移出 kubelet 的目录：${awayCommand(paths)}`,
     clock: (notice) => `时钟：    ${clockAheadZh(notice)}`,
     undo: (command, wasExpired) => `回滚：    ${wasExpired ? "会换回过期的旧证书：" : ""}${command}`,
@@ -127,6 +129,7 @@ export const plan: typeof english = {
       n.hasQuorum
         ? `多数 etcd 成员的证书已过期：计划先续期所有节点，再重启至多 ${n.restarts} 个进程；期间 API 可能不可用`
         : `etcd 没有法定人数：计划先续期所有节点，再启动所有节点的 etcd，然后是 apiserver，最后是其余组件（至多重启 ${n.restarts} 个）`,
+    "lifetime-changes": lifetimes.notice,
     "loopback-expires-first": (n) =>
       `kube-apiserver 启动时会在内存中生成回环证书，下一张将于 ${date(n.notAfter)} 过期，早于新证书：请在此之前再次重启 apiserver`,
     "nodes-skipped": (n) => `无法连接、暂不处理：${n.nodes.join("、")}；之后用同一命令在这些节点上续期`,

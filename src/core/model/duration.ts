@@ -1,0 +1,24 @@
+// Durations as operators write them: `30d`, `12h`, `1y`, and Go's `8760h0m0s`.
+
+const secondsPerUnit: Readonly<Record<string, number>> = {
+  s: 1,
+  m: 60,
+  h: 3600,
+  d: 86_400,
+  w: 604_800,
+  y: 31_536_000,
+};
+
+/** 8,000 years, because X.509 dates end with the year 9999. */
+const maxSeconds = 8000 * 31_536_000;
+
+/** Returns whole seconds, or null if the text is not a duration. */
+export function tryParseDuration(text: string): number | null {
+  const parts = [...text.matchAll(/(\d+)([smhdwy])/g)];
+  const isWhole = parts.length > 0 && parts.map((part) => part[0]).join("") === text;
+  const seconds = parts.reduce(
+    (sum, [, count = "0", unit = "s"]) => sum + Number(count) * (secondsPerUnit[unit] ?? 0),
+    0,
+  );
+  return isWhole && seconds <= maxSeconds ? seconds : null;
+}

@@ -1,0 +1,31 @@
+// 中文：续期会改变证书的有效期。
+import { flags } from "../../flags.ts";
+import { spanZh } from "../../time.ts";
+import type { LifetimeChange, lifetimes as english } from "../en/lifetimes.ts";
+
+function describeChange({ oldSeconds, newSeconds, source }: LifetimeChange): string {
+  return `从 ${spanZh(oldSeconds * 1000)}变为 ${spanZh(newSeconds * 1000)}${describeSource(source)}`;
+}
+
+function describeSource(source: LifetimeChange["source"]): string {
+  if (source === undefined) return "";
+  if (source.kind === "kubeadm-file") return `（来自 ${source.node} 上的 ${source.path}）`;
+  const names = {
+    flag: ` ${flags.validity}`,
+    "cluster-file": "集群文件",
+    "kubeadm-config-map": " ConfigMap kubeadm-config",
+  };
+  return `（来自${names[source.kind]}）`;
+}
+
+export const lifetimes: typeof english = {
+  summary: (change) => {
+    const { slots, oldSeconds, closestDays, source } = change;
+    const keep =
+      source?.kind === "flag"
+        ? ""
+        : `；${closestDays * 86_400 === oldSeconds ? "如需保持不变" : "如需 CA 允许的最长有效期"}，请加 ${flags.validity} ${closestDays}d`;
+    return `有效期：  ${slots.length} 个证书${describeChange(change)}${keep}`;
+  },
+  notice: (change) => `以下证书的有效期${describeChange(change)}：${change.slots.join("、")}`,
+};

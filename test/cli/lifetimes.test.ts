@@ -1,0 +1,127 @@
+// The lifetime of new certificates: where it comes from, and that a change is shown in the summary of the plan.
+import { utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { readValidityPeriod } from "../../src/core/kubeconfig/kubeadm-config.ts";
+import type { Plan } from "../../src/core/model/plan.ts";
+import { runCli } from "../support/cli.ts";
+import { certificateIn, controlPlane, day, issuedAt, pki, today } from "../support/control-plane.ts";
+import { freshFolder } from "../support/fixtures.ts";
+
+const daySeconds = day / 1000;
+const twoYears = `apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+certificateValidityPeriod: 17520h0m0s
+`;
+
+/** The CAs are older than the certificates, as since kubeadm 1.31. */
+const nodeWithLifetime = (days: number) =>
+  controlPlane({ validitySeconds: days * daySeconds, caIssuedAt: issuedAt - 100 * day });
+const run = (...words: readonly string[]) => runCli(words, { now: today });
+const summary = async (...words: readonly string[]) =>
+  (await run("plan", "apiserver", ...words)).out.split("\n").filter((line) => line.startsWith("Lifetime:"));
+
+function configure(root: string): void {
+  writeFileSync(join(root, "etc/kubernetes/kubeadm-config.yaml"), twoYears);
+}
+
+function clusterFile(root: string, validity: string): string {
+  const path = join(freshFolder(), "cluster.yaml");
+  const nodes = `nodes: [{name: m1, root: ${root}}]`;
+  writeFileSync(path, `apiVersion: perennial/v1\nkind: Cluster\nname: c\nvalidity: ${validity}\n${nodes}\n`);
+  return path;
+}
+
+async function renewedDays(root: string, ...words: readonly string[]): Promise<number> {
+  expect(await run("renew", "apiserver", "--keep-key", "--yes", ...words)).toMatchObject({ code: 0 });
+  const { notBefore, notAfter } = certificateIn(pki(root, "apiserver.crt"));
+  return Math.round((notAfter - notBefore) / day);
+}
+
+describe("the lifetime of a new certificate", () => {
+  it("follows kubeadm's configuration on the node, unless --validity is given", async () => {
+    const root = await nodeWithLifetime(730);
+    configure(root);
+    expect(await summary("--root", root)).toEqual([]);
+    expect(await renewedDays(root, "--root", root)).toBe(730);
+    expect(await renewedDays(root, "--root", root, "--validity", "90d")).toBe(90);
+  });
+
+  it("follows the cluster file before kubeadm's configuration", async () => {
+    const root = await nodeWithLifetime(730);
+    configure(root);
+    const file = clusterFile(root, "3y");
+    expect(await summary("-f", file)).toEqual([expect.stringMatching(/1095 days.*cluster file.*730 days/)]);
+    expect(await renewedDays(root, "-f", file, "--state-dir", freshFolder())).toBe(1095);
+  });
+
+  it("is shortened to the CA's expiry date, and not refused, if it is only configured", async () => {
+    const { code, out } = await run(
+      "plan",
+      "--all",
+      "-f",
+      clusterFile(await controlPlane(), "100y"),
+      "-o",
+      "json",
+    );
+    expect(code).toBe(0);
+    expect((JSON.parse(out) as Plan).notices.map((notice) => notice.code)).toContain("validity-capped");
+  });
+
+  it.each(["0d", "two years"])("is rejected in a cluster file as %s, with its line", async (validity) => {
+    const { code, err } = await run("plan", "-f", clusterFile(await controlPlane(), validity));
+    expect(code).toBe(2);
+    expect(err).toContain(`line 4: validity ${validity}`);
+  });
+});
+
+describe("the summary of a plan", () => {
+  it("shows the old and the new lifetime, and the flag that keeps the old one", async () => {
+    const root = await nodeWithLifetime(730);
+    expect(await summary("--root", root)).toEqual([
+      "Lifetime:  365 days instead of 730 days for 1 certificate; to keep it, add --validity 730d",
+    ]);
+    expect(await summary("--root", root, "--validity", "730d")).toEqual([]);
+  });
+
+  it("advises a --validity that the CA allows", async () => {
+    const root = await nodeWithLifetime(3650);
+    expect(await summary("--root", root)).toEqual([
+      expect.stringMatching(/CAs allow, add --validity 3540d$/),
+    ]);
+    expect(await run("plan", "apiserver", "--root", root, "--validity", "3540d")).toMatchObject({ code: 0 });
+  });
+
+  it("does not mistake the age of the CA for a lifetime where kubeadm backdated the certificate to it", async () => {
+    // Renewed by kubeadm 1.30 in the cluster's third year.
+    const start = today - 800 * day;
+    const root = await controlPlane({
+      issuedAt: start,
+      caIssuedAt: start,
+      validitySeconds: 1100 * daySeconds,
+    });
+    const writeAt = (at: number): void => {
+      for (const file of ["apiserver.crt", "apiserver.key"])
+        utimesSync(pki(root, file), at / 1000, at / 1000);
+    };
+    writeAt(start + 735 * day);
+    expect(await summary("--root", root)).toEqual([]);
+    writeAt(start);
+    expect(await summary("--root", root)).toEqual([expect.stringContaining("instead of 1100 days")]);
+  });
+});
+
+describe("kubeadm's certificateValidityPeriod", () => {
+  it.each([
+    [twoYears, 730 * daySeconds],
+    [twoYears.replace("certificateValidityPeriod", "caCertificateValidityPeriod"), null],
+    [twoYears.replace("17520h0m0s", "0s"), null],
+    [twoYears.replace("ClusterConfiguration", "JoinConfiguration"), null],
+    ["{", null],
+  ])("is read from a ClusterConfiguration only: %#", (text, seconds) => {
+    expect(readValidityPeriod(text)).toBe(seconds);
+  });
+});
