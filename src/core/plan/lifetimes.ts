@@ -1,7 +1,7 @@
 // Reports certificates whose lifetime a renewal changes.
 import type { Notice } from "../model/notice.ts";
 import type { RenewRequest } from "../model/plan.ts";
-import { authorityOf, type Facts, type SlotFacts } from "../policy/facts.ts";
+import { authorityOf, type Facts, plannedExpiry, type SlotFacts } from "../policy/facts.ts";
 import { validityOf } from "./as-before.ts";
 
 type LifetimeChange = Extract<Notice, { readonly code: "lifetime-changes" }>;
@@ -18,10 +18,7 @@ export function lifetimeNotices(
 ): readonly LifetimeChange[] {
   const groups = new Map<string, LifetimeChange>();
   const source = request.validityIsExplicit ? ({ kind: "flag" } as const) : request.validitySource;
-  const expiries = renewed.flatMap(({ slot }) => {
-    const authority = authorityOf(facts, slot);
-    return authority?.toBeMade?.notAfter ?? authority?.signing?.notAfter ?? [];
-  });
+  const expiries = renewed.flatMap(({ slot }) => plannedExpiry(authorityOf(facts, slot)) ?? []);
   const maxDays = Math.floor((Math.min(...expiries) - facts.at) / 1000 / daySeconds);
   for (const slot of renewed) {
     const newSeconds = validityOf(slot, request);

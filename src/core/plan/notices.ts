@@ -9,6 +9,7 @@ import {
   type SlotFacts,
   authorityOf,
   type ObjectFacts,
+  plannedExpiry,
 } from "../policy/facts.ts";
 import { keepsKey, validityOf } from "./as-before.ts";
 import { withCorrection } from "./corrected.ts";
@@ -91,7 +92,7 @@ function nearerEnds(facts: Facts, { renewed, request, isSigned = false }: Change
   const nearer = renewed.flatMap((slot) => {
     if (slot.certificate.state !== "present") return [];
     const { notAfter } = slot.certificate.value.leaf;
-    const cap = endOf(authorityOf(facts, slot.slot)) ?? Infinity;
+    const cap = plannedExpiry(authorityOf(facts, slot.slot)) ?? Infinity;
     const newNotAfter = Math.min(facts.at + validityOf(slot, request) * 1000, cap);
     return newNotAfter < notAfter && notAfter > facts.at ? [{ id: slot.slot.id, notAfter, newNotAfter }] : [];
   });
@@ -110,15 +111,10 @@ function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): re
   if (isSigned) return [];
   return renewed.flatMap((slot): readonly Notice[] => {
     const authority = authorityOf(facts, slot.slot);
-    const cap = endOf(authority);
+    const cap = plannedExpiry(authority);
     if (!authority || cap === undefined || facts.at + validityOf(slot, request) * 1000 <= cap) return [];
     return [{ code: "validity-capped", slot: slot.slot.id, authority: authority.slot.name, notAfter: cap }];
   });
-}
-
-/** What this plan gives it counts. */
-function endOf(authority: AuthorityFacts | null): number | undefined {
-  return authority?.toBeMade?.notAfter ?? authority?.signing?.notAfter;
 }
 
 /** etcd >= 3.2 reads its pair at every handshake: between two renames it can read a key and a certificate that do not fit. */

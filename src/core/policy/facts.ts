@@ -164,6 +164,11 @@ export function authorityOf(facts: Facts, slot: CertificateSlot): AuthorityFacts
   return twinWithKey(facts, own) ?? own;
 }
 
+/** Returns the CA's expiry date, or the one that the plan gives it. */
+export function plannedExpiry(authority: AuthorityFacts | null): number | undefined {
+  return authority?.toBeMade?.notAfter ?? authority?.signing?.notAfter;
+}
+
 /** The same CA where another node of the cluster has its key; undefined when none has. */
 export function twinWithKey(facts: Facts, own: AuthorityFacts): AuthorityFacts | undefined {
   return [...facts.authorities.values()].find((other) => isTwinWithKey(other, own));
