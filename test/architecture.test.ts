@@ -132,6 +132,19 @@ describe("the direction of imports", () => {
     expect(importers.map((file) => relative(src, file))).toEqual(["app/profile-registry.ts"]);
   });
 
+  it("decodes refusals only where a stored plan or the output of a child process is read", () => {
+    const decoder = join(src, "core/model/decode-refusal.ts");
+    const importers = files.filter((file) =>
+      importsOf(file).some((name) => resolve(dirname(file), name) === decoder),
+    );
+    expect(importers.map((file) => relative(src, file)).toSorted()).toEqual([
+      "core/plan/parse-plan.ts",
+      "daemon/real-commands.ts",
+      "daemon/run-processes.ts",
+      "engine/runs.ts",
+    ]);
+  });
+
   it("keeps advice and wording apart", () => {
     const [advice, messages] = ["report/advice/", "report/messages/"].map((folder) => join(src, folder));
     const targets = (file: string): readonly string[] =>

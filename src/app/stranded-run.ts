@@ -1,4 +1,5 @@
 // An open run that failed waiting for etcd, and whose nodes are too few for a quorum. Resuming it would fail in the same way.
+import { refusedNames } from "../core/model/refusal.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { membersMissing } from "../core/plan/quorum-reach.ts";
@@ -32,7 +33,8 @@ export async function refuseStrandedRun(
   );
   const live = places.read.flatMap((place) => place.live?.facts ?? []);
   const [refusal] = membersMissing({ live, outsideMembers });
-  if (refusal !== undefined) throw new AppError("run-lacks-quorum", { run, members: refusal.slot });
+  if (refusal !== undefined)
+    throw new AppError("run-lacks-quorum", { run, members: refusedNames(refusal).join(", ") });
 }
 
 function hasFailedAtEtcd(plan: Plan, { steps }: RunView): boolean {

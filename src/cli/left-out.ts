@@ -1,4 +1,5 @@
 // What a plan should have done and could not, told at the end of the command that did the rest.
+import { encodeDecision } from "../core/model/encode-records.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { type LeftOut, leftOutOf } from "../core/plan/left-out.ts";
 import { isForbidden } from "../core/policy/unreadable.ts";
@@ -26,7 +27,7 @@ interface Told {
 
 /** The line of `-o json`, before anything is done. */
 export function writeLeftOut(plan: Decided, { options, io }: Pick<Told, "options" | "io">): void {
-  const leftOut = leftOutOf(plan).map(({ decision }) => decision);
+  const leftOut = leftOutOf(plan).map(({ decision }) => encodeDecision(decision));
   if (options.output !== "json" || leftOut.length === 0) return;
   io.out(`${JSON.stringify({ type: "left-out", slots: leftOut })}\n`);
 }

@@ -1,4 +1,5 @@
 // What a plan prints, and how it is shown, confirmed and applied in one go.
+import { encodePlan } from "../core/model/encode-records.ts";
 import { applyPlan } from "../app/apply.ts";
 import type { Session } from "../app/session.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -63,8 +64,8 @@ function planAs(plan: Plan, told: Told<ShownOptions>): string {
       stateDirectory: session.stateDirectory,
       again: nodeArguments(options),
     });
-  if (options.output === "json") return renderJson(plan);
-  if (options.output === "yaml") return renderYaml(plan);
+  if (options.output === "json") return renderJson(encodePlan(plan));
+  if (options.output === "yaml") return renderYaml(encodePlan(plan));
   return planText(
     plan,
     told,
@@ -108,7 +109,7 @@ function savePlan(
   { options, io }: { readonly options: NodeOptions; readonly io: Io },
 ): void {
   const words = cliMessages(io.lang);
-  writeOut(path, `${JSON.stringify(plan, null, 2)}\n`);
+  writeOut(path, `${JSON.stringify(encodePlan(plan), null, 2)}\n`);
   io.err(`${words.planSaved(path, plan.digest)}\n`);
   io.err(
     `${words.applySaved(commandLine(["apply", path, "--approved", plan.digest], nodeArguments(options)))}\n`,

@@ -1,4 +1,5 @@
 // What renew, apply, resume and rollback say while they work and when they end, and with which exit code.
+import { encodeError } from "../core/model/encode-records.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { RunOptions, RunResult } from "../app/apply.ts";
 import type { Session } from "../app/session.ts";
@@ -67,7 +68,7 @@ export async function failingAsData<T>(
     if (options.output === "json" && isAppError(error) && !toldAsData.has(error)) {
       toldAsData.add(error);
       const actions = wordActions(renderClosedError(error, "en", nodeArgumentsIn(options)).actions, "en");
-      io.out(`${JSON.stringify({ type: "error", code: error.code, params: error.params, actions })}\n`);
+      io.out(`${JSON.stringify({ type: "error", ...encodeError(error), actions })}\n`);
     }
     throw error;
   }
@@ -249,6 +250,6 @@ export function asData({
     issued,
     leftAlone,
     ...(down === null ? {} : { down }),
-    error: error && { code: error.code, params: error.params },
+    error: error && encodeError(error),
   };
 }

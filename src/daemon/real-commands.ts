@@ -1,6 +1,8 @@
 // The command line at work for the daemon: looks and plans as child processes, runs as processes that outlive it.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { decodePlan } from "../core/model/decode-refusal.ts";
+import type { StoredPlan } from "../core/model/encode-records.ts";
 import { AppError, attempt } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { parsePlan } from "../core/plan/parse-plan.ts";
@@ -88,7 +90,7 @@ function saidOn(err: string): string {
 }
 
 function planIn(out: string): Plan | null {
-  return out.trimStart().startsWith("{") ? (JSON.parse(out) as Plan) : null;
+  return out.trimStart().startsWith("{") ? decodePlan(JSON.parse(out) as StoredPlan) : null;
 }
 
 function isOutageRefused({ code, out }: Ran): boolean {

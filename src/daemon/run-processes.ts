@@ -14,7 +14,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
-import { AppError, type CodedError, isAppError, messageOf } from "../core/model/errors.ts";
+import { decodeError } from "../core/model/decode-refusal.ts";
+import type { StoredError } from "../core/model/encode-records.ts";
+import { AppError, isAppError, messageOf } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import { renderError, renderClosedError } from "../report/error-text.ts";
 import { serveWords } from "../report/serve-words.ts";
@@ -203,10 +205,10 @@ type Written =
       readonly run: string;
       readonly outcome: string;
       readonly rolledBack: boolean;
-      readonly error: CodedError | null;
+      readonly error: StoredError | null;
       readonly at?: number;
     }
-  | ({ readonly type: "error"; readonly at?: number } & CodedError);
+  | ({ readonly type: "error"; readonly at?: number } & StoredError);
 
 /** Other lines are for people who read the output itself: what a rollback brings back, what is left to do by hand. */
 const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
@@ -254,15 +256,15 @@ export function linesOf(text: string, again: readonly string[]): readonly RunLin
   if (line === null) return [];
   const at = line.at ?? Date.now();
   const hasEnded = line.type === "result" && line.outcome !== "interrupted";
-  const errorLine = ({ code, params }: CodedError): RunLine => {
-    const error = new AppError(code, params);
+  const errorLine = (stored: StoredError): RunLine => {
+    const error = decodeError(stored);
     // Once the run has ended, `last` may be another run.
     const render = hasEnded ? renderClosedError : renderError;
     const [en, zh] = [render(error, "en", again), render(error, "zh", again)];
     return {
       at,
       error: {
-        code,
+        code: error.code,
         said: { en: en.error, zh: zh.error },
         next: { en: en.hint, zh: zh.hint },
         actions: en.actions,

@@ -1,4 +1,5 @@
 // What every step handler works with: the ports, the plan, the open journal and what is kept in memory only.
+import { encodeRefusal, type StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, type ErrorParams } from "../core/model/errors.ts";
 import type { Refusal } from "../core/model/refusal.ts";
@@ -194,12 +195,12 @@ export function checkClock({ ports: { clock }, begunAt }: Pick<RunContext, "port
 
 /** What of a command's options the journal keeps. */
 export function keptOptions({ overruled = [], window, minReady }: RunOptions): {
-  readonly clock?: readonly Refusal[];
+  readonly clock?: readonly StoredRefusal[];
   readonly window?: ChangeWindow;
   readonly minReady?: MinReady | null;
 } {
   return {
-    ...(overruled.length > 0 ? { clock: overruled } : {}),
+    ...(overruled.length > 0 ? { clock: overruled.map(encodeRefusal) } : {}),
     ...(window ? { window } : {}),
     ...(minReady === undefined ? {} : { minReady }),
   };

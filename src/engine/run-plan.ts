@@ -3,6 +3,7 @@
 //   lock ─▶ nothing else open ─▶ sweep ─▶ look again ─▶ plan.json, run-started ─▶ drive ─▶ unlock
 //
 // OUTPUTS  runs/ID/{plan.json,journal.jsonl,before/...}, the plan's written objects
+import { encodePlan } from "../core/model/encode-records.ts";
 import { AppError, type PlanDifference } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { RunId } from "../core/model/run.ts";
@@ -85,7 +86,7 @@ interface Beginning {
 async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning): Promise<Journal> {
   const { state, failpoints, processes } = ports;
   try {
-    const text = `${JSON.stringify(plan, null, 2)}\n`;
+    const text = `${JSON.stringify(encodePlan(plan), null, 2)}\n`;
     const isNew = await state.create(`${runFolder(run)}/plan.json`, new TextEncoder().encode(text));
     if (!isNew)
       throw new AppError("step-failed", { step: "run-started", reason: `there already is a run ${run}` });

@@ -1,4 +1,6 @@
 // The runs of a state directory: list, show, prune, and the one that waits for a decision.
+import { decodePlan } from "../core/model/decode-refusal.ts";
+import type { StoredPlan } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { JournalEntry, RunId } from "../core/model/run.ts";
@@ -185,11 +187,11 @@ async function readPlan(state: ReadableState, view: RunView): Promise<Plan> {
       reason: "it is not the plan that the journal names",
     });
   }
-  return plan;
+  return decodePlan(plan);
 }
 
 /** That it is the plan is told by its digest. */
-function isPlan(value: unknown): value is Plan {
+function isPlan(value: unknown): value is StoredPlan {
   const { format, digest, phases, profile } = objectOf(value);
   return (
     format === "perennial/plan/v1" && typeof digest === "string" && Array.isArray(phases) && isObject(profile)

@@ -1,4 +1,5 @@
 // `check` for programs: kubeadm's CertificateExpirationInfo (v1alpha3) with everything more under keys of our own.
+import { encodeRefusal } from "../core/model/encode-refusal.ts";
 import { apiFlag } from "../core/model/profile-ref.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
 import { originalOf } from "./check-tables.ts";
@@ -59,7 +60,10 @@ export function checkToJson(result: CheckResult, { version, exitCode, again }: C
     findings: result.findings.map((finding) => {
       const { code, severity, node, slot, name, address, params, unwritten, refusals } = finding;
       const { sentence, next, actions } = renderFinding(finding, context, "en");
-      const whose = { ...(unwritten && { unwritten }), ...(refusals && { refusals }) };
+      const whose = {
+        ...(unwritten && { unwritten }),
+        ...(refusals && { refusals: refusals.map(encodeRefusal) }),
+      };
       return {
         code,
         severity,

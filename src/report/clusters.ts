@@ -1,4 +1,5 @@
 // The answers about several clusters, one after the other: a heading for each, or one object around them all.
+import { encodeError } from "../core/model/encode-records.ts";
 import type { AppError } from "../core/model/errors.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { painter } from "./color.ts";
@@ -66,5 +67,5 @@ export function clustersToJson(parts: readonly ClusterPart[], options: ClustersJ
 
 function errorToJson(error: AppError): unknown {
   const { error: message, hint, actions } = renderError(error, "en");
-  return { code: error.code, params: error.params, message, next: hint, actions: wordActions(actions, "en") };
+  return { ...encodeError(error), message, next: hint, actions: wordActions(actions, "en") };
 }

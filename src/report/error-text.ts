@@ -6,7 +6,7 @@ import {
   type ErrorCode,
   type ErrorParams,
 } from "../core/model/errors.ts";
-import { type Refusal, mergedRefusals } from "../core/model/refusal.ts";
+import { callForRefusal, mergedRefusals, type Refusal, refusedNames } from "../core/model/refusal.ts";
 import { hintLines } from "./action-text.ts";
 import { type Action, distinctActions } from "./advice/action.ts";
 import { adviseError, causesOfFailedNode, withoutRollback } from "./advice/errors.ts";
@@ -18,7 +18,6 @@ import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { ErrorMessages } from "./messages/types.ts";
 import { toolCommand } from "./tool-command.ts";
-import { callForRefusal, decodeRefusal } from "../core/model/decode-refusal.ts";
 
 export interface ErrorText {
   readonly error: string;
@@ -58,7 +57,7 @@ function counted({ code, params }: AppError): ErrorParams[ErrorCode] {
   return given.code === "refused" ? { refusals: mergedRefusals(given.params.refusals) } : params;
 }
 
-/** The sentences of these refusals include their `slot`, which is a node or a process. */
+/** The sentences of these refusals name the nodes or processes themselves. */
 const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
   "outage-not-accepted",
   "node-unreachable",
@@ -72,12 +71,12 @@ const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
 /** Returns the sentence of one refusal, such as `m1/apiserver: the CA in ... expired ...`, and its advice. */
 export function renderRefusal(refusal: Refusal, lang: Language, again: readonly string[] = []): ErrorText {
   const { refusals, check } = messagesFor(lang);
-  const shown = withoutStores(shownData(decodeRefusal(refusal), lang));
+  const shown = withoutStores(shownData(refusal, lang));
   const subject = namesItsSubject.has(refusal.code)
     ? ""
-    : `${shown.slot.replaceAll(", ", check.comma)}${check.colon}`;
+    : `${refusedNames(shown).join(check.comma)}${check.colon}`;
   return errorText(
-    `${subject}${callForRefusal(refusals, refusal.code, shown)}`,
+    `${subject}${callForRefusal(refusals, shown)}`,
     adviseRefusal(refusal, toolCommand(again)),
     lang,
   );

@@ -1,5 +1,5 @@
 // The report of a run for the change ticket: who, when, why, what was before and after, what proved it, how to do the same by hand.
-import type { Refusal } from "../core/model/refusal.ts";
+import type { StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
 import type { Actor, Issued, JournalEntry, RunStepSummary } from "../core/model/run.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
@@ -212,7 +212,7 @@ function eventText(body: JournalEntry["body"], { event, states }: Words): string
 }
 
 /** What spoke against the clock when the operator said that it is right. */
-function overruled(doubts: readonly Refusal[] | undefined, { acceptedClock }: Words["event"]): string {
+function overruled(doubts: readonly StoredRefusal[] | undefined, { acceptedClock }: Words["event"]): string {
   if (doubts === undefined) return "";
   return acceptedClock(doubts.map(({ address, detail }) => `${address} ${detail}`).join(", "));
 }

@@ -107,7 +107,7 @@ describe("Karmada's token-signing key", () => {
     await cluster.client.patch(`${secrets}/karmada-cert`, { data: { "ca.key": null } });
     const facts = await readFacts();
     expect(wantedRequests(facts, renewRequest).refusals).toMatchObject([
-      { code: "key-not-usable", slot: "karmada/karmada" },
+      { code: "key-not-usable", slots: ["karmada/karmada"] },
     ]);
     expect(wantedRequests(facts, { ...renewRequest, keepKey: true }).refusals).toEqual([]);
   });

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { encodeRefusal } from "../../src/core/model/encode-refusal.ts";
 import { applyPlan } from "../../src/app/apply.ts";
 import { planFor } from "../../src/app/plan.ts";
 import type { Decision } from "../../src/core/model/decision.ts";
@@ -48,7 +49,7 @@ function planAt(root: string, changes: Partial<RenewRequest> = {}, at = Date.now
 
 async function renew(root: string, changes: Partial<RenewRequest> = {}): Promise<Plan> {
   const plan = await planAt(root, changes);
-  expect(plan.refusals).toEqual([]);
+  expect(plan.refusals.map(encodeRefusal)).toEqual([]);
   const result = await applyPlan(nodeSession(root), plan, {});
   expect(result.outcome).toBe("succeeded");
   return plan;
@@ -366,7 +367,7 @@ describe("authorities and the service account pair", () => {
     const root = fixture("kubeadm-half-done/m1");
     rmSync(pki(root, "ca.crt"));
     const plan = await planAt(root);
-    expect(plan.refusals).toEqual([
+    expect(plan.refusals.map(encodeRefusal)).toEqual([
       {
         code: "authority-missing",
         slot: "m1/ca",
@@ -382,7 +383,7 @@ describe("authorities and the service account pair", () => {
   it.each(["ca", "etcd-ca"])("%s is never made again", async (name) => {
     const root = fixture("kubeadm-half-done/m1");
     const plan = await planAt(root, { recreateAuthorities: [{ name, anew: true }] });
-    expect(plan.refusals).toMatchObject([
+    expect(plan.refusals.map(encodeRefusal)).toMatchObject([
       { code: "authority-not-recreatable", slot: `m1/${name}`, detail: "not-allowed" },
     ]);
     expect(plan.phases).toEqual([]);
@@ -391,11 +392,11 @@ describe("authorities and the service account pair", () => {
   it("a CA that is there is not made again, and a lone key is not overwritten", async () => {
     const recreateAuthorities = [{ name: "front-proxy-ca", anew: false }];
     const there = await controlPlane();
-    expect((await planAt(there, { recreateAuthorities }, today)).refusals).toMatchObject([
+    expect((await planAt(there, { recreateAuthorities }, today)).refusals.map(encodeRefusal)).toMatchObject([
       { code: "authority-not-recreatable", detail: "there" },
     ]);
     rmSync(pki(there, "front-proxy-ca.crt"));
-    expect((await planAt(there, { recreateAuthorities }, today)).refusals).toMatchObject([
+    expect((await planAt(there, { recreateAuthorities }, today)).refusals.map(encodeRefusal)).toMatchObject([
       { code: "authority-not-recreatable", detail: "key-there" },
     ]);
   });
@@ -408,7 +409,7 @@ describe("authorities and the service account pair", () => {
       { recreateAuthorities: [{ name: "front-proxy-ca", anew: false }] },
       today,
     );
-    expect(plan.refusals).toEqual([]);
+    expect(plan.refusals.map(encodeRefusal)).toEqual([]);
     expect(decisionOf(plan, "m1/front-proxy-client")).toMatchObject({
       action: "renew",
       reasons: [{ code: "wrong-issuer", authority: "front-proxy-ca" }],

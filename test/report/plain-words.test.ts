@@ -48,11 +48,11 @@ describe("a refusal", () => {
   it("has its dates as every other sentence has", () => {
     const refused = {
       code: "authority-ending",
-      slot: "m1/apiserver",
+      slots: ["m1/apiserver"],
       address: "file:m1:/etc/kubernetes/pki/ca.crt",
-      detail: "2034-10-30T00:00:00.000Z",
+      at: Date.UTC(2034, 9, 30),
     } as const;
-    const error = new AppError("refused", { refusals: [refused, { ...refused, slot: "m1/admin.conf" }] });
+    const error = new AppError("refused", { refusals: [refused, { ...refused, slots: ["m1/admin.conf"] }] });
     expect(formatError(error, "en")).toContain("Oct 30, 2034 00:00 UTC");
     expect(formatError(error, "zh")).toContain("2034-10-30 00:00 UTC");
     // Told in one line, counted as one.

@@ -24,11 +24,11 @@ export const objects = {
   caKey: file("/etc/kubernetes/pki/ca.key"),
 };
 
-export const expiredAuthority: Refusal = {
+export const expiredAuthority: Refusal<"authority-expired"> = {
   code: "authority-expired",
-  slot: "m1/apiserver",
+  slots: ["m1/apiserver"],
   address: objects.caCertificate,
-  detail: "2025-01-01T00:00:00.000Z",
+  at: Date.UTC(2025, 0, 1),
   authorities: ["ca"],
 };
 

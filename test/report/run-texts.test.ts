@@ -79,7 +79,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
   });
 
   it("names the same refusal once with the way on, and offers nothing to apply", () => {
-    const refusals = [expiredAuthority, { ...expiredAuthority, slot: "m1/admin.conf" }];
+    const refusals = [expiredAuthority, { ...expiredAuthority, slots: ["m1/admin.conf"] }];
     const text = renderPlan(samplePlan({ refusals, phases: [], root: "/mnt/m1" }), {
       lang: "en",
       color: false,

@@ -396,7 +396,7 @@ export function errorSamples(text: string) {
     "input-unreadable": { path: text, reason: text },
     "input-packed": { path: text, form: "xz" },
     "facts-damaged": { path: text, damages: [{ section: 2, title: text, fault: "missing" }] },
-    refused: { refusals: [{ code: "san-lost", slot: text, address: text, detail: text }] },
+    refused: { refusals: [{ code: "san-lost", slots: [text], address: text, missing: [text] }] },
     "out-failed": { path: text, cause: text },
     "output-lost": { cause: text, work: "done", hasJournal: true },
     "confirmation-needed": { command: text, look: "runs show last", typed: `rollback ${text}` },
@@ -488,7 +488,7 @@ export function planSamples(text: string) {
     "not-usable": { code: "not-usable", reason: "it is the certificate of etcd-peer" },
     refused: {
       code: "refused",
-      refusal: { code: "key-encrypted", slot: text, address: text, detail: text },
+      refusal: { code: "key-encrypted", slots: [text], address: text, format: text },
     },
     "externally-managed": { code: "externally-managed", authority: text },
     "kubelet-rotates": { code: "kubelet-rotates", notAfter: at },
@@ -585,7 +585,7 @@ export function planSamples(text: string) {
     "stays-expired": { code: "stays-expired", slots: [text], unproven: [text], isWriteProved: false },
     "clock-accepted": {
       code: "clock-accepted",
-      doubts: [{ code: "clock-behind-file", slot: text, address: text, detail: text }],
+      doubts: [{ code: "clock-behind-file", nodes: [text], address: text, at: Date.UTC(2025, 0, 1) }],
     },
     "manager-not-in-plan": { code: "manager-not-in-plan" },
     "loopback-expires-first": { code: "loopback-expires-first", notAfter: Date.UTC(2027, 10, 22) },

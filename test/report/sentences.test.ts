@@ -2,6 +2,7 @@
 // Codes come back from Object.entries as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { describe, expect, it } from "vitest";
+import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
 import { formatError, renderError, renderRefusal } from "../../src/report/error-text.ts";
@@ -58,7 +59,12 @@ describe("sentences", () => {
   });
 
   it.each(refusalCodes)("say why a plan is refused and the way on: %s", (code) => {
-    const refusal = { code, slot: "m1/apiserver", address: "file:m1:/a", detail: sampleDetail(code) };
+    const refusal = decodeRefusal({
+      code,
+      slot: "m1/apiserver",
+      address: "file:m1:/a",
+      detail: sampleDetail(code),
+    });
     const [en, zh] = [renderRefusal(refusal, "en"), renderRefusal(refusal, "zh")];
     expectSound(en.error, ...en.hint, zh.error, ...zh.hint);
     // What it is about is said, and not twice.
@@ -99,7 +105,12 @@ describe("sentences", () => {
   });
 
   it("say of a node that cannot be worked on what its way there says, in words, the node no oftener than needed", () => {
-    const refusal = { code: "node-unreachable", slot: "m3", address: "", detail: "not-allowed: no" } as const;
+    const refusal = {
+      code: "node-unreachable",
+      nodes: ["m3"],
+      canBeSkipped: true,
+      reason: "not-allowed: no",
+    } as const;
     const refused = { host: "m3", reason: "not-allowed", detail: "no" } as const;
     const noSudo = { ...refusal, error: { code: "sudo-refused", params: refused } as const };
     const en = renderRefusal(noSudo, "en");
@@ -133,9 +144,9 @@ describe("sentences", () => {
       }
       const refusal = {
         code: "certificate-not-usable",
-        slot: "m3/admin.conf",
+        slots: ["m3/admin.conf"],
         address,
-        detail: "EROFS",
+        reason: "EROFS",
       } as const;
       expect(renderRefusal(refusal, lang).error).toMatch(/(^|[^:])m3:\/etc\/kubernetes\/admin\.conf/);
     }

@@ -5,7 +5,7 @@ import type { OtherFault, Step } from "../../src/core/model/diagnosis.ts";
 import { AppError, type ErrorCode, type ErrorParams } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
 import type { ManualStep } from "../../src/core/model/platform.ts";
-import type { Refusal } from "../../src/core/model/refusal.ts";
+import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 import { renderError, renderRefusal } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import type { Language } from "../../src/report/language.ts";
@@ -157,7 +157,13 @@ export function sampleLines(lang: Language = "en"): readonly Line[] {
     ),
     ...refusalCodes.flatMap((code) =>
       details.flatMap((detail) => {
-        const refusal: Refusal = { code, slot: "m1/apiserver", address: "file:m1:/x/x", detail, bundle };
+        const refusal = decodeRefusal({
+          code,
+          slot: "m1/apiserver",
+          address: "file:m1:/x/x",
+          detail,
+          bundle,
+        });
         return of(`refusal ${code}`, renderRefusal(refusal, lang).hint);
       }),
     ),

@@ -1,5 +1,6 @@
 // `perennial renew --csr-dir DIR`: requests for what a CA elsewhere has to sign; and what to say of them.
 import { join } from "node:path";
+import { encodeDecision } from "../../core/model/encode-records.ts";
 import type { SigningRequest } from "../../app/pending-requests.ts";
 import { requestCertificates, type Requested } from "../../app/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -60,7 +61,8 @@ function tellRequested({ requests, leftOut }: Requested, told: Told): number {
 /** A certificate that is not there has no successor to ask for. */
 function tellMissing(leftOut: readonly Decision[], options: RequestCommandOptions, io: Io): number {
   if (leftOut.length === 0) return exitCodes.ok;
-  if (options.output === "json") io.out(`${JSON.stringify({ type: "left-out", slots: leftOut })}\n`);
+  if (options.output === "json")
+    io.out(`${JSON.stringify({ type: "left-out", slots: leftOut.map(encodeDecision) })}\n`);
   const words = cliMessages(io.lang);
   for (const decision of leftOut)
     io.err(`error: ${words.leftOut(safeText(decision.slot), renderReasons(decision, io.lang))}\n`);

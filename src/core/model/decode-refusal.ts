@@ -1,19 +1,26 @@
-// A refusal as a typed union. In plans and JSON output every refusal has `address` and `detail`, whose meaning depends on its code.
-// This is the only place that knows those meanings.
+// Reads refusals from their released form: plan files, and the JSON output of a child process. Other code has typed refusals already.
+import type { Decision } from "./decision.ts";
+import type { StoredDecision, StoredError, StoredPlan } from "./encode-records.ts";
+import { listSeparator, type StoredRefusal } from "./encode-refusal.ts";
+import { AppError } from "./errors.ts";
 import type { NotStartable } from "./live.ts";
+import type { Plan } from "./plan.ts";
 import type { Refusal, RefusalCode } from "./refusal.ts";
 
-type Stored = Pick<Refusal, "address" | "detail">;
+type Stored = Pick<StoredRefusal, "slot" | "address" | "detail">;
 
-/** Returns ms since the epoch. */
-const instant = (text: string): number => Date.parse(text);
+const list = (text: string): readonly string[] => (text === "" ? [] : text.split(listSeparator));
 
-const file = ({ address }: Stored) => ({ address });
-const fileAndReason = ({ address, detail }: Stored) => ({ address, reason: detail });
-const fileAndAuthority = ({ address, detail }: Stored) => ({ address, authority: detail });
-const fileAndTime = ({ address, detail }: Stored) => ({ address, at: instant(detail) });
-const fileAndMissing = ({ address, detail }: Stored) => ({ address, missing: detail });
-const missingPath = ({ address, detail }: Stored) => ({ address, path: detail });
+const slots = ({ slot }: Stored) => ({ slots: list(slot) });
+const nodes = ({ slot }: Stored) => ({ nodes: list(slot) });
+const slotsAt = (s: Stored) => ({ ...slots(s), address: s.address });
+const withReason = (s: Stored) => ({ ...slotsAt(s), reason: s.detail });
+const withAuthority = (s: Stored) => ({ ...slotsAt(s), authority: s.detail });
+const withTime = (s: Stored) => ({ ...slotsAt(s), at: Date.parse(s.detail) });
+const withMissing = (s: Stored) => ({ ...slotsAt(s), missing: list(s.detail) });
+const withPath = (s: Stored) => ({ ...slotsAt(s), path: s.detail });
+/** A subject may itself contain the separator. */
+const signedFile = ({ slot, address }: Stored) => ({ subjects: [slot], address });
 
 /** `detail` is `NEEDED/VOTERS`. */
 function quorum({ detail }: Stored): { readonly needed: number; readonly voters: number } {
@@ -21,7 +28,19 @@ function quorum({ detail }: Stored): { readonly needed: number; readonly voters:
   return { needed, voters };
 }
 
-const quorumAndNodes = (stored: Stored) => ({ ...quorum(stored), coveredNodes: stored.address });
+const partialQuorum = (s: Stored) => ({ ...quorum(s), coveredNodes: list(s.address) });
+
+/** `text` is `NAME (HOST)`, or `HOST` if both are the same. */
+function member(text: string): { readonly name: string; readonly host: string } {
+  const [, name = text, host = text] = /^(.*) \((.*)\)$/.exec(text) ?? [];
+  return { name, host };
+}
+
+/** `detail` is `PATH, SERIAL`. */
+function otherCertificate({ detail }: Stored): { readonly path: string; readonly serialHex: string } {
+  const parts = list(detail);
+  return { path: parts.slice(0, -1).join(listSeparator), serialHex: parts.at(-1) ?? "" };
+}
 
 function oneOf<T extends string>(text: string, values: readonly T[], otherwise: T): T {
   return values.find((value) => value === text) ?? otherwise;
@@ -37,92 +56,105 @@ const startProblems: readonly NotStartable[] = [
   "paused",
 ];
 
-const decoders = {
-  "outlives-authority": fileAndTime,
-  "authority-ending": fileAndTime,
-  "authority-expired": fileAndTime,
-  "authority-not-usable": fileAndReason,
-  "authority-key-mismatch": fileAndAuthority,
-  "key-encrypted": ({ address, detail }) => ({ address, format: detail }),
-  "key-not-usable": fileAndReason,
-  "certificate-not-usable": fileAndReason,
-  "certificate-damaged": fileAndReason,
-  "san-lost": fileAndMissing,
-  "eku-lost": fileAndMissing,
-  "ku-lost": fileAndMissing,
-  "link-leaves-tree": ({ address, detail }) => ({ address, target: detail }),
-  "externally-managed": fileAndAuthority,
-  "authority-not-renewable": ({ detail }) => ({
-    name: detail,
-    isServiceAccountKey: /(?:^|\/)sa(?:\.|$)/.test(detail),
+const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<C>, "code"> } = {
+  "outlives-authority": withTime,
+  "authority-ending": withTime,
+  "authority-expired": withTime,
+  "authority-not-usable": withReason,
+  "authority-key-mismatch": withAuthority,
+  "key-encrypted": (s) => ({ ...slotsAt(s), format: s.detail }),
+  "key-not-usable": withReason,
+  "certificate-not-usable": withReason,
+  "certificate-damaged": withReason,
+  "link-leaves-tree": (s) => ({ ...slotsAt(s), target: s.detail }),
+  "externally-managed": withAuthority,
+  "authority-not-renewable": (s) => ({
+    ...slotsAt(s),
+    name: s.detail,
+    isServiceAccountKey: /(?:^|\/)sa(?:\.|$)/.test(s.detail),
   }),
-  "authority-key-absent": fileAndAuthority,
-  "authority-key-other": fileAndAuthority,
-  "authority-key-here": fileAndAuthority,
-  "authority-not-self-signed": ({ address, detail }) => ({ address, issuer: detail }),
-  "kubelet-managed": file,
-  "renewed-elsewhere": ({ address, detail }) => ({ address, procedure: detail || null }),
-  "missing-not-recreated": missingPath,
-  "missing-not-requested": missingPath,
-  "authority-missing": ({ address, detail }) => ({ address, oldCopy: detail || null }),
-  "authority-not-recreatable": ({ address, detail }) => ({
-    address,
-    because: oneOf(detail, ["there", "key-there"], "not-allowed"),
+  "kubelet-managed": (s) => ({ ...slotsAt(s), name: s.detail }),
+  "renewed-elsewhere": (s) => ({ ...slotsAt(s), procedure: s.detail || null }),
+  "missing-not-recreated": withPath,
+  "authority-missing": (s) => ({ ...slotsAt(s), oldCopy: s.detail || null }),
+  "authority-not-recreatable": (s) => ({
+    ...slotsAt(s),
+    because: oneOf(s.detail, ["there", "key-there"], "not-allowed"),
   }),
-  "outage-not-accepted": quorum,
-  "node-unreachable": ({ address, detail }) => ({ reason: detail, canBeSkipped: address === "" }),
-  "manifest-missing": ({ address, detail }) => ({ path: address, component: detail }),
-  "quorum-out-of-reach": quorumAndNodes,
-  "members-missing": quorumAndNodes,
-  "shared-file-wrong": ({ detail }) => ({ path: detail }),
-  "other-node": ({ detail }) => ({ node: detail }),
-  "platform-too-old": ({ address, detail }) => ({ address, version: detail || null }),
-  "platform-not-here": () => ({}),
-  "signing-bundle": () => ({}),
-  /** `subject` is the name of the process, or the path of its workload. */
-  "process-not-startable": ({ address, detail }) => ({
-    subject: address,
-    because: oneOf(detail, startProblems, "not-known"),
+  "authority-key-absent": withAuthority,
+  "authority-key-other": withAuthority,
+  "authority-not-self-signed": (s) => ({ ...slotsAt(s), issuer: s.detail }),
+  "outage-not-accepted": (s) => ({ ...slots(s), ...quorum(s) }),
+  "node-unreachable": (s) => ({ ...nodes(s), reason: s.detail, canBeSkipped: s.address === "" }),
+  "manifest-missing": (s) => ({ ...nodes(s), path: s.address, component: s.detail }),
+  "quorum-out-of-reach": (s) => ({ ...nodes(s), ...partialQuorum(s) }),
+  "members-missing": (s) => ({ missingMembers: list(s.slot).map(member), ...partialQuorum(s) }),
+  "shared-file-wrong": (s) => ({ ...nodes(s), address: s.address, path: s.detail }),
+  "platform-too-old": (s) => ({ ...nodes(s), path: s.address || null, version: s.detail || null }),
+  "platform-not-here": (s) => ({ ...nodes(s), platform: s.detail }),
+  "signing-bundle": slots,
+  "process-not-startable": (s) => ({
+    ...slots(s),
+    subject: s.address,
+    because: oneOf(s.detail, startProblems, "not-known"),
   }),
-  "snapshot-impossible": ({ address, detail }) => ({
-    address,
-    clientExpiredAt: detail === "" ? null : instant(detail),
+  "snapshot-impossible": (s) => ({
+    ...slotsAt(s),
+    clientExpiredAt: s.detail === "" ? null : Date.parse(s.detail),
   }),
-  "clock-behind-file": fileAndTime,
-  "clock-behind-run": ({ address, detail }) => ({ run: address, at: instant(detail) }),
-  "clock-behind-certificate": fileAndTime,
-  "clock-differs": ({ address, detail }) => ({ url: address, at: instant(detail) }),
-  "answer-not-signed": fileAndReason,
-  "answer-expired": fileAndTime,
-  "answer-not-yet-valid": fileAndTime,
-  "answer-is-authority": ({ address, detail }) => ({ address, serialHex: detail }),
-  "answer-unmatched": ({ address, detail }) => ({ address, isForCurrentKey: detail === "present-key" }),
-  "answers-differ": ({ address, detail }) => ({ address, other: detail }),
-  "subject-differs": ({ address, detail }) => ({ address, expected: detail }),
-} satisfies Readonly<Record<RefusalCode, (stored: Stored) => object>>;
-
-/** `address`, where a code has it, is always a file or an object as `formatAddress` writes it. */
-export type RefusalData<C extends RefusalCode> = Omit<Refusal, keyof Stored | "code"> &
-  Readonly<ReturnType<(typeof decoders)[C]>>;
-
-export type RefusalTable<R, A extends readonly unknown[] = [], C extends RefusalCode = RefusalCode> = {
-  readonly [K in C]: (refusal: RefusalData<K>, ...args: A) => R;
+  "clock-behind-file": (s) => ({ ...nodes(s), address: s.address, at: Date.parse(s.detail) }),
+  "clock-behind-run": (s) => ({ ...nodes(s), run: s.address, at: Date.parse(s.detail) }),
+  "clock-behind-certificate": withTime,
+  "clock-differs": (s) => ({ ...nodes(s), url: s.address, at: Date.parse(s.detail) }),
+  "answer-not-signed": withReason,
+  "answer-expired": withTime,
+  "answer-not-yet-valid": withTime,
+  "answer-is-authority": (s) => ({ ...slotsAt(s), serialHex: s.detail }),
+  "answer-unmatched": (s) => ({ ...signedFile(s), isForCurrentKey: s.detail === "present-key" }),
+  "answers-differ": (s) => ({ ...slotsAt(s), other: otherCertificate(s) }),
+  "other-node": (s) => ({ ...signedFile(s), node: s.detail }),
+  "subject-differs": (s) => ({ ...slotsAt(s), expected: s.detail }),
+  "san-lost": withMissing,
+  "eku-lost": withMissing,
+  "ku-lost": withMissing,
+  "missing-not-requested": withPath,
+  "authority-key-here": withAuthority,
 };
 
-/** Returns the fields of the refusal under their own names. */
-export function decodeRefusal({ code, address, detail, ...rest }: Refusal): RefusalData<RefusalCode> {
-  return { ...rest, ...decoders[code]({ address, detail }) };
+/** Reverses `encodeRefusal`. A code of a later version is left as it is, so that it cannot block the rollback of that version's run. */
+export function decodeRefusal(stored: StoredRefusal): Refusal {
+  const { code, slot, address, detail, ...optional } = stored;
+  const decoded = Object.hasOwn(decoders, code)
+    ? { code, ...decoders[code]({ slot, address, detail }), ...optional }
+    : stored;
+  // The table ties each code to its fields, which the compiler cannot follow through the union.
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
+  return decoded as Refusal;
 }
 
-/** Calls the table's entry for the code with data that {@link decodeRefusal} has returned for it. */
-export function callForRefusal<R, A extends readonly unknown[]>(
-  table: RefusalTable<R, A>,
-  code: RefusalCode,
-  data: RefusalData<RefusalCode>,
-  ...args: A
-): R {
-  // The table ties each code to its data, which the compiler cannot follow through the union.
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const entry = table[code] as (data: RefusalData<RefusalCode>, ...args: A) => R;
-  return entry(data, ...args);
+/** Reverses `encodePlan`. */
+export function decodePlan(plan: StoredPlan): Plan {
+  return {
+    ...plan,
+    decisions: plan.decisions.map(decodeDecision),
+    notices: plan.notices.map((notice) =>
+      notice.code === "clock-accepted" ? { ...notice, doubts: notice.doubts.map(decodeRefusal) } : notice,
+    ),
+    refusals: plan.refusals.map(decodeRefusal),
+  };
+}
+
+function decodeDecision(decision: StoredDecision): Decision {
+  if (decision.action !== "keep") return decision;
+  const reasons = decision.reasons.map((reason) =>
+    reason.code === "refused" ? { ...reason, refusal: decodeRefusal(reason.refusal) } : reason,
+  );
+  return { ...decision, reasons };
+}
+
+/** Reverses `encodeError`. */
+export function decodeError({ code, params }: StoredError): AppError {
+  return code === "refused"
+    ? new AppError(code, { refusals: params.refusals.map(decodeRefusal) })
+    : new AppError(code, params);
 }

@@ -1,114 +1,193 @@
-// Why nothing was planned or done.
+// Why nothing was planned or done (exit 4). encode-refusal.ts has the form that plans, journals and JSON output use.
+import type { NodeName } from "./address.ts";
 import type { CodedError } from "./errors.ts";
-import type { ProcessFacts } from "./live.ts";
+import type { NotStartable, ProcessFacts } from "./live.ts";
 import type { Notice } from "./notice.ts";
 
-/** One reason why nothing was planned or done (exit 4), as it is stored. decode-refusal.ts gives `address` and `detail` their names. */
-export interface Refusal {
-  readonly code: RefusalCode;
-  readonly slot: string;
-  readonly address: string;
-  readonly detail: string;
-  /** Days: the longest validity that fits. */
-  readonly atMostDays?: number;
-  /** Set for `signing-bundle`. */
-  readonly bundle?: Extract<Notice, { readonly code: "signing-bundle" }>;
-  /** Set for `authority-expired` and `authority-ending`: every authority that needs a new certificate first. */
-  readonly authorities?: readonly string[];
-  /** Set for `authority-expired` on a lone node whose etcd has others beside it: they come back only together. */
-  readonly members?: number;
-  /** Set for `authority-key-absent`: the distribution has a node that hands out certificates, and it is none of the plan's. */
-  readonly lacksManager?: true;
-  /** Set for `authority-key-absent` if the plan has only workers. */
-  readonly isWorker?: true;
-  /** Set if the control plane is stored in an API, where kubeadm and other commands of a node do not apply. */
-  readonly isInApi?: true;
-  /** Set for `authority-key-other`: of the public keys, as `check` shows them. */
-  readonly fingerprints?: { readonly certificate: string; readonly key: string };
-  /** Set for `snapshot-impossible`: what runs etcd. */
-  readonly process?: Pick<ProcessFacts, "through" | "container">;
-  /** Why a node cannot be worked on, whole; `detail` has its own words only. */
-  readonly error?: CodedError;
+/** Ids of certificates, CAs or processes (`NODE/NAME`). The planner names one; {@link mergedRefusals} collects several. */
+interface ForSlots {
+  readonly slots: readonly string[];
 }
 
-export type RefusalCode =
-  | "outlives-authority"
-  | "authority-ending"
-  | "authority-expired"
-  | "authority-not-usable"
-  | "authority-key-mismatch"
-  | "key-encrypted"
-  | "key-not-usable"
-  | "certificate-not-usable"
-  /** Nothing readable is there; out of the way it is made again as a missing one. */
-  | "certificate-damaged"
-  | "san-lost"
-  | "eku-lost"
-  | "link-leaves-tree"
-  | "externally-managed"
-  | "authority-not-renewable"
-  // --- an authority that was to get a new certificate for its own key; `detail` is its name
-  /** `address` is where the key would be. */
-  | "authority-key-absent"
-  | "authority-key-other"
-  /** `detail` is who signed it. */
-  | "authority-not-self-signed"
-  | "kubelet-managed"
-  /** Something else renews it; `detail` is its way, empty where none is known. */
-  | "renewed-elsewhere"
-  | "missing-not-recreated"
-  | "authority-missing"
-  | "authority-not-recreatable"
-  | "outage-not-accepted"
-  /** `address` is set when the plan cannot do without the node: no hint says to leave it out then. */
-  | "node-unreachable"
-  /** See core/plan/manifest-missing.ts. */
-  | "manifest-missing"
-  /** See core/plan/quorum-reach.ts. */
-  | "quorum-out-of-reach"
-  /** The same for members that the plan does not include. `authorities` are the CAs that it was to renew. */
-  | "members-missing"
-  | "other-node"
-  /** See core/plan/wrong-shared-files.ts. `slot` is the node, `detail` the path. */
-  | "shared-file-wrong"
-  // --- a platform above the cluster; `slot` is the node
-  /** `detail` is its version as the operator said it, `address` the file that shows it. */
-  | "platform-too-old"
-  /** `detail` is the platform. */
-  | "platform-not-here"
-  // --- processes; `slot` is node and consumer, `address` who was asked, `detail` a NotStartable
-  | "signing-bundle"
-  | "process-not-startable"
-  /** etcd runs and cannot be asked; `slot` is its client's, `address` the key of its CA, `detail` the client's end or empty. */
-  | "snapshot-impossible"
-  // --- the clock of the node; `slot` is the node, `detail` the instant that speaks against it (ISO 8601 UTC)
-  /** `address` is the file that was written later than the clock says it is. */
-  | "clock-behind-file"
-  /** `address` is the run whose journal says so. */
-  | "clock-behind-run"
-  /** `slot` and `address` are those of the certificate that begins later. */
-  | "clock-behind-certificate"
-  /** `address` is the URL of the machine that says another time. */
-  | "clock-differs"
-  // --- answers of a CA elsewhere; `address` is the answer's file
-  | "answer-not-signed"
-  | "answer-expired"
-  | "answer-not-yet-valid"
-  | "answer-is-authority"
-  | "answer-unmatched"
-  | "answers-differ"
-  | "subject-differs"
-  | "ku-lost"
-  | "missing-not-requested"
-  | "authority-key-here";
+interface ForNodes {
+  readonly nodes: readonly NodeName[];
+}
 
-/** Returns one refusal for all the certificates that are refused for the same reason. */
+/** `address` is a file, an API object or a row, as `formatAddress` writes it. */
+export interface SlotsAt extends ForSlots {
+  readonly address: string;
+}
+
+/** `subjects` name signed certificates: by the slot that they were matched with, otherwise by their subject. */
+interface SignedFile {
+  readonly subjects: readonly string[];
+  readonly address: string;
+}
+
+/** Milliseconds since the epoch. */
+interface Time {
+  readonly at: number;
+}
+
+interface Cause {
+  readonly reason: string;
+}
+
+/** The name of a CA. */
+interface Authority {
+  readonly authority: string;
+}
+
+interface Quorum {
+  readonly needed: number;
+  readonly voters: number;
+}
+
+interface PartialQuorum extends Quorum {
+  /** The etcd nodes that the plan includes. */
+  readonly coveredNodes: readonly NodeName[];
+}
+
+/** The fields of each refusal. */
+interface RefusalFields {
+  /** `at` is the expiry of the CA, `atMostDays` the longest validity that fits. */
+  "outlives-authority": SlotsAt & Time & { readonly atMostDays?: number };
+  /** `authorities` are all CAs that need a new certificate first. */
+  "authority-ending": SlotsAt & Time & { readonly authorities?: readonly string[] };
+  /** `members` is set if one node was read and its etcd has other members, which recover only together. */
+  "authority-expired": RefusalFields["authority-ending"] & { readonly members?: number };
+  "authority-not-usable": SlotsAt & Cause;
+  "authority-key-mismatch": SlotsAt & Authority;
+  "key-encrypted": SlotsAt & { readonly format: string };
+  "key-not-usable": SlotsAt & Cause;
+  "certificate-not-usable": SlotsAt & Cause;
+  /** The file is unreadable. Once it is moved aside, the certificate is recreated like a missing one. */
+  "certificate-damaged": SlotsAt & Cause;
+  "link-leaves-tree": SlotsAt & { readonly target: string };
+  "externally-managed": SlotsAt & Authority;
+  "authority-not-renewable": SlotsAt & { readonly name: string; readonly isServiceAccountKey: boolean };
+  "kubelet-managed": SlotsAt & { readonly name: string };
+  /** `procedure` is how the distribution renews it, if that is known. */
+  "renewed-elsewhere": SlotsAt & { readonly procedure: string | null };
+  "missing-not-recreated": SlotsAt & { readonly path: string };
+  /** `oldCopy` is the path of an old certificate of the CA. */
+  "authority-missing": SlotsAt & { readonly oldCopy: string | null };
+  "authority-not-recreatable": SlotsAt & { readonly because: "there" | "key-there" | "not-allowed" };
+
+  // --- renewing a CA with its existing key
+  /** `address` is where the key was expected. */
+  "authority-key-absent": SlotsAt &
+    Authority & {
+      /** The plan has only workers. */
+      readonly isWorker?: true;
+      /** The distribution has a node that distributes certificates, and the plan does not include it. */
+      readonly lacksManager?: true;
+    };
+  /** `fingerprints` are those of the public keys, as `check` shows them. */
+  "authority-key-other": SlotsAt &
+    Authority & { readonly fingerprints?: { readonly certificate: string; readonly key: string } };
+  "authority-not-self-signed": SlotsAt & { readonly issuer: string };
+
+  // --- nodes and etcd's quorum
+  /** `slots` are the etcd processes that would be stopped. */
+  "outage-not-accepted": ForSlots & Quorum;
+  /** `canBeSkipped` is false if etcd has no quorum without the node. */
+  "node-unreachable": ForNodes & Cause & { readonly canBeSkipped: boolean; readonly error?: CodedError };
+  /** `path` is where the kubelet expects the manifest. */
+  "manifest-missing": ForNodes & { readonly path: string; readonly component: string };
+  /** `nodes` are unreachable. */
+  "quorum-out-of-reach": ForNodes & PartialQuorum;
+  /** `authorities` are the CAs that the plan was to renew. */
+  "members-missing": PartialQuorum & {
+    readonly missingMembers: readonly { readonly name: string; readonly host: string }[];
+    readonly authorities?: readonly string[];
+  };
+  "shared-file-wrong": ForNodes & { readonly address: string; readonly path: string };
+
+  // --- a platform above the cluster
+  /** `version` is the one that the operator specified, `path` the file that shows an old version. */
+  "platform-too-old": ForNodes & { readonly path: string | null; readonly version: string | null };
+  "platform-not-here": ForNodes & { readonly platform: string };
+
+  // --- processes
+  "signing-bundle": ForSlots & { readonly bundle?: Extract<Notice, { readonly code: "signing-bundle" }> };
+  /** `subject` is the name of the process, or the path of its workload. */
+  "process-not-startable": ForSlots & { readonly subject: string; readonly because: NotStartable };
+  /** etcd is running and has no usable client. `slots` has that client, `address` is the key of its CA, `process` runs etcd. */
+  "snapshot-impossible": SlotsAt & {
+    readonly clientExpiredAt: number | null;
+    readonly process?: Pick<ProcessFacts, "through" | "container">;
+  };
+
+  // --- the clock of a node; `at` is the timestamp that contradicts it
+  "clock-behind-file": ForNodes & Time & { readonly address: string };
+  "clock-behind-run": ForNodes & Time & { readonly run: string };
+  "clock-behind-certificate": SlotsAt & Time;
+  "clock-differs": ForNodes & Time & { readonly url: string };
+
+  // --- an external CA; `address` is the file with the signed certificate
+  "answer-not-signed": SlotsAt & Cause;
+  "answer-expired": SlotsAt & Time;
+  "answer-not-yet-valid": SlotsAt & Time;
+  "answer-is-authority": SlotsAt & { readonly serialHex: string };
+  "answer-unmatched": SignedFile & { readonly isForCurrentKey: boolean };
+  "answers-differ": SlotsAt & { readonly other: { readonly path: string; readonly serialHex: string } };
+  "other-node": SignedFile & { readonly node: string };
+  "subject-differs": SlotsAt & { readonly expected: string };
+  "san-lost": SlotsAt & { readonly missing: readonly string[] };
+  "eku-lost": RefusalFields["san-lost"];
+  "ku-lost": RefusalFields["san-lost"];
+  /** Here and in `authority-key-here`, `address` is the stored certificate. */
+  "missing-not-requested": SlotsAt & { readonly path: string };
+  "authority-key-here": SlotsAt & Authority;
+}
+
+export type RefusalCode = keyof RefusalFields;
+
+/** One reason why nothing was planned or done. */
+export type Refusal<C extends RefusalCode = RefusalCode> = {
+  readonly [K in C]: RefusalFields[K] & {
+    readonly code: K;
+    /** Set if the control plane is stored in an API, where kubeadm and other commands of a node do not apply. */
+    readonly isInApi?: true;
+  };
+}[C];
+
+/** One function for each code. */
+export type RefusalTable<R, A extends readonly unknown[] = []> = {
+  readonly [K in RefusalCode]: (refusal: Refusal<K>, ...args: A) => R;
+};
+
+/** Calls the table's entry for the code of the refusal. */
+export function callForRefusal<R, A extends readonly unknown[], C extends RefusalCode>(
+  table: RefusalTable<R, A>,
+  refusal: Refusal<C>,
+  ...args: A
+): R {
+  return table[refusal.code](refusal, ...args);
+}
+
+/** Returns the names of the certificates, processes, nodes or etcd members that the refusal applies to. */
+export function refusedNames(refusal: Refusal): readonly string[] {
+  if ("slots" in refusal) return refusal.slots;
+  if ("nodes" in refusal) return refusal.nodes;
+  if ("subjects" in refusal) return refusal.subjects;
+  return refusal.missingMembers.map(({ name, host }) => (name === host ? host : `${name} (${host})`));
+}
+
+/** Returns one refusal for all the certificates or nodes that are refused for the same reason. */
 export function mergedRefusals(refusals: readonly Refusal[]): readonly Refusal[] {
   const groups = new Map<string, Refusal>();
   for (const refusal of refusals) {
-    const key = JSON.stringify({ ...refusal, slot: "" });
+    const key = JSON.stringify(withNames(refusal, []));
     const first = groups.get(key);
-    groups.set(key, first ? { ...first, slot: `${first.slot}, ${refusal.slot}` } : refusal);
+    groups.set(key, first ? withNames(first, [...refusedNames(first), ...refusedNames(refusal)]) : refusal);
   }
   return [...groups.values()];
+}
+
+function withNames(refusal: Refusal, names: readonly string[]): Refusal {
+  if ("slots" in refusal) return { ...refusal, slots: names };
+  if ("nodes" in refusal) return { ...refusal, nodes: names };
+  return "subjects" in refusal ? { ...refusal, subjects: names } : refusal;
 }

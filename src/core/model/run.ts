@@ -1,5 +1,5 @@
 // Runs: the journal's entries and what can be derived from them.
-import type { Refusal } from "./refusal.ts";
+import type { StoredRefusal } from "./encode-refusal.ts";
 import type { NodeName } from "./address.ts";
 import type { MinReady, ReadyCount } from "./readiness.ts";
 import type { SlotId } from "./inventory.ts";
@@ -94,7 +94,7 @@ export type JournalBody =
       readonly ticket: string | null;
       readonly reason: string | null;
       /** What spoke against the clock and was overruled (`--accept-clock`). */
-      readonly clock?: readonly Refusal[];
+      readonly clock?: readonly StoredRefusal[];
       readonly window?: ChangeWindow;
     }
   | { readonly type: "intent"; readonly step: string }
@@ -115,7 +115,7 @@ export type JournalBody =
   | {
       readonly type: "resumed";
       readonly actor: Actor;
-      readonly clock?: readonly Refusal[];
+      readonly clock?: readonly StoredRefusal[];
       /** Takes the place of the one before. */
       readonly window?: ChangeWindow;
       /** Takes the place of the plan's number of nodes; null waits for none. */

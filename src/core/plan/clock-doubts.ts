@@ -4,7 +4,7 @@ import type { ClockWitness } from "../model/clock.ts";
 import { assertNever } from "../model/errors.ts";
 import type { Refusal } from "../model/refusal.ts";
 import { type AuthorityFacts, type Facts, type SlotFacts, authorityOf } from "../policy/facts.ts";
-import { refusal } from "./refusals.ts";
+import { slotAt } from "./refusals.ts";
 
 /** Clocks of one cluster differ by less, and new certificates begin so much earlier than they are made. */
 const clockToleranceMs = 5 * 60_000;
@@ -15,21 +15,19 @@ export function clockDoubts(
   { node, at }: { readonly node: string; readonly at: number },
 ): readonly Refusal[] {
   return witnesses.flatMap((witness): readonly Refusal[] => {
-    const slot = node;
-    const detail = new Date(witness.at).toISOString();
     switch (witness.kind) {
       case "file": {
         if (witness.at <= at + clockToleranceMs) return [];
         const { node: own = node, path } = witness;
         const address = formatAddress(fileAddress(own, path));
-        return [{ code: "clock-behind-file", slot: own, address, detail }];
+        return [{ code: "clock-behind-file", nodes: [own], address, at: witness.at }];
       }
       case "run":
         if (witness.at <= at + clockToleranceMs) return [];
-        return [{ code: "clock-behind-run", slot, address: witness.run, detail }];
+        return [{ code: "clock-behind-run", nodes: [node], run: witness.run, at: witness.at }];
       case "peer":
         if (Math.abs(witness.at - witness.askedAt) <= clockToleranceMs) return [];
-        return [{ code: "clock-differs", slot, address: witness.endpoint, detail }];
+        return [{ code: "clock-differs", nodes: [node], url: witness.endpoint, at: witness.at }];
       // A machine may have been off: this is asked, not refused.
       case "unseen":
         return [];
@@ -49,9 +47,9 @@ export function clockRefusals(facts: Facts): readonly Refusal[] {
 
 /** Below a CA that is not valid yet nothing is valid, whichever clock was wrong. */
 function futureAuthorities({ authorities, at }: Facts): readonly Refusal[] {
-  return [...authorities.values()].flatMap(({ slot, signing }: AuthorityFacts) =>
+  return [...authorities.values()].flatMap(({ slot, signing }: AuthorityFacts): readonly Refusal[] =>
     signing !== null && signing.notBefore > at + clockToleranceMs
-      ? [refusal("clock-behind-certificate", slot, new Date(signing.notBefore).toISOString())]
+      ? [{ code: "clock-behind-certificate", ...slotAt(slot), at: signing.notBefore }]
       : [],
   );
 }
@@ -64,7 +62,7 @@ function futureLeafs(facts: Facts): readonly Refusal[] {
   });
   const [newest] = future.toSorted((a, b) => b.begins - a.begins);
   if (newest === undefined || future.length < 2) return [];
-  return [refusal("clock-behind-certificate", newest.slot.slot, new Date(newest.begins).toISOString())];
+  return [{ code: "clock-behind-certificate", ...slotAt(newest.slot.slot), at: newest.begins }];
 }
 
 /** Of a certificate whose issuer's key is on this node; everything else may come from another machine. */

@@ -2,13 +2,16 @@
 import { sha256Hex } from "../pki/fingerprints.ts";
 import type { Plan } from "../model/plan.ts";
 
+/** These fields are the same in memory and in a plan file. */
+type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
+
 /**
  * `sha256:` over the canonical JSON of everything a plan does or relies on. Not covered: the clock, the request, decisions, notices and
  * refusals, which are for people; the tool's version and the text of a built-in profile, which change with every update. What the profile decides is
  * said by steps and guards; its id stays, since a run looks for processes by it. The definition of a profile file is covered for the same
  * reason. Steps that an earlier tool would misread need another `format`.
  */
-export function digestOfPlan(plan: Omit<Plan, "digest">): string {
+export function digestOfPlan(plan: Omit<Covered, "digest">): string {
   const { format, root, profile, guards, phases, nodes, manual } = plan;
   const { id, definition } = profile;
   return digestOf({ format, root, profile: { id, definition }, guards, phases, nodes, manual });
@@ -18,7 +21,7 @@ export function digestOfPlan(plan: Omit<Plan, "digest">): string {
  * Whether the digest in a plan is that of its content. Up to 0.1.0 it covered the tool's version and the whole profile, and what it
  * was given for then holds as it is. No plan can borrow the digest of another: the older content always has a `toolVersion`, the newer never.
  */
-export function isIntact(plan: Plan): boolean {
+export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
   const { format, toolVersion, root, profile, guards, phases, nodes, manual } = plan;
   if (typeof toolVersion !== "string") return false;

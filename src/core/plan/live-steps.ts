@@ -206,9 +206,8 @@ function snapshotRefusals(
   const end = stored.certificate.state === "present" ? stored.certificate.value.leaf.notAfter : null;
   if (client !== null && (!isStored || (end !== null && end > facts.at))) return [];
   const address = authority === null ? id : formatAddress(authority.slot.key);
-  const detail = end === null ? "" : new Date(end).toISOString();
   const runs = { through: seen.through, ...(seen.container && { container: seen.container }) };
-  return [{ code: "snapshot-impossible", slot: id, address, detail, process: runs }];
+  return [{ code: "snapshot-impossible", slots: [id], address, clientExpiredAt: end, process: runs }];
 }
 
 function isKnown(restarts: readonly RestartDecision[], { consumer }: ProcessSlot): boolean {

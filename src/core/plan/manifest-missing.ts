@@ -35,7 +35,7 @@ export function returnedManifests({ movedManifests = [] }: Pick<Facts, "movedMan
 
 /**
  * What lies nowhere cannot be put back, and an API server that does not answer will not come back without it. One that answers has its etcd,
- * in whatever way that is started. `address` is where the kubelet looks for it, `detail` the process.
+ * in whatever way that is started.
  */
 export function manifestRefusals({ inventory }: Facts, live: readonly LiveFacts[]): readonly Refusal[] {
   return live.flatMap(({ inventory: { node }, processes }) => {
@@ -43,7 +43,7 @@ export function manifestRefusals({ inventory }: Facts, live: readonly LiveFacts[
     if (state === "running" && ailment === null) return [];
     const { missingManifests = [] } = inventory.nodes.find((one) => one.node === node) ?? {};
     return missingManifests.flatMap(({ component, manifest, found }): readonly Refusal[] =>
-      found === null ? [{ code: "manifest-missing", slot: node, address: manifest, detail: component }] : [],
+      found === null ? [{ code: "manifest-missing", nodes: [node], path: manifest, component }] : [],
     );
   });
 }

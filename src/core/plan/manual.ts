@@ -55,13 +55,14 @@ export function platformNotices(facts: Facts, renewed: readonly SlotFacts[]): re
   ];
 }
 
-/** The detail is the version that the operator said, or empty; the address the file that shows it, or empty. */
+/** Refuses nodes whose platform is absent or too old. */
 export function platformRefusals(facts: Facts): readonly Refusal[] {
   return facts.inventory.nodes.flatMap(({ node, platform }): readonly Refusal[] => {
     const why = platform?.leftAlone;
     if (platform === undefined || why == null) return [];
-    if (why.code === "no-marks")
-      return [{ code: "platform-not-here", slot: node, address: "", detail: platform.id }];
-    return [{ code: "platform-too-old", slot: node, address: why.path ?? "", detail: why.version ?? "" }];
+    if (why.code === "no-marks") return [{ code: "platform-not-here", nodes: [node], platform: platform.id }];
+    return [
+      { code: "platform-too-old", nodes: [node], path: why.path ?? null, version: why.version ?? null },
+    ];
   });
 }

@@ -7,7 +7,6 @@ import { isUnreadableForUs } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
-import { decodeRefusal } from "../model/decode-refusal.ts";
 import type { Refusal } from "../model/refusal.ts";
 
 export interface Situation {
@@ -132,8 +131,7 @@ function namesStep({ findings, withinSeconds, plan }: Known): NextStep | null {
 }
 
 function namesOldCopy(refusal: Refusal): boolean {
-  const data = decodeRefusal(refusal);
-  return "oldCopy" in data && data.oldCopy !== null;
+  return refusal.code === "authority-missing" && refusal.oldCopy !== null;
 }
 
 function firstCritical(findings: readonly AnyFinding[]): NextStep {

@@ -33,8 +33,8 @@ export function lackingNotices(facts: Facts, part: ManyPart): readonly Notice[] 
   ];
 }
 
-function isKeyAbsent({ code }: Refusal): boolean {
-  return code === "authority-key-absent";
+function isKeyAbsent(refusal: Refusal): refusal is Refusal<"authority-key-absent"> {
+  return refusal.code === "authority-key-absent";
 }
 
 function lacksManager(facts: Facts, part: ManyPart): boolean {

@@ -30,7 +30,7 @@ export function notStartable({
   readonly workload?: string | undefined;
   readonly why: NotStartable;
 }): Refusal {
-  return { code: "process-not-startable", slot: `${node}/${consumer}`, address: workload, detail: why };
+  return { code: "process-not-startable", slots: [`${node}/${consumer}`], subject: workload, because: why };
 }
 
 /** What is started from a record of ours: the operator should know the command line, it may be an old one. */

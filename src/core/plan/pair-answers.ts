@@ -1,6 +1,6 @@
 // Answers of a CA elsewhere, paired with the requests that wait for them: by public key, whatever the files are called.
 import { type NodeName, formatAddress } from "../model/address.ts";
-import type { Refusal, RefusalCode } from "../model/refusal.ts";
+import type { Refusal, SlotsAt } from "../model/refusal.ts";
 import { type SlotId, isIssued } from "../model/inventory.ts";
 import type { PendingRequest } from "../model/pending.ts";
 import type { Notice } from "../model/notice.ts";
@@ -151,8 +151,8 @@ function judge(
   if (!answer) return { waiting, found: false, install: null, refusals: [] };
   const { slot, asked, pending } = waiting;
   if (second) {
-    const detail = `${second.file.address.path}, ${second.certificate.serialHex}`;
-    const differ = refuseAnswer("answers-differ", slot, answer, detail);
+    const other = { path: second.file.address.path, serialHex: second.certificate.serialHex };
+    const differ: Refusal = { code: "answers-differ", ...answerFor(slot, answer), other };
     return { waiting, found: true, install: null, refusals: [differ] };
   }
   const verdict = judgeAnswer(facts, { slot, asked, answer, intermediates: strangers });
@@ -169,9 +169,9 @@ function otherNode({ certificate, file }: Answer, { elsewhere }: Answers): reado
   return [
     {
       code: "other-node",
-      slot: subjectText(certificate),
+      subjects: [subjectText(certificate)],
       address: formatAddress(file.address),
-      detail: other.node,
+      node: other.node,
     },
   ];
 }
@@ -230,7 +230,9 @@ function nothingMatches(notices: readonly Notice[]): readonly Refusal[] {
   return notices.flatMap((notice): readonly Refusal[] => {
     if (notice.code !== "answer-unmatched" || notice.because === "in-place") return [];
     const { subject, address, because } = notice;
-    return [{ code: "answer-unmatched", slot: subject, address, detail: because }];
+    return [
+      { code: "answer-unmatched", subjects: [subject], address, isForCurrentKey: because === "present-key" },
+    ];
   });
 }
 
@@ -251,10 +253,16 @@ export type Verdict =
 function judgeAnswer(facts: Facts, judged: AnswerToJudge): Verdict {
   const { slot, asked, answer, intermediates } = judged;
   const { certificate } = answer;
-  const own = [
+  const own: readonly Refusal[] = [
     ...timeRefusals(facts, slot, answer),
     ...(basicConstraints(certificate)?.isCa === true
-      ? [refuseAnswer("answer-is-authority", slot, answer, certificate.serialHex)]
+      ? [
+          {
+            code: "answer-is-authority" as const,
+            ...answerFor(slot, answer),
+            serialHex: certificate.serialHex,
+          },
+        ]
       : []),
     ...identityRefusals(slot, lostFrom(facts, slot, { asked, found: certificate }), answer),
   ];
@@ -268,14 +276,14 @@ function judgeAnswer(facts: Facts, judged: AnswerToJudge): Verdict {
   return { chain, anchor };
 }
 
-function refuseAnswer(code: RefusalCode, { slot }: SlotFacts, { file }: Answer, detail: string): Refusal {
-  return { code, slot: slot.id, address: formatAddress(file.address), detail };
+function answerFor({ slot }: SlotFacts, { file }: Answer): SlotsAt {
+  return { slots: [slot.id], address: formatAddress(file.address) };
 }
 
 function timeRefusals({ at }: Facts, slot: SlotFacts, answer: Answer): readonly Refusal[] {
   const { notBefore, notAfter } = answer.certificate;
-  const refuse = (code: RefusalCode, ms: number): readonly Refusal[] => [
-    refuseAnswer(code, slot, answer, new Date(ms).toISOString()),
+  const refuse = (code: "answer-expired" | "answer-not-yet-valid", time: number): readonly Refusal[] => [
+    { code, ...answerFor(slot, answer), at: time },
   ];
   if (isExpired(answer.certificate, at)) return refuse("answer-expired", notAfter);
   return isNotYetValid(answer.certificate, at) ? refuse("answer-not-yet-valid", notBefore) : [];
@@ -286,9 +294,11 @@ function identityRefusals(
   lost: LostIdentity | AppError,
   answer: Answer,
 ): readonly Refusal[] {
-  if (isAppError(lost)) return [refuseAnswer("subject-differs", slot, answer, lost.code)];
-  const listed = (code: RefusalCode, values: readonly string[]): readonly Refusal[] =>
-    values.length === 0 ? [] : [refuseAnswer(code, slot, answer, values.join(", "))];
+  if (isAppError(lost)) return [{ code: "subject-differs", ...answerFor(slot, answer), expected: lost.code }];
+  const listed = (
+    code: "san-lost" | "eku-lost" | "ku-lost",
+    missing: readonly string[],
+  ): readonly Refusal[] => (missing.length === 0 ? [] : [{ code, ...answerFor(slot, answer), missing }]);
   return [
     ...subjectRefusals(slot, answer, lost),
     ...listed("san-lost", lost.sans),
@@ -326,8 +336,15 @@ function subjectRefusals(slot: SlotFacts, answer: Answer, { subject }: LostIdent
   const name = commonName(parseName(answer.certificate.subjectDer)) ?? "";
   const isOther = slot.slot.sharing === "per-node" && isOtherNode(slot, name);
   return isOther
-    ? [refuseAnswer("other-node", slot, answer, name)]
-    : [refuseAnswer("subject-differs", slot, answer, subject.asked)];
+    ? [
+        {
+          code: "other-node",
+          subjects: [slot.slot.id],
+          address: formatAddress(answer.file.address),
+          node: name,
+        },
+      ]
+    : [{ code: "subject-differs", ...answerFor(slot, answer), expected: subject.asked }];
 }
 
 /** The same kind of name with another node in it: etcd members are called like their node, kubelets `system:node:` and the node. */
@@ -358,9 +375,9 @@ function chainRefusals(
   if (result.ok || result.at === answer.certificate) {
     return result.ok || result.reason !== "unhandled-critical-extension"
       ? []
-      : [refuseAnswer("answer-not-signed", slot, answer, result.reason)];
+      : [{ code: "answer-not-signed", ...answerFor(slot, answer), reason: result.reason }];
   }
   const authority = authorityOf(facts, slot.slot);
   const name = authority === null ? "" : authority.slot.certificate.path;
-  return [refuseAnswer("answer-not-signed", slot, answer, `${name}: ${result.reason}`)];
+  return [{ code: "answer-not-signed", ...answerFor(slot, answer), reason: `${name}: ${result.reason}` }];
 }

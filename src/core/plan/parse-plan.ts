@@ -1,4 +1,6 @@
 // A saved plan, read back. Its digest is what protects it: the shape is checked far enough to compute one.
+import { decodePlan } from "../model/decode-refusal.ts";
+import type { StoredPlan } from "../model/encode-records.ts";
 import type { Reason } from "../model/reasons.ts";
 import { AppError } from "../model/errors.ts";
 import type { Plan } from "../model/plan.ts";
@@ -25,8 +27,8 @@ export function parsePlan(path: string, bytes: Uint8Array): Plan {
     ...["profile", "request"].filter((name) => !isObject(data[name])),
   ];
   if (lacking.length > 0) fail(`${lacking[0]} is missing`);
-  const plan = data as unknown as Plan;
-  return isIntact(plan) ? plan : fail("the digest is not that of the content");
+  const plan = data as unknown as StoredPlan;
+  return isIntact(plan) ? decodePlan(plan) : fail("the digest is not that of the content");
 }
 
 function parseJson(bytes: Uint8Array): unknown {

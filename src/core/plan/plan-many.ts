@@ -192,12 +192,15 @@ function noticesOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase[
 }
 
 /** Of a node that cannot be worked on. */
-export function unreachable({ node, reason, error }: ManyPart["unreachable"][number]): Refusal {
-  const refusal = { code: "node-unreachable" as const, slot: node, address: "", detail: reason };
+export function unreachable({
+  node,
+  reason,
+  error,
+}: ManyPart["unreachable"][number]): Refusal<"node-unreachable"> {
+  const refusal = { code: "node-unreachable" as const, nodes: [node], reason, canBeSkipped: true };
   return error === undefined ? refusal : { ...refusal, error };
 }
 
-/** The detail of an outage is `NEEDED/VOTERS`. */
 function refusalsOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase[]): readonly Refusal[] {
   const { members } = cluster;
   const stopped = part.acceptOutage ? [] : outageMembers(phases, { members, part });
@@ -206,7 +209,7 @@ function refusalsOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase
   const isNeeded = lost.length > 0;
   const outside = phases.length > 0 && !isNeeded ? membersMissing(part) : [];
   const away = [
-    ...missing.map((each) => ({ ...unreachable(each), ...(isNeeded ? { address: "etcd" } : {}) })),
+    ...missing.map((each) => ({ ...unreachable(each), canBeSkipped: !isNeeded })),
     ...lost,
     ...outside,
   ];
@@ -215,9 +218,9 @@ function refusalsOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase
     ...away,
     {
       code: "outage-not-accepted",
-      slot: stopped.map((node) => `${node}/etcd`).join(", "),
-      address: "",
-      detail: `${quorumOf(members.length)}/${members.length}`,
+      slots: stopped.map((node) => `${node}/etcd`),
+      needed: quorumOf(members.length),
+      voters: members.length,
     },
   ];
 }

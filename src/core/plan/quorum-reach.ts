@@ -7,8 +7,7 @@ import type { ManyPart } from "./arrange.ts";
 
 /**
  * A refusal when they are not: every certificate would be renewed, nothing would answer, and the run could neither go on nor be of any use.
- * `slot` names who is missing, `address` who is there, `detail` is `NEEDED/VOTERS`. Who says that etcd runs on the others all the same is
- * believed (`--accept-outage`).
+ * With `--accept-outage` the operator states that etcd is running on the other nodes.
  */
 export function quorumReach({ order, acceptOutage }: PlanCluster, part: ManyPart): readonly Refusal[] {
   const hosts = part.live.filter(({ inventory }) => inventory.etcd !== null);
@@ -27,9 +26,10 @@ export function quorumReach({ order, acceptOutage }: PlanCluster, part: ManyPart
   return [
     {
       code: "quorum-out-of-reach",
-      slot: away.map(({ node }) => node).join(", "),
-      address: hosts.map(({ inventory }) => inventory.node).join(", "),
-      detail: `${needed}/${voters}`,
+      nodes: away.map(({ node }) => node),
+      coveredNodes: hosts.map(({ inventory }) => inventory.node),
+      needed,
+      voters,
     },
   ];
 }
@@ -47,9 +47,10 @@ export function membersMissing({
   return [
     {
       code: "members-missing",
-      slot: missing.map(({ name, host }) => (name === host ? host : `${name} (${host})`)).join(", "),
-      address: hosts.map(({ inventory }) => inventory.node).join(", "),
-      detail: `${needed}/${voters}`,
+      missingMembers: missing.map(({ name, host }) => ({ name, host })),
+      coveredNodes: hosts.map(({ inventory }) => inventory.node),
+      needed,
+      voters,
     },
   ];
 }

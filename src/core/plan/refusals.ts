@@ -2,7 +2,7 @@
 import { apiFlag } from "../model/profile-ref.ts";
 import type { Reason } from "../model/reasons.ts";
 import { formatAddress } from "../model/address.ts";
-import type { Refusal, RefusalCode } from "../model/refusal.ts";
+import type { Refusal, SlotsAt } from "../model/refusal.ts";
 import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { Certificate } from "../pki/certificate.ts";
@@ -51,37 +51,41 @@ export function refusalsOf(
 
 /** Below several CAs the one that ends first says what fits all of them. */
 function withOneLimit(refusals: readonly Refusal[]): readonly Refusal[] {
-  const atMostDays = Math.min(...refusals.flatMap((each) => each.atMostDays ?? []));
-  return refusals.map((each) => (each.atMostDays === undefined ? each : { ...each, atMostDays }));
+  const atMostDays = Math.min(
+    ...refusals.flatMap((each) => (each.code === "outlives-authority" ? (each.atMostDays ?? []) : [])),
+  );
+  return refusals.map((each) => (each.code === "outlives-authority" ? { ...each, atMostDays } : each));
 }
 
-export function refusal(
-  code: RefusalCode,
-  slot: SlotFacts["slot"] | AuthorityFacts["slot"],
-  detail: string,
-  address?: string,
-): Refusal {
+/** Returns the fields that name the slot in a refusal. `address` defaults to the file of its certificate. */
+export function slotAt(slot: SlotFacts["slot"] | AuthorityFacts["slot"], address?: string): SlotsAt {
   const own =
     "holder" in slot
       ? slot.holder.form === "kubeconfig"
         ? slot.holder.file
         : slot.holder.certificate
       : slot.certificate;
-  return { code, slot: slot.id, address: address ?? formatAddress(own), detail };
+  return { slots: [slot.id], address: address ?? formatAddress(own) };
 }
 
 /** What the operator named is done or refused, never silently left out. */
 function namedButImpossible(facts: Facts, request: RenewRequest): readonly Refusal[] {
   const authorities = [...facts.authorities.values()]
     .filter(({ slot }) => request.names.includes(slot.name))
-    .map(({ slot }) => refusal("authority-not-renewable", slot, slot.name));
+    .map(({ slot }): Refusal => ({
+      code: "authority-not-renewable",
+      ...slotAt(slot),
+      name: slot.name,
+      isServiceAccountKey: false,
+    }));
   const pairs = facts.keyPairs
     .filter(({ slot }) => request.names.includes(slot.name))
     .map(({ slot }): Refusal => ({
       code: "authority-not-renewable",
-      slot: slot.id,
+      slots: [slot.id],
       address: formatAddress(slot.privateKey),
-      detail: slot.name,
+      name: slot.name,
+      isServiceAccountKey: true,
     }));
   const slots = [...facts.slots.values()]
     .filter(({ slot }) => isNamed(slot, request))
@@ -96,25 +100,39 @@ function impossible(facts: Facts, slot: SlotFacts, request: RenewRequest): reado
     if (decideMissing(facts, slot, { request, isAsked: true }).action === "renew") return [];
     const isOurs = isIssued(slot.slot);
     const code = stored.state === "broken" && isOurs ? "certificate-damaged" : "certificate-not-usable";
-    return [refusal(code, slot.slot, damageOf(stored))];
+    return [{ code, ...slotAt(slot.slot), reason: damageOf(stored) }];
   }
   const reason = noTemplate(facts, slot, stored.value) ?? noTemplateNow(facts, slot, request);
-  if (reason !== null && isIssued(slot.slot)) return [refusal("certificate-not-usable", slot.slot, reason)];
+  if (reason !== null && isIssued(slot.slot))
+    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason }];
   if (slot.slot.management === "copy" && !originalOf(facts, slot)) {
     const hidden = hiddenOriginal(facts, slot);
     const why: Reason =
       hidden === null
         ? "no certificate of this node is its original"
         : `its original ${hidden.slot.name} cannot be read`;
-    return [refusal("certificate-not-usable", slot.slot, why)];
+    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: why }];
   }
   const authority = authorityOf(facts, slot.slot);
   if (authority && isExternallyManaged(authority)) {
-    return [refusal("externally-managed", slot.slot, authority.slot.name, formatAddress(authority.slot.key))];
+    return [
+      {
+        code: "externally-managed",
+        ...slotAt(slot.slot, formatAddress(authority.slot.key)),
+        authority: authority.slot.name,
+      },
+    ];
   }
   if (slot.slot.management !== "observe") return [];
-  if (slot.slot.isRotatedByKubelet) return [refusal("kubelet-managed", slot.slot, slot.slot.name)];
-  return [refusal("renewed-elsewhere", slot.slot, ownerWay(facts.inventory, slot.slot.node))];
+  if (slot.slot.isRotatedByKubelet)
+    return [{ code: "kubelet-managed", ...slotAt(slot.slot), name: slot.slot.name }];
+  return [
+    {
+      code: "renewed-elsewhere",
+      ...slotAt(slot.slot),
+      procedure: ownerWay(facts.inventory, slot.slot.node) || null,
+    },
+  ];
 }
 
 /** What `select` left missing although it was named; a missing authority has a refusal of its own. */
@@ -124,11 +142,17 @@ function impossibleToMake(facts: Facts, slot: SlotFacts, request: RenewRequest):
   const [reason] = decision?.action === "keep" ? decision.reasons : [];
   const authority = authorityOf(facts, slot.slot);
   if (reason?.code === "externally-managed" && authority)
-    return [refusal("externally-managed", slot.slot, authority.slot.name, formatAddress(authority.slot.key))];
+    return [
+      {
+        code: "externally-managed",
+        ...slotAt(slot.slot, formatAddress(authority.slot.key)),
+        authority: authority.slot.name,
+      },
+    ];
   if (reason?.code === "authority-missing" && authority) return missingAuthority(authority, reason.found);
   const { certificate } = slot;
   const path = certificate.state === "missing" ? certificate.address.path : slot.slot.name;
-  return [refusal("missing-not-recreated", slot.slot, path)];
+  return [{ code: "missing-not-recreated", ...slotAt(slot.slot), path }];
 }
 
 /** Marks the refusals of a control plane in an API, so that their advice names no command of a node. */
@@ -145,9 +169,11 @@ export function linkRefusals(
       (object) =>
         object.linkLeavesTree && !request.allowLinksTo.some((prefix) => isBelow(object.link ?? "", prefix)),
     )
-    .map((object) =>
-      refusal("link-leaves-tree", slot.slot, object.link ?? "", formatAddress(object.address)),
-    );
+    .map((object): Refusal => ({
+      code: "link-leaves-tree",
+      ...slotAt(slot.slot, formatAddress(object.address)),
+      target: object.link ?? "",
+    }));
 }
 
 function isBelow(path: string, prefix: string): boolean {
@@ -158,7 +184,13 @@ function isBelow(path: string, prefix: string): boolean {
 export function renewalRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const authority = authorityOf(facts, slot.slot);
   if (!authority && slot.slot.isSelfSigned !== true)
-    return [refusal("authority-not-usable", slot.slot, "no authority is known for it" satisfies Reason)];
+    return [
+      {
+        code: "authority-not-usable",
+        ...slotAt(slot.slot),
+        reason: "no authority is known for it" satisfies Reason,
+      },
+    ];
   return [
     ...(authority ? authorityRefusals(facts, slot, authority, request) : []),
     ...keyRefusals(slot, request),
@@ -173,35 +205,60 @@ function authorityRefusals(
   request: RenewRequest,
 ): readonly Refusal[] {
   const { certificate, key, signing, toBeMade } = authority;
-  const at = formatAddress(authority.slot.certificate);
-  if (toBeMade) return outlives(facts, slot, { notAfter: toBeMade.notAfter, at, request });
+  const address = formatAddress(authority.slot.certificate);
+  if (toBeMade) return outlives(facts, slot, { notAfter: toBeMade.notAfter, address, request });
   const keyAt = formatAddress(authority.slot.key);
   if (certificate.state !== "present" || !signing) {
-    return [refusal("authority-not-usable", slot.slot, `${authority.slot.name}: ${certificate.state}`, at)];
+    return [
+      {
+        code: "authority-not-usable",
+        ...slotAt(slot.slot, address),
+        reason: `${authority.slot.name}: ${certificate.state}`,
+      },
+    ];
   }
   const unable = cannotSign(signing);
   if (unable !== null)
-    return [refusal("authority-not-usable", slot.slot, `${authority.slot.name}: ${unable}`, at)];
+    return [
+      {
+        code: "authority-not-usable",
+        ...slotAt(slot.slot, address),
+        reason: `${authority.slot.name}: ${unable}`,
+      },
+    ];
   if (isExpired(signing, facts.at)) {
-    const ended = refusal("authority-expired", slot.slot, new Date(signing.notAfter).toISOString(), at);
     const members = membersExpiredApart(facts);
     const authorities = endingAuthorities(facts, request);
-    return [{ ...ended, authorities, ...(members === null ? {} : { members }) }];
+    return [
+      {
+        code: "authority-expired",
+        ...slotAt(slot.slot, address),
+        at: signing.notAfter,
+        authorities,
+        ...(members === null ? {} : { members }),
+      },
+    ];
   }
   if (endsWithin(signing, facts.at, request.withinSeconds * 1000)) {
-    const ending = refusal("authority-ending", slot.slot, new Date(signing.notAfter).toISOString(), at);
-    return [{ ...ending, authorities: endingAuthorities(facts, request) }];
+    const authorities = endingAuthorities(facts, request);
+    return [{ code: "authority-ending", ...slotAt(slot.slot, address), at: signing.notAfter, authorities }];
   }
-  const tooLong = outlives(facts, slot, { notAfter: signing.notAfter, at, request });
+  const tooLong = outlives(facts, slot, { notAfter: signing.notAfter, address, request });
   if (tooLong.length > 0) return tooLong;
   if (key.state !== "present") {
     if (key.state === "broken" && key.fault === "encrypted")
-      return [refusal("key-encrypted", slot.slot, key.reason, keyAt)];
-    return [refusal("authority-not-usable", slot.slot, `${authority.slot.name} key: ${key.state}`, keyAt)];
+      return [{ code: "key-encrypted", ...slotAt(slot.slot, keyAt), format: key.reason }];
+    return [
+      {
+        code: "authority-not-usable",
+        ...slotAt(slot.slot, keyAt),
+        reason: `${authority.slot.name} key: ${key.state}`,
+      },
+    ];
   }
   return hasMatchingKey(signing, key)
     ? []
-    : [refusal("authority-key-mismatch", slot.slot, authority.slot.name, keyAt)];
+    : [{ code: "authority-key-mismatch", ...slotAt(slot.slot, keyAt), authority: authority.slot.name }];
 }
 
 /** One command renews all of them, with what hangs on each. */
@@ -218,13 +275,13 @@ function outlives(
   { slot }: SlotFacts,
   {
     notAfter,
-    at,
+    address,
     request,
-  }: { readonly notAfter: number; readonly at: string; readonly request: RenewRequest },
+  }: { readonly notAfter: number; readonly address: string; readonly request: RenewRequest },
 ): readonly Refusal[] {
   if (!request.validityIsExplicit || facts.at + request.validitySeconds * 1000 <= notAfter) return [];
   const atMostDays = Math.floor((notAfter - facts.at) / 86_400_000);
-  return [{ ...refusal("outlives-authority", slot, new Date(notAfter).toISOString(), at), atMostDays }];
+  return [{ code: "outlives-authority", ...slotAt(slot, address), at: notAfter, atMostDays }];
 }
 
 /** What `renewCertificate` would refuse at signing time; a version 1 root could not say CA:TRUE. */
@@ -247,7 +304,13 @@ export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewR
       formatAddress(its.certificate) !== certificate,
   );
   return other
-    ? [refusal("key-not-usable", slot.slot, `${other.slot.name} uses the same key; keep it: --keep-key`, key)]
+    ? [
+        {
+          code: "key-not-usable",
+          ...slotAt(slot.slot, key),
+          reason: `${other.slot.name} uses the same key; keep it: --keep-key`,
+        },
+      ]
     : [];
 }
 
@@ -256,24 +319,23 @@ export function keyRefusals(slot: SlotFacts, request: RenewRequest): readonly Re
   // A missing certificate is recreated with a new key.
   if (certificate.state === "missing" && slot.slot.signsTokens === true) {
     const reason: Reason = "it signs service-account tokens, and its certificate is missing";
-    return [refusal("key-not-usable", slot.slot, reason, tokenKeyAddress(slot))];
+    return [{ code: "key-not-usable", ...slotAt(slot.slot, tokenKeyAddress(slot)), reason }];
   }
   if (certificate.state !== "present") return [];
   if (key.state === "broken" && key.fault === "encrypted") {
-    return [refusal("key-encrypted", slot.slot, key.reason, formatAddress(key.address))];
+    return [{ code: "key-encrypted", ...slotAt(slot.slot, formatAddress(key.address)), format: key.reason }];
   }
   if (!keepsKey(slot.slot, request)) return [];
   if (key.state !== "present")
-    return [refusal("key-not-usable", slot.slot, key.state, formatAddress(key.address))];
+    return [{ code: "key-not-usable", ...slotAt(slot.slot, formatAddress(key.address)), reason: key.state }];
   return hasMatchingKey(certificate.value.leaf, key)
     ? []
     : [
-        refusal(
-          "key-not-usable",
-          slot.slot,
-          "it does not belong to the certificate" satisfies Reason,
-          formatAddress(key.value.address),
-        ),
+        {
+          code: "key-not-usable",
+          ...slotAt(slot.slot, formatAddress(key.value.address)),
+          reason: "it does not belong to the certificate" satisfies Reason,
+        },
       ];
 }
 

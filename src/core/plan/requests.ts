@@ -12,7 +12,7 @@ import { namesToAdd, pkiCorrection, withCorrection } from "./corrected.ts";
 import { noTemplateNow } from "./no-template.ts";
 import {
   keyRefusals,
-  refusal,
+  slotAt,
   refusalsOf,
   sharedKeyRefusals,
   tokenKeyAddress,
@@ -71,12 +71,12 @@ export function wantedRequests(facts: Facts, request: RenewRequest): WantedReque
 function tokenKeyRefusals(slot: SlotFacts, { keepKey }: RenewRequest): readonly Refusal[] {
   if (slot.slot.signsTokens !== true || keepKey) return [];
   const reason: Reason = "it signs service-account tokens; keep it: --keep-key";
-  return [refusal("key-not-usable", slot.slot, reason, tokenKeyAddress(slot))];
+  return [{ code: "key-not-usable", ...slotAt(slot.slot, tokenKeyAddress(slot)), reason }];
 }
 
 function namedButMissing({ slot, certificate }: SlotFacts, request: RenewRequest): readonly Refusal[] {
   if (certificate.state !== "missing" || !isNamed(slot, request)) return [];
-  return [refusal("missing-not-requested", slot, certificate.address.path)];
+  return [{ code: "missing-not-requested", ...slotAt(slot), path: certificate.address.path }];
 }
 
 /** Two slots in one file are one request. */
@@ -92,13 +92,13 @@ function namedWithKeyHere(facts: Facts, request: RenewRequest): readonly Refusal
     const authority = authorityOf(facts, slot.slot);
     const isOurs = isIssued(slot.slot);
     if (!isOurs || !isNamed(slot.slot, request) || !authority || isExternallyManaged(authority)) return [];
-    return [refusal("authority-key-here", slot.slot, authority.slot.name)];
+    return [{ code: "authority-key-here", ...slotAt(slot.slot), authority: authority.slot.name }];
   });
 }
 
 function templateRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const reason = noTemplateNow(facts, slot, request);
-  return reason === null ? [] : [refusal("certificate-not-usable", slot.slot, reason)];
+  return reason === null ? [] : [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason }];
 }
 
 function wantedFor(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Wanted[] {

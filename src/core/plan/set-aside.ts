@@ -1,5 +1,5 @@
 // Whatever is due, less what cannot be signed: one bad CA or one encrypted key must not hold up the other certificates.
-import type { Refusal, RefusalCode } from "../model/refusal.ts";
+import type { Refusal } from "../model/refusal.ts";
 import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { Facts } from "../policy/facts.ts";
@@ -7,13 +7,15 @@ import { isDefaultSelection } from "./named.ts";
 import { renewalRefusals } from "./refusals.ts";
 
 /** Faults of what lies on the disk. What an option of the call brought about, or would cure, refuses the plan as ever. */
-const ofTheDisk: ReadonlySet<RefusalCode> = new Set([
+const ofTheDisk = [
   "authority-not-usable",
   "authority-key-mismatch",
   "authority-expired",
   "authority-ending",
   "key-encrypted",
-]);
+] as const;
+
+type Fault = Refusal<(typeof ofTheDisk)[number]>;
 
 /**
  * In the default selection renewals that would be refused for such a fault are kept, with the refusal as their reason. All
@@ -27,7 +29,7 @@ export function setAside(
 ): readonly Decision[] {
   if (!isDefaultSelection(request)) return decisions;
   const renewed = decisions.filter(({ action }) => action === "renew").map(({ slot }) => slot);
-  const faults = new Map<string, Refusal>();
+  const faults = new Map<string, Fault>();
   for (const id of renewed) {
     const fault = faultOf(facts, id, request);
     if (fault) faults.set(placeOf(facts, id), fault);
@@ -40,15 +42,15 @@ export function setAside(
     return {
       slot: decision.slot,
       action: "keep",
-      reasons: [{ code: "refused", refusal: { ...refusal, slot: decision.slot } }],
+      reasons: [{ code: "refused", refusal: { ...refusal, slots: [decision.slot] } }],
     };
   });
 }
 
-function faultOf(facts: Facts, id: string, request: RenewRequest): Refusal | undefined {
+function faultOf(facts: Facts, id: string, request: RenewRequest): Fault | undefined {
   const slot = facts.slots.get(id);
   const refusals = slot ? renewalRefusals(facts, slot, request) : [];
-  return refusals.find(({ code }) => ofTheDisk.has(code));
+  return refusals.find((refusal): refusal is Fault => ofTheDisk.some((code) => code === refusal.code));
 }
 
 /** Two slots in one place (etcd that serves clients and peers with one pair) are one renewal. */

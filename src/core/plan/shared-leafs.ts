@@ -3,7 +3,7 @@ import type { Decision } from "../model/decision.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 import type { Refusal } from "../model/refusal.ts";
-import { refusal } from "./refusals.ts";
+import { slotAt } from "./refusals.ts";
 import { isOneWith } from "../policy/shared-certificates.ts";
 
 /** Who shares a certificate that is renewed gets the new one, due or not. */
@@ -36,7 +36,9 @@ export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): 
     const isOut =
       certificate.state === "unreadable" &&
       renewed.some((one) => one !== undefined && isOneWith(facts.authorities, one, slot));
-    return isOut ? [refusal("certificate-not-usable", slot.slot, certificate.reason)] : [];
+    return isOut
+      ? [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: certificate.reason }]
+      : [];
   });
 }
 

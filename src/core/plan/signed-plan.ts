@@ -11,7 +11,7 @@ import { authorityOf, type Facts, type ObjectFacts, type SlotFacts } from "../po
 import { withCorrection } from "./corrected.ts";
 import { subjectText } from "./identity-lost.ts";
 import type { Answer, Install, Pairing } from "./pair-answers.ts";
-import { keyRefusals, linkRefusals, refusal, sharedKeyRefusals } from "./refusals.ts";
+import { keyRefusals, linkRefusals, slotAt, sharedKeyRefusals } from "./refusals.ts";
 import { decideCopy, sharingFiles } from "./select.ts";
 
 /** Slots with an answer are renewed, their copies follow, nothing else is touched. */
@@ -82,9 +82,9 @@ export function signedRefusals(
 function placeRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { certificate } = slot;
   if (certificate.state === "missing")
-    return [refusal("missing-not-requested", slot.slot, certificate.address.path)];
+    return [{ code: "missing-not-requested", ...slotAt(slot.slot), path: certificate.address.path }];
   if (certificate.state !== "present")
-    return [refusal("certificate-not-usable", slot.slot, certificate.reason)];
+    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: certificate.reason }];
   return [...keyRefusals(slot, request), ...sharedKeyRefusals(facts, slot, request)];
 }
 

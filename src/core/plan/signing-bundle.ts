@@ -39,5 +39,5 @@ export function signingRefusals(
     .find(({ address }) => address.node === node && address.path === bundle.file)?.mtimeMs;
   const hasStarted = running?.state === "running" && (running.startedAt ?? 0) > (written ?? Infinity);
   if (hasStarted) return [];
-  return [{ code: "signing-bundle", slot: `${node}/${consumer}`, address: "", detail: "", bundle }];
+  return [{ code: "signing-bundle", slots: [`${node}/${consumer}`], bundle }];
 }

@@ -1,4 +1,5 @@
 // How much room a run may take where its state lies: an upper bound, made from the plan before anything is written.
+import { encodePlan } from "../model/encode-records.ts";
 import { parseAddress } from "../model/address.ts";
 import type { Plan } from "../model/plan.ts";
 import { allSteps, swapSteps } from "./steps.ts";
@@ -41,7 +42,7 @@ export function stateNeedOf(
     return [size, size + growthBytes];
   });
   const folders = foldersOf(objects);
-  const records = [bytesOf(plan), journalBytes(plan)];
+  const records = [bytesOf(encodePlan(plan)), journalBytes(plan)];
   const bytes = [...files, ...records, savedBytes].reduce((sum, size) => sum + onDisk(size), 0);
   return {
     bytes: bytes + folders * blockBytes + marginBytes,

@@ -1,4 +1,5 @@
 // Runs the planner on stored facts, to find out whether a renewal would be accepted before it is advised. Pure.
+import { refusedNames } from "../model/refusal.ts";
 import { attempt, isAppError } from "../model/errors.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import { type Renewal, type NodeFile } from "../model/next-step.ts";
@@ -107,7 +108,9 @@ export function withRefusals(
   return findings.map((finding) => {
     if (finding.slot === null || !slots.has(finding.slot)) return finding;
     // A refusal that is not about one certificate holds for all.
-    const own = refusals.filter(({ slot }) => slot === finding.slot || !facts.slots.has(slot));
+    const own = refusals.filter((refusal) =>
+      refusedNames(refusal).some((name) => name === finding.slot || !facts.slots.has(name)),
+    );
     return own.length === 0 ? finding : { ...finding, refusals: own };
   });
 }

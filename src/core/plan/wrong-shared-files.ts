@@ -24,9 +24,9 @@ export function wrongSharedFiles(facts: Facts, decisions: readonly Decision[]): 
     .filter(({ code, file }) => code !== "lost" && changedNodes.has(file.node))
     .map(({ file: { node, path } }) => ({
       code: "shared-file-wrong",
-      slot: node,
+      nodes: [node],
       address: formatAddress(fileAddress(node, path)),
-      detail: path,
+      path,
     }));
 }
 

@@ -1,11 +1,12 @@
 // Chooses the actions for a refusal of the planner.
 import {
   callForRefusal,
-  decodeRefusal,
-  type RefusalData,
+  type Refusal,
+  type RefusalCode,
   type RefusalTable,
-} from "../../core/model/decode-refusal.ts";
-import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
+  refusedNames,
+  type SlotsAt,
+} from "../../core/model/refusal.ts";
 import { bundleBelow } from "../below-root.ts";
 import { flags } from "../flags.ts";
 import { objectCommands } from "./commands/kubectl-object.ts";
@@ -36,20 +37,23 @@ import { copyCaPair } from "./findings-identity.ts";
 import { splitSigningBundle } from "./notices.ts";
 import { approveKubeletRequest } from "./obstacles.ts";
 
-type Adviser<C extends RefusalCode = RefusalCode> = (
-  refusal: RefusalData<C>,
-  tool: Tool,
-) => readonly Action[];
+type Adviser<C extends RefusalCode = RefusalCode> = (refusal: Refusal<C>, tool: Tool) => readonly Action[];
 
-/** Returns the advice for one refusal. Its `slot` may list several certificates that are refused for the same reason. */
+/** The advice for these is not run on the node that has the file, or copies from another node and needs the path without the root. */
+const notAtAddress: ReadonlySet<RefusalCode> = new Set([
+  "authority-missing",
+  "authority-not-recreatable",
+  "authority-not-renewable",
+  "other-node",
+  "shared-file-wrong",
+]);
+
+/** Returns the advice for one refusal, which may list several certificates that are refused for the same reason. */
 export function adviseRefusal(refusal: Refusal, tool: Tool): readonly Action[] {
-  const data = decodeRefusal(refusal);
-  const advise = (one: typeof data): readonly Action[] =>
-    callForRefusal(refusalAdvisers, refusal.code, one, tool);
-  // These copy from another node, which needs the path without the root.
-  if (refusal.code === "authority-missing" || refusal.code === "authority-not-recreatable")
-    return locate(advise(data), placeOfNode(null));
-  return atAddress(data, tool, advise);
+  const advise = (one: Refusal): readonly Action[] => callForRefusal(refusalAdvisers, one, tool);
+  return notAtAddress.has(refusal.code)
+    ? locate(advise(refusal), placeOfNode(null))
+    : atAddress(refusal, tool, advise);
 }
 
 function certificateName(slot: string): string {
@@ -57,23 +61,20 @@ function certificateName(slot: string): string {
 }
 
 /** With a cluster file, a name without its node would select the certificate on every node. */
-function targets({ slot }: Pick<Refusal, "slot">, tool: Tool): string {
-  return slot
-    .split(", ")
-    .map((one) => shellQuote(tool.isCluster ? one : certificateName(one)))
-    .join(" ");
+function targets({ slots }: SlotsAt, tool: Tool): string {
+  return slots.map((one) => shellQuote(tool.isCluster ? one : certificateName(one))).join(" ");
 }
 
-function installAgain({ address }: Pick<Refusal, "address">, tool: Tool): Action {
+function installAgain({ address }: SlotsAt, tool: Tool): Action {
   return run("install-again", installCommand(address, tool));
 }
 
-const signAgain: Adviser<"san-lost" | "subject-differs" | "answer-is-authority"> = (refusal, tool) => [
-  note("sign-unchanged"),
-  installAgain(refusal, tool),
-];
+const signAgain: Adviser<"san-lost" | "eku-lost" | "ku-lost" | "subject-differs" | "answer-is-authority"> = (
+  refusal,
+  tool,
+) => [note("sign-unchanged"), installAgain(refusal, tool)];
 
-const signInTime: Adviser<"answer-expired"> = (refusal, tool) => [
+const signInTime: Adviser<"answer-expired" | "answer-not-yet-valid"> = (refusal, tool) => [
   run("sign-again", clockCommand),
   installAgain(refusal, tool),
 ];
@@ -86,10 +87,11 @@ const setClock: Adviser = () => [
   note("accept-clock", { option: flags.acceptClock }),
 ];
 
-const renewCaFirst: Adviser = ({ authorities = [], members }, tool) => renewCas(authorities, tool, members);
-
-function nameCaKey({ slot }: Pick<Refusal, "slot">, tool: Tool): Action {
-  return run("name-ca-key", `${renewAuthorities([certificateName(slot)], tool)} ${flags.authorityKey} FILE`);
+function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
+  return run(
+    "name-ca-key",
+    `${renewAuthorities([...new Set(slots.map(certificateName))], tool)} ${flags.authorityKey} FILE`,
+  );
 }
 
 /** `found` is an old certificate of the CA with its key next to it. */
@@ -99,7 +101,7 @@ function restoreCa(address: string, found: string | null, tool: Tool): readonly 
 }
 
 const restoreOrRecreate: Adviser<"certificate-not-usable" | "missing-not-recreated"> = (
-  { slot, address, isInApi },
+  { slots: [slot = ""], address, isInApi },
   tool,
 ) => {
   const phase = isInApi === true ? null : kubeadmPhase(certificateName(slot));
@@ -109,10 +111,7 @@ const restoreOrRecreate: Adviser<"certificate-not-usable" | "missing-not-recreat
   ];
 };
 
-function adviseStart(
-  { subject, because }: RefusalData<"process-not-startable">,
-  tool: Tool,
-): readonly Action[] {
+function adviseStart({ subject, because }: Refusal<"process-not-startable">, tool: Tool): readonly Action[] {
   const resume = because === "paused" ? objectCommands(subject, tool)?.resume : undefined;
   if (resume !== undefined) return [run("resume-rollout", resume)];
   if (because === "forbidden") return [note("allow-workload-patch")];
@@ -150,8 +149,8 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
   "outlives-authority": ({ atMostDays = 365 }) => [
     note("shorten-validity", { option: `${flags.validity} ${atMostDays}d` }),
   ],
-  "authority-ending": renewCaFirst,
-  "authority-expired": renewCaFirst,
+  "authority-ending": ({ authorities = [] }, tool) => renewCas(authorities, tool),
+  "authority-expired": ({ authorities = [], members }, tool) => renewCas(authorities, tool, members),
   "authority-not-usable": copyCaPair,
   "authority-key-mismatch": () => [note("compare-ca-pair")],
   "key-encrypted": ({ address }) => [decryptKey(address)],
@@ -191,16 +190,18 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
     ...(error === undefined ? [] : adviseCodedError(error, tool)),
     canBeSkipped ? note("skip-unreachable", { option: flags.skipUnreachable }) : note("reach-node-first"),
   ],
-  "quorum-out-of-reach": ({ slot }) => [
-    note("reach-enough-members", { nodes: slot }),
+  "quorum-out-of-reach": ({ nodes }) => [
+    note("reach-enough-members", { nodes: nodes.join(", ") }),
     note("accept-outage-if-valid", { option: flags.acceptOutage }),
   ],
-  "members-missing": ({ slot, authorities }, tool) => [
+  "members-missing": (refusal, tool) => [
     note("accept-missing-members", { option: flags.acceptOutage }),
-    ...(tool.isCluster ? [note("add-nodes", { nodes: slot })] : renewAllNodes(tool, authorities)),
+    ...(tool.isCluster
+      ? [note("add-nodes", { nodes: refusedNames(refusal).join(", ") })]
+      : renewAllNodes(tool, refusal.authorities)),
   ],
-  "manifest-missing": ({ slot, path, component }, tool) => [
-    onNode(slot, searchManifest(component, path, tool)),
+  "manifest-missing": ({ nodes, path, component }, tool) => [
+    ...nodes.map((node) => onNode(node, searchManifest(component, path, tool))),
     note("install-manifest", { path: `${rootWord(tool)}${shellQuote(path)}` }),
   ],
   "shared-file-wrong": (_, tool) => [run("show-repair", tool(""))],

@@ -4,7 +4,7 @@ import type { MinReady } from "../../core/model/readiness.ts";
 import type { Notice } from "../../core/model/notice.ts";
 import type { FindingCode, FindingParams } from "../../core/model/finding.ts";
 import type { ReasonTemplate } from "../../core/model/reasons.ts";
-import type { RefusalTable } from "../../core/model/decode-refusal.ts";
+import type { RefusalTable } from "../../core/model/refusal.ts";
 
 /** The parameters of a wording that are all strings. */
 export type Texts<K extends string> = Readonly<Record<K, string>>;

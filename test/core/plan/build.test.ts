@@ -3,6 +3,7 @@ import { createPrivateKey } from "node:crypto";
 import { cpSync, readFileSync, rmSync, writeFileSync, mkdirSync } from "node:fs";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
@@ -44,7 +45,7 @@ function toldBy(plan: Plan): readonly string[] {
 }
 
 const refusalsOf = (plan: Plan): readonly string[] =>
-  plan.refusals.map(({ code, slot }) => `${code} ${slot}`);
+  plan.refusals.map(encodeRefusal).map(({ code, slot }) => `${code} ${slot}`);
 
 const leaf = async (root: string, changes: Partial<typeof apiserverLeaf>): Promise<void> =>
   void (await replacePair(root, "apiserver", {
@@ -201,7 +202,7 @@ describe("a copy whose original", () => {
       { code: "original-unreadable", original: "m1/admin.conf" },
     ]);
     const [refusal] = (await planOf(root, { names: ["root/.kube/config"] })).refusals;
-    expect(refusal).toMatchObject({ detail: "its original admin.conf cannot be read" });
+    expect(refusal).toMatchObject({ reason: "its original admin.conf cannot be read" });
   });
 
   it("stays as it is, stays too: due, and for that reason", async () => {

@@ -52,21 +52,21 @@ describe("a clock", () => {
     expect(clockDoubts([file(at + day), run(at + day), peer(at + day)], { node: "m1", at })).toEqual([
       {
         code: "clock-behind-file",
-        slot: "m1",
+        nodes: ["m1"],
         address: "file:m1:/etc/kubernetes/x",
-        detail: "2026-11-23T16:00:00.000Z",
+        at: Date.parse("2026-11-23T16:00:00.000Z"),
       },
       {
         code: "clock-behind-run",
-        slot: "m1",
-        address: "20261122T160000Z-000000",
-        detail: "2026-11-23T16:00:00.000Z",
+        nodes: ["m1"],
+        run: "20261122T160000Z-000000",
+        at: Date.parse("2026-11-23T16:00:00.000Z"),
       },
       {
         code: "clock-differs",
-        slot: "m1",
-        address: "https://lb.example:6443",
-        detail: "2026-11-23T16:00:00.000Z",
+        nodes: ["m1"],
+        url: "https://lb.example:6443",
+        at: Date.parse("2026-11-23T16:00:00.000Z"),
       },
     ]);
   });
@@ -129,7 +129,7 @@ describe("a plan on a clock that is behind", () => {
     });
     const two = { ...(await factsOf(root)), clock: [] };
     expect(buildPlan(two, renewRequest, frame).refusals).toMatchObject([
-      { code: "clock-behind-certificate", slot: "m1/apiserver-kubelet-client" },
+      { code: "clock-behind-certificate", slots: ["m1/apiserver-kubelet-client"] },
     ]);
   });
 });

@@ -1,4 +1,5 @@
 // The steps around the files of a live node: which, in which order, what they read and demand, and what the digest covers of them.
+import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -101,7 +102,7 @@ describe("a manifest that was moved away", () => {
     const lost = await without(null);
     expect(planOf(lost).refusals).toEqual([]);
     const dead = withProcess(lost, { consumer: "kube-apiserver", state: "exited" });
-    const refusal = { code: "manifest-missing", slot: "m1", address: manifest, detail: "etcd" };
+    const refusal = { code: "manifest-missing", nodes: ["m1"], path: manifest, component: "etcd" };
     expect(planOf(dead).refusals).toContainEqual(refusal);
   });
 });
@@ -114,7 +115,7 @@ describe("a process that nobody could start", () => {
     for (const why of ["not-known", "unit-masked", "ambiguous", "launch-unreadable"] as const) {
       const plan = planOf(dead({ state: "cannot", why }));
       const [node] = base.expired.facts.inventory.nodes;
-      expect(plan.refusals).toEqual([
+      expect(plan.refusals.map(encodeRefusal)).toEqual([
         { code: "process-not-startable", slot: `${node?.node}/kubelet`, address: "kubelet", detail: why },
       ]);
       expect([
@@ -163,7 +164,7 @@ describe("the processes of a plan over several nodes", () => {
     const plan = planOfMany(
       withProcess(base.expired, { consumer: "kubelet", state: "absent", startability }),
     );
-    expect(plan.refusals).toEqual([
+    expect(plan.refusals.map(encodeRefusal)).toEqual([
       { code: "process-not-startable", slot: "m1/kubelet", address: "kubelet", detail: "unit-masked" },
     ]);
     expect(hasChanges(plan)).toBe(false);
@@ -451,7 +452,7 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
     return seen(root, late);
   };
   const refusals = (plan: Plan): readonly object[] =>
-    plan.refusals.map(({ code, slot, address }) => ({ code, slot, address }));
+    plan.refusals.map(encodeRefusal).map(({ code, slot, address }) => ({ code, slot, address }));
 
   it("is refused while it runs, before anything begins: nobody could take the snapshot", async () => {
     const plan = planOf(await external());
@@ -462,7 +463,7 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
         address: "file:m1:/etc/kubernetes/pki/etcd/ca.key",
       },
     ]);
-    expect(plan.refusals[0]?.detail).toBe(new Date(issuedAt + 365 * day).toISOString());
+    expect(plan.refusals[0]).toMatchObject({ clientExpiredAt: issuedAt + 365 * day });
     expect(hasChanges(plan)).toBe(false);
   });
 

@@ -34,7 +34,7 @@ describe("masters that can be reached", () => {
   it("and are too few for a quorum refuse the plan, with who is missing and how many it takes", () => {
     // kubeadm tells the first member of itself alone.
     expect(quorumReach(outage, part([host("m1", 1)], ["m2", "m3"]))).toEqual([
-      { code: "quorum-out-of-reach", slot: "m2, m3", address: "m1", detail: "2/3" },
+      { code: "quorum-out-of-reach", nodes: ["m2", "m3"], coveredNodes: ["m1"], needed: 2, voters: 3 },
     ]);
   });
 

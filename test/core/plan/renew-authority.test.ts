@@ -144,7 +144,7 @@ describe("an authority is refused", () => {
     writeFileSync(pki(root, "etcd/ca.crt"), certificatePem({ ...above, certificateDer }));
     const { refusals, phases } = await planOf(root, asked("etcd-ca"));
     expect(phases).toEqual([]);
-    expect(refusals).toMatchObject([{ code: "authority-not-self-signed", detail: "CN=company root" }]);
+    expect(refusals).toMatchObject([{ code: "authority-not-self-signed", issuer: "CN=company root" }]);
   });
 
   it("when its file is a link out of the node's folders, but for an explicit word", async () => {

@@ -84,14 +84,17 @@ function recreateOne(
   { anew, request, all }: Recreation,
 ): PreparedAuthorities {
   const commonName = facts.remains?.recreatable.get(authority.slot.name);
-  const refused = (detail: string, { slot } = authority): PreparedAuthorities => ({
+  const refused = (
+    because: Refusal<"authority-not-recreatable">["because"],
+    { slot } = authority,
+  ): PreparedAuthorities => ({
     ...noAuthorities(facts),
     refusals: [
       {
         code: "authority-not-recreatable",
-        slot: slot.id,
+        slots: [slot.id],
         address: formatAddress(slot.certificate),
-        detail,
+        because,
       },
     ],
   });

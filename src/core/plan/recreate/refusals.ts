@@ -32,5 +32,5 @@ export function missingAuthorities(
 /** `found` is an old certificate of it in a backup. */
 export function missingAuthority({ slot }: AuthorityFacts, found: string | null): readonly Refusal[] {
   const address = formatAddress(slot.certificate);
-  return [{ code: "authority-missing", slot: slot.id, address, detail: found ?? "" }];
+  return [{ code: "authority-missing", slots: [slot.id], address, oldCopy: found }];
 }

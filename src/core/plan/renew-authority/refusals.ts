@@ -9,7 +9,7 @@ import { isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../../policy/issuer-checks.ts";
 import type { AuthorityFacts, Facts } from "../../policy/facts.ts";
 import { nodeDifferences } from "../../policy/node-differences.ts";
-import { cannotSign, refusal } from "../refusals.ts";
+import { cannotSign, slotAt } from "../refusals.ts";
 import { oldAuthorityPath } from "../recreate/decide.ts";
 import { missingAuthority } from "../recreate/refusals.ts";
 
@@ -19,23 +19,34 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
   if (certificate.state === "missing")
     return missingAuthority(authority, oldAuthorityPath(facts, authority))[0] ?? null;
   if (certificate.state !== "present" || signing === null)
-    return refusal("authority-not-usable", slot, `${slot.name}: ${certificate.state}`);
+    return { code: "authority-not-usable", ...slotAt(slot), reason: `${slot.name}: ${certificate.state}` };
   const unable = cannotSign(signing) ?? renamed(facts, authority);
-  if (unable !== null) return refusal("authority-not-usable", slot, `${slot.name}: ${unable}`);
+  if (unable !== null)
+    return { code: "authority-not-usable", ...slotAt(slot), reason: `${slot.name}: ${unable}` };
   if (!isSignedBy(signing, signing))
-    return refusal("authority-not-self-signed", slot, formatName(parseName(signing.issuerDer)));
+    return {
+      code: "authority-not-self-signed",
+      ...slotAt(slot),
+      issuer: formatName(parseName(signing.issuerDer)),
+    };
   const keyAt = formatAddress(key.state === "present" ? key.value.address : key.address);
   if (key.state === "broken" && key.fault === "encrypted")
-    return refusal("key-encrypted", slot, key.reason, keyAt);
+    return { code: "key-encrypted", ...slotAt(slot, keyAt), format: key.reason };
   if (key.state === "missing") {
-    const absent = refusal("authority-key-absent", slot, slot.name, keyAt);
+    const absent: Refusal<"authority-key-absent"> = {
+      code: "authority-key-absent",
+      ...slotAt(slot, keyAt),
+      authority: slot.name,
+    };
     return facts.inventory.nodes.every(({ isWorker }) => isWorker) ? { ...absent, isWorker: true } : absent;
   }
   if (key.state !== "present")
-    return refusal("authority-not-usable", slot, `${slot.name} key: ${key.state}`, keyAt);
+    return { code: "authority-not-usable", ...slotAt(slot, keyAt), reason: `${slot.name} key: ${key.state}` };
   if (hasMatchingKey(signing, key)) return null;
   return {
-    ...refusal("authority-key-other", slot, slot.name, keyAt),
+    code: "authority-key-other",
+    ...slotAt(slot, keyAt),
+    authority: slot.name,
     fingerprints: {
       certificate: publicKeyFingerprint(signing.spkiDer),
       key: publicKeyFingerprint(key.value.spkiDer),

@@ -54,9 +54,9 @@ const ofNodes: ReadonlySet<RefusalCode> = new Set([
   "clock-differs",
 ]);
 
-export function holdsForAll({ code, address }: Refusal): boolean {
+export function holdsForAll(refusal: Refusal): boolean {
   // A database that is out of reach would hand the old certificates out again.
-  return ofNodes.has(code) || address.includes("!/");
+  return ofNodes.has(refusal.code) || ("address" in refusal && refusal.address.includes("!/"));
 }
 
 /** Moves the folder of a run out of `runs/`, by the path of its journal: no command finds it open then, and its backup stays. */

@@ -64,7 +64,10 @@ export function stopperLog(through: string, tool: Tool): string {
 export const runtimeStates = "systemctl --no-pager list-units --all 'containerd*' 'docker*' 'crio*'";
 
 /** Ends a process so that it stays away; null for one that runs neither in a container nor as a unit. */
-export function keepStopped({ container, through }: NonNullable<Refusal["process"]>): string | null {
+export function keepStopped({
+  container,
+  through,
+}: NonNullable<Refusal<"snapshot-impossible">["process"]>): string | null {
   if (container !== undefined) return `systemctl stop kubelet && ${stopCommand(container)}`;
   const unit = unitAsked(through);
   return unit === null ? null : `systemctl stop ${shellQuote(unit)}`;

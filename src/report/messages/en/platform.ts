@@ -39,7 +39,7 @@ export const platformNotices: Pick<MessagesOf<Notice>, NoticeCodes> = {
 export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platform-not-here"> = {
   "platform-too-old": (r) =>
     r.version === null
-      ? `${r.address} was written by TKEStack before 1.2.5: how it keeps its certificates is not known, it is left alone`
+      ? `${r.path ?? ""} was written by TKEStack before 1.2.5: how it keeps its certificates is not known, it is left alone`
       : `TKEStack ${r.version} is older than 1.2.5: how it keeps its certificates is not known, it is left alone`,
   "platform-not-here": () =>
     "nothing of TKEStack is on this node: the cluster was imported, or is another one; it is left alone",

@@ -1,5 +1,5 @@
 // English: why a plan is refused for the sake of its nodes, and the way on.
-import type { RefusalCode } from "../../../core/model/refusal.ts";
+import { type Refusal, type RefusalCode, refusedNames } from "../../../core/model/refusal.ts";
 import { saidError } from "../said-error.ts";
 import type { RefusalMessages } from "../types.ts";
 import { errors } from "./errors.ts";
@@ -15,24 +15,27 @@ type Codes = Extract<
   | "shared-file-wrong"
 >;
 
+const names = (refusal: Refusal): string => refusedNames(refusal).join(", ");
+
 export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "outage-not-accepted": (r) =>
-    `restarting ${r.slot} takes etcd's quorum away (${r.needed} of ${r.voters} voters are needed): the API does not answer meanwhile`,
-  "node-unreachable": ({ slot, reason, error }) => {
+    `restarting ${names(r)} takes etcd's quorum away (${r.needed} of ${r.voters} voters are needed): the API does not answer meanwhile`,
+  "node-unreachable": (r) => {
+    const { reason, error } = r;
     const cause = error === undefined ? reason : saidError(error, errors);
     // This error names the node itself.
     return error?.code === "host-unreachable" || error?.code === "ssh-missing"
       ? cause
-      : `${slot} cannot be reached: ${cause}`;
+      : `${names(r)} cannot be reached: ${cause}`;
   },
   "quorum-out-of-reach": (r) =>
-    `etcd answers again only with ${r.needed} of ${r.voters} members, and ${r.slot} cannot be reached: renewing ${r.coveredNodes} alone brings nothing back`,
+    `etcd answers again only with ${r.needed} of ${r.voters} members, and ${names(r)} cannot be reached: renewing ${r.coveredNodes.join(", ")} alone brings nothing back`,
   "members-missing": (r) =>
-    `etcd needs ${r.needed} of ${r.voters} members for a quorum, and this plan covers only ${r.coveredNodes}; these members are down or have expired certificates: ${r.slot}`,
+    `etcd needs ${r.needed} of ${r.voters} members for a quorum, and this plan covers only ${r.coveredNodes.join(", ")}; these members are down or have expired certificates: ${names(r)}`,
   "manifest-missing": (r) =>
-    `${r.slot} has no ${r.path}, and the file is in none of the usual places: without ${r.component} the API server there does not come back`,
+    `${names(r)} has no ${r.path}, and the file is in none of the usual places: without ${r.component} the API server there does not come back`,
   "shared-file-wrong": (r) =>
-    `${r.path} on ${r.slot} is missing or is not the one that the rest of the cluster uses; copy it from another node before the renewal`,
+    `${r.path} on ${names(r)} is missing or is not the one that the rest of the cluster uses; copy it from another node before the renewal`,
   "other-node": (r) =>
-    `${r.slot} belongs to another node (${r.node}); certificates with a node's names are made on that node`,
+    `${names(r)} belongs to another node (${r.node}); certificates with a node's names are made on that node`,
 };

@@ -5,12 +5,9 @@ import type { RefusalMessages } from "../types.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { formatDate } from "../../time.ts";
 import type { NotStartable } from "../../../core/model/live.ts";
-import type { RefusalData } from "../../../core/model/decode-refusal.ts";
+import type { Refusal } from "../../../core/model/refusal.ts";
 
-function notRecreatable(
-  address: string,
-  because: RefusalData<"authority-not-recreatable">["because"],
-): string {
+function notRecreatable(address: string, because: Refusal<"authority-not-recreatable">["because"]): string {
   if (because === "there") return `CA certificate ${address} is there; only a missing CA is made again`;
   if (because === "key-there")
     return `CA certificate ${address} is missing but its key is there; a new pair would overwrite it`;
@@ -53,8 +50,10 @@ export const refusals: RefusalMessages = {
     `${r.address} is damaged, so that nothing says what the new certificate is to hold: ${r.reason}`,
   "certificate-not-usable": (r) =>
     `the old certificate ${r.address}, the template of the new one, cannot be used: ${r.reason}`,
-  "san-lost": (r) => `the certificate in ${r.address} lacks names that were asked for: ${r.missing}`,
-  "eku-lost": (r) => `the certificate in ${r.address} lacks usages that were asked for: ${r.missing}`,
+  "san-lost": (r) =>
+    `the certificate in ${r.address} lacks names that were asked for: ${r.missing.join(", ")}`,
+  "eku-lost": (r) =>
+    `the certificate in ${r.address} lacks usages that were asked for: ${r.missing.join(", ")}`,
   "link-leaves-tree": (r) => `${r.address} is a link to ${r.target}, outside the tree that is managed`,
   "externally-managed": (r) => `the private key of CA ${r.authority} is not on this node (${r.address})`,
   "authority-not-renewable": (r) =>
@@ -96,9 +95,11 @@ export const refusals: RefusalMessages = {
     r.isForCurrentKey
       ? `the certificate in ${r.address} is for the present key, not for a request`
       : `no key waits for the certificate in ${r.address}`,
-  "answers-differ": (r) => `two different certificates answer one request: ${r.address} and ${r.other}`,
+  "answers-differ": (r) =>
+    `two different certificates answer one request: ${r.address} and ${r.other.path}, ${r.other.serialHex}`,
   "subject-differs": (r) =>
     `the certificate in ${r.address} names somebody else: ${r.expected} was asked for`,
-  "ku-lost": (r) => `the certificate in ${r.address} lacks key usages that were asked for: ${r.missing}`,
+  "ku-lost": (r) =>
+    `the certificate in ${r.address} lacks key usages that were asked for: ${r.missing.join(", ")}`,
   "authority-key-here": (r) => `the key of CA ${r.authority} is on this node: nobody else has to sign`,
 };

@@ -35,7 +35,7 @@ export const platformNotices: Pick<MessagesOf<Notice>, "platform-renews" | "toke
 export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platform-not-here"> = {
   "platform-too-old": (r) =>
     r.version === null
-      ? `${r.address} 由 1.2.5 之前的 TKEStack 写出：其证书保存方式未知，不作处理`
+      ? `${r.path ?? ""} 由 1.2.5 之前的 TKEStack 写出：其证书保存方式未知，不作处理`
       : `TKEStack ${r.version} 早于 1.2.5：其证书保存方式未知，不作处理`,
   "platform-not-here": () => "本节点上没有 TKEStack 的任何痕迹：集群是导入的，或是别的集群；不作处理",
 };

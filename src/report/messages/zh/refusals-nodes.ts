@@ -1,5 +1,5 @@
 // 中文：计划因节点而被拒绝的原因，以及如何继续。
-import type { RefusalCode } from "../../../core/model/refusal.ts";
+import { type Refusal, type RefusalCode, refusedNames } from "../../../core/model/refusal.ts";
 import { saidError } from "../said-error.ts";
 import type { RefusalMessages } from "../types.ts";
 import { errors } from "./errors.ts";
@@ -15,23 +15,26 @@ type Codes = Extract<
   | "shared-file-wrong"
 >;
 
+const names = (refusal: Refusal): string => refusedNames(refusal).join(", ");
+
 export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "outage-not-accepted": (r) =>
-    `重启 ${r.slot} 会使 etcd 失去法定人数（需要 ${r.needed} / ${r.voters} 个投票成员），期间 API 不可用`,
-  "node-unreachable": ({ slot, reason, error }) => {
+    `重启 ${names(r)} 会使 etcd 失去法定人数（需要 ${r.needed} / ${r.voters} 个投票成员），期间 API 不可用`,
+  "node-unreachable": (r) => {
+    const { reason, error } = r;
     const cause = error === undefined ? reason : saidError(error, errors);
     // This error names the node itself.
     return error?.code === "host-unreachable" || error?.code === "ssh-missing"
       ? cause
-      : `无法连接 ${slot}：${cause}`;
+      : `无法连接 ${names(r)}：${cause}`;
   },
   "quorum-out-of-reach": (r) =>
-    `etcd 需要 ${r.needed} / ${r.voters} 个成员才能恢复应答，而 ${r.slot} 无法连接：只续期 ${r.coveredNodes} 无济于事`,
+    `etcd 需要 ${r.needed} / ${r.voters} 个成员才能恢复应答，而 ${names(r)} 无法连接：只续期 ${r.coveredNodes.join(", ")} 无济于事`,
   "members-missing": (r) =>
-    `etcd 需要 ${r.needed} / ${r.voters} 个成员才有法定人数，而本计划只包含 ${r.coveredNodes}；以下成员已停止或证书已过期：${r.slot}`,
+    `etcd 需要 ${r.needed} / ${r.voters} 个成员才有法定人数，而本计划只包含 ${r.coveredNodes.join(", ")}；以下成员已停止或证书已过期：${names(r)}`,
   "manifest-missing": (r) =>
-    `${r.slot} 上没有 ${r.path}，常见位置也都找不到：没有 ${r.component}，那里的 apiserver 无法恢复`,
+    `${names(r)} 上没有 ${r.path}，常见位置也都找不到：没有 ${r.component}，那里的 apiserver 无法恢复`,
   "shared-file-wrong": (r) =>
-    `${r.slot} 上的 ${r.path} 缺失，或与集群其余节点使用的不同；请先从其他节点复制，再续期`,
-  "other-node": (r) => `${r.slot} 属于另一节点（${r.node}）；含节点名称的证书须在该节点上生成`,
+    `${names(r)} 上的 ${r.path} 缺失，或与集群其余节点使用的不同；请先从其他节点复制，再续期`,
+  "other-node": (r) => `${names(r)} 属于另一节点（${r.node}）；含节点名称的证书须在该节点上生成`,
 };

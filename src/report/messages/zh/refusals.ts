@@ -5,12 +5,9 @@ import type { RefusalMessages } from "../types.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { formatDateIso } from "../../time.ts";
 import type { NotStartable } from "../../../core/model/live.ts";
-import type { RefusalData } from "../../../core/model/decode-refusal.ts";
+import type { Refusal } from "../../../core/model/refusal.ts";
 
-function notRecreatable(
-  address: string,
-  because: RefusalData<"authority-not-recreatable">["because"],
-): string {
+function notRecreatable(address: string, because: Refusal<"authority-not-recreatable">["because"]): string {
   if (because === "there") return `CA ${address} 存在；只有缺失的 CA 才会重新生成`;
   if (because === "key-there") return `CA ${address} 缺失，但私钥仍在；生成新的一对会覆盖它`;
   return `CA ${address} 绝不会重新生成：集群中的所有证书都依赖它`;
@@ -44,8 +41,8 @@ export const refusals: RefusalMessages = {
   "key-not-usable": (r) => `私钥 ${r.address} 既不能保留也不能替换：${r.reason}`,
   "certificate-damaged": (r) => `${r.address} 已损坏，无从得知新证书应有的内容：${r.reason}`,
   "certificate-not-usable": (r) => `旧证书 ${r.address} 是新证书的模板，但无法使用：${r.reason}`,
-  "san-lost": (r) => `${r.address} 中的证书缺少所请求的名称：${r.missing}`,
-  "eku-lost": (r) => `${r.address} 中的证书缺少所请求的用途：${r.missing}`,
+  "san-lost": (r) => `${r.address} 中的证书缺少所请求的名称：${r.missing.join(", ")}`,
+  "eku-lost": (r) => `${r.address} 中的证书缺少所请求的用途：${r.missing.join(", ")}`,
   "link-leaves-tree": (r) => `${r.address} 是指向受管目录之外的链接：${r.target}`,
   "externally-managed": (r) => `CA ${r.authority} 的私钥不在本节点（${r.address}）`,
   "authority-not-renewable": (r) =>
@@ -81,8 +78,9 @@ export const refusals: RefusalMessages = {
     r.isForCurrentKey
       ? `${r.address} 中的证书对应现有私钥，而不是某个请求`
       : `没有私钥在等待 ${r.address} 中的证书`,
-  "answers-differ": (r) => `同一个请求有两个不同的证书：${r.address} 与 ${r.other}`,
+  "answers-differ": (r) =>
+    `同一个请求有两个不同的证书：${r.address} 与 ${r.other.path}, ${r.other.serialHex}`,
   "subject-differs": (r) => `${r.address} 中的证书是别的主体：请求的是 ${r.expected}`,
-  "ku-lost": (r) => `${r.address} 中的证书缺少所请求的密钥用途：${r.missing}`,
+  "ku-lost": (r) => `${r.address} 中的证书缺少所请求的密钥用途：${r.missing.join(", ")}`,
   "authority-key-here": (r) => `CA ${r.authority} 的私钥就在本节点：无需他人签发`,
 };
