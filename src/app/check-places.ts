@@ -5,7 +5,9 @@ import { codedError } from "../core/model/errors.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
 import { worstFirst, worstOf } from "../core/policy/check.ts";
 import { checkResult } from "./check.ts";
+import { findLocalApiOutage } from "./find-api-outage.ts";
 import { gather } from "./gather.ts";
+import { inParallel, nodesAtOnce } from "./in-parallel.ts";
 import { type Keeping, keptRuns } from "./kept-runs.ts";
 import { leftOverTemporaries } from "./left-over.ts";
 import { factsOf, type ReadPlace, type ReadPlaces, readPlaces, type UnreadPlace } from "./read-places.ts";
@@ -19,15 +21,41 @@ export interface CheckRequest {
   /** ms since the epoch. */
   readonly at: number;
   readonly withinMs: number;
+  /** Leaves out the health check of this machine's API server, which only the next step depends on. */
+  readonly skipsProbe?: boolean;
 }
 
 export type StoredPlace = ReadPlace & Keeping;
 
 /** @throws AppError `profiles-differ`; of a lone node whatever it cannot be read for */
 export async function checkPlaces(session: Session, request: CheckRequest): Promise<CheckResult> {
-  const places = await readStored(session, request.at);
+  return checkStored(session, await readStored(session, request.at), request);
+}
+
+/** Returns the findings and the next step for nodes that have been read. */
+export async function checkStored(
+  session: Session,
+  places: ReadPlaces<StoredPlace>,
+  request: CheckRequest,
+): Promise<CheckResult> {
+  const { withinMs, skipsProbe = false } = request;
   const result = await judgeStored(session, places, request);
-  return withNextStep(result, { session, facts: factsOf(session, places), withinMs: request.withinMs });
+  const outage = skipsProbe ? undefined : await findLocalApiOutage(session, places, result.findings);
+  return withNextStep(result, { session, facts: factsOf(session, places), withinMs, outage });
+}
+
+/** Adds the run records to nodes that were read for another purpose than a check. */
+export async function withKeptRuns(
+  { cluster }: Session,
+  { read, unread }: ReadPlaces,
+): Promise<ReadPlaces<StoredPlace>> {
+  const kept = await inParallel(read, nodesAtOnce, async ({ place, name, facts }) => ({
+    place,
+    name,
+    facts,
+    runs: await keptRuns(place, cluster?.name ?? null),
+  }));
+  return { read: kept, unread };
 }
 
 /** Of many nodes nothing is kept but the facts and the journals, and each is left as soon as it was read. */

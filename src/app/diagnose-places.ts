@@ -7,22 +7,20 @@ import { diagnose } from "../core/policy/diagnose/diagnose.ts";
 import type { NodeKnowledge } from "../core/policy/diagnose/knowledge.ts";
 import type { Facts } from "../core/policy/facts.ts";
 import { nodeDifferences } from "../core/policy/node-differences.ts";
-import { unreachable, type CheckRequest } from "./check-places.ts";
+import { type CheckRequest, checkStored, readStored, type StoredPlace, unreachable } from "./check-places.ts";
 import { askForTime, witnessOf } from "./clock-witnesses.ts";
 import { type DiagnoseRequest, type LogInputs, diagnoseNode } from "./diagnose.ts";
 import { findApiOutage } from "./find-api-outage.ts";
 import { inParallel, nodesAtOnce } from "./in-parallel.ts";
-import { keptRuns } from "./kept-runs.ts";
+import { type Keeping, keptRuns } from "./kept-runs.ts";
 import { nodeKnowledge } from "./node-knowledge.ts";
 import type { Place } from "./place.ts";
-import { type ReadPlaces, factsOf, readPlaces } from "./read-places.ts";
+import { type ReadPlaces, factsOf } from "./read-places.ts";
 import { runFindings } from "./run-findings.ts";
-import type { Session } from "./session.ts";
+import { type Session, theOnlyPlace } from "./session.ts";
 import { withUnseenTime } from "./unseen-time.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 import { decideNextStep } from "./next-step.ts";
-import { gather } from "./gather.ts";
-import { nextStepOfFacts } from "./next-step-of-facts.ts";
 
 export interface Diagnoses {
   /** The instant of the answer, ms. */
@@ -41,11 +39,12 @@ export async function diagnosePlaces(
 ): Promise<Diagnoses> {
   const { cluster, places, choice } = session;
   const { withinMs } = request;
-  // The next step of a cluster depends on all of its nodes.
-  const whole = cluster && (await compareNodes(session, request));
+  // The next step of a cluster depends on all of its nodes, so they are read first.
+  const stored = cluster && (await readStored(session, request.at));
+  const whole = stored && (await compareNodes(session, stored, request));
   const decide = async (facts: Facts, findings: readonly AnyFinding[]): Promise<NextStep> =>
     whole?.next ?? (await decideNextStep(findings, { session, facts, withinMs })).next;
-  const runs = knownRuns(session);
+  const runs = await knownRuns(session, stored?.read ?? (await readOwnRuns(session)));
   const diagnoseOne = async (place: Place): Promise<DiagnoseResult | AnyFinding> => {
     const askTime = async (facts: Facts): ReturnType<typeof askForTime> => {
       const clock = await askForTime(session, [witnessOf(place, facts)]);
@@ -53,10 +52,12 @@ export async function diagnosePlaces(
     };
     const findOutage = (facts: Facts, findings: readonly AnyFinding[]) =>
       findApiOutage(session, { place, facts, findings });
+    const read = [...(stored?.read ?? []), ...(stored?.unread ?? [])].find((one) => one.place === place);
+    const known = { runs, differences: whole?.differences ?? [], ...(read && { read }) };
     try {
       const result = await diagnoseNode(
         place,
-        { choice, askTime, findOutage, decide, runs, differences: whole?.differences ?? [], ...request },
+        { choice, askTime, findOutage, decide, ...known, ...request },
         inputs,
       );
       const { node } = place;
@@ -78,35 +79,34 @@ export async function diagnosePlaces(
 }
 
 interface ClusterKnowledge {
-  readonly next: NextStep;
+  readonly next: NextStep | undefined;
   readonly differences: readonly AnyFinding[];
 }
 
 /** Returns null if the nodes cannot be planned together. They are still diagnosed one by one. */
 async function compareNodes(
   session: Session,
+  places: ReadPlaces<StoredPlace>,
   { at, withinMs }: CheckRequest,
 ): Promise<ClusterKnowledge | null> {
-  const places = await readPlaces(session, async (place) => {
-    const { facts } = await gather(place, session.choice, at, { wipe: true, remainsIfLost: true });
-    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
-  });
   const facts = attempt(() => factsOf(session, places));
   if (facts === null || isAppError(facts)) return null;
-  return {
-    next: await nextStepOfFacts(session, { places, facts }, withinMs),
-    differences: nodeDifferences(facts),
-  };
+  // An outage is diagnosed on its node.
+  const { next } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
+  return { next, differences: nodeDifferences(facts) };
+}
+
+/** Reads the run records of a single node, which need not have any certificates. */
+async function readOwnRuns(session: Session): Promise<readonly Keeping[]> {
+  const place = theOnlyPlace(session);
+  return [{ place, name: place.nodeName ?? "", runs: await keptRuns(place, null) }];
 }
 
 /** A cluster's run is known on the machine that began it and on every node, a node's own on that one. */
-async function knownRuns(session: Session): Promise<Pick<NodeKnowledge, "isBusy" | "proved">> {
-  const { cluster, places } = session;
-  const kept = await inParallel(places, nodesAtOnce, async (place) => ({
-    place,
-    name: place.nodeName ?? "",
-    runs: await keptRuns(place, cluster?.name ?? null),
-  }));
+async function knownRuns(
+  session: Session,
+  kept: readonly Keeping[],
+): Promise<Pick<NodeKnowledge, "isBusy" | "proved">> {
   const { findings, proved } = await runFindings(session, kept);
   const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
   return { ...(isBusy ? { isBusy } : {}), ...(proved === null ? {} : { proved }) };

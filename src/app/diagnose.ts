@@ -24,6 +24,7 @@ import { type CollectedNode, isCollected } from "./collected-node.ts";
 import { type ProfileChoice, gather } from "./gather.ts";
 import { nodeKnowledge } from "./node-knowledge.ts";
 import type { ReadableNode } from "./place.ts";
+import type { ReadPlace, UnreadPlace } from "./read-places.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 import { decideNextStep } from "./next-step.ts";
 
@@ -41,7 +42,9 @@ export interface DiagnoseRequest {
   /** Decides the next step for the stored certificates. By default it is decided from the facts of this node alone. */
   readonly decide?: (facts: Facts, findings: readonly AnyFinding[]) => Promise<NextStep>;
   /** What runs of this tool say; undefined where none are kept. */
-  readonly runs?: Promise<Pick<NodeKnowledge, "isBusy" | "proved">>;
+  readonly runs?: Pick<NodeKnowledge, "isBusy" | "proved">;
+  /** The result of reading the node, if the caller has already done that. */
+  readonly read?: ReadPlace | UnreadPlace;
   /** What comparing the nodes of the cluster has found, for all nodes. */
   readonly differences?: readonly AnyFinding[];
 }
@@ -91,9 +94,9 @@ export async function diagnoseNode(
 type Known = { readonly node: NodeKnowledge } | { readonly node: null; readonly error: unknown };
 
 async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promise<Known> {
-  const { choice, at, withinMs } = request;
+  const { choice, withinMs, runs } = request;
   try {
-    const { facts: read } = await gather(local, choice, at, { remainsIfLost: true });
+    const read = await readFacts(local, request);
     // Where all dates are well the clock has done no harm, and no other machine is waited for.
     const clock = check(read, { withinMs }).some(isOfTime) ? await request.askTime?.(read) : undefined;
     const facts = clock === undefined ? read : { ...read, clock };
@@ -101,7 +104,6 @@ async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promi
       ({ node }) => node === facts.inventory.nodes[0]?.node,
     );
     const findings = [...check(facts, { withinMs }), ...differences];
-    const runs = await request.runs;
     const known = nodeKnowledge(local, facts, { findings });
     const outage = runs?.isBusy === true ? null : await request.findOutage?.(facts, findings);
     const next = request.decide
@@ -127,6 +129,11 @@ async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promi
     if (isAppError(error, "not-a-node") || isAppError(error, "not-kubeadm")) return { node: null, error };
     throw error;
   }
+}
+
+async function readFacts(local: ReadableNode, { read, choice, at }: DiagnoseRequest): Promise<Facts> {
+  if (read !== undefined && "error" in read) throw read.error;
+  return (read ?? (await gather(local, choice, at, { remainsIfLost: true }))).facts;
 }
 
 function isOfTime({ code }: AnyFinding): boolean {

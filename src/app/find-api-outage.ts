@@ -4,6 +4,7 @@ import type { ApiOutage } from "../core/model/outage.ts";
 import { mayExplainOutage } from "../core/policy/api-outage.ts";
 import type { Facts } from "../core/policy/facts.ts";
 import type { Place } from "./place.ts";
+import type { ReadPlaces } from "./read-places.ts";
 import type { Session } from "./session.ts";
 
 export interface CheckedNode {
@@ -22,4 +23,14 @@ export async function findApiOutage(session: Session, node: CheckedNode): Promis
   if (!isRunningHere || !session.isMachineClock || mayExplainOutage(findings)) return null;
   const { probeApiServer } = await import("./probe-api-server.ts");
   return probeApiServer(node, session.choice);
+}
+
+/** Probes whichever of the nodes is this machine. `findings` are those about the stored files of all nodes. */
+export async function findLocalApiOutage(
+  session: Session,
+  { read }: ReadPlaces,
+  findings: readonly AnyFinding[],
+): Promise<ApiOutage | undefined> {
+  const outages = await Promise.all(read.map((node) => findApiOutage(session, { ...node, findings })));
+  return outages.find((outage) => outage !== null);
 }

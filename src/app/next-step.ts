@@ -2,7 +2,7 @@
 import type { CheckResult } from "../core/model/check.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
 import type { NextStep, NodeAccess, NodeFile, Peers } from "../core/model/next-step.ts";
-import { nextStep } from "../core/plan/next-step.ts";
+import { nextStep, type Situation } from "../core/plan/next-step.ts";
 import { type ClusterScope, trialPlanner, withRefusals } from "../core/plan/trial-renewal.ts";
 import type { Facts } from "../core/policy/facts.ts";
 import { isLikelyClusterWide, memberCountBeyondNode } from "../core/policy/several-members.ts";
@@ -12,7 +12,7 @@ import { sharedApi } from "./shared-api.ts";
 import type { ReadableNode } from "./place.ts";
 import type { ProfileChoice } from "./gather.ts";
 
-export interface NextStepInput {
+export interface NextStepInput extends Pick<Situation, "outage" | "isVerified"> {
   /** Null for collected facts. */
   readonly session: Session | null;
   /** Null if no node could be read. */
@@ -24,7 +24,7 @@ export interface NextStepInput {
 
 export async function decideNextStep(
   found: readonly AnyFinding[],
-  { session, facts, withinMs, collected }: NextStepInput,
+  { session, facts, withinMs, collected, outage, isVerified }: NextStepInput,
 ): Promise<Required<Pick<CheckResult, "findings" | "next">>> {
   const cluster = clusterScope(session, found);
   const plan = facts === null ? () => null : trialPlanner(facts, cluster);
@@ -44,6 +44,8 @@ export async function decideNextStep(
     hasClusterFile: cluster !== null,
     peers,
     plan,
+    outage,
+    isVerified,
   });
   return { findings, next: withAccess(step, session) };
 }

@@ -21,9 +21,8 @@ import { readersOf, type Stores, withStores, worldPorts } from "./session-ports.
 import { withUnseenTime } from "./unseen-time.ts";
 import { toolVersion } from "./version.ts";
 import type { KeysAhead } from "./keys-ahead.ts";
-import { findApiOutage } from "./find-api-outage.ts";
-import { type NextStep, stepDuringOutage } from "../core/model/next-step.ts";
-import { nextStepOfFacts } from "./next-step-of-facts.ts";
+import type { NextStep } from "../core/model/next-step.ts";
+import { checkStored, withKeptRuns } from "./check-places.ts";
 
 export interface PlanRequest {
   readonly request: RenewRequest;
@@ -57,18 +56,18 @@ export async function planFor(session: Session, asked: PlanRequest): Promise<Pla
   const found = await readForPlan(session, how, async (places, facts) =>
     session.cluster === null ? [] : readMembers({ asked, places, facts }),
   );
-  asked.onNextStep?.(await nextStepOfPlan(session, found, request));
+  asked.onNextStep?.(await nextStepOfPlan(session, found, asked));
   return planFrom(session, asked, found);
 }
 
-/** If the certificates are in order and the API server is down, a restart is unlikely to help, so the step is that of the first screen. */
-async function nextStepOfPlan(session: Session, found: Found, request: RenewRequest): Promise<NextStep> {
-  const step = await nextStepOfFacts(session, found, request.withinSeconds * 1000);
-  if (step.code !== "none") return step;
-  const outages = await Promise.all(
-    found.places.read.map(({ place, facts }) => findApiOutage(session, { place, facts, findings: [] })),
-  );
-  return stepDuringOutage(step, outages.find((one) => one !== null) ?? null);
+async function nextStepOfPlan(
+  session: Session,
+  { places }: Found,
+  { at, request }: PlanRequest,
+): Promise<NextStep> {
+  const withinMs = request.withinSeconds * 1000;
+  const { next } = await checkStored(session, await withKeptRuns(session, places), { at, withinMs });
+  return next ?? { code: "none" };
 }
 
 interface Found {

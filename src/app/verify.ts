@@ -14,9 +14,9 @@ import { sweepFindings } from "../core/policy/verify/sweep-findings.ts";
 import { verify } from "../core/policy/verify/verify.ts";
 import { openProbes, type ProbesOptions } from "../drivers/health/probes.ts";
 import type { Live } from "../engine/ports/live.ts";
-import { judgeStored } from "./check-places.ts";
+import { judgeStored, withKeptRuns } from "./check-places.ts";
+import { findLocalApiOutage } from "./find-api-outage.ts";
 import { inParallel, nodesAtOnce } from "./in-parallel.ts";
-import { keptRuns } from "./kept-runs.ts";
 import { storeOfNodes } from "./node-ports.ts";
 import { ownedState } from "./owned-state.ts";
 import type { Place } from "./place.ts";
@@ -57,9 +57,9 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
   const { at, signal } = request;
   const places = await readRunning(session, { at, commands: {}, isLookOnly: true });
   signal.throwIfAborted();
-  const check = await judgeStored(session, await withRuns(session, places), request);
+  const check = await judgeStored(session, await withKeptRuns(session, places), request);
   const facts = factsOf(session, places);
-  const input = { session, facts, withinMs: request.withinMs };
+  const input = { session, facts, withinMs: request.withinMs, isVerified: true };
   if (facts === null) return { check: await withNextStep(check, input), proofs: [] };
   const nodes = places.read.flatMap(({ place, name, live }): readonly Running[] =>
     live === null ? [] : [{ place, name, live: live.facts, port: live.port }],
@@ -94,7 +94,10 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
       // Without a node that can be asked as somebody there is nothing to tell of.
       ...(nodes.length === 0 ? [] : sweepProofs(api.sweep.answer, facts.at)),
     ];
-    return { check: await withNextStep({ ...check, findings, worst: worstOf(findings) }, input), proofs };
+    const worst = worstOf(findings);
+    const outage =
+      worst === "critical" ? await findLocalApiOutage(session, places, check.findings) : undefined;
+    return { check: await withNextStep({ ...check, findings, worst }, { ...input, outage }), proofs };
   });
 }
 
@@ -107,20 +110,6 @@ function refuseTrees({ places }: Session): void {
 
 function dialOf({ dial }: Place): ProbesOptions {
   return dial === undefined ? {} : { dial };
-}
-
-/** As `check` reads them. */
-async function withRuns(
-  { cluster }: Session,
-  { read, unread }: ReadPlaces<RunningPlace>,
-): Promise<Parameters<typeof judgeStored>[1]> {
-  const kept = await inParallel(read, nodesAtOnce, async ({ place, name, facts }) => ({
-    place,
-    name,
-    facts,
-    runs: await keptRuns(place, cluster?.name ?? null),
-  }));
-  return { read: kept, unread };
 }
 
 /** Members on nodes that could not be read count as absent. */

@@ -4,8 +4,9 @@ import type { NextStepInput } from "./next-step.ts";
 
 export async function withNextStep(result: CheckResult, input: NextStepInput): Promise<CheckResult> {
   const isWorker = input.facts?.inventory.nodes.some((node) => node.isWorker === true) === true;
-  if (!isWorker && (result.worst === null || result.worst === "info"))
+  const { outage } = input;
+  if (!isWorker && outage === undefined && (result.worst === null || result.worst === "info"))
     return { ...result, next: { code: "none" } };
   const { decideNextStep } = await import("./next-step.ts");
-  return { ...result, ...(await decideNextStep(result.findings, input)) };
+  return { ...result, ...(outage && { outage }), ...(await decideNextStep(result.findings, input)) };
 }

@@ -78,6 +78,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, again }: C
         actions: wordActions(actions, "en"),
       };
     }),
+    ...(result.outage && { apiOutage: result.outage }),
     ...(result.next && { nextStep: nextStepToJson(result.next, context) }),
   };
 }

@@ -3,10 +3,11 @@ import type { CheckResult } from "../core/model/check.ts";
 import type { Severity } from "../core/model/finding.ts";
 import { authorityTable, certificateTable, otherTable } from "./check-tables.ts";
 import { painter, severityStyles } from "./color.ts";
-import { safeText } from "./escape.ts";
+import { safeData, safeText } from "./escape.ts";
 import { type FindingContext, type FindingGroup, renderFindingGroups } from "./finding-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
+import { outageMessages } from "./messages/outage.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { formatResidual } from "./time.ts";
 import { displayWidth } from "../core/model/display-width.ts";
@@ -69,13 +70,14 @@ export function renderNextStep(
   result: CheckResult,
   options: Pick<CheckTextOptions, "lang" | "again">,
 ): string {
+  const { next, outage, worst } = result;
   // The first screen sends the operator of a healthy worker on; a check has nothing to add.
-  if (result.next === undefined || result.worst === null || result.worst === "info") return "";
-  return nextStepLines(result.next, contextOf(result, options), options.lang)
-    .map(
-      (line) => `${line}
-`,
-    )
+  if (next === undefined || (outage === undefined && (worst === null || worst === "info"))) return "";
+  return [
+    ...(outage === undefined ? [] : [outageMessages[options.lang](safeData(outage))]),
+    ...nextStepLines(next, contextOf(result, options), options.lang),
+  ]
+    .map((line) => `${line}\n`)
     .join("");
 }
 

@@ -80,9 +80,7 @@ export function scopeOf(context: FindingContext): Scope {
     root: context.root,
     isHosted: context.isInApi === true,
     tool: toolOf(context),
-    ...(next?.code === "renew" &&
-      next.peers !== undefined &&
-      "members" in next.peers && { clusterRenewal: next }),
+    ...(next?.code === "renew" && next.peers !== undefined && { clusterRenewal: next }),
   };
 }
 

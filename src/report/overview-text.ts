@@ -1,7 +1,6 @@
 // Bare `perennial`: one screen for somebody who was just woken up.
 import type { CheckResult } from "../core/model/check.ts";
 import type { Diagnosis } from "../core/model/diagnosis.ts";
-import type { ApiOutage } from "../core/model/outage.ts";
 import { harmsWorstFirst } from "../core/policy/diagnose/harms.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { painter, severityStyles } from "./color.ts";
@@ -15,7 +14,6 @@ import { countsOf } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { recoveryOf, type Situation } from "./overview-recovery.ts";
 import { wrapText } from "./wrap.ts";
-import { stepDuringOutage } from "../core/model/next-step.ts";
 
 const mostLines = 8;
 const mostHarms = 6;
@@ -29,8 +27,6 @@ export interface OverviewOptions {
   readonly again?: readonly string[];
   /** See {@link Situation}. */
   readonly isWorker?: boolean;
-  /** Set if the local API server is out and no finding explains it. */
-  readonly outage?: ApiOutage | null;
 }
 
 /** Worst findings first, as many as fit; what that stops and spares; the recovery, the next command, and that nothing was changed. */
@@ -46,9 +42,9 @@ export function renderOverview(
   const tool = toolOf(context);
   const meaning = diagnoseMessages(options.lang);
   const clock = safeData(diagnoses).filter(({ cause }) => cause === "clock-wrong");
-  const { outage = null } = options;
+  const { outage } = result;
   const heads = [
-    ...(outage === null
+    ...(outage === undefined
       ? []
       : [paint(severityStyles.critical, outageMessages[options.lang](safeData(outage)))]),
     ...countsOf(result.findings, options),
@@ -68,7 +64,7 @@ export function renderOverview(
   const situation = {
     findings: result.findings,
     diagnoses,
-    next: stepDuringOutage(result.next ?? { code: "none" }, outage),
+    next: result.next ?? ({ code: "none" } as const),
     isWorker: options.isWorker ?? false,
   };
   const isAsked = clock.every(({ step }) => step.code === "compare-clock");

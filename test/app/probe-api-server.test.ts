@@ -1,5 +1,10 @@
 // The probe behind "the API server is down", against local listeners. test/e2e/single-node.test.ts has it on a real cluster.
 import { afterEach, describe, expect, it } from "vitest";
+import { checkResult } from "../../src/app/check.ts";
+import { withNextStep } from "../../src/app/with-next-step.ts";
+import type { ApiOutage } from "../../src/core/model/outage.ts";
+import { checkToJson } from "../../src/report/check-json.ts";
+import { renderCheck } from "../../src/report/check-text.ts";
 import { probeApiServer } from "../../src/app/probe-api-server.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
 import { type ApiProbes, describeOutage, mayExplainOutage } from "../../src/core/policy/api-outage.ts";
@@ -84,6 +89,37 @@ describe("an outage on a kubeadm node", () => {
       false,
     ]);
     expect(classify({ served, startedAt: today - 100 * day })).toEqual(["unready", "kube-apiserver", true]);
+  });
+
+  it("decides the next step, also while certificates are due", async () => {
+    const root = await controlPlane();
+    const facts = await factsOf(root);
+    const withinMs = 3650 * day;
+    const due = checkResult(facts, { withinMs, root });
+    const down: ApiOutage = {
+      node: "m1",
+      endpoint: "192.0.2.11:6443",
+      state: "down",
+      failing: "etcd",
+      mayUseOldCertificate: false,
+    };
+    const stale = { ...down, mayUseOldCertificate: true };
+    const decide = async (outage?: ApiOutage, isVerified = false) =>
+      (await withNextStep(due, { session: null, facts, withinMs, outage, isVerified })).next?.code;
+
+    expect(await decide()).toBe("renew");
+    expect([await decide(down), await decide(down, true)]).toEqual(["diagnose", "diagnose"]);
+    // `verify` never advises itself.
+    expect([await decide(stale), await decide(stale, true)]).toEqual(["verify", "renew"]);
+
+    const healthy = checkResult(facts, { withinMs: 0, root });
+    const result = await withNextStep(healthy, { session: null, facts, withinMs: 0, outage: down });
+    const text = renderCheck(result, { lang: "en", wide: false, color: false, again: [] });
+    expect(text).toMatch(/192\.0\.2\.11:6443.*\n.*perennial diagnose\n$/);
+    expect(checkToJson(result, { version: "" })).toMatchObject({
+      apiOutage: down,
+      nextStep: { code: "diagnose" },
+    });
   });
 
   it("is explained by an expired certificate, unless only an administrator uses it", async () => {

@@ -106,6 +106,10 @@ describe("a single node", needs("cluster"), () => {
       ).toEqual(["perennial", "perennial diagnose"]);
       expect(steps[0]?.output).toContain("this node's certificates are not the cause");
       expect(steps[1]?.output).toContain(error);
+      for (const command of ["check", "verify", "plan"]) {
+        const { out } = await cluster.ssh("m1", `perennial ${command}`);
+        expect(out, command).toMatch(/^Next: +perennial diagnose$/m);
+      }
 
       await cluster.exec("m1", `cat /root/manifest > ${manifest}`);
       await expect.poll(async () => (await cluster.ssh("m1", "perennial")).code, patience).toBe(0);

@@ -26,13 +26,13 @@ describe("on one screen", () => {
     expect(code).toBe(3);
     expect(out).toContain(
       "CRITICAL 12 certificates expired between Nov 01, 2024 and Nov 01, 2025: admin.conf, apiserver, apiserver-etcd-client, apiserver-kubelet-client, controller-manager.conf, etcd-healthcheck-client, etcd-peer, etcd-server, front-proxy-client, kubelet.conf, root/.kube/config, scheduler.conf\n" +
-        `    -> renew (shows the plan first and asks): perennial renew --root ${root}\n`,
+        `    -> renew all control-plane nodes in one run: perennial init --root ${root} && perennial renew -f cluster.yaml\n`,
     );
     expect(out).toContain(
       "WARNING root/.kube/config: the copy holds a certificate that ended Nov 01, 2024, its original admin.conf one that ended Nov 01, 2025; whoever uses the copy uses an old one\n",
     );
-    expect(out.match(/perennial renew --root/g)?.length).toBe(1);
-    // The node is one of three etcd members, which recover only together.
+    // The node is behind a load balancer, so nothing advises renewing it alone.
+    expect(out).not.toContain("perennial renew --root");
     expect(out.trimEnd().split("\n").at(-1)).toBe(
       `Next: perennial init --root ${root}; then perennial renew -f cluster.yaml`,
     );

@@ -34,9 +34,11 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   const at = options.at === undefined ? io.now() : parseInstant(options.at);
   const withinMs = parseDuration(options.within) * 1000;
   const { facts: file, output } = options;
+  // The API server's health says nothing about another time, and metrics have no next step.
+  const skipsProbe = options.at !== undefined || output === "prometheus";
   const found =
     file === undefined
-      ? await checkSessions(options, { at, withinMs }, io)
+      ? await checkSessions(options, { at, withinMs, skipsProbe }, io)
       : oneAnswer(answered(await checkFacts(file, { at, withinMs, options }, io)), nodeArguments(options));
   const compared = compareClusters(found);
   if (output === "prometheus") return tellMetrics(compared, at, io);

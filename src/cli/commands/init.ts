@@ -48,7 +48,9 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
       const withinMs = parseDuration(defaultWithin) * 1000;
       return {
         draft: drafted,
-        next: isOnNode ? ((await checkPlaces(session, { at, withinMs })).next ?? null) : null,
+        next: isOnNode
+          ? ((await checkPlaces(session, { at, withinMs, skipsProbe: true })).next ?? null)
+          : null,
       };
     }),
   );

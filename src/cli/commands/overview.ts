@@ -1,11 +1,9 @@
 // Bare `perennial`: the files of the places, what that means, the next command. It reads no log, and probes only the local API server.
-import { judgeStored, readStored } from "../../app/check-places.ts";
+import { checkStored, readStored } from "../../app/check-places.ts";
 import { diagnosesOf } from "../../app/diagnose-places.ts";
-import { findApiOutage } from "../../app/find-api-outage.ts";
 import { factsOf } from "../../app/read-places.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Diagnosis } from "../../core/model/diagnosis.ts";
-import type { ApiOutage } from "../../core/model/outage.ts";
 import { renderOverview } from "../../report/overview-text.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings, exitCodes } from "../exit-codes.ts";
@@ -13,7 +11,6 @@ import type { Io } from "../io.ts";
 import { whileReading } from "../live-line.ts";
 import type { NodeOptions } from "../options.ts";
 import { eachSession, tellAnswers } from "../sessions.ts";
-import { withNextStep } from "../../app/with-next-step.ts";
 
 export interface OverviewCommandOptions extends NodeOptions {
   readonly within: string;
@@ -23,7 +20,6 @@ interface Overview {
   readonly result: CheckResult;
   readonly diagnoses: readonly Diagnosis[];
   readonly isWorker: boolean;
-  readonly outage: ApiOutage | null;
 }
 
 /** One screen: what is dead or dying, why, which recovery, the next command; nothing is changed. */
@@ -32,22 +28,15 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
   const found = await eachSession(options, io, async (session) => {
     const places = await whileReading(io, () => readStored(session, request.at));
     const facts = factsOf(session, places);
-    const result = await withNextStep(await judgeStored(session, places, request), {
-      session,
-      facts,
-      withinMs: request.withinMs,
-    });
+    const result = await checkStored(session, places, request);
     const diagnoses = diagnosesOf(places, result);
     const isSingleNode = session.cluster === null && facts !== null && result.isInApi !== true;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
-    const outages = await Promise.all(
-      places.read.map((node) => findApiOutage(session, { ...node, findings: result.findings })),
-    );
-    const outage = outages.find((one) => one !== null) ?? null;
     // A clock from the past makes dates look well.
     const isClockWrong = diagnoses.some(({ cause }) => cause === "clock-wrong");
-    const exitCode = isClockWrong || outage !== null ? exitCodes.attention : exitCodeOfFindings(result.worst);
-    return { answer: { result, diagnoses, isWorker, outage }, exitCode };
+    const exitCode =
+      isClockWrong || result.outage !== undefined ? exitCodes.attention : exitCodeOfFindings(result.worst);
+    return { answer: { result, diagnoses, isWorker }, exitCode };
   });
   const { lang, hasColor, width } = io;
   const forms = {

@@ -3,6 +3,7 @@ import type { NodeName } from "./address.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
 import type { Management, Origin, SlotId } from "./inventory.ts";
 import type { NextStep } from "./next-step.ts";
+import type { ApiOutage } from "./outage.ts";
 
 export type StoredState = "ok" | "missing" | "unreadable" | "broken";
 
@@ -71,4 +72,6 @@ export interface CheckResult {
   readonly worst: Severity | null;
   /** Absent until the planner was asked, see app/with-next-step.ts. */
   readonly next?: NextStep;
+  /** Set if the API server of this machine is down or unready and no stored file explains that. */
+  readonly outage?: ApiOutage;
 }

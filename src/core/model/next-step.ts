@@ -2,7 +2,6 @@
 import type { NodeName } from "./address.ts";
 import type { AnyFinding } from "./finding.ts";
 import type { Refusal } from "./refusal.ts";
-import type { ApiOutage } from "./outage.ts";
 import type { RenewRequest } from "./plan.ts";
 
 export type NextStep = {
@@ -70,9 +69,3 @@ export type FileRepair = { readonly file: NodeFile } & (
   /** `from` is the private key. */
   | { readonly code: "derive-public-key"; readonly from: NodeFile; readonly exists: boolean }
 );
-
-/** An API server that is out while nothing stored explains it comes before anything that is merely due. */
-export function stepDuringOutage(step: NextStep, outage: ApiOutage | null): NextStep {
-  if (outage === null || step.code === "resume" || step.code === "resolve-finding") return step;
-  return { code: outage.mayUseOldCertificate ? "verify" : "diagnose" };
-}

@@ -1,7 +1,9 @@
 // Decides the next step for a state. It advises a renewal only after the planner has accepted it on the same facts. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
+import type { ApiOutage } from "../model/outage.ts";
 import type { Facts } from "../policy/facts.ts";
+import { isEtcdFull } from "../policy/api-outage.ts";
 import { isMendedByRenewal, obstacleOf } from "../policy/mended-by-renewal.ts";
 import { isUnreadableForUs } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
@@ -19,11 +21,15 @@ export interface Situation {
   /** Set if one node was read and the same problem is likely on other control-plane nodes. */
   readonly peers: Peers | null;
   readonly plan: Planner;
+  /** Set if the API server of this machine is down or unready and no stored file explains that. */
+  readonly outage?: ApiOutage | undefined;
+  /** True if the findings include those about running processes. */
+  readonly isVerified?: boolean | undefined;
 }
 
 export function nextStep(situation: Situation): NextStep {
   const findings = situation.findings.filter(({ severity }) => severity !== "info");
-  const blocked = blockingStep(findings);
+  const blocked = blockingStep(findings) ?? outageStep(situation);
   if (blocked !== null) return blocked;
   const { facts } = situation;
   const step = facts === null ? firstCritical(findings) : recoveryStep({ ...situation, facts, findings });
@@ -51,6 +57,14 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")
   );
+}
+
+/** An outage comes before anything that is merely due. Returns null if the findings about running processes explain it. */
+function outageStep({ outage, isVerified, findings }: Situation): NextStep | null {
+  if (outage === undefined) return null;
+  if (outage.mayUseOldCertificate) return isVerified === true ? null : { code: "verify" };
+  // `diagnose` advises `verify` for a full etcd, so that finding keeps its own advice.
+  return resolve(findings.find(isEtcdFull)) ?? { code: "diagnose" };
 }
 
 function recoveryStep(situation: Known): NextStep {

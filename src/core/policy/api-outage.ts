@@ -29,6 +29,11 @@ export function mayExplainOutage(findings: readonly AnyFinding[]): boolean {
   );
 }
 
+/** True if etcd has raised its alarm for a full database. */
+export function isEtcdFull({ code, params }: AnyFinding): boolean {
+  return code === "etcd-unwell" && params.detail.startsWith("NOSPACE");
+}
+
 export function presentsExpired(served: ServedFacts | null, { at }: Facts): boolean {
   return served?.state === "served" && isExpired(served, at);
 }

@@ -80,6 +80,11 @@ export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): 
   return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewTogether(authorities))];
 }
 
+/** The two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
+export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
+  return run("renew-control-plane", `${tool("init")} && ${renewTogether(authorities)}`);
+}
+
 /** `members` is set for one node of an etcd cluster that was read without a cluster file. */
 export function renewCas(names: readonly string[], tool: Tool, members?: number): readonly Action[] {
   if (members !== undefined) return renewAllNodes(tool, names);

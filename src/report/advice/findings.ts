@@ -16,7 +16,7 @@ import type { FindingAdvisers, Subject } from "./subject.ts";
 import { mergedRefusals } from "../../core/model/refusal.ts";
 import type { Renewal } from "../../core/model/next-step.ts";
 import { adviseRefusal } from "./refusals.ts";
-import { renewAllNodes } from "./common.ts";
+import { renewControlPlane } from "./common.ts";
 
 /** What was checked, and how the tool was called. */
 export interface Scope {
@@ -25,7 +25,7 @@ export interface Scope {
   /** True for a control plane that runs in another cluster. */
   readonly isHosted: boolean;
   readonly tool: Tool;
-  /** Set if the next step renews all members of etcd together, instead of the one that was checked. */
+  /** Set if the next step renews all control-plane nodes together, instead of the one that was checked. */
   readonly clusterRenewal?: Renewal;
 }
 
@@ -109,8 +109,10 @@ function withoutRefusedRenewals(
   if (findings.some(isRenewable))
     return clusterRenewal === undefined
       ? actions
-      : actions.flatMap((action) =>
-          action.code === "renew" ? renewAllNodes(tool, clusterRenewal.authorities) : action,
+      : actions.map((action) =>
+          action.code === "renew" || action.code === "recreate"
+            ? renewControlPlane(tool, clusterRenewal.authorities)
+            : action,
         );
   const instead = [
     ...findings.flatMap(({ unwritten }) => (unwritten === undefined ? [] : adviseObstacle(unwritten, tool))),
