@@ -19,15 +19,15 @@ import {
   pki,
   today,
 } from "../support/control-plane.ts";
-import { freshFolder } from "../support/fixtures.ts";
 import { type Seen, seen, withProcess } from "../support/live-facts.ts";
-import { copyOf, on } from "../support/operator.ts";
+import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import {
   addKonnectivity,
   changesOf,
+  clusterWith,
   expired,
   expiredClient,
   konnectivityConfig,
@@ -35,6 +35,7 @@ import {
   planBy,
   put,
   putPair,
+  workerOf,
 } from "../support/unlisted-leaves.ts";
 
 function livePlan({ facts, live }: Seen): Plan {
@@ -232,43 +233,16 @@ describe("a worker whose Cilium reads hard links of an expired etcd client certi
 
   async function setUp(): Promise<{ master: string; worker: string; words: readonly string[] }> {
     const master = await controlPlane({ kubelet: "embedded" });
-    const worker = copyOf(master);
-    for (const name of ["etc/kubernetes", "root"])
-      rmSync(join(worker, name), { recursive: true, force: true });
-    for (const name of ["ca.crt", "etcd/ca.crt"])
-      put(worker, `etc/kubernetes/pki/${name}`, readFileSync(pki(master, name)));
-    const node = {
-      commonName: "system:node:w1",
-      organizations: ["system:nodes"],
-      notAfter: today + 300 * day,
-    };
-    put(
-      worker,
-      "etc/kubernetes/kubelet.conf",
-      kubeconfigFor(master, await expiredClient(authorityIn(master, "ca"), node)),
-    );
+    const worker = await workerOf(master);
+    put(worker, "etc/kubernetes/pki/etcd/ca.crt", readFileSync(pki(master, "etcd/ca.crt")));
     putPair(
       worker,
       client,
       await expiredClient(authorityIn(master, "etcd/ca"), { commonName: "kube-apiserver-etcd-client" }),
     );
-    for (const name of ["etc/cilium/certs", "var/lib"]) mkdirSync(join(worker, name), { recursive: true });
+    mkdirSync(join(worker, "etc/cilium/certs"), { recursive: true });
     for (const half of [0, 1] as const) linkSync(join(worker, client[half]), join(worker, cilium[half]));
-    const folder = freshFolder();
-    const nodes = [
-      { name: "m1", root: master },
-      { name: "w1", root: worker, roles: ["worker"] },
-    ];
-    put(
-      folder,
-      "cluster.yaml",
-      JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "prod", nodes }),
-    );
-    return {
-      master,
-      worker,
-      words: ["-f", join(folder, "cluster.yaml"), "--state-dir", join(folder, "state")],
-    };
+    return { master, worker, words: clusterWith(master, worker) };
   }
 
   it("is a worker that lacks nothing", async () => {

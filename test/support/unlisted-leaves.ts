@@ -11,7 +11,8 @@ import {
   makeLeaf,
 } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "./cli.ts";
-import { authorityIn, day, today } from "./control-plane.ts";
+import { authorityIn, day, pki, today } from "./control-plane.ts";
+import { freshFolder } from "./fixtures.ts";
 
 /** A lifetime of 400 days that ended five days ago. */
 export const expired = { notBefore: today - 405 * day, notAfter: today - 5 * day };
@@ -47,6 +48,37 @@ export function kubeconfigFor(root: string, pair: LabPair, trusted?: LabPair): s
       text.replace(new RegExp(`${name}: .*`), `${name}: ${Buffer.from(pem).toString("base64")}`),
     readFileSync(join(root, "etc/kubernetes/admin.conf"), "utf8"),
   );
+}
+
+/** Returns the root of the worker w1, which has the cluster's CA certificate and a valid kubelet.conf. */
+export async function workerOf(master: string): Promise<string> {
+  const worker = freshFolder();
+  const node = { commonName: "system:node:w1", organizations: ["system:nodes"], notAfter: today + 300 * day };
+  const client = await expiredClient(authorityIn(master, "ca"), node);
+  put(worker, "etc/kubernetes/pki/ca.crt", readFileSync(pki(master, "ca.crt")));
+  put(worker, "etc/kubernetes/kubelet.conf", kubeconfigFor(master, client));
+  mkdirSync(join(worker, "var/lib"), { recursive: true });
+  return worker;
+}
+
+/** Writes a cluster file for m1 and w1, and returns the arguments that select it. */
+export function clusterWith(
+  master: string,
+  worker: string,
+  { isWorkerFirst = false } = {},
+): readonly string[] {
+  const folder = freshFolder();
+  const listed = [
+    { name: "m1", root: master },
+    { name: "w1", root: worker, roles: ["worker"] },
+  ];
+  const nodes = isWorkerFirst ? listed.toReversed() : listed;
+  put(
+    folder,
+    "cluster.yaml",
+    JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "prod", nodes }),
+  );
+  return ["-f", join(folder, "cluster.yaml"), "--state-dir", join(folder, "state")];
 }
 
 export const konnectivityConfig = "etc/kubernetes/konnectivity-server.conf";

@@ -21,8 +21,12 @@ export interface NoParams {
 
 /** Why `renew NAME` would be refused or would leave the certificate as it is, so that something else is to be advised. */
 export type Obstacle =
-  /** `by`: the flag or field that names it, and the file that has it. */
-  | { readonly code: "observed"; readonly by?: { readonly source: string; readonly field: string } }
+  /** `by`: the flag or field that names it, and the file that has it. `needsControlPlane`: only workers were read, so its CA may be on another node. */
+  | {
+      readonly code: "observed";
+      readonly by?: { readonly source: string; readonly field: string };
+      readonly needsControlPlane?: true;
+    }
   /** Something else renews it, in its own way. */
   | { readonly code: "owned"; readonly owner: Owner }
   /** The kubelet requests it from the API, and somebody has to approve the request. */

@@ -62,6 +62,11 @@ export function isIssued({ management }: { readonly management: Management }): b
   return management === "renew" || management === "kubelet";
 }
 
+/** True for a certificate that no profile lists, and that a run renews or may renew with the CA of another node. */
+export function isAdoptable({ isAdopted, isSignerUnknown }: CertificateSlot): boolean {
+  return isAdopted === true || isSignerUnknown === true;
+}
+
 export interface CertificateSlot {
   readonly id: SlotId;
   readonly node: NodeName;
@@ -80,6 +85,10 @@ export interface CertificateSlot {
   readonly isOutsideKubeadm?: true;
   /** No profile lists it. It is renewed because it is in use and a CA of the cluster has signed it. */
   readonly isAdopted?: true;
+  /** It is in use and its key is known, but no CA of its node signed it. It is adopted if a CA of another node did. */
+  readonly isSignerUnknown?: true;
+  /** The node that has `authority`, if the slot's own node does not. */
+  readonly authorityNode?: NodeName;
   /** It is renewed without a CA. */
   readonly isSelfSigned?: true;
   /** A serving certificate that the kubelet requests from the API (`serverTLSBootstrap`). */

@@ -1,4 +1,5 @@
 // Finds the certificate of an issuing authority in its file, which may be a bundle.
+import { parseAddress } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { Reason } from "../model/reasons.ts";
@@ -11,8 +12,8 @@ import { parsePem } from "../pki/pem.ts";
 export const issuedHere = "issued";
 
 /** The authority's step has the authority's own id as its slot. */
-export function authoritySlotOf(step: Pick<IssueStep, "slot" | "authority">): SlotId {
-  return `${step.slot.slice(0, step.slot.indexOf("/"))}/${step.authority}`;
+export function authoritySlotOf(step: Pick<IssueStep, "authority" | "authorityCertificate">): SlotId {
+  return `${parseAddress(step.authorityCertificate).node}/${step.authority}`;
 }
 
 /** @throws AppError `step-failed` when the file does not hold the certificate that the plan names */

@@ -117,13 +117,19 @@ function repairStep(repairs: readonly FileRepair[], situation: Known): NextStep 
 /** A control-plane node that is checked alone does not see this worker, so it is advised only where it helps. */
 function workerStep(findings: readonly AnyFinding[]): NextStep {
   if (findings.some(isDueAuthority)) return { code: "use-control-plane", isDue: false };
-  if (externalAuthorities(findings).length > 0) return { code: "use-control-plane", isDue: true };
+  if (externalAuthorities(findings).length > 0 || findings.some(needsControlPlane))
+    return { code: "use-control-plane", isDue: true };
   return (
     resolve(findings.find(({ severity }) => severity === "critical")) ?? {
       code: "use-control-plane",
       isDue: false,
     }
   );
+}
+
+function needsControlPlane(finding: AnyFinding): boolean {
+  const { unwritten } = finding;
+  return isMendedByRenewal(finding) && unwritten?.code === "observed" && unwritten.needsControlPlane === true;
 }
 
 /** Returns the renewal that adds missing names. It selects only those certificates, so it comes after everything that is due. */

@@ -5,6 +5,7 @@ import {
   type SlotFacts,
   authorityOf,
   isExternallyManaged,
+  namedAuthority,
   twinWithKey,
   workerFlag,
 } from "./facts.ts";
@@ -200,7 +201,7 @@ function notYetValid({ leaf, report, context }: Readable): readonly AnyFinding[]
 
 function outlivesAuthority({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
   // The node's own: the one beside the key, on another node, may end on another day.
-  const authority = context.facts.authorities.get(`${facts.slot.node}/${facts.slot.authority ?? ""}`);
+  const authority = namedAuthority(context.facts, facts.slot);
   if (!authority?.signing || leaf.notAfter <= authority.signing.notAfter) return [];
   return [
     report("outlives-authority", "warning", {

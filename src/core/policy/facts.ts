@@ -162,10 +162,15 @@ export interface GivenKey {
  * another node of the cluster that has it. Workers have no keys of CAs.
  */
 export function authorityOf(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
-  if (slot.authority === null) return null;
-  const own = facts.authorities.get(`${slot.node}/${slot.authority}`) ?? null;
+  const own = namedAuthority(facts, slot);
   if (own === null || !isExternallyManaged(own)) return own;
   return twinWithKey(facts, own) ?? own;
+}
+
+/** Returns the CA that a slot names, whether or not its key is stored with it. */
+export function namedAuthority(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
+  if (slot.authority === null) return null;
+  return facts.authorities.get(`${slot.authorityNode ?? slot.node}/${slot.authority}`) ?? null;
 }
 
 /** Returns the CA's expiry date, or the one that the plan gives it. */

@@ -1,4 +1,5 @@
 // The facts of several nodes as the facts of their cluster.
+import { adoptAcrossNodes } from "./adoption.ts";
 import type { Facts, Remains } from "./facts.ts";
 import { withSharedNames } from "./shared-certificates.ts";
 
@@ -21,7 +22,7 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   const slots = new Map(parts.flatMap((part) => [...part.slots]));
   const settings = parts.flatMap((part) => part.settings ?? []);
   const movedManifests = parts.flatMap((part) => part.movedManifests ?? []);
-  return {
+  return adoptAcrossNodes({
     at,
     inventory: { cluster, profile, nodes },
     ...(first.profile && { profile: first.profile }),
@@ -31,7 +32,7 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
     ...(settings.length === 0 ? {} : { settings }),
     ...(movedManifests.length === 0 ? {} : { movedManifests }),
     ...(remains === null ? {} : { remains }),
-  };
+  });
 }
 
 function mergedRemains(parts: readonly Facts[]): Remains | null {

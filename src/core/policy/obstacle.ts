@@ -10,6 +10,7 @@ import {
   workerFlag,
 } from "./facts.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
+import { isKubeletServer } from "./kubelet-serving.ts";
 import { isForbidden } from "./unreadable.ts";
 import { hiddenOriginal, originalOf } from "./originals.ts";
 import { chooseProcedures } from "./owner-procedures.ts";
@@ -25,9 +26,11 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
     if (owner !== undefined)
       return { code: "owned", owner: { ...owner, ways: chooseProcedures(facts, slot, owner) } };
     const { source, field } = slot.slot.origin;
-    return source === undefined || field === undefined
-      ? { code: "observed" }
-      : { code: "observed", by: { source, field } };
+    return {
+      code: "observed",
+      ...(source === undefined || field === undefined ? {} : { by: { source, field } }),
+      ...(needsControlPlane(facts, slot) ? { needsControlPlane: true } : {}),
+    };
   }
   if (management !== "copy") return obstacleOfOwn(facts, slot);
   const original = originalOf(facts, slot);
@@ -41,6 +44,15 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
   // A valid original is copied, nothing is signed.
   if (!isExpired(original.leaf, facts.at) || own === undefined) return null;
   return obstacleOfOwn(facts, own);
+}
+
+/** A worker knows the cluster's main CA, which is the only one that signs the serving certificates of kubelets. */
+function needsControlPlane({ inventory }: Facts, { slot }: SlotFacts): boolean {
+  return (
+    slot.isSignerUnknown === true &&
+    !isKubeletServer(slot) &&
+    inventory.nodes.every(({ isWorker }) => isWorker)
+  );
 }
 
 function obstacleOfOwn(facts: Facts, slot: SlotFacts): Obstacle | null {

@@ -6,7 +6,8 @@ import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { equalBytes } from "../../core/pki/der.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
-import { isAuthority } from "../../core/pki/verify.ts";
+import { isAuthority, isSignedBy } from "../../core/pki/verify.ts";
+import { adoptedSlot } from "../../core/policy/adoption.ts";
 import { hasPath } from "../../core/policy/issuer-checks.ts";
 import { isRotatedName } from "../../core/policy/kubeconfig-checks.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
@@ -22,36 +23,30 @@ export interface AdoptionContext {
 }
 
 /**
- * Returns the slot with the management `renew` if it holds a leaf certificate of one of the CAs, and its key is known. Returns any other slot
- * unchanged.
+ * Returns the slot with the management `renew` if it holds a leaf certificate of one of the node's CAs, and its key is known. If none of these
+ * signed it, the slot is marked `isSignerUnknown`, for the CAs of other nodes. Returns any other slot unchanged.
  */
 export async function adopt(context: AdoptionContext, slot: CertificateSlot): Promise<CertificateSlot> {
   const { view, authorities, tokenKeys } = context;
   const [leaf, ...chain] = await readCertificates(view, slot.holder);
   if (leaf === undefined || isAuthority(leaf)) return slot;
+  const holder = await withKey(view, slot.holder, leaf);
+  if (holder === null) return slot;
+  const paths = holder.form === "pem" ? [holder.certificate.path, holder.key?.path ?? ""] : [];
+  if (authorities.some(({ key }) => paths.includes(key.path))) return slot;
+  const signsTokens = paths.some((path) => tokenKeys.has(path));
+  const pair: CertificateSlot = { ...slot, holder, ...(signsTokens ? { signsTokens } : {}) };
   for (const authority of authorities) {
     const anchors = await certificatesOf(view, authority.certificate.path);
-    if (!hasPath(leaf, chain, anchors)) continue;
-    const holder = await withKey(view, slot.holder, leaf);
-    if (holder === null) return slot;
-    const paths = holder.form === "pem" ? [holder.certificate.path, holder.key?.path ?? ""] : [];
-    if (authorities.some(({ key }) => paths.includes(key.path))) return slot;
-    // Up to 1.30, kubeadm starts a certificate at its CA's start date, so the dates do not show the lifetime.
-    const isBackdated =
-      authority.isOutsideKubeadm !== true && anchors.some(({ notBefore }) => notBefore === leaf.notBefore);
-    return {
-      ...slot,
-      holder,
-      authority: authority.name,
-      management: "renew",
-      copyOf: [],
-      isAdopted: true,
-      isOutsideKubeadm: true,
-      ...(isBackdated ? {} : { keepsValidity: true }),
-      ...(paths.some((path) => tokenKeys.has(path)) ? { signsTokens: true } : {}),
-    };
+    if (hasPath(leaf, chain, anchors)) return adoptedSlot(pair, leaf, { authority, anchors });
   }
-  return slot;
+  return isSelfSigned(leaf) ? slot : { ...pair, isSignerUnknown: true };
+}
+
+/** The kubelet signs with a CA named `HOST-ca@TIME` and discards its key (client-go util/cert: GenerateSelfSignedCertKey). */
+export function isSelfSigned(leaf: Certificate): boolean {
+  if (isAuthority(leaf)) return false;
+  return /-ca@\d+$/.test(commonName(parseName(leaf.issuerDer)) ?? "") || isSignedBy(leaf, leaf);
 }
 
 /** Adopts the slots in `inUse`, except copies that have an original and further names of another slot's file. */

@@ -33,8 +33,8 @@ export const snapArguments: readonly string[] = [
 const ownFolders = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
 
 /**
- * A unit or container of what a static pod runs is one that was left behind. Other programs count when they name a file of the control plane:
- * those of the node's own business do not. What runs in a unit is told by the unit, and by itself where the unit does not say it.
+ * A unit or container of what a static pod runs is one that was left behind. Other programs count when they name a file of the control plane
+ * or an etcd client certificate: those of the node's own business do not. What runs in a unit is told by the unit, and by itself where the unit does not say it.
  */
 export async function allProcesses(view: NodeView, sources: Sources): Promise<readonly NamingProcess[]> {
   const pods = sources.pods
@@ -61,7 +61,10 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
     ),
   );
   const isOurs = ({ component, files }: NamingProcess): boolean =>
-    component !== null || files.some(({ path }) => ownFolders.test(path) || folders.has(folderOf(path)));
+    component !== null ||
+    files.some(
+      ({ path, field }) => ownFolders.test(path) || folders.has(folderOf(path)) || /etcd/i.test(field),
+    );
   return [
     ...processes.filter(isOurs),
     ...units.unclear

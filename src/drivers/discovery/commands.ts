@@ -67,7 +67,7 @@ export function commandsOfPod(pod: StaticPod, manifest: string): readonly FoundC
 }
 
 /** Units that say by their name that they may be ours; of what administrators wrote or enabled all are read. */
-const telling = /kube|k8s|etcd|api-?server|controller-manager|scheduler/;
+const telling = /kube|k8s|etcd|api-?server|controller-manager|scheduler|flannel|calico|cilium/;
 const written = new Set(["/etc/systemd/system", "/run/systemd/system"]);
 /** Links to the services that start with the machine, whichever folder they are in. */
 export const enabledUnits = "/etc/systemd/system/multi-user.target.wants";

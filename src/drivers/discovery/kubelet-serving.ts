@@ -1,10 +1,7 @@
 // Finds the kubelet's serving certificate, and who renews it (cmd/kubelet/app/server.go: InitializeTLS; pkg/kubelet/certificate).
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
-import type { Certificate } from "../../core/pki/certificate.ts";
-import { commonName, parseName } from "../../core/pki/names.ts";
-import { isAuthority, isSignedBy } from "../../core/pki/verify.ts";
 import { kubeletServerName } from "../../core/policy/kubelet-serving.ts";
-import { adopt, type AdoptionContext } from "./adopt.ts";
+import { adopt, type AdoptionContext, isSelfSigned } from "./adopt.ts";
 import { type Discovery, pathIn } from "./context.ts";
 import { certificatesOf } from "./issuer-here.ts";
 import { isAbsent, type KubeletSettings } from "./kubelet-files.ts";
@@ -57,10 +54,4 @@ function namedPair(
       ? { kind: "kubelet-config", source: said.get("tlsCertFile") ?? source, field: "tlsCertFile" }
       : { kind: "flag", source: flagsSource, field: "--tls-cert-file" };
   return { ...observedSlot(node, { name: kubeletServerName, certificate, key, origin }), optional: false };
-}
-
-/** The kubelet signs with a CA named `HOST-ca@TIME` and discards its key (client-go util/cert: GenerateSelfSignedCertKey). */
-function isSelfSigned(leaf: Certificate): boolean {
-  if (isAuthority(leaf)) return false;
-  return /-ca@\d+$/.test(commonName(parseName(leaf.issuerDer)) ?? "") || isSignedBy(leaf, leaf);
 }

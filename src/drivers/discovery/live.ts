@@ -1,6 +1,12 @@
 // Discovery of what runs on a node: which processes load the slots, where they listen, how to ask them whether they are well.
 import { kindOf, restartOrder } from "../../core/policy/consumers.ts";
-import type { CertificateSlot, Holder, NodeInventory, SlotId } from "../../core/model/inventory.ts";
+import {
+  type CertificateSlot,
+  type Holder,
+  isAdoptable,
+  type NodeInventory,
+  type SlotId,
+} from "../../core/model/inventory.ts";
 import type {
   Endpoint,
   EtcdSlot,
@@ -55,7 +61,7 @@ export async function discoverLive(
 function otherProcesses({ node, consumers, certificates }: NodeInventory): readonly ProcessSlot[] {
   return consumers.flatMap(({ name, isOther, manifest, container, unit, slots }): readonly ProcessSlot[] => {
     const reads = certificates
-      .filter(({ id, management }) => management !== "observe" && slots.includes(id))
+      .filter((slot) => (slot.management !== "observe" || isAdoptable(slot)) && slots.includes(slot.id))
       .map(({ id }) => id);
     const runBy =
       container === undefined
@@ -132,7 +138,7 @@ function kubeletProcess(
     ...(unit === null || unit === usualUnit ? {} : { unit }),
     version: null,
     reads: certificates
-      .filter((slot) => isKubelets(slot) || (slot.isAdopted === true && named.includes(slot.id)))
+      .filter((slot) => isKubelets(slot) || (isAdoptable(slot) && named.includes(slot.id)))
       .map(({ id }) => id),
     flags: ownFlags(source, certificates),
     endpoints: [serve(node, "kubelet", https(host, port, null), serving?.id ?? null)],

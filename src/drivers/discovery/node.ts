@@ -47,7 +47,7 @@ import { authoritiesAt, certificatesAt, hasControlPlane, isRunByUnit, isWorker }
 import { discoverPlatform } from "./platform.ts";
 import { expandPattern, firstPresent } from "./patterns.ts";
 import { recognisedBy } from "./recognise.ts";
-import { isWorkerByFiles, workerClients } from "./worker-files.ts";
+import { isWorkerByFiles, withoutAbsentAuthorities, workerClients } from "./worker-files.ts";
 
 /** True when the node has what the profile is recognised by, and one of its marks where it has any. */
 export async function recognises(
@@ -124,9 +124,16 @@ export async function discoverNode(
       ? hasControlPlane(discovery)
       : discovery.pods.size > 0 ||
         ((await anyPresent(view, described)) && !(await isWorkerByFiles(discovery)));
+  const adoption = {
+    view,
+    authorities: isControlPlane ? authorities : await withPluginAuthority(view, authorities),
+    tokenKeys,
+  };
   // The kubelet's serving pair is there where nothing else of a control plane is.
   const own =
-    isControlPlane || profile.processes === "units" ? described : await workerClients(discovery, described);
+    isControlPlane || profile.processes === "units"
+      ? described
+      : await withoutAbsentAuthorities(adoption, await workerClients(discovery, described));
   const isWorkerNode =
     profile.processes === "units"
       ? !isControlPlane
@@ -151,11 +158,6 @@ export async function discoverNode(
   const ofProfile = [...own, ...profileKubeconfigs];
   const known = profile.processes === "units" ? ofProfile.map((slot) => asMade(slot, tokenKeys)) : ofProfile;
   const platform = await discoverPlatform(discovery, own);
-  const adoption = {
-    view,
-    authorities: isControlPlane ? authorities : await withPluginAuthority(view, authorities),
-    tokenKeys,
-  };
   const shown = [
     ...known,
     ...(known.some(({ name }) => name === "kubelet-server")

@@ -79,7 +79,8 @@ async function followed(view: NodeView, command: FoundCommand): Promise<NamingPr
 }
 
 /** Flags, and of etcd its variables; where both say something the flag counts. */
-function settingsOf({ component, words, environment, source, sources }: FoundCommand): readonly Setting[] {
+function settingsOf(command: FoundCommand): readonly Setting[] {
+  const { component, words, environment, source, sources } = command;
   // A flag may come in by a variable that another file sets.
   const sourceOf = (name: string): string => {
     const [variable] = [...environment].find(([, value]) => value.includes(`--${name}`)) ?? [];
@@ -89,6 +90,8 @@ function settingsOf({ component, words, environment, source, sources }: FoundCom
     const own = repeated.has(name) ? values : values.slice(-1);
     return own.map((value): Setting => ({ name, value, field: `--${name}`, source: sourceOf(name) }));
   });
+  if (component === null && command.runBy === "unit")
+    return [...flags, ...etcdClientSettings(command, flags)];
   if (component !== "etcd") return flags;
   const variables = [...environment].flatMap(([field, value]): readonly Setting[] => {
     const name = /^ETCD_([A-Z0-9_]+)$/.exec(field)?.[1]?.toLowerCase().replaceAll("_", "-");
@@ -96,6 +99,30 @@ function settingsOf({ component, words, environment, source, sources }: FoundCom
     return [{ name, value, field, source: sources.get(field) ?? source }];
   });
   return [...flags, ...variables, ...etcdctlSettings({ environment, source, sources })];
+}
+
+/**
+ * Returns the variables that configure a unit's etcd client, such as flannel's `FLANNELD_ETCD_CERTFILE` and Calico's `ETCD_CERT_FILE`. A flag
+ * overrides the variable of the same name, and so does `docker run -e`.
+ */
+function etcdClientSettings(
+  { words, environment, source, sources }: FoundCommand,
+  flags: readonly Setting[],
+): readonly Setting[] {
+  const passed = words.flatMap((word, index): readonly (readonly [string, string])[] => {
+    const option = /^(?:-e|--env)$/.test(words[index - 1] ?? "") ? `--env=${word}` : word;
+    const [, field, value] = /^--env=(\w+)=(.*)$/.exec(option) ?? [];
+    return field === undefined || value === undefined ? [] : [[field, value]];
+  });
+  return [...new Map([...environment, ...passed])].flatMap(([field, value]): readonly Setting[] => {
+    // Felix writes the words as one: FELIX_ETCDCERTFILE.
+    const rest = /(?:^|_)ETCD_?((?:CA|CERT|KEY)\w*)$/.exec(field)?.[1];
+    if (rest === undefined) return [];
+    const name = `etcd-${rest.toLowerCase().replaceAll("_", "-")}`;
+    return flags.some((flag) => flag.name === name)
+      ? []
+      : [{ name, value, field, source: sources.get(field) ?? source }];
+  });
 }
 
 /** KubeKey and kubespray set etcdctl's client certificate in etcd's environment file, for operators and for backup jobs. */

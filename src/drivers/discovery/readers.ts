@@ -1,6 +1,6 @@
 // Finds which processes read which slots, from the files that their configuration names.
 import { fileAddress } from "../../core/model/address.ts";
-import type { CertificateSlot, Consumer, SlotId } from "../../core/model/inventory.ts";
+import { type CertificateSlot, type Consumer, isAdoptable, type SlotId } from "../../core/model/inventory.ts";
 import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
@@ -52,7 +52,7 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
     const files = process.files.filter(({ field }) => !field.startsWith("ETCDCTL_"));
     const isListed = found.consumers.some(({ name }) => name === process.component);
     const isCore = isListed || process.component === "kubelet";
-    const candidates = isCore ? slots.filter(({ isAdopted }) => isAdopted) : slots;
+    const candidates = isCore ? slots.filter(isAdoptable) : slots;
     const read = candidates.length === 0 ? [] : await findNamedSlots(view, files, candidates);
     const consumer = isCore
       ? { node: view.node, name: process.component ?? "", manifest: null, version: null, slots: [] }

@@ -1,5 +1,6 @@
 // Tells a worker that was given a few control-plane files from a control-plane node that lost its manifests.
 import type { CertificateSlot } from "../../core/model/inventory.ts";
+import { adopt, type AdoptionContext } from "./adopt.ts";
 import { type Discovery, pathIn } from "./context.ts";
 import { anything } from "./observed-slot.ts";
 import { isWorker } from "./parts.ts";
@@ -50,4 +51,20 @@ export async function workerClients(
       clients.push({ ...slot, expected: anything, optional: true });
   }
   return clients;
+}
+
+/** A worker needs no copy of the CA of its client certificates. Without one, they are treated as unlisted, so that the signature selects the CA. */
+export async function withoutAbsentAuthorities(
+  context: AdoptionContext,
+  clients: readonly CertificateSlot[],
+): Promise<readonly CertificateSlot[]> {
+  const result: CertificateSlot[] = [];
+  for (const slot of clients) {
+    // The kubelet needs the main CA, so that one is reported as missing.
+    const authority = context.authorities.find(({ name }) => name === slot.authority && name !== "ca");
+    const isAbsent = authority && (await context.view.read(authority.certificate.path)).state === "absent";
+    const unlisted: CertificateSlot = { ...slot, authority: null, management: "observe", optional: false };
+    result.push(isAbsent ? await adopt(context, unlisted) : slot);
+  }
+  return result;
 }

@@ -10,6 +10,7 @@ import { ownerProcedure, renewFromControlPlane, requestFromExternalCa, runAsRoot
 export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[] {
   switch (obstacle.code) {
     case "observed":
+      if (obstacle.needsControlPlane) return [note("signer-not-on-worker"), ...renewFromControlPlane(tool)];
       return [obstacle.by === undefined ? note("observed-unused") : note("observed-in-use", obstacle.by)];
     case "owned":
       return ownerProcedure(obstacle.owner).slice(0, 2);

@@ -197,6 +197,8 @@ export const findingActions = {
     "only observed, never written by this tool: its issuer renews it; if nothing reads it, move it to another directory",
   "observed-in-use": (p: Texts<"field" | "source">) =>
     `only observed, never written by this tool: its issuer renews it; it is named by ${p.field} in ${p.source}`,
+  "signer-not-on-worker":
+    "its CA was not found on this worker; if a CA of the cluster signed it, a run that includes a control-plane node renews it",
   "issue-elsewhere":
     "its CA was not found on this node, so it cannot be renewed here: have it issued where the CA is, install it, and restart the process that reads it",
   "reissue-or-remove":

@@ -166,6 +166,8 @@ export const findingActions: typeof english = {
     "暂时不要重启：kube-controller-manager 重启约一分钟后才会把新证书发布到 kube-root-ca.crt；之后请再次验证",
   "observed-unused": "本工具只观察、不写入它：由其签发方续期；如果没有程序读取它，可把它移到其他目录",
   "observed-in-use": (p) => `本工具只观察、不写入它：由其签发方续期；${p.source} 中的 ${p.field} 引用了它`,
+  "signer-not-on-worker":
+    "本工作节点上找不到它的 CA；如果它由集群的 CA 签发，包含控制平面节点的任务可以为它续期",
   "issue-elsewhere": "本节点上找不到它的 CA，因此无法在此续期：请在 CA 所在之处签发，安装后重启读取它的进程",
   "reissue-or-remove": "本节点上没有它的原件：请由其签发方续期，或删除该用户",
   "restore-original": (p) => `请先恢复 ${p.original}（见它的检查结果），它似乎是原件；之后副本会随之更新`,

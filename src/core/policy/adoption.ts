@@ -1,0 +1,68 @@
+// Makes a leaf certificate that no profile lists renewable, once the CA that signed it is known. Pure.
+import type { AuthoritySlot, CertificateSlot } from "../model/inventory.ts";
+import type { Certificate } from "../pki/certificate.ts";
+import type { AuthorityFacts, Facts, SlotFacts } from "./facts.ts";
+import { hasMatchingKey, hasPath } from "./issuer-checks.ts";
+
+export interface Signer {
+  readonly authority: AuthoritySlot;
+  /** The certificates in the CA's file. */
+  readonly anchors: readonly Certificate[];
+}
+
+/** Returns the slot as one that `renew` issues with this CA. */
+export function adoptedSlot(
+  { isSignerUnknown: _, ...slot }: CertificateSlot,
+  leaf: Certificate,
+  { authority, anchors }: Signer,
+): CertificateSlot {
+  // Up to 1.30, kubeadm starts a certificate at its CA's start date, so the dates do not show the lifetime.
+  const isBackdated =
+    authority.isOutsideKubeadm !== true && anchors.some(({ notBefore }) => notBefore === leaf.notBefore);
+  return {
+    ...slot,
+    authority: authority.name,
+    ...(authority.node === slot.node ? {} : { authorityNode: authority.node }),
+    management: "renew",
+    copyOf: [],
+    isAdopted: true,
+    isOutsideKubeadm: true,
+    ...(isBackdated ? {} : { keepsValidity: true }),
+  };
+}
+
+/** Adopts the leaf certificates in use that no CA of their own node signed, if a CA of another node did. Only the signature decides. */
+export function adoptAcrossNodes(facts: Facts): Facts {
+  const orphans = [...facts.slots.values()].filter(({ slot }) => slot.isSignerUnknown);
+  if (orphans.length === 0) return facts;
+  const signers = findSigners(facts);
+  const adopted = new Map(
+    orphans.flatMap((orphan) => adoptBySigner(orphan, signers) ?? []).map((one) => [one.slot.id, one]),
+  );
+  const nodes = facts.inventory.nodes.map((node) => ({
+    ...node,
+    certificates: node.certificates.map((slot) => adopted.get(slot.id)?.slot ?? slot),
+  }));
+  return { ...facts, inventory: { ...facts.inventory, nodes }, slots: new Map([...facts.slots, ...adopted]) };
+}
+
+/** Returns the CAs of all nodes, those with a usable key first. */
+function findSigners({ authorities }: Facts): readonly Signer[] {
+  const canSign = ({ signing, key }: AuthorityFacts): number =>
+    Number(signing !== null && hasMatchingKey(signing, key));
+  return [...authorities.values()]
+    .toSorted((one, other) => canSign(other) - canSign(one))
+    .flatMap(({ slot, certificate }) =>
+      certificate.state === "present" ? { authority: slot, anchors: certificate.value.certificates } : [],
+    );
+}
+
+function adoptBySigner(orphan: SlotFacts, signers: readonly Signer[]): SlotFacts | null {
+  if (orphan.certificate.state !== "present") return null;
+  const { leaf, certificates } = orphan.certificate.value;
+  // Certificates are public. Without this check, a node could have another's identity issued for itself.
+  if (!hasMatchingKey(leaf, orphan.key)) return null;
+  const chain = certificates.filter((certificate) => certificate !== leaf);
+  const signer = signers.find(({ anchors }) => hasPath(leaf, chain, anchors));
+  return signer === undefined ? null : { ...orphan, slot: adoptedSlot(orphan.slot, leaf, signer) };
+}

@@ -1,0 +1,176 @@
+// A worker's etcd client certificate is renewed by the CA that signed it, wherever the worker keeps its copy of that CA.
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { buildPlan } from "../../src/core/plan/build.ts";
+import { bounceSteps } from "../../src/core/plan/steps.ts";
+import { isSignedBy } from "../../src/core/pki/verify.ts";
+import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
+import { keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { runCli } from "../support/cli.ts";
+import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
+import { seen } from "../support/live-facts.ts";
+import { on } from "../support/operator.ts";
+import { renewRequest } from "../support/renew-request.ts";
+import { snapshotTree } from "../support/tree.ts";
+import {
+  changesOf,
+  clusterWith,
+  expired,
+  expiredClient,
+  planBy,
+  put,
+  putPair,
+  workerOf,
+} from "../support/unlisted-leaves.ts";
+
+const pair = ["opt/net/tls/client.pem", "opt/net/tls/client-key.pem"] as const;
+const caCopy = "opt/net/tls/ca.pem";
+const [certificate, key] = pair.map((path) => `/${path}`);
+
+interface Layout {
+  readonly unit: string;
+  readonly start: string;
+  readonly variables?: readonly string[];
+  readonly hasCaCopy?: true;
+}
+
+const flags = `-etcd-cafile=/${caCopy} -etcd-certfile=${certificate} -etcd-keyfile=${key}`;
+const flannel: Layout = { unit: "flanneld.service", start: `/usr/bin/flanneld ${flags}`, hasCaCopy: true };
+const layouts: Readonly<Record<string, Layout>> = {
+  "flannel's flags, with the CA at an unknown path": flannel,
+  "flannel's options in an environment file": {
+    ...flannel,
+    start: "/usr/bin/flanneld $FLANNEL_OPTIONS",
+    variables: [`FLANNEL_OPTIONS="${flags}"`],
+  },
+  "flannel's variables, without a copy of the CA": {
+    unit: "flanneld.service",
+    start: "/usr/bin/flanneld",
+    variables: [`FLANNELD_ETCD_CERTFILE=${certificate}`, `FLANNELD_ETCD_KEYFILE=${key}`],
+  },
+  "calico-node's environment file": {
+    unit: "calico-node.service",
+    start: "/usr/local/bin/calico-node -felix",
+    variables: [`ETCD_CA_CERT_FILE=/${caCopy}`, `ETCD_CERT_FILE=${certificate}`, `ETCD_KEY_FILE=${key}`],
+    hasCaCopy: true,
+  },
+  "the variables of calico-node's container": {
+    unit: "calico-node.service",
+    start:
+      "/usr/bin/docker run -e ETCD_CERT_FILE=/tls/client.pem --env=ETCD_KEY_FILE=/tls/client-key.pem -v /opt/net/tls:/tls:ro calico/node",
+  },
+};
+
+async function setUp({ unit, start, variables = [], hasCaCopy }: Layout, signer?: LabPair) {
+  const master = await controlPlane({ kubelet: "embedded" });
+  const worker = await workerOf(master);
+  putPair(worker, pair, await expiredClient(signer ?? authorityIn(master, "etcd/ca")));
+  if (hasCaCopy) put(worker, caCopy, readFileSync(pki(master, "etcd/ca.crt")));
+  put(worker, "etc/default/net", `${variables.join("\n")}\n`);
+  put(
+    worker,
+    `etc/systemd/system/${unit}`,
+    `[Service]\nEnvironmentFile=/etc/default/net\nExecStart=${start}\n`,
+  );
+  return { master, worker, words: clusterWith(master, worker) };
+}
+
+describe.each(Object.entries(layouts))("a worker's expired etcd client, named by %s", (_, layout) => {
+  it("is renewed with -f, gets no other file, and is restored by a rollback", async () => {
+    const { master, worker, words } = await setUp(layout);
+    const before = snapshotTree(worker);
+    expect(changesOf(await planBy(...words))).toEqual({ [`w1/${pair[0]}`]: "renew" });
+    expect(await runCli(["renew", "--yes", ...words])).toMatchObject({ code: 0 });
+    const renewed = certificateIn(join(worker, pair[0]));
+    expect(isSignedBy(renewed, certificateIn(pki(master, "etcd/ca.crt")))).toBe(true);
+    expect(Math.round((renewed.notAfter - Date.now()) / day)).toBe(400);
+    expect(Object.keys(snapshotTree(worker))).toEqual(Object.keys(before));
+    expect(await runCli(["check", ...words])).toMatchObject({ code: 0 });
+    expect(await on(worker, "check")).toMatchObject({ code: 0 });
+    await runCli(["rollback", "last", "--yes", ...words]);
+    expect(snapshotTree(worker)).toEqual(before);
+  });
+
+  it("has its unit restarted", async () => {
+    const { master, worker } = await setUp(layout);
+    const nodes = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+    const many = {
+      live: nodes.map(({ live }) => live),
+      takesSnapshot: false,
+      members: [],
+      acceptOutage: false,
+      unreachable: [],
+      skipsUnreachable: false,
+    };
+    const facts = mergeFacts(
+      "prod",
+      nodes.map((node) => node.facts),
+    );
+    const plan = buildPlan(facts, renewRequest, { toolVersion: "1", root: "/", many });
+    expect(bounceSteps(plan)).toMatchObject([{ id: expect.stringMatching(/^w1\//), unit: layout.unit }]);
+  });
+});
+
+describe("a worker's expired etcd client whose CA only the control plane knows", () => {
+  it("leads from the worker alone to the renewal with a cluster file", async () => {
+    const { worker } = await setUp(flannel);
+    const { code, out } = await on(worker, "check", "-o", "json");
+    expect(code).toBe(3);
+    expect(JSON.parse(out)).toMatchObject({ nextStep: { code: "use-control-plane" } });
+    expect((await on(worker, "check")).out).toContain("perennial renew -f cluster.yaml");
+    expect((await on(worker)).out).toMatch(
+      /^Next, on a control-plane node: perennial init; then perennial renew -f cluster.yaml$/m,
+    );
+    expect(await on(worker, "renew", "--yes")).toMatchObject({
+      code: 3,
+      err: expect.stringContaining("perennial check"),
+    });
+  });
+
+  it.each([false, true])("follows a renewal of that CA (worker listed first: %s)", async (isWorkerFirst) => {
+    const { master, worker } = await setUp(flannel);
+    const words = clusterWith(master, worker, { isWorkerFirst });
+    expect(await runCli(["renew", "--authority", "etcd-ca", "--yes", ...words])).toMatchObject({ code: 0 });
+    const authority = certificateIn(pki(master, "etcd/ca.crt"));
+    expect(certificateIn(join(worker, caCopy)).der).toEqual(authority.der);
+    expect(isSignedBy(certificateIn(join(worker, pair[0])), authority)).toBe(true);
+    expect(await runCli(["check", ...words])).toMatchObject({ code: 0 });
+  });
+
+  it("is left out with exit code 3 if another CA of the same name signed it", async () => {
+    const { worker, words } = await setUp(flannel, await makeAuthority("etcd-ca", "ECDSA-P256", expired));
+    const before = snapshotTree(worker);
+    expect(await runCli(["renew", "--yes", ...words])).toMatchObject({ code: 3 });
+    expect(snapshotTree(worker)).toEqual(before);
+    expect((await runCli(["check", ...words])).out).not.toContain("on this worker");
+  });
+
+  it("is not issued to a worker that has the certificate but not its key", async () => {
+    const { master, worker, words } = await setUp(flannel);
+    put(worker, pair[1], keyPem(await expiredClient(authorityIn(master, "ca"))));
+    const before = snapshotTree(worker);
+    expect(await runCli(["renew", "--yes", ...words])).toMatchObject({ code: 3 });
+    expect(snapshotTree(worker)).toEqual(before);
+  });
+
+  it("is left out with exit code 3 if no node has the CA key", async () => {
+    const { master, words } = await setUp(flannel);
+    rmSync(pki(master, "etcd/ca.key"));
+    expect(await runCli(["renew", "--yes", ...words])).toMatchObject({ code: 3 });
+  });
+
+  it.each([
+    ["a network plugin's directory", ["etc/calico/certs/cert.crt", "etc/calico/certs/key.pem"]],
+    [
+      "kubeadm's paths",
+      ["etc/kubernetes/pki/apiserver-etcd-client.crt", "etc/kubernetes/pki/apiserver-etcd-client.key"],
+    ],
+  ] as const)("is renewed in %s", async (_, paths) => {
+    const master = await controlPlane({ kubelet: "embedded" });
+    const worker = await workerOf(master);
+    putPair(worker, paths, await expiredClient(authorityIn(master, "etcd/ca")));
+    expect(await runCli(["renew", "--yes", ...clusterWith(master, worker)])).toMatchObject({ code: 0 });
+    expect(certificateIn(join(worker, paths[0])).notAfter).toBeGreaterThan(Date.now());
+  });
+});
