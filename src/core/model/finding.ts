@@ -43,6 +43,11 @@ export type Obstacle =
   | { readonly code: "not-read" }
   | { readonly code: "key-encrypted" };
 
+/** How to replace a truncated file that `renew` cannot recreate with the nodes that were read. `files` are paths on the node. */
+export type TruncationRepair =
+  | { readonly code: "copy-from-control-plane" | "restart-kubelet"; readonly files: readonly string[] }
+  | { readonly code: "renew-from-control-plane" | "reissue" };
+
 /** Whether the API servers verify the serving certificates of kubelets; `unknown` if no API server was read. */
 export type KubeletVerification = "verified" | "unverified" | "unknown";
 
@@ -94,7 +99,12 @@ export interface FindingParams {
   "link-dangling": { readonly path: string; readonly target: string };
   "certificate-broken": { readonly path: string; readonly reason: string };
   /** `isRenewable`: a renewal replaces the file. */
-  "file-truncated": { readonly path: string; readonly bytes: number; readonly isRenewable?: true };
+  "file-truncated": {
+    readonly path: string;
+    readonly bytes: number;
+    readonly isRenewable?: true;
+    readonly repair?: TruncationRepair;
+  };
   "key-broken": { readonly path: string; readonly reason: string };
   "key-encrypted": { readonly path: string; readonly format: string };
   "kubeconfig-broken": { readonly path: string; readonly reason: string };

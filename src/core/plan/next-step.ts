@@ -1,5 +1,5 @@
 // Decides the next step for a state. It advises a renewal only after the planner has accepted it on the same facts. Pure.
-import type { AnyFinding } from "../model/finding.ts";
+import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
 import type { Facts } from "../policy/facts.ts";
@@ -86,11 +86,12 @@ function recoveryStep(situation: Known): NextStep {
   if (manifest !== null) return manifest;
   // The refusal for a missing CA names an old copy on the node, if there is one.
   const hasOldCopy = renewal?.code === "resolve-refusals" && renewal.refusals.some(namesOldCopy);
+  const isWorkerAlone = !hasClusterFile && facts.inventory.nodes.every(({ isWorker }) => isWorker === true);
+  if (isWorkerAlone && findings.some((one) => repairOf(one) !== null)) return workerStep(findings);
   if (lost.length > 0 && !hasOldCopy) return { code: "restore-lost-files", files: lost };
   const external = externalAuthorities(findings);
   const owned = resolve(findings.find((one) => isMendedByRenewal(one) && obstacleOf(one) === "owned"));
-  if (!hasClusterFile && facts.inventory.nodes.every(({ isWorker }) => isWorker === true))
-    return owned ?? workerStep(findings);
+  if (isWorkerAlone) return owned ?? workerStep(findings);
   return (
     renewal ??
     (external.length > 0 ? { code: "request-signing", authorities: external } : null) ??
@@ -116,6 +117,9 @@ function repairStep(repairs: readonly FileRepair[], situation: Known): NextStep 
 
 /** A control-plane node that is checked alone does not see this worker, so it is advised only where it helps. */
 function workerStep(findings: readonly AnyFinding[]): NextStep {
+  // A run from the control plane is refused while the worker's copy of a CA is damaged.
+  const copy = resolve(findings.find((one) => repairOf(one) === "copy-from-control-plane"));
+  if (copy !== null) return copy;
   if (findings.some(isDueAuthority)) return { code: "use-control-plane", isDue: false };
   if (externalAuthorities(findings).length > 0 || findings.some(needsControlPlane))
     return { code: "use-control-plane", isDue: true };
@@ -127,8 +131,13 @@ function workerStep(findings: readonly AnyFinding[]): NextStep {
   );
 }
 
+function repairOf({ code, params }: AnyFinding): TruncationRepair["code"] | null {
+  return code === "file-truncated" ? (params.repair?.code ?? null) : null;
+}
+
 function needsControlPlane(finding: AnyFinding): boolean {
   const { unwritten } = finding;
+  if (repairOf(finding) === "renew-from-control-plane") return true;
   return isMendedByRenewal(finding) && unwritten?.code === "observed" && unwritten.needsControlPlane === true;
 }
 
@@ -181,6 +190,7 @@ function damagedLeaves(facts: Facts, findings: readonly AnyFinding[]): readonly 
     const { node, slot, refusals = [] } = finding;
     if (finding.code === "object-unreadable" && finding.params.isDirectory === true)
       return [{ code: "replace-directory", file: { node, path: finding.params.path } }];
+    if (repairOf(finding) !== null) return [];
     const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;
     const isDamaged =
       refusals.some(({ code }) => code === "certificate-damaged") && stored?.state === "broken";

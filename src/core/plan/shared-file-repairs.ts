@@ -163,6 +163,9 @@ function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts): Cand
     ({ certificate }, index) =>
       candidates.findIndex((one) => isSamePublicKey(one.certificate.spkiDer, certificate.spkiDer)) === index,
   );
+  // If the leaf certificates are damaged too, the CA that the kubeconfigs agree on is the only evidence.
+  const [first] = distinct;
+  if (leaves.length === 0 && distinct.length === 1 && first?.isEmbedded === true) return first;
   return strictlyBest(
     distinct,
     ({ certificate }) => leaves.filter((leaf) => isSignedBy(leaf, certificate)).length,

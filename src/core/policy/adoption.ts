@@ -12,10 +12,11 @@ export interface Signer {
 
 /** Returns the slot as one that `renew` issues with this CA. */
 export function adoptedSlot(
-  { isSignerUnknown: _, ...slot }: CertificateSlot,
+  given: CertificateSlot,
   leaf: Certificate,
   { authority, anchors }: Signer,
 ): CertificateSlot {
+  const { isSignerUnknown: _, ...slot } = given;
   // Up to 1.30, kubeadm starts a certificate at its CA's start date, so the dates do not show the lifetime.
   const isBackdated =
     authority.isOutsideKubeadm !== true && anchors.some(({ notBefore }) => notBefore === leaf.notBefore);

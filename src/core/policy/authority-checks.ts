@@ -5,7 +5,7 @@ import { publicKeyFingerprint } from "../pki/fingerprints.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { isAuthority, isSignedBy } from "../pki/verify.ts";
-import { type AuthorityFacts, type Facts, twinWithKey } from "./facts.ts";
+import { type AuthorityFacts, type Facts, twinWithKey, workerFlag } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
 import { objectFindings } from "./object-checks.ts";
@@ -30,7 +30,15 @@ export function checkAuthority(
       return [report("object-unreadable", "critical", { path, reason: stored.reason })];
     case "broken":
       return stored.fault === "truncated"
-        ? [report("file-truncated", "critical", { path, bytes: Number.parseInt(stored.reason, 10) || 0 })]
+        ? [
+            report("file-truncated", "critical", {
+              path,
+              bytes: Number.parseInt(stored.reason, 10) || 0,
+              ...(workerFlag(facts, slot.node).isWorker && {
+                repair: { code: "copy-from-control-plane", files: [path] },
+              }),
+            }),
+          ]
         : [report("certificate-broken", "critical", { path, reason: stored.reason })];
     case "present":
       return [

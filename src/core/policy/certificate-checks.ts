@@ -9,6 +9,7 @@ import {
   twinWithKey,
   workerFlag,
 } from "./facts.ts";
+import { truncationRepair } from "./truncated-certificate.ts";
 import { findingOf } from "./finding-of.ts";
 import {
   anomalies,
@@ -71,10 +72,16 @@ const checks: readonly Check[] = [
 
 /** All findings of one slot. A slot that cannot be judged gets the one finding that says why. */
 export function checkSlot(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
-  const findings = judged(facts, context);
+  const findings = judged(facts, context).map((finding) => withRepair(finding, facts, context));
   if (isWritten(facts, context)) return findings;
   const { obstacle } = withObstacle(facts, context);
   return obstacle === undefined ? findings : findings.map((finding) => ({ ...finding, unwritten: obstacle }));
+}
+
+function withRepair(finding: AnyFinding, slot: SlotFacts, { facts }: CheckContext): AnyFinding {
+  if (finding.code !== "file-truncated" || finding.params.isRenewable) return finding;
+  const repair = truncationRepair(facts, slot);
+  return repair === null ? finding : { ...finding, params: { ...finding.params, repair } };
 }
 
 function isWritten({ slot }: SlotFacts, { facts }: CheckContext): boolean {

@@ -1,7 +1,9 @@
 // Damaged certificate files that hold nothing worth keeping. Pure.
+import type { TruncationRepair } from "../model/finding.ts";
 import { isIssued } from "../model/inventory.ts";
 import type { Reason } from "../model/reasons.ts";
-import type { SlotFacts } from "./facts.ts";
+import { type Facts, type SlotFacts, workerFlag } from "./facts.ts";
+import { isKubeletServer } from "./kubelet-serving.ts";
 
 /**
  * Returns true if the slot's file is truncated and holds no certificate, so that a renewal recreates it like a missing one.
@@ -18,6 +20,22 @@ export function isTruncatedLeaf({ slot, certificate, cluster }: SlotFacts): bool
 export function isReplacedByDirectory({ slot, certificate }: SlotFacts): boolean {
   const directory: Reason = "not a regular file but a directory";
   return certificate.state === "unreadable" && certificate.reason === directory && isRecreatable(slot);
+}
+
+/** Returns how to replace a truncated certificate that `renew` cannot recreate, or null if the usual advice applies. */
+export function truncationRepair(
+  facts: Facts,
+  { slot, certificate, objects }: SlotFacts,
+): TruncationRepair | null {
+  if (certificate.state !== "broken") return null;
+  const files = objects.map(({ address }) => address.path);
+  const isAtDefault = slot.origin.kind === "default";
+  if (isKubeletServer(slot) && isAtDefault) return { code: "restart-kubelet", files };
+  if (slot.management === "observe" && slot.origin.kind === "flag") return { code: "reissue" };
+  if (workerFlag(facts, slot.node).isWorker !== true) return null;
+  if (slot.management === "kubelet") return { code: "renew-from-control-plane" };
+  // An empty file does not prove that the worker had this identity, so it is never issued automatically.
+  return isAtDefault && slot.holder.form === "pem" ? { code: "copy-from-control-plane", files } : null;
 }
 
 function isRecreatable(slot: SlotFacts["slot"]): boolean {

@@ -17,6 +17,7 @@ import {
   listUnreadable,
   parentDirectory,
   renewCas,
+  renewFromControlPlane,
   runAsRoot,
 } from "./common.ts";
 import { recreateCa, renewalOrObstacles } from "./obstacles.ts";
@@ -69,6 +70,29 @@ function replaceDamaged(path: string, { name, target, tool }: Target): readonly 
     findBackup(tool),
     ...when(kubeadmPhase(name) !== null, ...recreateDamaged(path, tool(`renew ${target}`), tool)),
   ];
+}
+
+function replaceTruncated(subject: Subject<"file-truncated">): readonly Action[] {
+  const { params, path, pathOnNode, tool } = subject;
+  const { repair } = params;
+  if (repair === undefined)
+    return params.isRenewable ? restore(subject) : replaceDamaged(params.path, subject);
+  const root = path.slice(0, path.length - pathOnNode.length);
+  switch (repair.code) {
+    case "copy-from-control-plane": {
+      // scp writes in place, so hard links of the file are repaired too.
+      const copies = repair.files.map((file) => `scp OTHER:${shellQuote(file)} ${shellQuote(root + file)}`);
+      return [shell("copy-from-control-plane", copies.join(" && "))];
+    }
+    case "restart-kubelet": {
+      const moves = repair.files.map((file) => asideCommand(root + file));
+      return [shell("regenerate-kubelet-serving", [...moves, "systemctl restart kubelet"].join(" && "))];
+    }
+    case "renew-from-control-plane":
+      return tool.isCluster ? restore(subject) : renewFromControlPlane(tool);
+    case "reissue":
+      return [findBackup(tool), note("reissue-truncated")];
+  }
 }
 
 function replaceKey({ name, target, tool }: Target): Action {
@@ -135,7 +159,7 @@ export const fileAdvisers = {
   ],
   "file-truncated": (subject) => [
     shell("check-space", `df -h ${shellQuote(subject.params.path)}`),
-    ...(subject.params.isRenewable ? restore(subject) : replaceDamaged(subject.params.path, subject)),
+    ...replaceTruncated(subject),
   ],
   "key-broken": (subject) => [
     inspectFile(subject.params.path, subject.tool),

@@ -96,6 +96,12 @@ export const findingActions = {
   "renew-ca-before": (p: { readonly notAfter: number; readonly authority: string }) =>
     `treat ${formatDate(p.notAfter)} as its real expiry date, and renew CA ${p.authority} before that day`,
   "copy-ca": "restore it from a backup, or copy it from another control-plane node",
+  "copy-from-control-plane":
+    "restore it by copying from a control-plane node (OTHER), then restart the programs that read it",
+  "regenerate-kubelet-serving":
+    "move the damaged files aside and restart the kubelet, which generates or requests a new serving certificate",
+  "reissue-truncated":
+    "without a backup, its subject and CA are unknown: issue a new certificate as the program's installation guide describes, then restart the program",
   "replace-directory": "replace the empty directory with an empty file",
   "list-link": "see the link and its directory",
   "repoint-link": "restore the target from a backup, or point the link at the newest file",

@@ -81,6 +81,10 @@ export const findingActions: typeof english = {
   "renew-ca-before": (p) =>
     `请以 ${formatDateIso(p.notAfter)} 为实际到期时间，并在此之前为 CA ${p.authority} 续期`,
   "copy-ca": "从备份恢复，或从其他控制平面节点复制",
+  "copy-from-control-plane": "从控制平面节点（OTHER）复制以恢复，然后重启读取它的程序",
+  "regenerate-kubelet-serving": "移走损坏的文件并重启 kubelet，它会生成或申请新的服务端证书",
+  "reissue-truncated":
+    "如果没有备份，就无法得知它的主体和 CA：请按该程序的安装指南签发新证书，然后重启该程序",
   "replace-directory": "把空目录换成空文件",
   "list-link": "查看链接及其目录",
   "repoint-link": "从备份恢复目标文件，或把链接指向最新的文件",
