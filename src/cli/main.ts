@@ -1,4 +1,5 @@
 // Entry point: arguments in, exit code out. Every error ends here as an `error:` line and `hint:` lines on stderr.
+import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { formatError, reasonOf, errorLines, renderClosedError, renderError } from "../report/error-text.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
@@ -89,7 +90,12 @@ function explain(
   const error = internalOf(interruptedBefore(thrown, io), changes === "nothing");
   // A run that was begun ends with a result, unless the tool itself is at fault.
   const render = isOfEarlierRun || error.code === "internal" ? renderError : renderClosedError;
-  io.err(errorLines(render(error, io.lang, again)));
+  const isData = io.environment["PERENNIAL_ERROR_FORMAT"] === "json";
+  io.err(
+    isData
+      ? `${JSON.stringify({ type: "error", ...encodeError(error) })}\n`
+      : errorLines(render(error, io.lang, again)),
+  );
   if (isAppError(error, "interrupted")) return exitCodeOfSignal(error.params.signal);
   return exitCodeOfError(error.code);
 }

@@ -1,9 +1,10 @@
 // The command line at work for the daemon: looks and plans as child processes, runs as processes that outlive it.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { decodePlan } from "../core/model/decode-refusal.ts";
-import type { StoredPlan } from "../core/model/encode-records.ts";
-import { AppError, attempt } from "../core/model/errors.ts";
+import { jsonIn, objectOf } from "../core/model/foreign-json.ts";
+import { decodeError, decodePlan } from "../core/model/decode-refusal.ts";
+import type { StoredError, StoredPlan } from "../core/model/encode-records.ts";
+import { AppError, attempt, codedError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { parsePlan } from "../core/plan/parse-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
@@ -11,11 +12,12 @@ import { renderFinding } from "../report/finding-text.ts";
 import type { Language } from "../report/language.ts";
 import { renderPlan } from "../report/plan-text.ts";
 import { serveWords } from "../report/serve-words.ts";
-import type { ClusterFile, Commands, LookAnswer, PlanMade } from "./commands.ts";
+import type { ClusterFile, Commands, LookAnswer, PlanMade, Said } from "./commands.ts";
 import { contextOf, createPool, type LookDocument, type Pool, readLook } from "./known.ts";
 import { planFacts } from "./plan-facts.ts";
 import { planId, type PlanKey } from "./plan-id.ts";
 import { createProcesses } from "./run-processes.ts";
+import { saidBy } from "./said.ts";
 import { type Ran, runTool, type Tool } from "./tool.ts";
 import { wishWords } from "./upkeep.ts";
 
@@ -65,8 +67,8 @@ export function realCommands({ tool, stateDirectory }: RealCommandsOptions): Com
   };
 }
 
-function lookAnswer(ran: Ran, { again }: ClusterFile, pool: Pool): LookAnswer {
-  if (!answered.has(ran.code)) return { silent: silence(ran) };
+function lookAnswer(ran: Ran, { again, path }: ClusterFile, pool: Pool): LookAnswer {
+  if (!answered.has(ran.code)) return { silent: silence(ran, path) };
   // The tool's own answer, of the same version: its form is documented and tested there.
   const known = readLook(JSON.parse(ran.out) as LookDocument, pool);
   const first = known.findings.find(({ code }) => code === "node-unreachable");
@@ -75,18 +77,35 @@ function lookAnswer(ran: Ran, { again }: ClusterFile, pool: Pool): LookAnswer {
   return { silent: { en: said("en"), zh: said("zh") } };
 }
 
-function silence(ran: Ran): { readonly en: string; readonly zh: string } {
+function silence(ran: Ran, path: string): Said {
+  const error = ran.cut === null ? reportedError(ran) : null;
+  if (error !== null) return saidBy(error, path);
   const words = (lang: Language): string => {
     const { silence: text } = serveWords(lang);
     if (ran.cut === "late") return text.late(lookMs / 60_000);
-    return ran.cut === "flood" ? text.flood : saidOn(ran.err);
+    return ran.cut === "flood" ? text.flood : crashOutput(ran);
   };
   return { en: words("en"), zh: words("zh") };
 }
 
-/** The sentence behind `error:`. */
-function saidOn(err: string): string {
-  return /^error: (.*)$/m.exec(err)?.[1] ?? err.trim().slice(0, 500);
+/** Returns the error that the command wrote to stderr as data, or null if it crashed without one. */
+function reportedError({ err }: Ran): AppError | null {
+  const lines = err.split("\n").map((line) => jsonIn(Buffer.from(line)));
+  const stored = lines.findLast((line) => objectOf(line)["type"] === "error");
+  // The command is this program, so the parameters are those of the code.
+  return stored === undefined ? null : decodeError(stored as StoredError);
+}
+
+function crashOutput({ err }: Ran): string {
+  return err.trim().slice(0, 500);
+}
+
+function toolFailure(command: string, ran: Ran): AppError {
+  const error = reportedError(ran);
+  return new AppError(
+    "tool-failed",
+    error === null ? { command, said: crashOutput(ran) } : { command, said: "", error: codedError(error) },
+  );
 }
 
 function planIn(out: string): Plan | null {
@@ -109,8 +128,7 @@ function keepPlan(ran: Ran, { draft, planPath, cluster: { id, path } }: Kept): P
     const refusals = planIn(ran.out)?.refusals ?? [];
     if (refusals.length > 0) return { refused: new AppError("refused", { refusals }) };
   }
-  if (ran.code !== 0)
-    return { refused: new AppError("tool-failed", { command: `plan -f ${path}`, said: saidOn(ran.err) }) };
+  if (ran.code !== 0) return { refused: toolFailure(`plan -f ${path}`, ran) };
   const plan = readPlan(draft);
   if (plan === null || !hasChanges(plan)) return { nothing: true };
   renameSync(draft, planPath({ cluster: id, digest: plan.digest }));

@@ -29,7 +29,12 @@ const graceMs = 5_000;
  * which the command would repeat in its advice.
  */
 export function toolEnvironment(): NodeJS.ProcessEnv {
-  const unset = new Set(["NODE_OPTIONS", "NODE_EXTRA_CA_CERTS", "PERENNIAL_CALLED"]);
+  const unset = new Set([
+    "NODE_OPTIONS",
+    "NODE_EXTRA_CA_CERTS",
+    "PERENNIAL_CALLED",
+    "PERENNIAL_ERROR_FORMAT",
+  ]);
   const inherited = Object.entries(process.env).filter(([name]) => !unset.has(name));
   return { ...Object.fromEntries(inherited), PERENNIAL_LANG: "en" };
 }
@@ -52,6 +57,7 @@ export function lowerPriority({ pid }: ChildProcess): void {
   }
 }
 
+/** Runs a command to its end. It reports an error as a JSON line on stderr. */
 export function runTool(
   { program, words }: Tool,
   args: readonly string[],
@@ -59,7 +65,7 @@ export function runTool(
 ): Promise<Ran> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, [...words, ...args], {
-      env: toolEnvironment(),
+      env: { ...toolEnvironment(), PERENNIAL_ERROR_FORMAT: "json" },
       stdio: ["ignore", "pipe", "pipe"],
       detached: true,
     });

@@ -19,7 +19,7 @@ import { hasVerifiedOutage } from "./outage.ts";
 import { bareDigest, findPlan, planId } from "./plan-id.ts";
 import { earliest, idOfPlan, type KeptPlan, type PlanReading, rowOfPlan, viewOfPlan } from "./plan-view.ts";
 import { type KnownRun, nodesDone, rowOfRun, runOf, stateOf, viewOfRun } from "./run-view.ts";
-import { saidBy } from "./said.ts";
+import { planFailure, saidBy } from "./said.ts";
 import { type ClusterState, openClusterRun, openRun, type Verdict } from "./standing.ts";
 import { dueAt, isUnattended, mostFailures, wishOf } from "./upkeep.ts";
 import { spansFrom, type Span } from "./windows.ts";
@@ -260,7 +260,7 @@ export function createWork(options: WorkOptions): Work {
           ? await commands.plan(file, wishOf(known, file.upkeep, clock.now()), closing.signal)
           : { refused: shared };
       if ("refused" in answer) {
-        tried.set(file.id, { basis, at: clock.now(), why: saidBy(answer.refused, file.path) });
+        tried.set(file.id, { basis, at: clock.now(), why: planFailure(answer.refused) });
         changed(file.id, false);
         throw answer.refused;
       }
@@ -403,7 +403,7 @@ export function createWork(options: WorkOptions): Work {
     try {
       await begin(order, facts);
     } catch (error) {
-      tried.set(cluster, { basis: basisOf(subject.known), at: clock.now(), why: saidBy(error, path) });
+      tried.set(cluster, { basis: basisOf(subject.known), at: clock.now(), why: planFailure(error) });
       save({ ...plan, state: "failed" });
       changed(cluster, false);
     }

@@ -33,7 +33,7 @@ export function renderError(error: unknown, lang: Language, again: readonly stri
     ? mergedRefusals(known.params.refusals).map((refusal) => renderRefusal(refusal, lang, again))
     : [];
   const details = [...refusals, ...causesOfFailedNode(known).map((cause) => renderError(cause, lang, again))];
-  const sentence = describe(known.code, withoutStores(shownData(counted(known), lang)), lang);
+  const sentence = describe(known.code, shownParams(known, lang), lang);
   const actions = distinctActions([
     ...refusals.flatMap((refusal) => refusal.actions),
     ...adviseError(known, toolCommand(again)),
@@ -49,6 +49,25 @@ export function renderClosedError(error: unknown, lang: Language, again: readonl
 
 function errorText(error: string, actions: readonly Action[], lang: Language): ErrorText {
   return { error, actions, hint: hintLines(actions, lang) };
+}
+
+function shownParams(error: AppError, lang: Language): ErrorParams[ErrorCode] {
+  if (isAppError(error, "tool-failed") && error.params.error !== undefined) {
+    const { command, error: cause } = error.params;
+    return {
+      command: safeText(command),
+      said: renderError(new AppError(cause.code, cause.params), lang).error,
+    };
+  }
+  return withoutStores(shownData(counted(error), lang));
+}
+
+/** Returns why planning failed: the refusals without the line that counts them, or the sentence of any other error. */
+export function renderPlanFailure(error: unknown, lang: Language): string {
+  if (!isAppError(error, "refused")) return renderError(error, lang).error;
+  return mergedRefusals(error.params.refusals)
+    .map((refusal) => renderRefusal(refusal, lang).error)
+    .join("\n");
 }
 
 /** Refusals that are reported in one line count as one. */

@@ -2,6 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { planFailure } from "../../src/daemon/said.ts";
 import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
 import type { RunLine, RunOrder } from "../../src/daemon/commands.ts";
 import { clusterFolder } from "../../src/daemon/folder.ts";
@@ -28,6 +29,41 @@ it("says of a cluster that floods why it has no answer", async () => {
   };
   expect(await commands.look(file, signal)).toEqual({
     silent: { en: serveWords("en").silence.flood, zh: serveWords("zh").silence.flood },
+  });
+});
+
+const clusterAt = (path: string) => ({
+  id: "c",
+  path,
+  again: ["-f", path],
+  upkeep: defaultUpkeep,
+  target: "c",
+  isLive: false,
+  fault: null,
+});
+
+it("words the error of a failed command in both languages", async () => {
+  const tool = { program: process.execPath, words: [builtCli()] };
+  const commands = realCommands({ tool, stateDirectory: freshFolder() });
+  const cluster = clusterAt(join(freshFolder(), "absent.yaml"));
+  const scan = await commands.look(cluster, signal);
+  if (!("silent" in scan)) throw new Error("the scan succeeded");
+  expect(scan.silent.en).toContain(cluster.path);
+  expect(scan.silent.en).not.toMatch(/[{\u4e00-\u9fff]/);
+  expect(scan.silent.zh).toMatch(/[\u4e00-\u9fff]/);
+  const plan = await commands.plan(cluster, { withinMs: 86_400_000, authorities: [] }, signal);
+  if (!("refused" in plan)) throw new Error("a plan was made");
+  expect(planFailure(plan.refused)).toEqual({
+    en: `perennial plan -f ${cluster.path} failed: ${scan.silent.en}`,
+    zh: `perennial plan -f ${cluster.path} 失败：${scan.silent.zh}`,
+  });
+});
+
+it("quotes the stderr of a command that crashed", async () => {
+  const tool = { program: "/bin/sh", words: ["-c", "echo 'error: out of memory' >&2; exit 134"] };
+  const commands = realCommands({ tool, stateDirectory: freshFolder() });
+  expect(await commands.look(clusterAt("c.yaml"), signal)).toEqual({
+    silent: { en: "error: out of memory", zh: "error: out of memory" },
   });
 });
 

@@ -337,8 +337,8 @@ export interface ErrorParams {
   "web-restart-needed": { readonly path: string };
   /** A demand that the state of things does not allow; `detail` names the cluster, the plan or the run. */
   "not-now": { readonly why: NotNow; readonly detail: string; readonly path?: string };
-  /** A command of this tool that the daemon has called; `said` is its own sentence. */
-  "tool-failed": { readonly command: string; readonly said: string };
+  /** A command that the daemon started has failed. `error` is the error that it reported; without one, `said` quotes its stderr. */
+  "tool-failed": { readonly command: string; readonly said: string; readonly error?: CodedError };
   /** Two cluster files of the daemon's folder. */
   "name-shared": { readonly path: string; readonly other: string; readonly name: string };
   /** A file of the daemon's state directory. */

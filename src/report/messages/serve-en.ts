@@ -51,7 +51,7 @@ const details = (now: number): MessagesOf<StandingDetail> => ({
   rolling: () => "The API stays up.",
   outage: () => "The API stops while it is renewed.",
   said: ({ text }) => `Why: ${text.en}`,
-  "no-plan": ({ text }) => `No plan can be made: ${withoutHead(text.en)}`,
+  "no-plan": ({ text }) => `No plan can be made: ${text.en}`,
   "once-more": () =>
     "The last run failed. What needs no yes is tried once more, an hour later at the earliest.",
   paused: ({ failures }) =>
@@ -198,11 +198,6 @@ export const serveEn = {
     empty: (folder: string) => `Clusters are files in ${folder}. The first one is made by the command below.`,
   },
 };
-
-/** Reasons follow a line that only counts them. */
-export function withoutHead(text: string): string {
-  return text.replace(/^[^\n]*\n/, "");
-}
 
 function shortened(names: readonly string[]): string {
   const most = 4;

@@ -1,6 +1,6 @@
 // What a cluster needs, in Chinese.
 import { localTime } from "../local-time.ts";
-import { type serveEn, withoutHead } from "./serve-en.ts";
+import type { serveEn } from "./serve-en.ts";
 
 export const serveZh: typeof serveEn = {
   listening: (url) => `网页地址：${url}。按 Ctrl-C 结束守护进程，正在执行的运行不受影响。`,
@@ -41,7 +41,7 @@ export const serveZh: typeof serveEn = {
     rolling: () => "apiserver 不中断。",
     outage: () => "续期期间 apiserver 会中断。",
     said: ({ text }) => `原因：${text.zh}`,
-    "no-plan": ({ text }) => `无法生成计划：${withoutHead(text.zh)}`,
+    "no-plan": ({ text }) => `无法生成计划：${text.zh}`,
     "once-more": () => "上次运行失败。无需批准的部分会再试一次，最早在一小时后。",
     paused: ({ failures }) => `最近 ${failures} 次运行失败：在你批准计划之前不会自动执行。`,
     starts: ({ at }) => `已批准：${localTime(now, "zh").moment(at)} 开始续期。`,
