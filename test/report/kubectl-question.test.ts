@@ -1,5 +1,6 @@
 // Commands that are advised after a refusal, as kubectl takes them.
 import { describe, expect, it } from "vitest";
+import { sweepQuestion } from "../../src/report/advice/commands/pods.ts";
 import { kindsQuestion, lockingPod, rightQuestion } from "../../src/report/advice/commands/kubectl-query.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 
@@ -68,4 +69,12 @@ describe("a lock that a pod holds", () => {
   it("is none of a process on a host", () => {
     expect(lockingPod({ ...lock, host: "m1" }, toolCommand([]))).toBeNull();
   });
+});
+
+it("repeats a failed log query for the pod in the parameters, whatever the reason says", () => {
+  const params = { what: "logs", reason: "GET /api/v1/namespaces/a/pods/b/log" } as const;
+  expect(sweepQuestion({ ...params, pod: "shop/web" })).toMatch(
+    / -n shop logs web --all-containers --tail=1$/,
+  );
+  expect(sweepQuestion(params)).toMatch(/ get nodes,pods -A$/);
 });

@@ -327,7 +327,13 @@ export interface FindingParams {
     readonly isPublished: boolean;
   };
   /** Something the sweep could not look at: nothing follows from its silence. `path` is the kubeconfig that was used. */
-  "sweep-incomplete": { readonly what: SweptPart; readonly reason: string; readonly path?: string };
+  "sweep-incomplete": {
+    readonly what: SweptPart;
+    readonly reason: string;
+    readonly path?: string;
+    /** `NAMESPACE/NAME` of the pod whose log could not be read. */
+    readonly pod?: string;
+  };
 
   // --- nodes of a cluster
   /** Which cluster `check` read, compared with the one that `--kubeconfig` or `--context` names. */

@@ -70,7 +70,8 @@ export interface SweptBackend {
 export interface Sweep {
   readonly nodes: Looked<readonly SweptNode[]>;
   readonly containers: Looked<readonly SweptContainer[]>;
-  readonly logs: Looked<readonly SweptLog[]>;
+  /** After a failure, `pod` (`NAMESPACE/NAME`) is the one whose log could not be read. */
+  readonly logs: Looked<readonly SweptLog[]> & { readonly pod?: string };
   /** Pods whose newest lines were read. */
   readonly logsRead: number;
   /** Pods behind APIServices that run. */

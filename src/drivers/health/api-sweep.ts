@@ -51,7 +51,7 @@ export async function sweepApi(
     pods.state === "seen"
       ? await attempted(() => backendsOf(ask, pods.value), signal)
       : ({ state: "skipped" } as const);
-  const logs = await attempted(() => readLogs(ask, newest, { sinceSeconds, signal }), signal);
+  const logs = await readLogs(ask, newest, { sinceSeconds, signal });
   return {
     state: "seen",
     value: {
@@ -167,19 +167,35 @@ function newestOf(pods: readonly Pod[]): readonly Target[] {
 async function readLogs(
   ask: AskApi,
   targets: readonly Target[],
-  { sinceSeconds, signal }: { readonly sinceSeconds: number; readonly signal: AbortSignal | undefined },
-): Promise<readonly SweptLog[]> {
+  options: LogOptions,
+): Promise<Sweep["logs"]> {
   const found: SweptLog[] = [];
-  for (const { path, pod, container, node } of targets) {
-    const query = `?container=${encodeURIComponent(container)}&timestamps=true&tailLines=${tailLines}&sinceSeconds=${sinceSeconds}&limitBytes=${logLimit}`;
-    const answer = await withRetries(() => ask("GET", path + query, undefined, logLimit), signal);
-    if (answer.status === 400 || answer.status === 404) continue;
-    if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
-    const lines = answer.body.split("\n").filter(isOwnFailure);
-    const line = lines.at(-1);
-    if (line !== undefined) found.push({ pod, container, node, count: lines.length, ...parseLogLine(line) });
+  for (const target of targets) {
+    const log = await attempted(() => readLog(ask, target, options), options.signal);
+    if (log.state !== "seen") return { ...log, pod: target.pod };
+    if (log.value !== null) found.push(log.value);
   }
-  return found;
+  return { state: "seen", value: found };
+}
+
+interface LogOptions {
+  readonly sinceSeconds: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** Returns the container's last failure as a client, or null if it logged none. */
+async function readLog(
+  ask: AskApi,
+  { path, pod, container, node }: Target,
+  { sinceSeconds, signal }: LogOptions,
+): Promise<SweptLog | null> {
+  const query = `?container=${encodeURIComponent(container)}&timestamps=true&tailLines=${tailLines}&sinceSeconds=${sinceSeconds}&limitBytes=${logLimit}`;
+  const answer = await withRetries(() => ask("GET", path + query, undefined, logLimit), signal);
+  if (answer.status === 400 || answer.status === 404) return null;
+  if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+  const lines = answer.body.split("\n").filter(isOwnFailure);
+  const line = lines.at(-1);
+  return line === undefined ? null : { pod, container, node, count: lines.length, ...parseLogLine(line) };
 }
 
 /** Separates the timestamp that the kubelet puts in front of a line. */

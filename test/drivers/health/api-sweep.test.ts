@@ -79,7 +79,7 @@ describe("a request for a log", () => {
     const swept = await sweepLogs((response) => response.writeHead(status).end());
     expect(swept).toEqual({
       attempts,
-      logs: { state: "failed", reason: expect.stringContaining(`with ${status}`) },
+      logs: { state: "failed", reason: expect.stringContaining(`with ${status}`), pod: "kube-system/a" },
     });
   });
 });

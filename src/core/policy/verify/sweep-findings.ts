@@ -22,7 +22,7 @@ export function sweepFindings(
   { at, ca, ...asker }: Asker & { readonly at: number; readonly ca?: AuthorityFacts | undefined },
 ): readonly AnyFinding[] {
   if (sweep.state === "skipped") return [];
-  if (sweep.state === "failed") return [incomplete(asker, "nodes", sweep.reason)];
+  if (sweep.state === "failed") return [incomplete(asker, "nodes", sweep)];
   const { nodes, containers, logs, apiBackends, caCopies } = sweep.value;
   const way = asker.path === undefined ? {} : { path: asker.path, askedOn: asker.node };
   const { node, path } = asker;
@@ -62,15 +62,24 @@ export function sweepFindings(
   ];
 }
 
-function failed(asker: Asker, what: SweptPart, looked: Looked<unknown>): readonly AnyFinding[] {
-  return looked.state === "failed" ? [incomplete(asker, what, looked.reason)] : [];
+function failed(
+  asker: Asker,
+  what: SweptPart,
+  looked: Looked<unknown> & { readonly pod?: string },
+): readonly AnyFinding[] {
+  return looked.state === "failed" ? [incomplete(asker, what, looked)] : [];
 }
 
-function incomplete({ node, path }: Asker, what: SweptPart, reason: string): AnyFinding {
+function incomplete(
+  { node, path }: Asker,
+  what: SweptPart,
+  { reason, pod }: { readonly reason: string; readonly pod?: string },
+): AnyFinding {
   return about(node, what)("sweep-incomplete", "warning", {
     what,
     reason,
     ...(path !== undefined && { path }),
+    ...(pod !== undefined && { pod }),
   });
 }
 

@@ -27,11 +27,10 @@ export function isMirror(pod: string, node: string): boolean {
   return pod.endsWith(`-${node}`);
 }
 
-/** Asks once more what was refused. */
+/** Returns the command that repeats the failed query. */
 export function sweepQuestion(params: FindingParams["sweep-incomplete"]): string {
-  const [, namespace, name] = /\/namespaces\/([^/]+)\/pods\/([^/]+)\/log/.exec(params.reason) ?? [];
-  if (name !== undefined)
-    return `${onPod("logs", { ...params, pod: `${namespace}/${name}` })} --all-containers --tail=1`;
+  const { pod } = params;
+  if (pod !== undefined) return `${onPod("logs", { ...params, pod })} --all-containers --tail=1`;
   const resources: Partial<Record<SweptPart, string>> = {
     apiservices: "apiservices,endpoints",
     "ca-copies": "configmaps,secrets",

@@ -362,9 +362,9 @@ describe("verify", () => {
         { pod: "kube-system/old", apiServices: ["v1.x"], runsSince: today - 365 * day },
       ],
     ]);
-    const blind = { ...sweep, logs: { state: "failed", reason: "502" } } as const;
+    const blind = { ...sweep, logs: { state: "failed", reason: "502", pod: "shop/web" } } as const;
     expect(told({ sweep: { state: "seen", value: blind } })).toEqual([
-      ["sweep-incomplete", "warning", "logs", { what: "logs", reason: "502" }],
+      ["sweep-incomplete", "warning", "logs", { what: "logs", reason: "502", pod: "shop/web" }],
     ]);
     expect(told({ sweep: { state: "failed", reason: "no key" } })).toEqual([
       ["sweep-incomplete", "warning", "nodes", { what: "nodes", reason: "no key" }],
