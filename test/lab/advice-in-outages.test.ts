@@ -110,6 +110,8 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
     const plan = await lab.hurriedPlan({ gate: 60, ready: 8 });
     const run = await lab.heldAt("run.before-ready:1", ["apply", plan, "--yes", "-o", "json"]);
     lab.ssh("m3", "systemctl stop kubelet");
+    // The run has been counting heartbeats since the API servers came back, so the last one is removed.
+    lab.etcd("m1", "put", "/registry/api/v1/nodes/m3", JSON.stringify({ metadata: { name: "m3" } }));
     run.letGo();
     const waiting = await run.ended;
 

@@ -79,7 +79,8 @@ func send(client *http.Client, request *http.Request) ([]byte, error) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("status %s", response.Status)
+		body, _ := io.ReadAll(io.LimitReader(response.Body, 200))
+		return nil, fmt.Errorf("status %s: %q", response.Status, body)
 	}
 	return io.ReadAll(response.Body)
 }
