@@ -19,6 +19,12 @@ exceptions:
   # The kubelet rotates this one only while it is valid.
   - paths: [/var/lib/k0s/kubelet/pki/kubelet-client-current.pem]
     ways: [{ for: rejoin, on: admin, run: ["k0s token create --role=worker"] }]
+  # k0s has no command for its CA. A controller generates a new one if the files are missing.
+  - paths: [/var/lib/k0s/pki/ca.crt]
+    ways:
+      - for: regenerate-authority
+        on: node
+        run: ["mkdir -m 700 /var/lib/k0s/pki.old", "systemctl stop k0scontroller", "mv /var/lib/k0s/pki/ca.crt /var/lib/k0s/pki/ca.key /var/lib/k0s/pki/sa.pub /var/lib/k0s/pki/sa.key /var/lib/k0s/pki.old/", "systemctl start k0scontroller"]
 owner:
   renews: at-start
   unit: k0scontroller

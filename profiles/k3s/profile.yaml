@@ -35,6 +35,19 @@ exceptions:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/k3s/server/tls/kube-scheduler/kube-scheduler.crt /var/lib/rancher/k3s/server/tls/kube-scheduler/kube-scheduler.key", "systemctl restart k3s"]
+  # The CAs are not renewed at a start. The script cross-signs new ones with the default self-signed CAs.
+  - paths:
+      - /var/lib/rancher/k3s/server/tls/server-ca.crt
+      - /var/lib/rancher/k3s/server/tls/client-ca.crt
+      - /var/lib/rancher/k3s/server/tls/request-header-ca.crt
+      - /var/lib/rancher/k3s/server/tls/etcd/server-ca.crt
+      - /var/lib/rancher/k3s/server/tls/etcd/peer-ca.crt
+      - /var/lib/rancher/k3s/agent/server-ca.crt
+      - /var/lib/rancher/k3s/agent/client-ca.crt
+    ways:
+      - for: rotate-authority
+        on: /var/lib/rancher/k3s/server/token
+        run: ["curl -fsSLO https://github.com/k3s-io/k3s/raw/main/contrib/util/rotate-default-ca-certs.sh", "bash rotate-default-ca-certs.sh", "k3s certificate rotate-ca --path=/var/lib/rancher/k3s/server/rotate-ca"]
 owner:
   renews: at-start
   unit: k3s

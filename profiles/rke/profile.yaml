@@ -6,7 +6,11 @@ recognise:
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
 look: [/etc/kubernetes/ssl/*.pem, /opt/rke/etc/kubernetes/ssl/*.pem]
 exceptions:
-  - paths: [/etc/kubernetes/ssl/kube-ca.pem, /opt/rke/etc/kubernetes/ssl/kube-ca.pem]
+  - paths:
+      - /etc/kubernetes/ssl/kube-ca.pem
+      - /etc/kubernetes/ssl/kube-apiserver-requestheader-ca.pem
+      - /opt/rke/etc/kubernetes/ssl/kube-ca.pem
+      - /opt/rke/etc/kubernetes/ssl/kube-apiserver-requestheader-ca.pem
     ways: [{ for: new-authority, on: cluster.yml, run: ["rke cert rotate --rotate-ca --config cluster.yml"] }]
 owner:
   renews: on-command

@@ -35,6 +35,19 @@ exceptions:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.crt /var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.key", "/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock stop $(/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock ps -q --name kube-scheduler)"]
+  # The CAs are not renewed at a start. The script cross-signs new ones with the default self-signed CAs.
+  - paths:
+      - /var/lib/rancher/rke2/server/tls/server-ca.crt
+      - /var/lib/rancher/rke2/server/tls/client-ca.crt
+      - /var/lib/rancher/rke2/server/tls/request-header-ca.crt
+      - /var/lib/rancher/rke2/server/tls/etcd/server-ca.crt
+      - /var/lib/rancher/rke2/server/tls/etcd/peer-ca.crt
+      - /var/lib/rancher/rke2/agent/server-ca.crt
+      - /var/lib/rancher/rke2/agent/client-ca.crt
+    ways:
+      - for: rotate-authority
+        on: /var/lib/rancher/rke2/server/token
+        run: ["curl -fsSLO https://github.com/k3s-io/k3s/raw/master/contrib/util/rotate-default-ca-certs.sh", "PRODUCT=rke2 bash rotate-default-ca-certs.sh", "rke2 certificate rotate-ca --path=/var/lib/rancher/rke2/server/rotate-ca"]
 owner:
   renews: at-start
   unit: rke2-server

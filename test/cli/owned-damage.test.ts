@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { describe, expect, it } from "vitest";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
+import { runCli } from "../support/cli.ts";
 import { day, findingsOf, today } from "../support/control-plane.ts";
 import { diagnosed } from "../support/diagnosis.ts";
 import { expired, issuePem, k3sTls, treeOf } from "../support/owned-node.ts";
@@ -95,12 +96,12 @@ describe("an expired kubeconfig in a home directory of a k3s server", () => {
 });
 
 describe("an expired CA", () => {
-  async function node(directory: string, leafDates: object): Promise<string> {
+  async function node(directory: string, leafDates: object, caName = "ca.crt"): Promise<string> {
     const authority = await makeAuthority("cluster-ca", "ECDSA-P256", { ...valid, ...expired });
     const sans = [{ kind: "dns", value: "kubernetes" }] as const;
     const request = { commonName: "api", usages: ["serverAuth"], sans, ...valid, ...leafDates } as const;
     return treeOf({
-      [`${directory}/ca.crt`]: text(certificatePem(authority)),
+      [`${directory}/${caName}`]: text(certificatePem(authority)),
       [`${directory}/server.crt`]: text(certificatePem(await makeLeaf(authority, "ECDSA-P256", request))),
     });
   }
@@ -113,6 +114,30 @@ describe("an expired CA", () => {
     expect(await critical(await node(directory, expired))).toEqual(
       ["ca", "server"].map((name) => ["certificate-expired", `/${directory}/${name}.crt`, ...procedures]),
     );
+  });
+
+  it.each([
+    [
+      k3sTls,
+      "server-ca.crt",
+      /once the server CA has expired.* && k3s certificate rotate-ca --path=\/var\/lib\/rancher\/k3s\/server\/rotate-ca$/m,
+    ],
+    [
+      "var/lib/rancher/rke2/server/tls",
+      "client-ca.crt",
+      /PRODUCT=rke2 bash .* && rke2 certificate rotate-ca /,
+    ],
+    [
+      "var/lib/k0s/pki",
+      "ca.crt",
+      /take a backup.* && mv \/var\/lib\/k0s\/pki\/ca\.crt .* && systemctl start k0scontroller$/m,
+    ],
+    ["etc/kubernetes/ssl", "kube-ca.pem", /rke cert rotate --rotate-ca --config cluster\.yml$/m],
+  ])("in %s/%s gets the distribution's documented procedure", async (directory, name, procedure) => {
+    const { code, out } = await runCli(["--root", await node(directory, expired, name)]);
+    expect(code).toBe(3);
+    expect(out).toMatch(procedure);
+    expect(out).not.toContain("systemctl restart");
   });
 
   it("is not ruled out by a valid certificate that it has signed", async () => {

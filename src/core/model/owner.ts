@@ -26,6 +26,7 @@ export interface OwnerWay {
   /**
    * `all`: everything that ends; `sooner`: also what does not end yet; `serving`: the API server's certificate alone; `after-outage`: where the
    * cluster was off for too long; `kubeconfig`: a new one for people; `new-authority`: a new CA, and everything below it;
+   * `rotate-authority`: new CAs that the old ones cross-sign; `regenerate-authority`: the step of a manual CA replacement that creates the CA;
    * `rejoin`: a node gets certificates only when it joins the cluster; `api-down`: replaces the others once an expired certificate has stopped the API.
    */
   readonly for:
@@ -35,10 +36,16 @@ export interface OwnerWay {
     | "after-outage"
     | "kubeconfig"
     | "new-authority"
+    | "rotate-authority"
+    | "regenerate-authority"
     | "rejoin"
     | "api-down";
   /** `node`: typed on this node; `admin`: where its own command line tool is set up; a path: on the machine that has that file. */
   readonly on: string;
   /** Commands in their order; for `by-hand` the pages of its guide. */
   readonly run: readonly string[];
+}
+
+export function replacesAuthority(way: OwnerWay): boolean {
+  return way.for === "new-authority" || way.for === "rotate-authority" || way.for === "regenerate-authority";
 }

@@ -1,5 +1,5 @@
 // Which procedures of a read-only distribution renew a certificate in the node's present state.
-import type { Owner, OwnerWay } from "../model/owner.ts";
+import { type Owner, type OwnerWay, replacesAuthority } from "../model/owner.ts";
 import { equalBytes } from "../pki/der.ts";
 import { isAuthority } from "../pki/extensions.ts";
 import { roleOfSlot } from "./diagnose/slot-roles.ts";
@@ -21,7 +21,7 @@ export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): 
   if (certificate.state === "broken" || key.state === "broken")
     return [ways.find((way) => way.for === "sooner") ?? ways.slice(0, 1)]
       .flat()
-      .filter((way) => way.for !== "new-authority");
+      .filter((way) => !replacesAuthority(way));
   const expired = [...facts.slots.values()].filter(
     (other) => other.slot.node === slot.node && isSlotExpired(facts, other.slot.id),
   );
@@ -58,7 +58,7 @@ function proceduresOf(facts: Facts, given: SlotFacts, owner: Owner): readonly Ow
   const subject = holdsAuthority(given) ? given : (findExpiredIssuer(facts, given) ?? given);
   const { ownerWays } = subject.slot;
   if (ownerWays !== undefined) return ownerWays;
-  return holdsAuthority(subject) ? owner.ways.filter((way) => way.for === "new-authority") : owner.ways;
+  return holdsAuthority(subject) ? owner.ways.filter(replacesAuthority) : owner.ways;
 }
 
 /** Only its name shows what a damaged file held. */

@@ -190,6 +190,8 @@ const way = v.strictObject({
     "after-outage",
     "kubeconfig",
     "new-authority",
+    "rotate-authority",
+    "regenerate-authority",
     "rejoin",
     "api-down",
   ]),

@@ -1,4 +1,5 @@
 // The next step for the stored certificates, as a step of `diagnose`. It is decided in core/plan/next-step.ts, as for every other command.
+import { replacesAuthority } from "../../model/owner.ts";
 import type { Step } from "../../model/diagnosis.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import type { NextStep, Renewal } from "../../model/next-step.ts";
@@ -63,7 +64,7 @@ function findingStep({ code, params }: AnyFinding): Step | null {
     ({ for: purpose, on }) => ["all", "kubeconfig"].includes(purpose) && on === "node",
   );
   // `check` says what a new CA costs, or that no procedure is known.
-  if (owner !== undefined && owner.ways.every((one) => one.for === "new-authority")) return { code: "check" };
+  if (owner !== undefined && owner.ways.every(replacesAuthority)) return { code: "check" };
   return owner === undefined || way === undefined
     ? null
     : { code: "owner", title: owner.title, run: way.run, ...(way.for === "kubeconfig" && { isCopy: true }) };

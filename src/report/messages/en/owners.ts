@@ -29,6 +29,10 @@ const purposes: Readonly<Record<OwnerWay["for"], string>> = {
   rejoin: "join this node to the cluster again; to get a join token, run on a control-plane node",
   "new-authority":
     "to make everything anew with a new CA (the cluster is down meanwhile, kubeconfigs have to be handed out again, and other nodes may have to rejoin)",
+  "rotate-authority":
+    "to rotate the default self-signed CAs (the server has to be running, and the command cannot connect to it once the server CA has expired; afterwards configure the new token that the script prints, and restart all servers, then all agents)",
+  "regenerate-authority":
+    "to replace the CA and the service account keys, take a backup, stop all nodes and remove the kubelets' credentials; after the following command, copy the new files to the other control-plane nodes and join all workers again. On the first control-plane node only",
 };
 
 const orders = {

@@ -30,6 +30,10 @@ const purposes: Readonly<Record<OwnerWay["for"], string>> = {
   rejoin: "将本节点重新加入集群；在控制平面节点上执行以获取加入令牌",
   "new-authority":
     "连同 CA 全部重新签发（期间集群不可用，kubeconfig 需要重新分发，其他节点可能需要重新加入）",
+  "rotate-authority":
+    "轮换默认的自签名 CA（server 必须正在运行，server CA 过期后该命令无法连接到它；完成后请配置脚本输出的新令牌，再重启所有 server，然后重启所有 agent）",
+  "regenerate-authority":
+    "替换 CA 和服务账号密钥：先备份、停止所有节点并删除 kubelet 的凭据；执行下面的命令后，把新文件复制到其他控制平面节点，并重新加入所有工作节点。仅在第一个控制平面节点上执行",
 };
 
 const orders = { "servers-first": "先 server 后 agent", "one-at-a-time": "逐个节点进行" } as const;
