@@ -4,9 +4,23 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { readValidityPeriod } from "../../src/core/kubeconfig/kubeadm-config.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
+import { encodeTime } from "../../src/core/pki/der-time.ts";
+import { encodeBitString } from "../../src/core/pki/der-values.ts";
+import { encodeSequence } from "../../src/core/pki/der.ts";
+import { signerFor } from "../../src/core/pki/signatures.ts";
+import { certificatePem } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
-import { certificateIn, controlPlane, day, issuedAt, pki, today } from "../support/control-plane.ts";
+import {
+  authorityIn,
+  certificateIn,
+  controlPlane,
+  day,
+  issuedAt,
+  pki,
+  today,
+} from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
+import { expiredServer, kubeletPair, putPair } from "../support/unlisted-leaves.ts";
 
 const daySeconds = day / 1000;
 const twoYears = `apiVersion: kubeadm.k8s.io/v1beta4
@@ -75,6 +89,42 @@ describe("the lifetime of a new certificate", () => {
     const { code, err } = await run("plan", "-f", clusterFile(await controlPlane(), validity));
     expect(code).toBe(2);
     expect(err).toContain(`line 4: validity ${validity}`);
+  });
+});
+
+describe.each([
+  ["is after its notAfter", today - 35 * day],
+  ["equals its notAfter", today - 5 * day],
+])("a certificate whose notBefore %s", (_, notAfter) => {
+  const notBefore = today - 5 * day;
+
+  /** Signs the certificate again with these dates, which the product's issuer refuses. */
+  function redate(root: string, path: string): void {
+    const old = certificateIn(path);
+    const validity = (...dates: readonly number[]) => encodeSequence(...dates.map(encodeTime));
+    const tbs = Buffer.from(old.tbsDer);
+    tbs.set(validity(notBefore, notAfter), tbs.indexOf(validity(old.notBefore, old.notAfter)));
+    const signer = signerFor(authorityIn(root, "ca").key);
+    const certificateDer = encodeSequence(tbs, signer.algorithmDer, encodeBitString(signer.sign(tbs)));
+    writeFileSync(path, certificatePem({ certificateDer }));
+    expect(certificateIn(path)).toMatchObject({ notBefore, notAfter });
+  }
+
+  it("has no old lifetime in the plan, and gets the default one", async () => {
+    const root = await controlPlane();
+    redate(root, pki(root, "apiserver.crt"));
+    expect(await summary("--root", root)).toEqual([]);
+    expect(await renewedDays(root, "--root", root)).toBe(365);
+  });
+
+  it("gets the default lifetime where the old one would be kept", async () => {
+    const root = await controlPlane();
+    const path = join(root, kubeletPair[0]);
+    putPair(root, kubeletPair, await expiredServer(authorityIn(root, "ca")));
+    redate(root, path);
+    expect(await run("renew", "--yes", "--root", root)).toMatchObject({ code: 0 });
+    const renewed = certificateIn(path);
+    expect(Math.round((renewed.notAfter - renewed.notBefore) / day)).toBe(365);
   });
 });
 
