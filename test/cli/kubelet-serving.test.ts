@@ -22,6 +22,7 @@ import {
   pki,
 } from "../support/control-plane.ts";
 import { seen } from "../support/live-facts.ts";
+import { diagnosed } from "../support/diagnosis.ts";
 import { on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
@@ -183,6 +184,19 @@ describe("an expired serving certificate of the cluster CA", () => {
     expect(renewed.subjectDer).toEqual(old.subjectDer);
     expect(isSignedBy(renewed, certificateIn(pki(root, "ca.crt")))).toBe(true);
     expect(await linesOf(root, Date.now())).toEqual([]);
+  });
+
+  it("gets a renewal as its only advice from the first screen, check and diagnose", async () => {
+    const root = await controlPlane();
+    putPair(root, kubeletPair, await expiredServer(authorityIn(root, "ca")));
+    verifyKubelets(root);
+    expect((await on(root)).out).toMatch(/^Next: +perennial renew --root \S+$/m);
+    const { out } = await on(root, "check");
+    expect(out).toContain(`perennial renew kubelet-server --root ${root}`);
+    expect(out).not.toMatch(/self-signed|its issuer renews it/);
+    const line =
+      'Error from server: Get "https://192.0.2.11:10250/containerLogs/default/web/web": x509: certificate has expired or is not yet valid';
+    expect((await diagnosed(root, line)).next.command).toBe(`perennial renew --root ${root}`);
   });
 });
 

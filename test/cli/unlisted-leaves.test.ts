@@ -70,6 +70,15 @@ describe("the expired kubeconfig of a konnectivity server", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
+  it("gets a next step, and advice that the planner accepts", async () => {
+    const root = await controlPlane();
+    await addKonnectivity(root);
+    expect((await on(root)).out).toMatch(/^Next: +perennial renew --root \S+$/m);
+    const answer = await on(root, "check", "-o", "json");
+    await typeAdvice("finding certificate-expired: perennial renew", answer);
+    expect(await linesOf(root, Date.now())).toEqual([]);
+  });
+
   it("has its pod restarted, unless that does not run", async () => {
     const root = await controlPlane();
     await addKonnectivity(root);
@@ -165,7 +174,7 @@ describe("a certificate that a process names", () => {
 
 // https://github.com/kubesphere/kubekey/issues/2310
 describe("KubeKey's etcd, whose ten years are over", () => {
-  it("has etcdctl's certificate renewed with the CA and the others", async () => {
+  it("has etcdctl's certificate renewed with the others, and is told whose lifetime shrinks", async () => {
     const root = await controlPlane();
     const ssl = "/etc/ssl/etcd/ssl";
     const tenYears = { ...expired, notBefore: expired.notAfter - 3650 * day };
@@ -213,8 +222,10 @@ describe("KubeKey's etcd, whose ten years are over", () => {
     );
     expect(await linesOf(root)).toContain("critical certificate-expired etc/ssl/etcd/ssl/admin-m1.pem");
 
-    expect(await on(root, "renew", "--authority", "etcd-ca", "--yes")).toMatchObject({ code: 0 });
+    const { code, out } = await on(root, "renew", "--authority", "etcd-ca", "--yes");
 
+    expect(code).toBe(0);
+    expect(out).toMatch(/^Lifetime: +365 days instead of 3650 days .* add --validity 36\d\dd$/m);
     const admin = certificateIn(join(root, ssl, "admin-m1.pem"));
     expect(admin.notAfter).toBeGreaterThan(today + 3600 * day);
     expect(isSignedBy(admin, certificateIn(join(root, ssl, "ca.pem")))).toBe(true);
