@@ -5,7 +5,7 @@ import type { PhaseId, Plan, Step } from "../core/model/plan.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../core/plan/steps.ts";
 import type { Language } from "../report/language.ts";
 import { messagesFor } from "../report/messages.ts";
-import { phaseLine } from "../report/steps.ts";
+import { describePhase } from "../report/steps.ts";
 import { nodeDirectoryOf } from "../core/model/state-places.ts";
 import { partsOf } from "../core/codec/content.ts";
 
@@ -96,7 +96,7 @@ export function planFacts(plan: Plan): KnownPlan {
       before: `${nodeDirectoryOf(plan.cluster)}/runs/RUN/before`,
       isInApi: isPlanInApi(plan),
     };
-    return plan.phases.map((phase) => phaseLine(phase, messagesFor(lang), context));
+    return plan.phases.map((phase) => describePhase(phase, messagesFor(lang), context));
   };
   const [en, zh] = [text("en"), text("zh")];
   const ends = issued.flatMap(({ old }) => old?.notAfter ?? []);
@@ -112,8 +112,7 @@ export function planFacts(plan: Plan): KnownPlan {
     restarts: [...new Set(steps.flatMap((step) => (step.kind === "bounce" ? [step.consumer] : [])))],
     steps: plan.phases.map(({ id }, index) => ({
       phase: id,
-      // The line begins with the phase's name.
-      text: { en: withoutHead(en[index]), zh: withoutHead(zh[index]) },
+      text: { en: en[index] ?? "", zh: zh[index] ?? "" },
     })),
     changes: changesOf(plan),
     endsAt: ends.length === 0 ? null : ends.reduce((a, b) => Math.min(a, b)),
@@ -123,10 +122,6 @@ export function planFacts(plan: Plan): KnownPlan {
     sequence: steps.map(({ id }) => id),
     proofs: proofsOf(plan),
   };
-}
-
-function withoutHead(line = ""): string {
-  return line.replace(/^[^:：]{1,24}[:：] ?/, "");
 }
 
 function changesOf(plan: Plan): KnownPlan["changes"] {

@@ -127,9 +127,8 @@ export function viewOfPlan(source: PlanViewSource, lang: Language): PlanView {
   };
 }
 
-/** The word that the title of a phase begins with. */
 function phaseName(phase: PhaseId, lang: Language): string {
-  return messagesFor(lang).phases[phase].title.replace(/[:：（].*$/s, "");
+  return messagesFor(lang).phases[phase].name;
 }
 
 /** In the zone of the daemon, which the page names. */

@@ -1,4 +1,5 @@
 // Alerting rules: those for `check -o prometheus`, which docs/alerts.yaml has too, and those that need the daemon. The one place for both.
+import { shellQuote } from "./shell.ts";
 import type { Language } from "./language.ts";
 
 interface AlertText {
@@ -18,12 +19,10 @@ interface AlertRule {
 
 const place =
   "{{ $labels.filepath }}{{ $labels.secret_name }} {{ $labels.embedded_key }}{{ $labels.secret_key }}";
-/** Of a cluster that the daemon knows: its file is called as it is. */
-const file = " -f {{ $labels.cluster }}.yaml";
 const run = "{{ $labels.run }} ({{ $labels.cluster }})";
 
-/** `again`: behind each command, so that it is about the cluster. */
-const rulesWith = (again: string): readonly AlertRule[] => [
+/** `again` follows each command and selects the cluster. `directory` precedes the name of a cluster file. */
+const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
   {
     alert: "CertificateRenewal",
     expr: "(x509_cert_not_after - time()) < 28 * 86400 and (x509_cert_not_after - time()) > 0",
@@ -168,11 +167,11 @@ const rulesWith = (again: string): readonly AlertRule[] => [
       en: {
         summary:
           "{{ $labels.source_name }} has given no answer for an hour: its dates are those of the last look",
-        description: "its page says why; perennial check -f {{ $labels.source_name }}.yaml tries the same",
+        description: `its page says why; perennial check -f ${directory}{{ $labels.source_name }}.yaml tries the same`,
       },
       zh: {
         summary: "{{ $labels.source_name }} 已一小时没有应答，显示的是上次检查的日期",
-        description: "原因见其页面；perennial check -f {{ $labels.source_name }}.yaml 可重试",
+        description: `原因见其页面；perennial check -f ${directory}{{ $labels.source_name }}.yaml 可重试`,
       },
     },
   },
@@ -304,12 +303,14 @@ const rulesWith = (again: string): readonly AlertRule[] => [
 /** `check`: for metrics of `check -o prometheus` alone. `kubernetes`: a PrometheusRule of the Prometheus operator. */
 export type RulesForm = "check" | "prometheus" | "kubernetes";
 
-export function renderAlertRules(form: RulesForm, lang: Language): string {
+/** With `clusterDirectory`, the commands in the alerts name cluster files by their full path. A cluster's file has the cluster's name. */
+export function renderAlertRules(form: RulesForm, lang: Language, clusterDirectory?: string): string {
+  const directory = clusterDirectory === undefined ? "" : `${shellQuote(clusterDirectory)}/`;
   const groups = [
     "groups:",
     "  - name: perennial",
     "    rules:",
-    ...rulesWith(form === "check" ? "" : file)
+    ...rulesWith(form === "check" ? "" : ` -f ${directory}{{ $labels.cluster }}.yaml`, directory)
       .filter(({ only }) => only !== (form === "check" ? "daemon" : "check"))
       .flatMap((rule) => linesOf(rule, lang)),
   ];

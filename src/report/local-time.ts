@@ -1,5 +1,5 @@
 // Short dates in the time zone of this machine, for the dashboard. Everything else uses UTC (time.ts).
-import { formatDateIso, formatDay, formatDayIso, inLocalTime } from "./time.ts";
+import { dateParts, formatDayIso, inLocalTime } from "./time.ts";
 
 const dayMs = 86_400_000;
 /** From this distance on, the year is included. */
@@ -17,14 +17,12 @@ export function localTime(now: number, lang: "en" | "zh"): LocalTime {
   const isToday = (at: number): boolean => inLocalTime(() => formatDayIso(at) === formatDayIso(now));
   const day = (at: number): string => {
     const isFar = Math.abs(at - now) > farMs;
-    if (lang === "zh") {
-      const [year = "", month, date] = inLocalTime(() => formatDayIso(at)).split("-");
-      return `${isFar ? `${year}年` : ""}${Number(month)}月${Number(date)}日`;
-    }
-    const [monthAndDay = "", year = ""] = inLocalTime(() => formatDay(at)).split(", ");
-    return `${monthAndDay.replace(" 0", " ")}${isFar ? `, ${year}` : ""}`;
+    const { year, month, monthName, day: date } = inLocalTime(() => dateParts(at));
+    return lang === "zh"
+      ? `${isFar ? `${year}年` : ""}${month}月${date}日`
+      : `${monthName} ${date}${isFar ? `, ${year}` : ""}`;
   };
-  const clock = (at: number): string => inLocalTime(() => formatDateIso(at)).slice("2027-11-22 ".length);
+  const clock = (at: number): string => inLocalTime(() => dateParts(at)).clock;
   return {
     day,
     isToday,

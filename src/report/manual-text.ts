@@ -39,7 +39,7 @@ export function manualBlocks(steps: readonly ManualStep[], words: Words): readon
   if (steps.length === 0) return [];
   const { manual, colon } = words;
   return [
-    { form: "heading", level: 2, text: manual.heading.replace(/[:：]$/u, "") },
+    { form: "heading", level: 2, text: manual.heading },
     ...steps.flatMap((step): readonly Block[] => [
       { form: "paragraph", text: titleOf(step, words) },
       { form: "paragraph", text: manual.where(step) },

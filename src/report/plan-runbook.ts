@@ -10,7 +10,7 @@ import { messagesFor, type Messages } from "./messages.ts";
 import { reasonsText } from "./plan-text.ts";
 import { say } from "./say.ts";
 import { preamble } from "./runbook-helpers.ts";
-import { rowOf } from "./steps.ts";
+import { phaseLabel, rowOf } from "./steps.ts";
 import { rootArguments, toolCommand } from "./tool-command.ts";
 import { actionLines } from "./action-text.ts";
 import { adviseNotice } from "./advice/notices.ts";
@@ -41,11 +41,6 @@ export function renderRunbook(plan: Plan, options: RunbookOptions): string {
   const context: Context = { plan, lang, messages, stateDirectory, again };
   const sections = [...opening(context), ...body(context)];
   return `${sections.join("\n\n")}\n`;
-}
-
-/** Ids of the steps in a runbook, in order: held against what the engine executes. */
-export function runbookStepIds(markdown: string): string[] {
-  return [...markdown.matchAll(/^#### (?:Step|步骤) `([^`\n]+)`/gmu)].map((match) => match[1] ?? "");
 }
 
 function opening({ plan, messages, again, lang }: Context): readonly string[] {
@@ -113,7 +108,7 @@ function phaseSections(phase: Phase, number: number, context: Context): readonly
   const { runbook, plan: text } = context.messages;
   const nodes = phase.nodes.filter((node) => node.steps.length > 0);
   return [
-    `## ${runbook.phase(number)} – ${context.messages.phases[phase.id].title}`,
+    `## ${runbook.phase(number)} – ${phaseLabel(phase.id, context.messages)}${context.messages.phases[phase.id].title}`,
     ...nodes.flatMap(({ node, steps }) => [
       `### ${text.onNode(safeMarkdown(node))}`,
       ...steps.flatMap((step) => stepSections(step, context)),
@@ -125,7 +120,7 @@ function manualSections({ plan, messages }: Context): readonly string[] {
   const { manual = [] } = plan;
   if (manual.length === 0) return [];
   return [
-    `## ${messages.plan.manual.heading.replace(/[:：]$/u, "")}`,
+    `## ${messages.plan.manual.heading}`,
     ...manual.flatMap((step) => [
       `#### ${messages.plan.manual.step} \`${idText(step.id)}\``,
       ...manualMarkdown(safeData(step), messages.plan),
@@ -153,7 +148,7 @@ function stepSections(step: Step, context: Context): readonly string[] {
   ];
 }
 
-/** As shown: a backtick would end the code span that `runbookStepIds` reads. */
+/** Escapes backticks, which would end the code span. */
 function idText(id: string): string {
   return safeText(id).replaceAll("`", String.raw`\x60`);
 }

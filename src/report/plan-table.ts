@@ -11,14 +11,21 @@ import { say } from "./say.ts";
 import { fittingRows, formatTable } from "./table.ts";
 import { slotsOfContent } from "../core/codec/content.ts";
 
-/** Header and rows, each line ended by a newline, for a terminal of `width` columns; empty text when nothing is written. `plan` has been made safe. */
-export function planTable(plan: Plan, text: Messages["plan"], width?: number): string {
+export interface PlanTable {
+  /** Header and rows, each ended by a newline. Empty if nothing is written. */
+  readonly table: string;
+  /** True if a row stands for every node of a cluster, and therefore names none. */
+  readonly hasRowOfAllNodes: boolean;
+}
+
+/** Lays out the table for a terminal of `width` columns. `plan` has been made safe. */
+export function planTable(plan: Plan, text: Messages["plan"], width?: number): PlanTable {
   const rows = rowsOf(plan);
-  if (rows.length === 0) return "";
+  if (rows.length === 0) return { table: "", hasRowOfAllNodes: false };
   const base = commonFolder(rows.flatMap(({ paths }) => paths));
   const { name, expires, key, reason, files } = text.columns;
   const header = [name, expires, key, reason, base === "/" ? files : text.filesBelow(files, base)];
-  const cells = alikeRows(
+  const merged = alikeRows(
     plan,
     rows.map((row) => ({
       node: row.node,
@@ -32,9 +39,13 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): s
     })),
     text.comma,
   );
-  const [whole, form] = [[header, ...cells], { minWidth: 0, padding: 2 }];
+  const [whole, form] = [[header, ...merged.map(({ cells }) => cells)], { minWidth: 0, padding: 2 }];
   // A narrow terminal does without the new keys, then without the old dates.
-  return formatTable(width === undefined ? whole : fittingRows(whole, [2, 1], { width, ...form }), form);
+  const table = formatTable(
+    width === undefined ? whole : fittingRows(whole, [2, 1], { width, ...form }),
+    form,
+  );
+  return { table, hasRowOfAllNodes: merged.some(({ isOfAllNodes }) => isOfAllNodes) };
 }
 
 /** A name without a node is that of every node, as `renew` takes it. */
@@ -42,15 +53,16 @@ function alikeRows(
   plan: Plan,
   rows: readonly OfNode<readonly string[]>[],
   comma: string,
-): readonly (readonly string[])[] {
+): readonly { readonly cells: readonly string[]; readonly isOfAllNodes: boolean }[] {
   const all = nodesOf(plan);
-  if (all.length < 2) return rows.map(({ value }) => value);
+  if (all.length < 2) return rows.map(({ value }) => ({ cells: value, isOfAllNodes: false }));
   const bare = ({ node, value }: OfNode<readonly string[]>): readonly string[] =>
     value.map((cell) => withoutNode(cell, node));
   return alikeOn(rows, (row) => JSON.stringify(bare(row))).map(({ nodes, value }) => {
-    if (nodes.length < 2) return value;
+    if (nodes.length < 2) return { cells: value, isOfAllNodes: false };
     const [name = "", ...others] = bare({ node: nodes[0] ?? "", value });
-    return [nodes.length === all.length ? name : `${name} (${nodes.join(comma)})`, ...others];
+    const isOfAllNodes = nodes.length === all.length;
+    return { cells: [isOfAllNodes ? name : `${name} (${nodes.join(comma)})`, ...others], isOfAllNodes };
   });
 }
 

@@ -147,7 +147,8 @@ function sansText(sans: IssueStep["addSans"], comma: string): string {
 
 function tableLines({ plan, text, paint, width }: Context): readonly string[] {
   const issues = allSteps(plan).filter((step): step is IssueStep => step.kind === "issue");
-  const [header = "", ...rows] = planTable(plan, text, width).trimEnd().split("\n");
+  const { table, hasRowOfAllNodes } = planTable(plan, text, width);
+  const [header = "", ...rows] = table.trimEnd().split("\n");
   if (rows.length === 0) return [];
   const nodes = nodesOf(plan);
   const selfSigned = issues.filter(({ isSelfSigned }) => isSelfSigned);
@@ -162,7 +163,7 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
   const isCorrected = issues.some(({ correction }) => correction !== undefined);
   const named = issues.filter(({ recreates }) => recreates && recreates.names.length > 0);
   const notes = [
-    ...(isOfEach(rows, nodes) ? [text.onEach(nodes.join(text.comma))] : []),
+    ...(hasRowOfAllNodes ? [text.onEach(nodes.join(text.comma))] : []),
     ...(signed.length === 0 ? [] : [text.newOnes(spans(signed), authorities, isCorrected)]),
     ...(selfSigned.length === 0
       ? []
@@ -175,13 +176,6 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
     ...named.flatMap((step) => nameLines(step, { plan, text })),
   ];
   return [paint("bold", header), ...rows, ...notes.map((line) => fitted(line, { width, commands: [] }))];
-}
-
-/** Some row is about a certificate that every node has. */
-function isOfEach(rows: readonly string[], nodes: readonly string[]): boolean {
-  const isOfSome = (row: string): boolean =>
-    nodes.some((node) => row.startsWith(`${node}/`)) || /^\S+ \(/.test(row);
-  return nodes.length > 1 && !rows.every(isOfSome);
 }
 
 /** Every name of a certificate that is made again, with who says so; names with the same sources are one line. */
@@ -262,7 +256,7 @@ function manualPart({ plan, text, paint }: Context): readonly string[] {
   const { manual = [] } = plan;
   if (manual.length === 0) return [];
   const lines = manual.flatMap((step, index) => manualLines(step, index + 1, text));
-  return [paint("yellow", text.manual.heading), ...lines];
+  return [paint("yellow", text.beforeList(text.manual.heading)), ...lines];
 }
 
 function refusalLines({ plan, text, paint, again, lang }: Context): readonly string[] {

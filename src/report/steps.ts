@@ -1,6 +1,6 @@
 // What `report` knows of each kind of step, a row each: its line, how people do it by hand, its call in the script. A new kind is a row here.
 import { parseAddress } from "../core/model/address.ts";
-import type { ArchiveStep, Content, Phase, Plan, ProveStep, Step } from "../core/model/plan.ts";
+import type { ArchiveStep, Content, Phase, PhaseId, Plan, ProveStep, Step } from "../core/model/plan.ts";
 import { archiveFile } from "../core/plan/archive-file.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { Messages } from "./messages.ts";
@@ -160,11 +160,27 @@ function archiveWords(step: ArchiveStep, { comma }: Messages["plan"]): ArchiveWo
   };
 }
 
-/** One line for one phase. `before`: where the old files are kept. */
-export function phaseLine(
+/** Returns the label that precedes the title or the description of a phase, such as `swap: `. */
+export function phaseLabel(id: PhaseId, { plan: text, phases }: Words): string {
+  return text.phaseLabel(phases[id].name, id === "prove-live" ? "prove" : id);
+}
+
+type PhaseContext = { readonly before: string } & Pick<PhaseFacts, "isInApi">;
+
+/** Returns the line of a phase in a plan: its label and its description. */
+export function phaseLine(phase: Phase, words: Words, context: PhaseContext): string {
+  const onlyForgets = phase.nodes.every(({ steps }) => steps.every(({ kind }) => kind === "forget"));
+  const label = onlyForgets
+    ? words.plan.phaseLabel(words.plan.forget, "forget")
+    : phaseLabel(phase.id, words);
+  return `${label}${describePhase(phase, words, context)}`;
+}
+
+/** Describes what a phase of this plan does. `before` is the directory of the backup. */
+export function describePhase(
   { id, nodes }: Phase,
   { plan: text, phases }: Words,
-  { before, isInApi }: { readonly before: string } & Pick<PhaseFacts, "isInApi">,
+  { before, isInApi }: PhaseContext,
 ): string {
   const all = nodes.flatMap((node) => node.steps);
   const steps = all.filter(({ kind }) => kind !== "forget");

@@ -47,6 +47,19 @@ export function formatDateIso(at: number): string {
   return `${yearOf(date)}-${month ?? ""}-${day ?? ""} ${clockOf(date)}${isLocal ? "" : " UTC"}`;
 }
 
+/** Returns the parts of a date as they are printed. `month` counts from 1, `clock` is `15:35`. */
+export function dateParts(at: number) {
+  const date = printedDate(at);
+  const month = date.getUTCMonth();
+  return {
+    year: yearOf(date),
+    month: month + 1,
+    monthName: months[month] ?? "",
+    day: date.getUTCDate(),
+    clock: clockOf(date),
+  };
+}
+
 /** RFC 3339 with seconds, as in kubeadm's JSON: `2027-11-22T14:21:27Z`. */
 export function formatInstant(at: number): string {
   return new Date(at).toISOString().replace(/\.\d+Z$/, "Z");

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { allSteps } from "../../src/core/plan/steps.ts";
-import { renderRunbook, runbookStepIds } from "../../src/report/plan-runbook.ts";
+import { renderRunbook } from "../../src/report/plan-runbook.ts";
 import { backUpCommands } from "../../src/report/runbook-files.ts";
 import { expiredAuthority, fullPlan, objects, samplePlan } from "./plan-samples.ts";
 import { hostile } from "./samples.ts";
@@ -91,6 +91,11 @@ function runbookFor(root: string): { readonly plan: Plan; readonly markdown: str
   const plan = samplePlan({ root }, hashesOf(root));
   const markdown = renderRunbook(plan, { lang: "en" });
   return { plan, markdown };
+}
+
+/** Returns the ids of the steps in a runbook, in order. */
+function runbookStepIds(markdown: string): string[] {
+  return [...markdown.matchAll(/^#### (?:Step|步骤) `([^`\n]+)`/gmu)].map((match) => match[1] ?? "");
 }
 
 describe("the runbook", () => {

@@ -20,7 +20,6 @@ import { openSqlite } from "../../daemon/store/sqlite.ts";
 import { type RulesForm, renderAlertRules } from "../../report/alert-rules.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { serveWords } from "../../report/serve-words.ts";
-import { shellQuote } from "../../report/shell.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
@@ -39,7 +38,13 @@ const atOnce = 4;
 
 export async function runServe(folder: string | undefined, options: ServeOptions, io: Io): Promise<number> {
   if (options.printRules !== undefined) {
-    io.out(inFolder(renderAlertRules(rulesForm(options.printRules), io.lang), folder));
+    io.out(
+      renderAlertRules(
+        rulesForm(options.printRules),
+        io.lang,
+        folder === undefined ? undefined : resolve(folder),
+      ),
+    );
     return exitCodes.ok;
   }
   const { simulate: simulated } = options;
@@ -85,13 +90,6 @@ function stateDirectory(environment: Io["environment"]): string {
   if (userInfo().uid === 0) return "/var/lib/perennial/serve";
   const base = environment["XDG_STATE_HOME"] ?? "";
   return join(base === "" ? join(homedir(), ".local/state") : base, "perennial/serve");
-}
-
-/** So that the commands of alerts can be typed in any directory. They stand in JSON strings. */
-function inFolder(rules: string, folder: string | undefined): string {
-  if (folder === undefined) return rules;
-  const path = JSON.stringify(shellQuote(resolve(folder))).slice(1, -1);
-  return rules.replace(/(?<= -f )\{\{ \S+ \}\}\.yaml/g, (file) => `${path}/${file}`);
 }
 
 function rulesForm(value: string | true): RulesForm {

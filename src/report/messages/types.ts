@@ -95,6 +95,7 @@ export interface PhaseFacts {
 
 /** `title` heads a section of the runbook, `line` stands in the plan. */
 export interface PhaseWords {
+  readonly name: string;
   readonly title: string;
   line(facts: PhaseFacts): string;
 }

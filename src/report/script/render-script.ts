@@ -106,7 +106,7 @@ function byHand({ manual = [] }: Plan, lang: ScriptOptions["lang"]): readonly st
   if (manual.length === 0) return [];
   const { plan: words } = messagesFor(lang);
   const lines = manual.flatMap((step, index) => manualLines(safeData(step), index + 1, words));
-  return [safeText(words.manual.heading), ...lines].map((line) => `# ${line}`);
+  return [safeText(words.beforeList(words.manual.heading)), ...lines].map((line) => `# ${line}`);
 }
 
 function values(plan: Plan, numbers: Numbers): readonly string[] {

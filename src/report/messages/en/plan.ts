@@ -232,6 +232,7 @@ export const plan = {
   notices,
   comma: ", ",
   colon: ": ",
+  beforeList: (heading: string) => `${heading}:`,
   columns: { name: "NAME", expires: "OLD EXPIRES", key: "NEW KEY", reason: "REASON", files: "FILES" },
   day: (at: number) => formatDay(at),
   filesBelow: (files: string, folder: string): string => `${files} (below ${folder})`,
@@ -259,14 +260,17 @@ export const plan = {
     `Certificates signed elsewhere, checked against their requests and against the stored ${authorities}.`,
   others: (count: number) => `${count} others`,
   kept: (names: string, reason: string) => `Kept: ${names} (${reason})`,
+  /** Precedes the description of a phase. */
+  phaseLabel: (name: string, _id: string) => `${name}: `,
+  forget: "forget",
   forgetLine: (count: number) =>
-    `forget: remove ${count === 1 ? "the pending key, which lies" : `the ${count} pending keys, which lie`} in ${count === 1 ? "its place" : "their places"} now`,
+    `remove ${count === 1 ? "the pending key, which lies" : `the ${count} pending keys, which lie`} in ${count === 1 ? "its place" : "their places"} now`,
   takeAnswers: (count: number) =>
-    `issue: take ${counted(count, "signed certificate")} with the keys that wait for them`,
+    `take ${counted(count, "signed certificate")} with the keys that wait for them`,
   archiveLine: ({ place, recipients, keysOf }: ArchiveWords) =>
     keysOf === null
-      ? `archive: encrypt what was saved up to here for ${recipients}, write it to ${place} and read it back`
-      : `archive: keys of ${keysOf.nodes} leave their ${keysOf.count === 1 ? "node" : "nodes"}, encrypted to ${recipients}: what was saved up to here goes to ${place} on this machine and is read back`,
+      ? `encrypt what was saved up to here for ${recipients}, write it to ${place} and read it back`
+      : `keys of ${keysOf.nodes} leave their ${keysOf.count === 1 ? "node" : "nodes"}, encrypted to ${recipients}: what was saved up to here goes to ${place} on this machine and is read back`,
   notRenewed: (names: string, reason: string) => `Left out, not renewed: ${names} (${reason})`,
   joiner: "; ",
   title: (cluster: string, nodes: string, profile: string) =>

@@ -48,7 +48,7 @@ export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platf
 /** `object` and `slot` are shown as they are. */
 export const manual = {
   heading:
-    "By hand, once the run has succeeded, in this order (copies that only the API holds; the tool does not write there yet):",
+    "By hand, once the run has succeeded, in this order (copies that only the API holds; the tool does not write there yet)",
   step: "By hand",
   title: (object: string, { certificate, key }: ManualStep, slot: string) =>
     `${object}, ${certificate} and ${key}: a copy of ${slot}`,

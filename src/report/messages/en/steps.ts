@@ -13,68 +13,78 @@ function needed(need: MinReady): string {
 
 export const phases = {
   snapshot: {
-    title: "snapshot: save etcd's data before the first write",
-    line: () => "snapshot: save etcd's data in the run's folder and read it back",
+    name: "snapshot",
+    title: "save etcd's data before the first write",
+    line: () => "save etcd's data in the run's folder and read it back",
   },
   "back-up": {
-    title: "back up: keep the prior files",
-    line: ({ count, folder }) =>
-      `back up: keep ${count === 1 ? "this file" : `these ${count} files`} in ${folder}`,
+    name: "back up",
+    title: "keep the prior files",
+    line: ({ count, folder }) => `keep ${count === 1 ? "this file" : `these ${count} files`} in ${folder}`,
   },
   archive: {
-    title: "archive: encrypt what was saved into a file elsewhere",
+    name: "archive",
+    title: "encrypt what was saved into a file elsewhere",
     line: ({ archives }) => archives,
   },
   issue: {
-    title: "issue: make keys and certificates, in memory",
-    line: ({ count }) => `issue: make ${counted(count, "certificate")} in memory`,
+    name: "issue",
+    title: "make keys and certificates, in memory",
+    line: ({ count }) => `make ${counted(count, "certificate")} in memory`,
   },
   stage: {
-    title: "stage: write the new files beside the old ones and verify the whole set",
-    line: ({ count }) =>
-      `stage: write ${counted(count, "new file")} beside them and verify the set as a whole`,
+    name: "stage",
+    title: "write the new files beside the old ones and verify the whole set",
+    line: ({ count }) => `write ${counted(count, "new file")} beside them and verify the set as a whole`,
   },
   swap: {
-    title: "swap: rename the new files over the old ones",
+    name: "swap",
+    title: "rename the new files over the old ones",
     line: ({ isInApi }): string =>
       isInApi
-        ? "swap: write every Secret and ConfigMap once, with all that changes in it"
-        : "swap: rename them into place in the order shown, each key before its certificate",
+        ? "write every Secret and ConfigMap once, with all that changes in it"
+        : "rename them into place in the order shown, each key before its certificate",
   },
   prove: {
-    title: "prove: read back and compare with the plan",
-    line: ({ count }) => `prove: read back ${counted(count, "certificate")} and compare with what was issued`,
+    name: "prove",
+    title: "read back and compare with the plan",
+    line: ({ count }) => `read back ${counted(count, "certificate")} and compare with what was issued`,
   },
   roll: {
-    title: "roll: node by node, etcd's leader last: gate, swap, prove, restart, gate",
+    name: "roll",
+    title: "node by node, etcd's leader last: gate, swap, prove, restart, gate",
     line: () =>
-      "roll: node by node, etcd's leader last; each is swapped, proved and restarted between two gates, and taken back alone if it fails",
+      "node by node, etcd's leader last; each is swapped, proved and restarted between two gates, and taken back alone if it fails",
   },
   gate: {
-    title: "gate: wait until etcd is as it has to be",
-    line: () => "gate: go on only when etcd has its quorum",
+    name: "gate",
+    title: "wait until etcd is as it has to be",
+    line: () => "go on only when etcd has its quorum",
   },
   restart: {
-    title: "restart: cycle the processes that need it, one after the other",
-    line: ({ processes }) =>
-      `restart: ${processes}; the next step begins when all of them are back, well and serving`,
+    name: "restart",
+    title: "cycle the processes that need it, one after the other",
+    line: ({ processes }) => `${processes}; the next step begins when all of them are back, well and serving`,
   },
   workers: {
-    title: "workers: one batch, side by side: swap, prove, restart the kubelet, wait until the node reports",
+    name: "workers",
+    title: "one batch, side by side: swap, prove, restart the kubelet, wait until the node reports",
     line: () =>
-      "workers: side by side; each is swapped, proved, its kubelet restarted and waited for, and taken back alone if it fails",
+      "side by side; each is swapped, proved, its kubelet restarted and waited for, and taken back alone if it fails",
   },
   ready: {
-    title: "ready: wait for nodes to report, and count them",
+    name: "ready",
+    title: "wait for nodes to report, and count them",
     line: ({ needed: need }) =>
       need === undefined
-        ? "ready: count the nodes that report"
-        : `ready: start controller-managers only when ${needed(need)} of all nodes report`,
+        ? "count the nodes that report"
+        : `start controller-managers only when ${needed(need)} of all nodes report`,
   },
   "prove-live": {
-    title: "prove: compare what is served with the plan, read etcd, write to the API",
+    name: "prove",
+    title: "compare what is served with the plan, read etcd, write to the API",
     line: ({ readsEtcd, writesApi }) =>
-      `prove: what every listener serves${readsEtcd ? ", a read of etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
+      `what every listener serves${readsEtcd ? ", a read of etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
   },
 } satisfies Readonly<Record<PhaseId, PhaseWords>>;
 

@@ -213,6 +213,7 @@ export const plan: typeof english = {
   },
   comma: "、",
   colon: "：",
+  beforeList: (heading) => `${heading}：`,
   columns: { name: "名称", expires: "原到期日", key: "新私钥", reason: "原因", files: "文件" },
   day: (at) => formatDayIso(at),
   filesBelow: (files, folder) => `${files}（${folder} 之下）`,
@@ -233,12 +234,14 @@ export const plan: typeof english = {
   installed: (authorities) => `由外部签发的证书，已与各自的请求及所存的 ${authorities} 核对。`,
   others: (count) => `其余 ${count} 个`,
   kept: (names, reason) => `不变：${names}（${reason}）`,
-  forgetLine: (count) => `清理（forget）：删除已就位的 ${count} 个待用私钥`,
-  takeAnswers: (count) => `签发（issue）：取用 ${count} 个已签发的证书及等待它们的私钥`,
+  phaseLabel: (name, id) => `${name}（${id}）：`,
+  forget: "清理",
+  forgetLine: (count) => `删除已就位的 ${count} 个待用私钥`,
+  takeAnswers: (count) => `取用 ${count} 个已签发的证书及等待它们的私钥`,
   archiveLine: ({ place, recipients, keysOf }) =>
     keysOf === null
-      ? `归档（archive）：把以上已保存的内容为 ${recipients} 加密，写到 ${place} 并回读校验`
-      : `归档（archive）：${keysOf.nodes} 的私钥为 ${recipients} 加密后离开所在节点：以上已保存的内容写到本机的 ${place} 并回读校验`,
+      ? `把以上已保存的内容为 ${recipients} 加密，写到 ${place} 并回读校验`
+      : `${keysOf.nodes} 的私钥为 ${recipients} 加密后离开所在节点：以上已保存的内容写到本机的 ${place} 并回读校验`,
   notRenewed: (names, reason) => `未包括、不续期：${names}（${reason}）`,
   joiner: "；",
   title: (cluster, nodes, profile) => `集群 ${cluster}（${nodes}）的计划，profile ${profile}`,

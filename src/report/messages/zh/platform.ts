@@ -41,7 +41,7 @@ export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platf
 };
 
 export const manual: typeof englishManual = {
-  heading: "运行成功之后，请按以下顺序手工处理（这些副本只在 API 中，本工具尚不写入）：",
+  heading: "运行成功之后，请按以下顺序手工处理（这些副本只在 API 中，本工具尚不写入）",
   step: "手工",
   title: (object, { certificate, key }, slot) => `${object} 的 ${certificate} 与 ${key}：${slot} 的副本`,
   where: ({ store, role, node, files }) =>

@@ -10,65 +10,73 @@ function needed(need: MinReady): string {
 
 export const phases: typeof englishPhases = {
   snapshot: {
-    title: "快照（snapshot）：在首次写入之前保存 etcd 数据",
-    line: () => "快照（snapshot）：把 etcd 数据保存到本次运行的目录并回读校验",
+    name: "快照",
+    title: "在首次写入之前保存 etcd 数据",
+    line: () => "把 etcd 数据保存到本次运行的目录并回读校验",
   },
   "back-up": {
-    title: "备份（back-up）：保存原文件",
-    line: ({ count, folder }) => `备份（back-up）：把以上 ${count} 个文件保存到 ${folder}`,
+    name: "备份",
+    title: "保存原文件",
+    line: ({ count, folder }) => `把以上 ${count} 个文件保存到 ${folder}`,
   },
   archive: {
-    title: "归档（archive）：把已保存的内容加密后写到别处",
+    name: "归档",
+    title: "把已保存的内容加密后写到别处",
     line: ({ archives }) => archives,
   },
   issue: {
-    title: "签发（issue）：在内存中生成私钥与证书",
-    line: ({ count }) => `签发（issue）：在内存中生成 ${count} 个证书`,
+    name: "签发",
+    title: "在内存中生成私钥与证书",
+    line: ({ count }) => `在内存中生成 ${count} 个证书`,
   },
   stage: {
-    title: "暂存（stage）：在原文件旁写好新文件，并整体校验",
-    line: ({ count }) => `暂存（stage）：在原文件旁写好 ${count} 个新文件，并整体校验`,
+    name: "暂存",
+    title: "在原文件旁写好新文件，并整体校验",
+    line: ({ count }) => `在原文件旁写好 ${count} 个新文件，并整体校验`,
   },
   swap: {
-    title: "替换（swap）：用新文件改名覆盖原文件",
+    name: "替换",
+    title: "用新文件改名覆盖原文件",
     line: ({ isInApi }): string =>
-      isInApi
-        ? "替换（swap）：每个 Secret、ConfigMap 只写一次，写完其中全部变更"
-        : "替换（swap）：按所示顺序重命名替换，先私钥后证书",
+      isInApi ? "每个 Secret、ConfigMap 只写一次，写完其中全部变更" : "按所示顺序重命名替换，先私钥后证书",
   },
   prove: {
-    title: "验证（prove）：重新读取并与计划比对",
-    line: ({ count }) => `验证（prove）：重新读取 ${count} 个证书，与签发的比对`,
+    name: "验证",
+    title: "重新读取并与计划比对",
+    line: ({ count }) => `重新读取 ${count} 个证书，与签发的比对`,
   },
   roll: {
-    title: "滚动（roll）：逐个节点进行，etcd leader 所在节点最后：检查、替换、验证、重启、检查",
+    name: "滚动",
+    title: "逐个节点进行，etcd leader 所在节点最后：检查、替换、验证、重启、检查",
     line: () =>
-      "滚动（roll）：逐个节点进行，etcd leader 所在节点最后；每个节点在两次检查之间替换、验证、重启，失败则只回滚该节点",
+      "逐个节点进行，etcd leader 所在节点最后；每个节点在两次检查之间替换、验证、重启，失败则只回滚该节点",
   },
   gate: {
-    title: "检查（gate）：等待 etcd 达到要求",
-    line: () => "检查（gate）：etcd 达到法定人数后才继续",
+    name: "检查",
+    title: "等待 etcd 达到要求",
+    line: () => "etcd 达到法定人数后才继续",
   },
   restart: {
-    title: "重启（restart）：逐个重启需要重启的进程",
-    line: ({ processes }) => `重启（restart）：${processes}；全部恢复正常并使用新证书后才进入下一步`,
+    name: "重启",
+    title: "逐个重启需要重启的进程",
+    line: ({ processes }) => `${processes}；全部恢复正常并使用新证书后才进入下一步`,
   },
   workers: {
-    title: "工作节点（workers）：一批节点同时进行：替换、验证、重启 kubelet、等待节点上报",
-    line: () =>
-      "工作节点（workers）：同时进行；各自替换、验证、重启 kubelet 并等待其上报，失败则只回滚该节点",
+    name: "工作节点",
+    title: "一批节点同时进行：替换、验证、重启 kubelet、等待节点上报",
+    line: () => "同时进行；各自替换、验证、重启 kubelet 并等待其上报，失败则只回滚该节点",
   },
   ready: {
-    title: "就绪（ready）：等待节点上报并计数",
+    name: "就绪",
+    title: "等待节点上报并计数",
     line: ({ needed: need }) =>
-      need === undefined
-        ? "就绪（ready）：统计上报的节点"
-        : `就绪（ready）：${needed(need)}的节点上报后才启动 controller-manager`,
+      need === undefined ? "统计上报的节点" : `${needed(need)}的节点上报后才启动 controller-manager`,
   },
   "prove-live": {
-    title: "验证（prove）：比对实际使用的证书，读 etcd，写 API",
+    name: "验证",
+    title: "比对实际使用的证书，读 etcd，写 API",
     line: ({ readsEtcd, writesApi }) =>
-      `验证（prove）：各监听端口使用的证书${readsEtcd ? "、一次 etcd 读" : ""}${writesApi ? "、一次 API 写" : ""}`,
+      `各监听端口使用的证书${readsEtcd ? "、一次 etcd 读" : ""}${writesApi ? "、一次 API 写" : ""}`,
   },
 };
 
