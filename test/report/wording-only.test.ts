@@ -1,5 +1,13 @@
 // Language files hold wording only: with every message replaced, the commands and exit codes stay the same.
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
+import { scriptCommands } from "../../src/report/advice/commands/saved-files.ts";
+import { adviseNotice } from "../../src/report/advice/notices.ts";
+import { zh } from "../../src/report/messages/zh.ts";
+import { say } from "../../src/report/say.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
+import { planSamples } from "./samples.ts";
 import { en } from "../../src/report/messages/en.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
@@ -42,3 +50,44 @@ it.each([[[]], [["check"]], [["check", "-o", "json"]], [["plan", "ca"]], [["runs
     }
   },
 );
+
+it("advises the options of notices apart from their sentences", () => {
+  const { notices } = planSamples("x");
+  const tool = toolCommand([]);
+  const options = notices.flatMap((notice) =>
+    adviseNotice(notice, "/", tool).flatMap(({ params }) =>
+      "option" in params ? [{ notice, option: params.option }] : [],
+    ),
+  );
+  expect(options.map(({ notice }) => notice.code)).toEqual(
+    expect.arrayContaining(["setting-changed", "authority-for-decades", "process-from-record"]),
+  );
+  for (const { notice, option } of options)
+    for (const { plan } of [en, zh]) expect(say(notice, plan.notices)).not.toContain(option);
+});
+
+it("builds the commands for a saved script outside the language files", () => {
+  expect(scriptCommands("my script.sh", true)).toEqual({
+    check: "sh 'my script.sh' check --root /",
+    apply: "apply --root /",
+  });
+  expect(scriptCommands("renew.sh", false).check).toBe("sh renew.sh check");
+});
+
+/** A program or an option with an interpolated argument, or an option that a condition adds. */
+const assembledCommand =
+  /(?:\b(?:sh|tar|mv|cp|rm|ssh|sudo|kubectl|systemctl|openssl|crictl)(?: -[\w-]+)*|\$\{flags\.\w+\}) \$\{|\? ["`] ?--[a-z]/;
+
+it("has no language file that assembles a command", () => {
+  const directory = join(import.meta.dirname, "../../src/report/messages");
+  const files = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) =>
+    name.endsWith(".ts"),
+  );
+  expect(files.length).toBeGreaterThan(50);
+  const offences = files.flatMap((name) =>
+    readFileSync(join(directory, name), "utf8")
+      .split("\n")
+      .flatMap((line, index) => (assembledCommand.test(line) ? [`${name}:${index + 1}`] : [])),
+  );
+  expect(offences).toEqual([]);
+});

@@ -1,5 +1,6 @@
 // `perennial collect`: what `check --facts` needs of a node, as text; with `--bundle` that of all nodes and every answer about them.
 import { resolve } from "node:path";
+import { extractBundle } from "../../report/advice/commands/saved-files.ts";
 import { type BundledText, packTexts } from "../../app/bundle.ts";
 import { collectFacts, collectScript } from "../../app/collect.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
@@ -79,7 +80,7 @@ async function runBundle(path: string, bundling: Bundling): Promise<number> {
   }
   const facts = await factsOf(bundling);
   writeOut(path, packTexts([...answers, ...facts], io.now()));
-  io.out(cliMessages(io.lang).bundled(path, facts.length));
+  io.out(cliMessages(io.lang).bundled(path, facts.length, extractBundle(path)));
   return exitCodes.ok;
 }
 

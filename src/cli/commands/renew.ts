@@ -1,5 +1,6 @@
 // `perennial plan`, `renew` and `apply`.
 import { readFileSync } from "node:fs";
+import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { isPlanInApi } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/apply.ts";
@@ -111,7 +112,9 @@ function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: H
     writeOut(options.out, script, 0o700);
     // With --probe the tree is the running node's own.
     const isOfCopy = plan.root !== "/" && options.probe !== true;
-    io.err(`${cliMessages(io.lang).scriptSaved(safeText(options.out), isOfCopy)}\n`);
+    io.err(
+      `${cliMessages(io.lang).scriptSaved(safeText(options.out), scriptCommands(options.out, isOfCopy))}\n`,
+    );
   }
   return options.detailedExitcode === true && hasChanges(plan) ? exitCodes.attention : exitCodes.ok;
 }

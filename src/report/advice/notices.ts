@@ -45,6 +45,17 @@ function adviseLifetime({
   );
 }
 
+/** Returns the option that avoids what the notice announces. */
+function adviseOption(notice: Notice): readonly Action[] {
+  if (notice.code === "setting-changed")
+    return [note("keep-setting", { option: `${flags.set} ${shellQuote(`${notice.name}=${notice.from}`)}` })];
+  if (notice.code === "authority-for-decades")
+    return [note("shorten-ca-validity", { option: `${flags.authorityValidity} 3650d` })];
+  if (notice.code === "process-from-record")
+    return [note("override-start-command", { option: `${flags.process} ${notice.consumer}.start=COMMAND` })];
+  return [];
+}
+
 function adviseUnlocated(notice: Notice, tool: Tool): readonly Action[] {
   if (notice.code === "signing-bundle") return [splitSigningBundle(notice)];
   if (notice.code === "manifests-copied") return [onNode(notice.node, moveManifestCopies(notice.paths))];
@@ -75,7 +86,7 @@ function adviseUnlocated(notice: Notice, tool: Tool): readonly Action[] {
         `kubectl create clusterrolebinding kubeadm:apiserver-kubelet-client --clusterrole=system:kubelet-api-admin --user=${shellQuote(notice.user)}`,
       ),
     ];
-  return [];
+  return adviseOption(notice);
 }
 
 /** Returns the notice with the paths that its files have on this machine. */

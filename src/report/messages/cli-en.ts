@@ -1,5 +1,5 @@
 // The command line's own words in English: questions, closing lines, and its help.
-import { shellQuote } from "../shell.ts";
+import type { Texts } from "./types.ts";
 import { cliHelpEn } from "./cli-help-en.ts";
 import { cliLabEn } from "./cli-lab-en.ts";
 import { formatDate } from "../time.ts";
@@ -100,12 +100,11 @@ export const cliEn = {
   leftOutHint: (command: string, next: string) => `${command} says what to do for each; then ${next}`,
   leftOutAgain: "repeat this command",
   leftOutPlan: (command: string) => `make a new plan: ${command}`,
-  /** Made from a copy, it would act below the root of its plan. */
-  scriptSaved: (path: string, isOfCopy: boolean) =>
-    `Script saved to ${path}; on the node: sh ${path} check${isOfCopy ? " --root /" : ""}, then apply${isOfCopy ? " --root /" : ""}`,
+  scriptSaved: (path: string, { check, apply }: Texts<"check" | "apply">) =>
+    `Script saved to ${path}; on the node: ${check}, then ${apply}`,
   /** `nodes`: how many answered or were asked in vain. */
-  bundled: (path: string, nodes: number) =>
-    `${path} holds the facts of ${nodes} ${nodes === 1 ? "node" : "nodes"} and what check, verify, plan and runs say: names, addresses and certificates, no private key and no password. To look at it first: tar -xzf ${shellQuote(path)}\n`,
+  bundled: (path: string, nodes: number, extract: string) =>
+    `${path} holds the facts of ${nodes} ${nodes === 1 ? "node" : "nodes"} and what check, verify, plan and runs say: names, addresses and certificates, no private key and no password. To look at it first: ${extract}\n`,
   planSaved: (path: string, digest: string) => `Plan saved to ${path}, digest ${digest}`,
   reportSaved: (path: string) => `Report saved to ${path}`,
   applySaved: (command: string) => `To do it: ${command}`,

@@ -1,5 +1,4 @@
 // The command line's own words in Simplified Chinese.
-import { shellQuote } from "../shell.ts";
 import { cliHelpZh } from "./cli-help-zh.ts";
 import { cliLabZh } from "./cli-lab-zh.ts";
 import { formatDateIso } from "../time.ts";
@@ -82,10 +81,9 @@ export const cliZh: typeof cliEn = {
   leftOutHint: (command, next) => `${command} 会逐个说明处理办法；之后请${next}`,
   leftOutAgain: "重复本命令",
   leftOutPlan: (command) => `重新制定计划：${command}`,
-  scriptSaved: (path, isOfCopy) =>
-    `脚本已保存到 ${path}；在节点上：sh ${path} check${isOfCopy ? " --root /" : ""}，然后 apply${isOfCopy ? " --root /" : ""}`,
-  bundled: (path: string, nodes: number) =>
-    `${path} 含 ${nodes} 个节点的采集信息，以及 check、verify、plan、runs 的输出：有名称、地址和证书，没有私钥和密码。发送前可先查看：tar -xzf ${shellQuote(path)}\n`,
+  scriptSaved: (path, { check, apply }) => `脚本已保存到 ${path}；在节点上：${check}，然后 ${apply}`,
+  bundled: (path, nodes, extract) =>
+    `${path} 含 ${nodes} 个节点的采集信息，以及 check、verify、plan、runs 的输出：有名称、地址和证书，没有私钥和密码。发送前可先查看：${extract}\n`,
   planSaved: (path, digest) => `计划已保存到 ${path}，计划校验值 ${digest}`,
   reportSaved: (path) => `报告已保存到 ${path}`,
   applySaved: (command) => `执行：${command}`,

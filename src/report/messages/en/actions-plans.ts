@@ -5,6 +5,9 @@ export const planActions = {
   "split-signing-bundle": "before its restart, give it a file with only the signing certificate",
   "keep-lifetime": (p: Texts<"option">) => `to keep it, add ${p.option}`,
   "longest-lifetime": (p: Texts<"option">) => `for the longest that the CAs allow, add ${p.option}`,
+  "keep-setting": (p: Texts<"option">) => `to leave the setting unchanged, add ${p.option}`,
+  "shorten-ca-validity": (p: Texts<"option">) => `for ten years, add ${p.option}`,
+  "override-start-command": (p: Texts<"option">) => `to start it with another command, add ${p.option}`,
   "check-nodes-soon": "within five minutes, check the nodes with a valid kubeconfig",
   "copy-key-pair": (p: Texts<"name">) =>
     `copy the pair ${p.name} from another control-plane node or a backup`,

@@ -1,4 +1,5 @@
 // English: findings about copies, files and rights.
+import { withoutNode } from "../../alike-nodes.ts";
 import { formatDate, formatDay } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";
 import { isExpired } from "../../../core/model/validity.ts";
@@ -30,8 +31,8 @@ function ends(notAfter: number, at: number): string {
 export const findingsCopies = {
   "replica-differs": ({ params, node, at, path, entry }) =>
     entry.startsWith("clusters/")
-      ? `${path} holds the certificate that CA ${params.original.replace(`${node}/`, "")} had before, which ${ends(params.notAfter, at)}; from then on whoever uses it refuses the API server`
-      : `the copy holds a certificate that ${ends(params.notAfter, at)}, its original ${params.original.replace(`${node}/`, "")} one that ${ends(params.originalNotAfter, at)}; whoever uses the copy uses ${params.notAfter < params.originalNotAfter ? "an old" : "another"} one`,
+      ? `${path} holds the certificate that CA ${withoutNode(params.original, node)} had before, which ${ends(params.notAfter, at)}; from then on whoever uses it refuses the API server`
+      : `the copy holds a certificate that ${ends(params.notAfter, at)}, its original ${withoutNode(params.original, node)} one that ${ends(params.originalNotAfter, at)}; whoever uses the copy uses ${params.notAfter < params.originalNotAfter ? "an old" : "another"} one`,
   "copy-of-nothing": ({ params, path }) =>
     `${path} holds a client certificate of ${params.subject} that no known original has; nothing keeps it up to date`,
   "service-account-pair-differs": ({ params }) =>

@@ -56,8 +56,8 @@ const keepReasons: MessagesOf<KeepReason> = {
   missing: () => "missing: the file is there but holds no certificate, and may be meant so",
   "authority-missing": (r) =>
     r.found === null
-      ? `${caMissing(r)}: look for it on the other control-plane nodes and in backups; if it is lost, ${flags.recreateAuthority} ${r.authority}`
-      : `${caMissing(r)}: an old one is ${r.found}; ${flags.recreateAuthority} ${r.authority} puts it back`,
+      ? `${caMissing(r)}: look for it on the other control-plane nodes and in backups; if it is lost, name it with ${flags.recreateAuthority}`
+      : `${caMissing(r)}: an old one is ${r.found}; to restore it, name the CA with ${flags.recreateAuthority}`,
   "identity-unknown": (r) => identityGaps[r.lacking],
   unreadable: (r) => `not readable: ${r.reason}`,
   "not-usable": (r) => `cannot be renewed as it is: ${r.reason}`,
@@ -147,16 +147,16 @@ const notices: MessagesOf<Notice> = {
       ? `the CA has ended: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); everything it signed is refused, whatever its own date`
       : `the CA ends soon: ${n.authorities.join(", ")} (${formatDate(n.notAfter)}); everything it signed is refused from then on`,
   "setting-changed": (n) =>
-    `${n.path} on ${n.node} says ${n.name} ${n.to} instead of ${n.from}: certificates that others make there from then on live for as long; ${flags.set} ${n.name}=${n.from} leaves it as it is`,
+    `${n.path} on ${n.node} says ${n.name} ${n.to} instead of ${n.from}: certificates that others make there from then on live for as long`,
   "manifest-returned": (n) =>
     `${n.path} on ${n.node} was moved to ${n.from}: it is put back, and its pod starts with the others`,
   "authority-for-decades": (n) =>
-    `CA ${n.authority} would live until ${formatDate(n.newNotAfter)}: a key that is stolen stays good for as long, and 32-bit programs fail from 2038 on; ${flags.authorityValidity} 3650d gives it ten years`,
+    `CA ${n.authority} would live until ${formatDate(n.newNotAfter)}: a key that is stolen stays good for as long, and 32-bit programs fail from 2038 on`,
   "authority-in-api": (n) =>
     `no step writes to the API: ConfigMap cluster-info in kube-public and pods that run keep the old certificate of CA ${n.authority}; from ${formatDate(n.notAfter)} on no node can join and these pods cannot reach the API; docs/operations/renew-authority.md says what to type`,
   "key-pair-missing": (n) => `${n.path} is missing and is never recreated, because every token depends on it`,
   "process-from-record": (n) =>
-    `${n.consumer} does not run; it is started as it was seen to run on ${formatDate(n.recordedAt)}: ${n.command}; another way: ${flags.process} ${n.consumer}.start=COMMAND`,
+    `${n.consumer} does not run; it is started as it was seen to run on ${formatDate(n.recordedAt)}: ${n.command}`,
   "api-pauses": () =>
     "while its pods are restarted this API takes no changes: no new policies, no new objects; what runs, and its traffic, goes on",
   "stays-expired": (n) =>

@@ -1,12 +1,13 @@
 // 中文：副本、文件与权限类结果。
+import { withoutNode } from "../../alike-nodes.ts";
 import { formatDateIso as date, formatDayIso as day } from "../../time.ts";
 import type { findingsCopies as english } from "../en/findings-copies.ts";
 
 export const findingsCopies: typeof english = {
   "replica-differs": ({ params, node, path, entry }) =>
     entry.startsWith("clusters/")
-      ? `${path} 中仍是 CA ${params.original.replace(`${node}/`, "")} 的旧证书，将于 ${day(params.notAfter)} 到期，届时使用它的客户端会拒绝 apiserver`
-      : `副本中的证书 ${day(params.notAfter)} 到期，原件 ${params.original.replace(`${node}/`, "")} 的证书 ${day(params.originalNotAfter)} 到期；使用该副本就是在用${params.notAfter < params.originalNotAfter ? "旧" : "另一个"}证书`,
+      ? `${path} 中仍是 CA ${withoutNode(params.original, node)} 的旧证书，将于 ${day(params.notAfter)} 到期，届时使用它的客户端会拒绝 apiserver`
+      : `副本中的证书 ${day(params.notAfter)} 到期，原件 ${withoutNode(params.original, node)} 的证书 ${day(params.originalNotAfter)} 到期；使用该副本就是在用${params.notAfter < params.originalNotAfter ? "旧" : "另一个"}证书`,
   "copy-of-nothing": ({ params, path }) =>
     `${path} 中有 ${params.subject} 的客户端证书，但找不到对应的原件，没有机制更新它`,
   "service-account-pair-differs": ({ params }) =>

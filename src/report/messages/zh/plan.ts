@@ -103,8 +103,8 @@ export const plan: typeof english = {
     missing: () => "文件在，但不含证书，可能是有意为之",
     "authority-missing": (r) =>
       r.found === null
-        ? `${caMissing(r)}：请先在其他控制平面节点与备份中查找；确已丢失时用 ${flags.recreateAuthority} ${r.authority}`
-        : `${caMissing(r)}：旧文件在 ${r.found}，用 ${flags.recreateAuthority} ${r.authority} 放回`,
+        ? `${caMissing(r)}：请先在其他控制平面节点与备份中查找；确已丢失时用 ${flags.recreateAuthority} 指定该 CA`
+        : `${caMissing(r)}：旧文件在 ${r.found}，用 ${flags.recreateAuthority} 指定该 CA 即可恢复`,
     "identity-unknown": (r) => identityGaps[r.lacking],
     unreadable: (r) => `无法读取：${r.reason}`,
     "not-usable": (r) => `不能照原样续期：${r.reason}`,
@@ -174,16 +174,16 @@ export const plan: typeof english = {
         ? `CA 已过期：${n.authorities.join("、")}（${date(n.notAfter)}）；无论证书本身是否到期，它签发的一切都会被拒绝`
         : `CA 即将到期：${n.authorities.join("、")}（${date(n.notAfter)}）；届时它签发的一切都会被拒绝`,
     "setting-changed": (n) =>
-      `${n.node} 上的 ${n.path}：${n.name} 由 ${n.from} 改为 ${n.to}，此后在那里签发的证书按此时长有效；加 ${flags.set} ${n.name}=${n.from} 可保持不变`,
+      `${n.node} 上的 ${n.path}：${n.name} 由 ${n.from} 改为 ${n.to}，此后在那里签发的证书按此时长有效`,
     "manifest-returned": (n) =>
       `${n.node} 上的 ${n.path} 被移到了 ${n.from}：将先放回原处，其 Pod 随其他进程一起启动`,
     "authority-for-decades": (n) =>
-      `CA ${n.authority} 的有效期将到 ${date(n.newNotAfter)}：私钥一旦泄露，在此之前一直可用；2038 年起 32 位程序也会出错；${flags.authorityValidity} 3650d 可改为十年`,
+      `CA ${n.authority} 的有效期将到 ${date(n.newNotAfter)}：私钥一旦泄露，在此之前一直可用；2038 年起 32 位程序也会出错`,
     "authority-in-api": (n) =>
       `本计划不写入 API：kube-public 中的 ConfigMap cluster-info 与正在运行的 Pod 仍持有 CA ${n.authority} 的旧证书；从 ${date(n.notAfter)} 起新节点无法加入，这些 Pod 也连不上 API；处理命令见 docs/operations/renew-authority.zh.md`,
     "key-pair-missing": (n) => `${n.path} 缺失，且绝不会重新生成：所有 token 都依赖它`,
     "process-from-record": (n) =>
-      `${n.consumer} 未在运行；将按 ${date(n.recordedAt)} 记录的命令行启动：${n.command}；如需改用其他方式：${flags.process} ${n.consumer}.start=命令`,
+      `${n.consumer} 未在运行；将按 ${date(n.recordedAt)} 记录的命令行启动：${n.command}`,
     "api-pauses": () =>
       "其 Pod 重启期间，该 API 不接受变更：无法下发策略，也无法新建对象；运行中的业务及其流量不受影响",
     "stays-expired": (n) =>
