@@ -81,7 +81,7 @@ function isRenamed({ code }: AnyFinding): boolean {
   return code === "authority-renamed";
 }
 
-/** The one CA that a renewal puts back or makes anew when told to. */
+/** The only CA that a renewal restores or recreates on request. */
 function isRecreatable(findings: readonly AnyFinding[]): boolean {
   return findings.some(({ code, name }) => code === "authority-missing" && name === "front-proxy-ca");
 }

@@ -96,7 +96,7 @@ describe("what is kept of runs and cannot be read", () => {
     expect(findings).toMatchObject([
       { code: "runs-unreadable", severity: "warning", node: "m3", name: "runs", params: { error } },
     ]);
-    expect(findings[0]?.message).toContain("nobody knows whether one was cut off");
+    expect(findings[0]?.message).toContain("it is unknown whether a run was interrupted");
     expect(findings[0]?.next).toEqual([
       expect.stringContaining(`ls -ld ${stateOf(scene.roots.m3)}`),
       expect.stringContaining(`chmod 0700 ${stateOf(scene.roots.m3)}`),

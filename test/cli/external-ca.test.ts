@@ -307,7 +307,7 @@ describe("a wrong answer", needs("openssl"), () => {
     [
       "with another subject",
       { more: ["-subj", "/CN=somebody"] },
-      "names somebody else: CN=kube-apiserver was asked for",
+      "has another subject: CN=kube-apiserver was requested",
     ],
   ])("%s is refused", async (_, signing, text) => {
     const here = await site();

@@ -96,7 +96,7 @@ describe("sentences", () => {
     const text = renderError(new AppError("node-failed", params, { cause }), "en", ["-f", "c.yaml"]);
     expect(text.error.split("\n")).toEqual([
       "m2 did not come through (step m2/bounce/etcd); it could not be taken back either; done and proved: m1",
-      "  etcd has come back but is not well: no answer in time",
+      "  etcd has restarted but is unhealthy: no answer in time",
       `  ${renderError(undo, "en").error}`,
     ]);
     expect(text.actions.filter(({ code }) => code === "resume")).toMatchObject([

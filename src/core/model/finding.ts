@@ -29,7 +29,7 @@ export type Obstacle =
     }
   /** Something else renews it, in its own way. */
   | { readonly code: "owned"; readonly owner: Owner }
-  /** The kubelet requests it from the API, and somebody has to approve the request. */
+  /** The kubelet requests it from the API, and the request needs approval. */
   | { readonly code: "kubelet-requests" }
   | { readonly code: "no-original" }
   | { readonly code: "no-authority" }

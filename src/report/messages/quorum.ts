@@ -10,7 +10,7 @@ function memberText(name: string, id: string): string {
 
 export const objectionsEn: MessagesOf<Objection> = {
   "member-unreachable": (o) => `the member on ${o.node} does not answer: ${o.reason}`,
-  "member-unhealthy": (o) => `the member on ${o.node} is not well: ${o.reason}`,
+  "member-unhealthy": (o) => `the member on ${o.node} is unhealthy: ${o.reason}`,
   "no-leader": (o) => `the member on ${o.node} knows no leader`,
   "leaders-differ": (o) => `the members follow different leaders (${o.leaders.join(", ")})`,
   "terms-differ": (o) => `the members are in different raft terms (${o.terms.join(", ")})`,

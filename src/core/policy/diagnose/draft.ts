@@ -37,7 +37,7 @@ export interface Draft {
 
 interface Explained {
   readonly explanation: Explanation;
-  /** The line is enough for it, whoever the client or server is. */
+  /** The line is enough for it, for any client or server. */
   readonly isDecisive: boolean;
   readonly step?: Step;
 }

@@ -18,7 +18,7 @@ interface Reading {
   readonly name?: string | null | undefined;
   readonly holder?: Holder;
   readonly step?: Step | undefined;
-  /** The line is enough for this reading, whoever the client or server is. Its step replaces any but a repair of the node. */
+  /** The line is enough for this reading, for any client or server. Its step replaces any but a repair of the node. */
   readonly isDecisive?: true;
 }
 

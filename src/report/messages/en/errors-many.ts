@@ -26,7 +26,7 @@ function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfini
 
 export const errorsMany = {
   "gate-refused": (p) =>
-    `etcd is not well enough to go on with ${p.node}: ${p.objections.map((o) => say(o, objectionsEn)).join("; ")}`,
+    `etcd is not healthy enough to continue with ${p.node}: ${p.objections.map((o) => say(o, objectionsEn)).join("; ")}`,
   "node-failed": (p) =>
     `${p.node} did not come through${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; done and proved: ${p.done.join(", ")}`}`,
   "run-lacks-quorum": (p) =>

@@ -77,7 +77,7 @@ export const errorsRuns = {
     p.stage === "return"
       ? `${p.consumer} has not come back: ${p.reason}`
       : p.stage === "health"
-        ? `${p.consumer} has come back but is not well: ${p.reason}`
+        ? `${p.consumer} has restarted but is unhealthy: ${p.reason}`
         : `${p.consumer} has come back but ${p.where} is not as it has to be: ${p.reason}`,
   "rebounce-failed": (p) =>
     `every file is as it was before, but not every process has come back: ${p.failures.map(({ consumer, reason }) => `${consumer} (${reason})`).join("; ")}`,

@@ -3,7 +3,7 @@ import { faultWords } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 
 export const errorsServers = {
-  "process-unknowable": (p) => `nobody could be asked about ${p.consumer}: ${p.tried.join("; ")}`,
+  "process-unknowable": (p) => `failed to query the state of ${p.consumer}: ${p.tried.join("; ")}`,
   "process-not-found": (p) =>
     `no process of ${p.consumer} was found (asked: ${p.through}); nothing was stopped`,
   "process-ambiguous": (p) =>

@@ -31,8 +31,8 @@ function ends(notAfter: number, at: number): string {
 export const findingsCopies = {
   "replica-differs": ({ params, node, at, path, entry }) =>
     entry.startsWith("clusters/")
-      ? `${path} holds the certificate that CA ${withoutNode(params.original, node)} had before, which ${ends(params.notAfter, at)}; from then on whoever uses it refuses the API server`
-      : `the copy holds a certificate that ${ends(params.notAfter, at)}, its original ${withoutNode(params.original, node)} one that ${ends(params.originalNotAfter, at)}; whoever uses the copy uses ${params.notAfter < params.originalNotAfter ? "an old" : "another"} one`,
+      ? `${path} holds the certificate that CA ${withoutNode(params.original, node)} had before, which ${ends(params.notAfter, at)}; from then on clients that use it reject the API server`
+      : `the copy holds a certificate that ${ends(params.notAfter, at)}, its original ${withoutNode(params.original, node)} one that ${ends(params.originalNotAfter, at)}; clients of the copy use ${params.notAfter < params.originalNotAfter ? "an old" : "another"} one`,
   "copy-of-nothing": ({ params, path }) =>
     `${path} holds a client certificate of ${params.subject} that no known original has; nothing keeps it up to date`,
   "service-account-pair-differs": ({ params }) =>
@@ -56,7 +56,7 @@ export const findingsCopies = {
   "lives-for-decades": ({ params }) =>
     `valid until ${formatDay(params.notAfter)}: a stolen key stays good for as long, since Kubernetes asks no revocation list`,
   "key-in-clear": ({ params }) =>
-    `the private key in ${params.path} lies in clear in a ${params.store === "configmap" ? "ConfigMap, which whoever may view the namespace can read" : "database, and in each of its backups"}`,
+    `the private key in ${params.path} is stored unencrypted in a ${params.store === "configmap" ? "ConfigMap, which every user who may view the namespace can read" : "database, and in each of its backups"}`,
   "authority-shared": ({ params }) =>
     `the same CA key signs for ${params.clusters.join(", ")}: an administrator of one cluster is an administrator of all`,
   "externally-managed": ({ params }) =>

@@ -29,5 +29,5 @@ export const findingsCover = {
   "rotation-off": ({ params, at }) =>
     `the kubelet does not renew this certificate: rotateCertificates is not set in its configuration; the node drops out of the cluster in ${spanEn(params.notAfter - at)}`,
   "rotation-overdue": () =>
-    "less than a tenth of this certificate's time is left, and the kubelet has not renewed it: its requests fail, or nobody approves them",
+    "less than a tenth of this certificate's time is left, and the kubelet has not renewed it: its requests fail or are not approved",
 } satisfies FindingMessages<Codes>;

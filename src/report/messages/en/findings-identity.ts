@@ -51,7 +51,7 @@ export const findingsIdentity = {
   "usage-unexpected": ({ params }) =>
     `certificate also has the extended key usage ${params.unexpected.join(", ")}, which its role does not need`,
   "is-authority": () =>
-    "certificate is a CA certificate where a leaf belongs; whoever has its key can sign identities",
+    "certificate is a CA certificate where a leaf belongs; its key can sign certificates for any identity",
   "authority-renamed": ({ name, params: { subject, issuer } }) =>
     `CA ${name} has its old key and ${subject === issuer ? "its name in another encoding, as after openssl req -x509" : `the name ${subject} in place of ${issuer}`}: Kubernetes and etcd refuse what it signed before, and other nodes would refuse what it signs now`,
   "authority-is-leaf": ({ name }) =>
@@ -67,6 +67,6 @@ export const findingsIdentity = {
   "certificate-anomaly": ({ params }) => `certificate departs from RFC 5280: ${params.anomaly}`,
   "kubeconfig-authority-differs": ({ params }) =>
     params.endedAt === undefined
-      ? `${params.path} trusts another CA than CA ${params.authority} of this node; whoever uses it refuses the API server`
-      : `${params.path} holds the certificate that CA ${params.authority} had before, which ended ${formatDate(params.endedAt)}; whoever uses it refuses the API server`,
+      ? `${params.path} trusts another CA than CA ${params.authority} of this node; clients that use it reject the API server`
+      : `${params.path} holds the certificate that CA ${params.authority} had before, which ended ${formatDate(params.endedAt)}; clients that use it reject the API server`,
 } satisfies FindingMessages<Codes>;

@@ -34,7 +34,7 @@ export const findingsLive = {
     `${p.endpoint}, where ${p.consumer} should listen, cannot be reached: ${p.reason}`,
   "process-down": ({ params: p }) =>
     p.state === "unwell"
-      ? `${p.consumer} runs and is not well: ${p.detail}`
+      ? `${p.consumer} is running but unhealthy: ${p.detail}`
       : `${p.consumer} ${p.state === "exited" ? "has exited and was not started again yet" : "does not run"}`,
   "process-unseen": ({ params: p }) =>
     `whether ${p.consumer} runs, and since when, could not be found out${p.through === "" ? "" : ` (${p.through})`}`,

@@ -48,7 +48,7 @@ export const findingsMany: ManyMessages = {
   "certificate-anomaly": (views) =>
     `${views.length} departures from RFC 5280 (${distinct(views.map(({ params }) => params.anomaly))})`,
   "replica-differs": (views) =>
-    `${views.length} copies hold other certificates than their originals: whoever uses them uses old ones`,
+    `${views.length} copies hold other certificates than their originals: their clients use old certificates`,
   "mode-too-open": (views) => `${views.length} files can be read by others than root`,
   "owner-unexpected": (views) =>
     `${views.length} files do not belong to root (${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,

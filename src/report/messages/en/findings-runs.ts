@@ -30,7 +30,7 @@ export const findingsRuns = {
       silent: `${named(params, node)} is open, and whether it was cut off cannot be seen from here: its lock is held (${holderOf(params)}), and nothing was heard of it since ${formatDate(params.heardAt)}`,
     })[params.life],
   "runs-unreadable": ({ params: { error } }) =>
-    `what is kept of runs here cannot be read, so nobody knows whether one was cut off: ${saidError(error, errors)}`,
+    `the run records here cannot be read, so it is unknown whether a run was interrupted: ${saidError(error, errors)}`,
   "journal-unreadable": ({ params, node }) =>
     `what ${named(params, node)} has done is not known for certain: ${saidError(params.error, errors)}` +
     (params.isEnded ? "; other copies of its journal say that it has ended" : ""),

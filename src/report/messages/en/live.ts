@@ -8,7 +8,7 @@ import type { MessagesOf } from "../types.ts";
 
 const restartReasons: MessagesOf<RestartReason> = {
   dead: (r) => (r.state === "exited" ? "it has exited" : "it does not run"),
-  unwell: (r) => `it is not well: ${r.ailment}`,
+  unwell: (r) => `it is unhealthy: ${r.ailment}`,
   "reads-once": () => "it reads its certificates only when it starts",
   "mounts-secret": () => "its pod has a copy of what changes, and reads it when it starts",
   "in-place": () => "its containers are restarted in place, because deleting a pod could lose etcd's data",
@@ -95,7 +95,7 @@ export const live = {
       reloaded: (consumer: string) => `${consumer} serves the new certificate, no restart needed`,
       stopping: (consumer: string) => `${consumer}: stopping`,
       down: (consumer: string) => `${consumer} is not running: starting it`,
-      lost: (consumer: string) => `${consumer} did not start anew with its old files`,
+      lost: (consumer: string) => `${consumer} did not restart with its old files`,
       unblocked: (consumer: string) =>
         `${consumer} has crashed and was held back by the kubelet: its exited container is removed, the next one starts at once`,
       returned: (consumer: string) => `${consumer}: a new process has started`,
@@ -103,6 +103,6 @@ export const live = {
     },
     proved: (served: number, wrote: boolean, node: string | null) =>
       `${node === null ? "" : `${node}: `}${served === 1 ? "1 listener serves the right certificate" : `${served} listeners serve the right certificates`}${wrote ? ", the API accepts writes" : ""}`,
-    leading: (consumers: readonly string[]) => `somebody leads again as ${consumers.join(" and as ")}`,
+    leading: (consumers: readonly string[]) => `a leader is elected again for ${consumers.join(" and ")}`,
   },
 };

@@ -28,7 +28,7 @@ const purposes: Readonly<Record<OwnerWay["for"], string>> = {
   kubeconfig: "for a new kubeconfig",
   rejoin: "join this node to the cluster again; to get a join token, run on a control-plane node",
   "new-authority":
-    "to make everything anew with a new CA (the cluster is down meanwhile, kubeconfigs have to be handed out again, and other nodes may have to rejoin)",
+    "to regenerate everything with a new CA (the cluster is down meanwhile, kubeconfigs have to be distributed again, and other nodes may have to rejoin)",
   "rotate-authority":
     "to rotate the default self-signed CAs (the server has to be running, and the command cannot connect to it once the server CA has expired; afterwards configure the new token that the script prints, and restart all servers, then all agents)",
   "regenerate-authority":

@@ -66,7 +66,7 @@ export const manual = {
     store === "config-map"
       ? "the last serial shown is the second one; every pod that mounts it has been restarted, APIs first"
       : "the last serial shown is the second one; TKEStack from 1.3.0 on does the same by itself at the next update of the cluster",
-  undo: (command: string) => `${command}; the file holds private keys: remove it when all is well`,
+  undo: (command: string) => `${command}; the file holds private keys: remove it once the cluster is healthy`,
   stopLabel: "stop if",
   expectedLabel: "expected",
   undoLabel: "undo",

@@ -90,7 +90,7 @@ export const refusals: RefusalMessages = {
   "answer-expired": (r) => `the certificate in ${r.address} expired ${formatDate(r.at)}`,
   "answer-not-yet-valid": (r) => `the certificate in ${r.address} is valid only from ${formatDate(r.at)}`,
   "answer-is-authority": (r) =>
-    `the certificate in ${r.address} (serial ${r.serialHex}) says CA:TRUE: whoever holds its key could sign anything`,
+    `the certificate in ${r.address} (serial ${r.serialHex}) says CA:TRUE: its key could sign any certificate`,
   "answer-unmatched": (r) =>
     r.isForCurrentKey
       ? `the certificate in ${r.address} is for the present key, not for a request`
@@ -98,8 +98,8 @@ export const refusals: RefusalMessages = {
   "answers-differ": (r) =>
     `two different certificates answer one request: ${r.address} and ${r.other.path}, ${r.other.serialHex}`,
   "subject-differs": (r) =>
-    `the certificate in ${r.address} names somebody else: ${r.expected} was asked for`,
+    `the certificate in ${r.address} has another subject: ${r.expected} was requested`,
   "ku-lost": (r) =>
     `the certificate in ${r.address} lacks key usages that were asked for: ${r.missing.join(", ")}`,
-  "authority-key-here": (r) => `the key of CA ${r.authority} is on this node: nobody else has to sign`,
+  "authority-key-here": (r) => `the key of CA ${r.authority} is on this node: no external CA has to sign`,
 };

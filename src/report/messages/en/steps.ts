@@ -158,7 +158,7 @@ export const steps = {
       `${consumer} takes its new certificate within ${seconds} s, or is restarted`,
     why: "the process holds the old certificate in memory",
     expected: "the id of a new container (for the kubelet: `active`), then `well`",
-    stop: "no new container has come after a minute, or it is not well after three: read its log before going on",
+    stop: "no new container has come after a minute, or it is unhealthy after three: read its log before you continue",
   },
   gate: {
     line: (demand: "stable" | "quorum"): string =>
