@@ -439,6 +439,7 @@ export const refusalCodes = Object.keys({
   "quorum-out-of-reach": 0,
   "members-missing": 0,
   "shared-file-wrong": 0,
+  "identity-unproven": 0,
   "manifest-missing": 0,
   "answer-not-signed": 0,
   "answer-expired": 0,

@@ -66,6 +66,7 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
   "key-not-usable": withReason,
   "certificate-not-usable": withReason,
   "certificate-damaged": withReason,
+  "identity-unproven": (s) => ({ ...slotsAt(s), subject: s.detail }),
   "link-leaves-tree": (s) => ({ ...slotsAt(s), target: s.detail }),
   "externally-managed": withAuthority,
   "authority-not-renewable": (s) => ({

@@ -75,6 +75,7 @@ const encoders: RefusalTable<Pair> = {
   "key-not-usable": withReason,
   "certificate-not-usable": withReason,
   "certificate-damaged": withReason,
+  "identity-unproven": (r) => [r.address, r.subject],
   "link-leaves-tree": (r) => [r.address, r.target],
   "externally-managed": withAuthority,
   "authority-not-renewable": withName,

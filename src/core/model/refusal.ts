@@ -63,6 +63,8 @@ interface RefusalFields {
   "certificate-not-usable": SlotsAt & Cause;
   /** The file is unreadable. Once it is moved aside, the certificate is recreated like a missing one. */
   "certificate-damaged": SlotsAt & Cause;
+  /** A worker would get an identity that it cannot prove to have. See core/plan/worker-identities.ts. */
+  "identity-unproven": SlotsAt & { readonly subject: string };
   "link-leaves-tree": SlotsAt & { readonly target: string };
   "externally-managed": SlotsAt & Authority;
   "authority-not-renewable": SlotsAt & { readonly name: string; readonly isServiceAccountKey: boolean };

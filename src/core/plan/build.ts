@@ -34,6 +34,7 @@ import { select } from "./select.ts";
 import { unsharedRefusals } from "./shared-leafs.ts";
 import { judgedByRenewed, renewedWith } from "./shared-files.ts";
 import { selectSigned, signedRefusals, sourceObjects } from "./signed-plan.ts";
+import { unprovenIdentities, type WorkerScope } from "./worker-identities.ts";
 import type { Written } from "./written.ts";
 import { wrongSharedFiles } from "./wrong-shared-files.ts";
 import { writtenObjects } from "./written-objects.ts";
@@ -90,10 +91,11 @@ function draftPlan(
   const recreated = recreateAuthorities(given, request);
   const authorities = joined(recreated, renewAuthorities(recreated.facts, request));
   const { facts } = authorities;
-  const decisions = signed ? selectSigned(facts, request, signed) : select(facts, request);
+  const { workers = [] } = givenPart;
+  const decisions = signed ? selectSigned(facts, request, signed) : select(facts, request, workers);
   const refusals = [
     ...manifestRefusals(facts, givenPart.live),
-    ...refusalsOfDraft(facts, { decisions, request, signed, authorities }),
+    ...refusalsOfDraft(facts, { decisions, request, signed, authorities, workers }),
     ...known,
   ];
   const isPossible = refusals.length === 0;
@@ -169,7 +171,7 @@ function withAuthorities(refusal: Refusal, facts: Facts): Refusal {
   return refusal.code === "members-missing" && authorities.length > 0 ? { ...refusal, authorities } : refusal;
 }
 
-interface Decided extends Pick<Draft, "request" | "signed"> {
+interface Decided extends Pick<Draft, "signed">, WorkerScope {
   readonly decisions: readonly Decision[];
   readonly authorities: PreparedAuthorities;
 }
@@ -177,7 +179,7 @@ interface Decided extends Pick<Draft, "request" | "signed"> {
 /** What keeps the plan from being made, whatever runs on the node. */
 function refusalsOfDraft(
   facts: Facts,
-  { decisions, request, signed, authorities }: Decided,
+  { decisions, request, signed, authorities, workers }: Decided,
 ): readonly Refusal[] {
   return [
     ...platformRefusals(facts),
@@ -190,6 +192,7 @@ function refusalsOfDraft(
           ...refusalsOf(facts, decisions, request),
           ...unsharedRefusals(facts, decisions),
           ...wrongSharedFiles(facts, decisions),
+          ...unprovenIdentities(facts, decisions, { request, workers }),
         ]),
   ];
 }

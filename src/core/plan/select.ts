@@ -1,4 +1,5 @@
 // Which slots are renewed, which follow, which stay, and why: (Facts, Request) -> Decision[].
+import type { NodeName } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { Decision, KeepReason, RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -14,6 +15,7 @@ import { noTemplate, noTemplateNow } from "./no-template.ts";
 import { placeOf, setAside } from "./set-aside.ts";
 import { renewedTogether } from "./shared-leafs.ts";
 import { trustReasons } from "./trust.ts";
+import { withoutUnprovenIdentities } from "./worker-identities.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { extendedKeyUsages } from "../pki/extensions.ts";
 import {
@@ -26,7 +28,11 @@ import {
 import { endsWithin, isExpired, isNotYetValid } from "../model/validity.ts";
 
 /** One decision per slot of the inventory, in its order; a missing optional slot has none. Unknown names throw `name-unknown`. */
-export function select(facts: Facts, request: RenewRequest): readonly Decision[] {
+export function select(
+  facts: Facts,
+  request: RenewRequest,
+  workers: readonly NodeName[] = [],
+): readonly Decision[] {
   assertNamesKnown(facts, request);
   const slots = [...facts.slots.values()].filter(
     (slot) => !(slot.slot.optional && slot.certificate.state === "missing"),
@@ -35,7 +41,8 @@ export function select(facts: Facts, request: RenewRequest): readonly Decision[]
   const own = slots
     .filter((slot) => slot.slot.management !== "copy")
     .map((slot) => decide(facts, slot, { request, isAsked: asked.has(slot.slot.id) }));
-  const first = sharingFiles(facts, renewedTogether(facts, setAside(facts, own, request)));
+  const together = renewedTogether(facts, setAside(facts, own, request));
+  const first = sharingFiles(facts, withoutUnprovenIdentities(facts, together, { request, workers }));
   const renewed = new Set(
     first.filter((decision) => decision.action === "renew").map((decision) => decision.slot),
   );

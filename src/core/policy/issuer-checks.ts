@@ -63,7 +63,7 @@ export function hasPath(
     return isSignedBy(issued, issuer);
   };
   const reached = [leaf];
-  const open = new Set(intermediates);
+  const open = new Set(intermediates.filter(isAuthority));
   for (const issued of reached) {
     if (anchors.some((anchor) => signs(anchor, issued))) return true;
     for (const next of open) {

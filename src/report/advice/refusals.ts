@@ -205,6 +205,7 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
     note("install-manifest", { path: `${rootWord(tool)}${shellQuote(path)}` }),
   ],
   "shared-file-wrong": (_, tool) => [run("show-repair", tool(""))],
+  "identity-unproven": () => [note("restore-worker-pair"), note("investigate-worker")],
   "other-node": () => [note("run-on-its-node")],
   "clock-behind-file": setClock,
   "clock-behind-run": setClock,

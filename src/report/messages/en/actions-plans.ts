@@ -70,6 +70,9 @@ export const planActions = {
   "add-nodes": (p: Texts<"nodes">) =>
     `add these nodes to the cluster file, then repeat the same command: ${p.nodes}`,
   "install-manifest": (p: Texts<"path">) => `copy the manifest to ${p.path}, then repeat the same command`,
+  "restore-worker-pair":
+    "if the worker needs this identity, restore a certificate that the CA signed together with its key, even an expired one, and renew again",
+  "investigate-worker": "otherwise find out who put the file there, and remove it",
   "run-on-its-node": "run the command there; never copy such a certificate between nodes",
   "expired-copy-will-do": "an expired copy is enough",
   "sign-with-node-ca":

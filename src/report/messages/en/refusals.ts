@@ -54,6 +54,8 @@ export const refusals: RefusalMessages = {
     `the certificate in ${r.address} lacks names that were asked for: ${r.missing.join(", ")}`,
   "eku-lost": (r) =>
     `the certificate in ${r.address} lacks usages that were asked for: ${r.missing.join(", ")}`,
+  "identity-unproven": (r) =>
+    `${r.address} is on a worker, which has no certificate for ${r.subject} from the cluster's CA with a matching key; issuing one could give the worker new privileges`,
   "link-leaves-tree": (r) => `${r.address} is a link to ${r.target}, outside the tree that is managed`,
   "externally-managed": (r) => `the private key of CA ${r.authority} is not on this node (${r.address})`,
   "authority-not-renewable": (r) =>

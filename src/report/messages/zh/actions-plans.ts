@@ -59,6 +59,9 @@ export const planActions: typeof english = {
   "accept-missing-members": (p) => `仅当这些成员正在同时修复或已离开集群时，才加上 ${p.option} 重新执行`,
   "add-nodes": (p) => `请把这些节点加入集群文件，然后重新执行同一命令：${p.nodes}`,
   "install-manifest": (p) => `把 manifest 复制到 ${p.path}，然后重新执行同一命令`,
+  "restore-worker-pair":
+    "如果该节点需要此身份，请恢复由 CA 签发的证书及其私钥（已过期的也可以），然后再次续期",
+  "investigate-worker": "否则请查明该文件的来源并将其删除",
   "run-on-its-node": "请在那个节点上执行；切勿在节点之间复制这类证书",
   "expired-copy-will-do": "已过期的副本也可以",
   "sign-with-node-ca": "请由本节点上的 CA 签发该请求；如有中间证书，请放入同一目录",

@@ -43,6 +43,8 @@ export const refusals: RefusalMessages = {
   "certificate-not-usable": (r) => `旧证书 ${r.address} 是新证书的模板，但无法使用：${r.reason}`,
   "san-lost": (r) => `${r.address} 中的证书缺少所请求的名称：${r.missing.join(", ")}`,
   "eku-lost": (r) => `${r.address} 中的证书缺少所请求的用途：${r.missing.join(", ")}`,
+  "identity-unproven": (r) =>
+    `${r.address} 位于工作节点，而该节点没有由集群 CA 签发给 ${r.subject} 且私钥匹配的证书；为其签发可能使该节点获得新的权限`,
   "link-leaves-tree": (r) => `${r.address} 是指向受管目录之外的链接：${r.target}`,
   "externally-managed": (r) => `CA ${r.authority} 的私钥不在本节点（${r.address}）`,
   "authority-not-renewable": (r) =>

@@ -1,0 +1,106 @@
+// Keeps a run from giving a worker an identity that it does not have yet. Pure.
+//
+// Root on a worker controls every file there. If a renewal repeated whatever it found, a self-signed `O=system:masters` certificate
+// would come back signed by the cluster's CA.
+import type { NodeName } from "../model/address.ts";
+import type { Decision } from "../model/decision.ts";
+import type { RenewRequest } from "../model/plan.ts";
+import type { Refusal } from "../model/refusal.ts";
+import { subjectAltNames } from "../pki/extensions.ts";
+import { subjectOf } from "../pki/issue-anew.ts";
+import { commonName, formatName, organizations, parseName } from "../pki/names.ts";
+import { correctionOf } from "../policy/correction.ts";
+import { type AuthorityFacts, authorityOf, type Facts, type SlotFacts } from "../policy/facts.ts";
+import { hasMatchingKey, hasPath } from "../policy/issuer-checks.ts";
+import { namesToAdd } from "./corrected.ts";
+import { isNamed } from "./named.ts";
+import { identityOf } from "./recreate/identity.ts";
+import { slotAt } from "./refusals.ts";
+
+export interface WorkerScope {
+  readonly request: RenewRequest;
+  /** The workers of the cluster file. A node's own files cannot be trusted to say what it is. */
+  readonly workers: readonly NodeName[];
+}
+
+/** Leaves such renewals out, so that one worker cannot block the recovery of the others. Those that were named stay, and are refused. */
+export function withoutUnprovenIdentities(
+  facts: Facts,
+  decisions: readonly Decision[],
+  scope: WorkerScope,
+): readonly Decision[] {
+  return decisions.map((decision): Decision => {
+    const slot = facts.slots.get(decision.slot);
+    if (slot === undefined || isNamed(slot.slot, scope.request)) return decision;
+    const [refusal] = unprovenIdentities(facts, [decision], scope);
+    return refusal === undefined
+      ? decision
+      : { slot: decision.slot, action: "keep", reasons: [{ code: "refused", refusal }] };
+  });
+}
+
+/** Returns a refusal for each renewal on a worker that is neither of its kubelet's identity nor of one that it provably has. */
+export function unprovenIdentities(
+  facts: Facts,
+  decisions: readonly Decision[],
+  { request, workers }: WorkerScope,
+): readonly Refusal[] {
+  return decisions.flatMap(({ slot: id, action }): readonly Refusal[] => {
+    const slot = facts.slots.get(id);
+    if (action !== "renew" || slot === undefined || !workers.includes(slot.slot.node)) return [];
+    const signer = authorityOf(facts, slot.slot);
+    if (slot.slot.isSelfSigned || signer === null || signer.slot.node === slot.slot.node) return [];
+    const next = nextIdentity(facts, slot, request);
+    if (next === null || (next.isUnchanged && isProven(slot, signer))) return [];
+    if (signer.slot.name === "ca" && isOwnKubelet(next, slot.slot.node)) return [];
+    return [
+      { code: "identity-unproven", ...slotAt(slot.slot), subject: formatName(parseName(next.subjectDer)) },
+    ];
+  });
+}
+
+interface NextIdentity {
+  readonly subjectDer: Uint8Array;
+  readonly hasNames: boolean;
+  /** True if the subject and the names are those of the stored certificate, apart from names that the operator adds. */
+  readonly isUnchanged: boolean;
+}
+
+/** Returns the identity of the certificate that the plan would issue, or null if it cannot issue one. */
+function nextIdentity(facts: Facts, slot: SlotFacts, request: RenewRequest): NextIdentity | null {
+  if (slot.certificate.state !== "present") {
+    const result = identityOf(facts, slot);
+    if (result.state !== "known") return null;
+    const { subjectDer, names } = result.identity;
+    return { subjectDer, hasNames: names.length > 0, isUnchanged: false };
+  }
+  const { leaf } = slot.certificate.value;
+  const subject = correctionOf(facts, slot, leaf).correction?.subject;
+  const added = namesToAdd(facts, slot, { ...request, addSans: [] });
+  // A certificate that all nodes share has the names of all of them.
+  const gainsNames = added.length > 0 && slot.slot.sharing !== "shared";
+  return {
+    subjectDer: subject === undefined ? leaf.subjectDer : subjectOf(subject),
+    hasNames: added.length > 0 || subjectAltNames(leaf).length > 0,
+    isUnchanged: subject === undefined && !gainsNames,
+  };
+}
+
+/** Certificates are public, so the worker also has to have the key. The signer's CA file is used, because the worker's copy can be extended. */
+function isProven({ certificate, key }: SlotFacts, signer: AuthorityFacts): boolean {
+  if (certificate.state !== "present" || signer.certificate.state !== "present") return false;
+  const { leaf, certificates } = certificate.value;
+  const chain = certificates.filter((one) => one !== leaf);
+  return hasMatchingKey(leaf, key) && hasPath(leaf, chain, signer.certificate.value.certificates);
+}
+
+function isOwnKubelet({ subjectDer, hasNames }: NextIdentity, node: NodeName): boolean {
+  const subject = parseName(subjectDer);
+  const [group, ...others] = organizations(subject);
+  return (
+    !hasNames &&
+    commonName(subject) === `system:node:${node}` &&
+    group === "system:nodes" &&
+    others.length === 0
+  );
+}

@@ -1,0 +1,124 @@
+// Root on a worker must not obtain an identity by placing files where a renewal reads them.
+import { cpSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { runCli } from "../support/cli.ts";
+import { authorityIn, controlPlane, pki } from "../support/control-plane.ts";
+import { years } from "../support/machine-time.ts";
+import { snapshotTree } from "../support/tree.ts";
+import {
+  changesOf,
+  clusterWith,
+  expiredClient,
+  kubeconfigFor,
+  planBy,
+  put,
+  putPair,
+  workerOf,
+} from "../support/unlisted-leaves.ts";
+
+const name = "apiserver-kubelet-client";
+const pair = [`etc/kubernetes/pki/${name}.crt`, `etc/kubernetes/pki/${name}.key`] as const;
+const kubeletConf = "etc/kubernetes/kubelet.conf";
+const admin = { commonName: "kube-apiserver-kubelet-client", organizations: ["system:masters"] };
+const kubelet = { commonName: "system:node:w1", organizations: ["system:nodes"] };
+
+function foreignCa(): Promise<LabPair> {
+  return makeAuthority("kubernetes", "ECDSA-P256", years);
+}
+
+/** Each returns the name of the certificate that the worker hopes to get. */
+const forgeries: Readonly<Record<string, (master: string, worker: string) => Promise<string>>> = {
+  "a certificate of another CA": async (_, worker) => {
+    putPair(worker, pair, await expiredClient(await foreignCa(), admin));
+    return name;
+  },
+  "another CA appended to ca.crt": async (master, worker) => {
+    const ca = await foreignCa();
+    const bundle = Buffer.concat([readFileSync(pki(master, "ca.crt")), certificatePem(ca)]);
+    put(worker, "etc/kubernetes/pki/ca.crt", bundle);
+    putPair(worker, pair, await expiredClient(ca, admin));
+    return name;
+  },
+  "a real certificate without its key": async (master, worker) => {
+    putPair(worker, pair, await expiredClient(await foreignCa()));
+    put(worker, pair[0], readFileSync(join(master, pair[0])));
+    return name;
+  },
+  "a certificate signed with the kubelet's key": async (master, worker) => {
+    const own = await expiredClient(authorityIn(master, "ca"), kubelet);
+    const forged = await expiredClient(own, admin);
+    putPair(worker, pair, forged);
+    put(worker, pair[0], Buffer.concat([certificatePem(forged), certificatePem(own)]));
+    return name;
+  },
+  "a second group in kubelet.conf": async (master, worker) => {
+    const identity = { ...kubelet, organizations: ["system:nodes", "system:masters"] };
+    put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), identity)));
+    return "kubelet.conf";
+  },
+  "the API server's name in kubelet.conf": async (master, worker) => {
+    const identity = { ...kubelet, sans: [{ kind: "dns", value: "kubernetes.default" }] } as const;
+    put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), identity)));
+    return "kubelet.conf";
+  },
+  "manifests that make it look like a control-plane node": async (master, worker) => {
+    const manifests = "etc/kubernetes/manifests";
+    cpSync(join(master, manifests), join(worker, manifests), { recursive: true });
+    return name;
+  },
+};
+
+async function setUp() {
+  const master = await controlPlane({ kubelet: "embedded" });
+  const worker = await workerOf(master);
+  return { master, worker, words: clusterWith(master, worker) };
+}
+
+describe.each(Object.entries(forgeries))("a worker with %s", (_, forge) => {
+  it("gets no certificate for it, whether or not it is named", async () => {
+    const { master, worker, words } = await setUp();
+    const slot = `w1/${await forge(master, worker)}`;
+    const before = snapshotTree(worker);
+
+    const { refusals } = await planBy(slot, ...words);
+    expect(refusals).toContainEqual(expect.objectContaining({ code: "identity-unproven", slot }));
+    expect(await runCli(["renew", "--yes", ...words])).not.toMatchObject({ code: 0 });
+    expect(snapshotTree(worker)).toEqual(before);
+  });
+});
+
+describe("a worker's forged certificate", () => {
+  it("does not block the other nodes, and no advice renews it", async () => {
+    const { worker, words } = await setUp();
+    putPair(worker, pair, await expiredClient(await foreignCa(), admin));
+
+    const changes = changesOf(await planBy("--all", ...words));
+    expect(changes).toMatchObject({ "m1/apiserver": "renew" });
+    expect(Object.keys(changes)).not.toContain(`w1/${name}`);
+
+    const { out } = await runCli(["check", "-o", "json", ...words]);
+    expect(JSON.parse(out)).toMatchObject({
+      nextStep: {
+        actions: expect.arrayContaining([expect.objectContaining({ code: "investigate-worker" })]),
+      },
+    });
+    rmSync(join(worker, pair[0]));
+    expect(await runCli(["check", ...words])).toMatchObject({ code: 0 });
+  });
+});
+
+describe("a worker", () => {
+  it("gets its own kubelet identity, also if another CA had signed it", async () => {
+    const { master, worker, words } = await setUp();
+    put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), kubelet)));
+    expect(changesOf(await planBy(...words))).toEqual({ "w1/kubelet.conf": "renew" });
+  });
+
+  it("keeps an identity for which it has the cluster's certificate and the key", async () => {
+    const { master, worker, words } = await setUp();
+    putPair(worker, pair, await expiredClient(authorityIn(master, "ca"), admin));
+    expect(changesOf(await planBy(...words))).toEqual({ [`w1/${name}`]: "renew" });
+  });
+});
