@@ -2,6 +2,8 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
+import { decodeReason } from "../src/core/model/decode-reason.ts";
+import { isComposedReason, isReason } from "../src/core/model/reason.ts";
 
 const src = resolve(import.meta.dirname, "../src");
 const core = ["model", "pki", "kubeconfig", "codec", "profile", "policy", "plan"];
@@ -55,6 +57,12 @@ function isAllowed(from: readonly string[], to: readonly string[], target: strin
   if (a === "lab" && b === "drivers") return to[1] === "shared";
   if (a === "lab") return ["app", "report", "core", "lab"].includes(b ?? "");
   return false;
+}
+
+/** True for a template with its arguments filled in, and for a fixed reason with a subject or a quote. */
+function isFilledTemplate(text: string): boolean {
+  const reason = decodeReason(text);
+  return isComposedReason(reason) && [reason, ...reason.args].some(isReason);
 }
 
 describe("the direction of imports", () => {
@@ -142,6 +150,46 @@ describe("the direction of imports", () => {
       "daemon/real-commands.ts",
       "daemon/run-processes.ts",
       "engine/runs.ts",
+    ]);
+  });
+
+  it("decodes reasons only where a stored record or the output of a child process is read", () => {
+    const decoder = join(src, "core/model/decode-reason.ts");
+    const importers = files.filter((file) =>
+      importsOf(file).some((name) => resolve(dirname(file), name) === decoder),
+    );
+    expect(importers.map((file) => relative(src, file)).toSorted()).toEqual([
+      // Plan files, and the errors in the output of a run.
+      "core/model/decode-refusal.ts",
+      // The findings in the output of a scan.
+      "daemon/known.ts",
+      // The failure in a journal.
+      "report/runs-text.ts",
+    ]);
+  });
+
+  // The types cannot enforce this where a field also accepts text from other programs. Such a string would stay English in every language.
+  it("builds no reason with arguments as a string", () => {
+    const literal = /`(?:[^`$\n]|\$\{[^}]*\}|\$)*`|"(?:[^"\\\n]|\\.)*"/g;
+    const offences = files
+      .filter((file) => place(file)[0] !== "report" && !/\.gen\.ts$|\/reasons\.ts$/.test(file))
+      .flatMap((file) =>
+        readFileSync(file, "utf8")
+          .split("\n")
+          .filter((line) => !/^\s*(?:\/\/|\/?\*)|new TypeError\(/.test(line))
+          .flatMap((line) => line.match(literal) ?? [])
+          .map((text) => text.slice(1, -1).replaceAll(/\$\{[^}]*\}/g, "X"))
+          .filter((text) => !text.includes("{}") && isFilledTemplate(text))
+          .map((text) => `${relative(src, file)}: ${text}`),
+      );
+    // These match a template by coincidence.
+    expect(offences.toSorted()).toEqual([
+      "drivers/shared/etcd-data/bolt-reader.ts: page X is missing",
+      "drivers/shared/http-request.ts: an answer of more than X bytes",
+      "drivers/shared/remote/errno.ts: Structure needs cleaning",
+      "drivers/store/cluster.ts: other bytes",
+      "drivers/store/rows.ts: other bytes",
+      "lab/leader.ts: error retrieving resource lock kube-system/X: X",
     ]);
   });
 

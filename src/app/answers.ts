@@ -8,6 +8,7 @@ import {
   type NodeName,
 } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../core/model/reason.ts";
 import { answerCertificates } from "../core/plan/answer-certificates.ts";
 import type { AnswerFile, Answers, PendingFacts } from "../core/plan/pair-answers.ts";
 import { openFileStore } from "../drivers/store/files.ts";
@@ -84,7 +85,10 @@ async function namesIn(folder: string, node: string): Promise<readonly string[]>
     const names = await store.list(fileAddress(node, folder));
     if (names === null) throw new AppError("input-unreadable", { path: folder, reason: "not a directory" });
     if (names.length > maxFiles)
-      throw new AppError("input-unreadable", { path: folder, reason: `more than ${maxFiles} files` });
+      throw new AppError("input-unreadable", {
+        path: folder,
+        reason: makeReason("more than {} files", maxFiles),
+      });
     return names;
   } finally {
     store.close();
@@ -98,7 +102,7 @@ interface ReadAnswer {
 
 /** A pipe, a folder, something huge or half a certificate is named, and the other files count. */
 async function readAnswer(address: Address): Promise<ReadAnswer> {
-  const told = (reason: string): Answers["unreadable"] => [{ address: formatAddress(address), reason }];
+  const told = (reason: ReasonOrText): Answers["unreadable"] => [{ address: formatAddress(address), reason }];
   try {
     const observation = await readAnswerFile(address);
     if (observation.state === "absent") return { file: null, unreadable: told("there is no such file") };

@@ -3,6 +3,7 @@ import { parseAddress } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { Refusal } from "../core/model/refusal.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { checkPlan } from "../engine/check-plan.ts";
 import { hasTouchedNothing } from "../engine/derive-run.ts";
 import { endUntouched } from "../engine/end-untouched.ts";
@@ -88,18 +89,21 @@ export function refuseOther(session: Session, plan: Plan): void {
   const { cluster } = session;
   if (cluster !== null) {
     if (plan.nodes === undefined || plan.cluster !== cluster.name)
-      fail(plan.cluster, `it was made for cluster ${plan.cluster}, not ${cluster.name}`);
+      fail(plan.cluster, makeReason("it was made for cluster {}, not {}", plan.cluster, cluster.name));
     return;
   }
   if (plan.nodes !== undefined)
-    fail(plan.cluster, `it is for the nodes of cluster ${plan.cluster}: give its cluster.yaml with -f`);
+    fail(
+      plan.cluster,
+      makeReason("it is for the nodes of cluster {}: give its cluster.yaml with -f", plan.cluster),
+    );
 }
 
 /** What is approved for one directory is not begun on another. @throws AppError `plan-invalid` */
 function refuseOtherRoot(session: Session, plan: Plan): void {
   if (session.cluster !== null) return;
   const { root } = theOnlyPlace(session);
-  if (plan.root !== root) fail(plan.root, `it was made for the root ${plan.root}, not ${root}`);
+  if (plan.root !== root) fail(plan.root, makeReason("it was made for the root {}, not {}", plan.root, root));
 }
 
 /**

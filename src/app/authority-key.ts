@@ -1,6 +1,7 @@
 // The key of an authority that the operator named a file for: on this machine, or on a node of the cluster. It is looked at, and only its public half is kept.
 import { formatAddress, parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
+import { makeReason } from "../core/model/reason.ts";
 import type { Facts, GivenKey, ObjectReading } from "../core/policy/facts.ts";
 import { readKeyAt } from "../core/policy/observe.ts";
 import type { Observation } from "../engine/ports/store.ts";
@@ -47,7 +48,7 @@ async function read(given: string, stores: Stores): Promise<Observation> {
   if (store === undefined)
     throw new AppError("input-unreadable", {
       path: address.path,
-      reason: `there is no node ${address.node} in the cluster`,
+      reason: makeReason("there is no node {} in the cluster", address.node),
     });
   return store.read(address);
 }

@@ -6,6 +6,7 @@ import { isProfilePath } from "../core/profile/is-profile-path.ts";
 import { apiProfileIds, isReadOnly, loadProfile, renewableIds } from "./profile-registry.ts";
 import type { Cluster, Reach } from "../core/model/cluster.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { textOf } from "../core/policy/text-form.ts";
 import { parseClusterFile } from "../core/profile/cluster-file.ts";
 
@@ -126,7 +127,10 @@ export function readOwnFile(path: string): Promise<Buffer> {
   return orUnreadable(path, async () => {
     const { size } = await stat(path);
     if (size > limitBytes)
-      throw new AppError("input-unreadable", { path, reason: `larger than ${limitBytes} bytes` });
+      throw new AppError("input-unreadable", {
+        path,
+        reason: makeReason("larger than {} bytes", limitBytes),
+      });
     return readFile(path);
   });
 }

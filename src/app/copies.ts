@@ -2,8 +2,9 @@
 import { existsSync } from "node:fs";
 import { formatAddress, type Address } from "../core/model/address.ts";
 import type { CopiesResult, Holding } from "../core/model/copies.ts";
-import { AppError, wordsOf } from "../core/model/errors.ts";
+import { AppError } from "../core/model/errors.ts";
 import type { InspectedItem } from "../core/model/inspect.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
 import { inspect } from "../core/policy/inspect.ts";
 import type { Facts } from "../core/policy/facts.ts";
 import { publicKeyFingerprint, sha256Hex } from "../core/pki/fingerprints.ts";

@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { fileAddress } from "../core/model/address.ts";
 import { type DatabaseLogin, socketIn } from "../core/model/database-access.ts";
 import { withVerification } from "../core/model/jdbc-url.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { encodePem, parsePem } from "../core/pki/pem.ts";
 import type { DatabaseRequest, DatabaseServer } from "../drivers/shared/sql/connect.ts";
 import { SqlError } from "../drivers/shared/sql/database.ts";
@@ -83,7 +84,11 @@ async function readLocalCa(path: string): Promise<string> {
 }
 
 function unreadableCa(path: string, code: string): SqlError {
-  return new SqlError("refused", code, `failed to read the database's CA file ${path}: ${code}`);
+  return new SqlError(
+    "refused",
+    code,
+    makeReason("failed to read the database's CA file {}: {}", path, code),
+  );
 }
 
 /** Java also accepts DER. The result is never empty, which TLS libraries would take for "use the public CAs". */

@@ -26,6 +26,7 @@ import { nodeKnowledge } from "./node-knowledge.ts";
 import type { ReadableNode } from "./place.ts";
 import type { ReadPlace, UnreadPlace } from "./read-places.ts";
 import type { NextStep } from "../core/model/next-step.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 import { decideNextStep } from "./next-step.ts";
 
 export interface DiagnoseRequest {
@@ -169,7 +170,7 @@ function localTimeBefore(now: number): LocalTime {
 interface Collector {
   readonly tally: Tally;
   readonly sources: string[];
-  readonly unread: { source: string; reason: string }[];
+  readonly unread: { source: string; reason: ReasonOrText }[];
   /** Named logs that are no text. */
   readonly unreadable: Symptom[];
   readonly localTime: LocalTime | undefined;

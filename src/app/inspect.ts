@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import { fileAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { InspectResult } from "../core/model/inspect.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { inspect, inspectHandshake } from "../core/policy/inspect.ts";
 import { openFileStore } from "../drivers/store/files.ts";
 import type { ListingStore } from "../engine/ports/store.ts";
@@ -54,7 +55,7 @@ async function inspectStored(
     const reason =
       observation.danglingLink === null
         ? "there is no such file"
-        : `a link to ${observation.danglingLink}, which is not there`;
+        : makeReason("a link to {}, which is not there", observation.danglingLink);
     throw new AppError("input-unreadable", { path, reason });
   }
   return { at, path, ...inspect(observation.bytes) };

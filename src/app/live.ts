@@ -13,6 +13,7 @@ import type {
   ProcessSlot,
   ServedFacts,
 } from "../core/model/live.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { openApiServer } from "../drivers/health/api-server.ts";
 import { openEtcdMember } from "../drivers/health/etcd-member.ts";
 import { type ClientPairs, openProbes } from "../drivers/health/probes.ts";
@@ -37,7 +38,7 @@ export function refuseStrangers(commands: CommandsByProcess, processes: readonly
   throw new AppError("value-invalid", {
     what: "--process",
     value: stranger,
-    expected: `a process of this node: ${known.join(", ")}`,
+    expected: makeReason("a process of this node: {}", known.join(", ")),
   });
 }
 

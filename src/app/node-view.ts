@@ -3,6 +3,7 @@ import { type Address, fileAddress, formatAddress } from "../core/model/address.
 import { isAppError } from "../core/model/errors.ts";
 import type { ObjectReading, Readings } from "../core/policy/facts.ts";
 import type { RunningCommand } from "../core/model/processes.ts";
+import { type ReasonOrText, makeReason } from "../core/model/reason.ts";
 import type { NodeView } from "../engine/ports/node-view.ts";
 import type { ListingStore, Present } from "../engine/ports/store.ts";
 
@@ -143,11 +144,14 @@ export function factsOf(found: Present): Extract<ObjectReading, { state: "presen
 }
 
 /** Why a look-up failed, or null for an error that is not about the object. */
-export function unreadableReason(error: unknown): string | null {
+export function unreadableReason(error: unknown): ReasonOrText | null {
   if (isAppError(error, "store-unreadable")) return error.params.reason;
-  if (isAppError(error, "store-not-regular")) return `not a regular file but a ${error.params.type}`;
-  if (isAppError(error, "store-too-large")) return `larger than ${error.params.limitBytes} bytes`;
-  if (isAppError(error, "store-link-refused")) return `a link to ${error.params.target}, outside the root`;
+  if (isAppError(error, "store-not-regular"))
+    return makeReason("not a regular file but a {}", error.params.type);
+  if (isAppError(error, "store-too-large"))
+    return makeReason("larger than {} bytes", error.params.limitBytes);
+  if (isAppError(error, "store-link-refused"))
+    return makeReason("a link to {}, outside the root", error.params.target);
   if (isAppError(error, "value-invalid")) return "not a usable path";
   return null;
 }

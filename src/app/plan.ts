@@ -1,6 +1,6 @@
 // The use case `plan`: what is stored, what runs, what the clocks say -> the plan of a renewal, or of answers that came back from a CA elsewhere.
 import type { NodeName } from "../core/model/address.ts";
-import { AppError, codedError, wordsOf } from "../core/model/errors.ts";
+import { AppError, codedError } from "../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../core/model/plan.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
 import type { BatchSize, MinReady } from "../core/model/readiness.ts";
@@ -22,6 +22,7 @@ import { withUnseenTime } from "./unseen-time.ts";
 import { toolVersion } from "./version.ts";
 import type { KeysAhead } from "./keys-ahead.ts";
 import type { NextStep } from "../core/model/next-step.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
 import { checkStored, withKeptRuns } from "./check-places.ts";
 
 export interface PlanRequest {

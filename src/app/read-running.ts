@@ -1,6 +1,6 @@
 // Facts of all places at one instant for plans and proofs: files, processes, listeners, etcd's members.
 import type { CommandsByProcess, LiveFacts } from "../core/model/live.ts";
-import { wordsOf } from "../core/model/errors.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
 import { etcdAccess } from "../core/plan/etcd-access.ts";
 import type { Facts } from "../core/policy/facts.ts";

@@ -5,6 +5,7 @@ import { AppError } from "../core/model/errors.ts";
 import type { LiveInventory } from "../core/model/live.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { partOf } from "../core/model/state-places.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { withPlanned } from "../core/plan/planned-processes.ts";
 import { commandsInPlan, hasLiveSteps } from "../core/plan/steps.ts";
 import { systemProcesses } from "../drivers/shared/processes.ts";
@@ -163,7 +164,10 @@ function together(session: Session, cluster: string, nodes: readonly NamedPlace[
 function liveOn(live: ReadonlyMap<NodeName, Live>, node: NodeName): Live {
   const found = live.get(node);
   if (found) return found;
-  throw new AppError("plan-invalid", { path: node, reason: `the processes of ${node} cannot be reached` });
+  throw new AppError("plan-invalid", {
+    path: node,
+    reason: makeReason("the processes of {} cannot be reached", node),
+  });
 }
 
 /** null where nothing may be dialled. Manifests that a killed restart took away are put back first, or discovery would not find their processes. */

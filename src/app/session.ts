@@ -5,6 +5,7 @@ import type { NodeName } from "../core/model/address.ts";
 import type { Cluster, ClusterNode } from "../core/model/cluster.ts";
 import { AppError } from "../core/model/errors.ts";
 import { nodeDirectoryOf, partOf, stateOnNode } from "../core/model/state-places.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { openStateDirectory } from "../drivers/shared/state-directory.ts";
 import { failpointsFromEnvironment } from "../drivers/shared/world.ts";
 import type { StateDirectory } from "../engine/ports/state.ts";
@@ -123,7 +124,10 @@ export function placeOfNode(session: Session, node: NodeName): Place {
   if (session.cluster === null) return theOnlyPlace(session);
   const place = session.places.find(({ nodeName }) => nodeName === node);
   if (place) return place;
-  throw new AppError("plan-invalid", { path: node, reason: `there is no node ${node} in the cluster` });
+  throw new AppError("plan-invalid", {
+    path: node,
+    reason: makeReason("there is no node {} in the cluster", node),
+  });
 }
 
 /** Where keys wait for answers of a CA elsewhere: with a lone node's runs, else in each node's own state directory. */

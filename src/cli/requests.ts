@@ -6,7 +6,7 @@ import type { ProfileChoice } from "../app/gather.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type Address, fileAddress, formatAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
-import type { Reason } from "../core/model/reasons.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { type ArchiveChoice, type RenewRequest, defaultValiditySeconds } from "../core/model/plan.ts";
 import { tryParseIpAddress } from "../core/pki/ip-address.ts";
 import { flags } from "../report/flags.ts";
@@ -55,7 +55,9 @@ export function renewRequestOf(names: readonly string[], options: RenewOptions):
   // kubeadm's `renew all` is a name there and the option here.
   const isAll = options.all === true || names.includes("all");
   if (options.keepKey === true && options.keyAlgorithm !== undefined) {
-    throw new AppError("usage", { reason: "--keep-key and --key-algorithm exclude each other" });
+    throw new AppError("usage", {
+      reason: makeReason("{} and {} exclude each other", "--keep-key", "--key-algorithm"),
+    });
   }
   return {
     names: names.filter((name) => name !== "all"),
@@ -124,7 +126,7 @@ function authoritiesOf({
         : flags.authorityValidity
       : flags.authorityKey;
   if (authority.length === 0 && alone !== null)
-    throw new AppError("usage", { reason: `${alone} needs ${flags.authority}` satisfies Reason });
+    throw new AppError("usage", { reason: makeReason("{} needs {}", alone, flags.authority) });
   if (authority.length === 0) return {};
   return {
     authorities: [...new Set(authority)],

@@ -6,6 +6,7 @@ import type { FindingContext } from "../report/finding-text.ts";
 import { isEmbedded } from "../report/prometheus.ts";
 import type { StoredState } from "../core/model/check.ts";
 import type { Proof } from "../core/model/verification.ts";
+import { decodeReasons } from "../core/model/decode-reason.ts";
 import type { NextStepJson } from "../report/next-step-text.ts";
 
 /** One certificate where it is stored. Instants are ms since 1970, null when it could not be read. */
@@ -227,7 +228,7 @@ export function readLook(document: LookDocument, pool: Pool): Known {
           slot: slot === null ? null : text(slot),
           name: text(name),
           address,
-          params,
+          params: decodeReasons(params),
           ...(unwritten === undefined ? {} : { unwritten }),
         }) as AnyFinding,
     ),

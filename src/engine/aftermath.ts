@@ -4,7 +4,9 @@ import type { EtcdAccess } from "../core/model/live-step.ts";
 import type { DownProcess, NodeProcess, Outlook } from "../core/model/outlook.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import { inOrderOfStarts } from "../core/policy/consumers.ts";
-import { isAppError, wordsOf } from "../core/model/errors.ts";
+import { isAppError } from "../core/model/errors.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 import type { Live } from "./ports/live.ts";
 import { liveOn, nodeOf, type RunContext } from "./run-context.ts";
 import { healthShortfall, untilSatisfied } from "./steps/demands.ts";
@@ -59,7 +61,7 @@ async function ailmentOf(
   context: RunContext,
   { node, consumer, check, access }: Asked,
   isExpected: boolean,
-): Promise<string | null> {
+): Promise<ReasonOrText | null> {
   try {
     const live = liveOn(context, node);
     const { hurriedProbes: probes = live.probes } = live;

@@ -1,5 +1,5 @@
 // Refuses a plan that is not whole: edited by hand, or with steps that rely on something it does not guard.
-import type { Reason } from "../core/model/reasons.ts";
+import { type Reason, makeReason } from "../core/model/reason.ts";
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { ArchiveStep, Plan } from "../core/model/plan.ts";
@@ -45,7 +45,7 @@ export function checkSteps(plan: Plan): void {
 function checkDecided(plan: Plan): void {
   const proved = new Set(allSteps(plan).flatMap((step) => (step.kind === "prove" ? [step.slot] : [])));
   const unproved = plan.decisions.find(({ action, slot }) => action !== "keep" && !proved.has(slot));
-  if (unproved) throw invalid(unproved.slot, "it is decided without a step prove");
+  if (unproved) throw invalid(unproved.slot, makeReason("it is decided without a step {}", "prove"));
   const [bounces, nodes] = [bounceSteps(plan), nodesOfSteps(plan)];
   for (const { action, consumer, node } of plan.restarts ?? []) {
     const isOwn = (step: BounceStep): boolean =>
@@ -53,7 +53,7 @@ function checkDecided(plan: Plan): void {
     if (action !== "keep" && !bounces.some(isOwn))
       throw invalid(
         node === undefined ? consumer : `${node}/${consumer}`,
-        "it is decided without a step bounce",
+        makeReason("it is decided without a step {}", "bounce"),
       );
   }
 }
@@ -94,7 +94,7 @@ function checkWritten(plan: Plan): void {
   for (const { object, content } of stageSteps(plan)) {
     checkPath(object);
     const lacking = slotsOfContent(content).find((slot) => !issued.has(slot));
-    if (lacking !== undefined) throw invalid(object, `nothing is issued for ${lacking}`);
+    if (lacking !== undefined) throw invalid(object, makeReason("nothing is issued for {}", lacking));
   }
   for (const { file } of forgetSteps(plan)) checkPending(plan, file);
   for (const step of archiveSteps(plan)) {
@@ -104,7 +104,7 @@ function checkWritten(plan: Plan): void {
   for (const { object } of swapSteps(plan)) {
     for (const kind of ["stage", "back-up"] as const) {
       const isThere = steps.some((step) => step.kind === kind && step.object === object);
-      if (!isThere) throw invalid(object, `it is swapped without a step ${kind}`);
+      if (!isThere) throw invalid(object, makeReason("it is swapped without a step {}", kind));
     }
   }
 }
@@ -122,19 +122,19 @@ function checkPending(plan: Plan, file: string): void {
 function checkArchive({ id, directory, name, recipients }: ArchiveStep): void {
   const isPlain = directory.startsWith("/") && (name === null || /^(?!\.{1,2}$)[^/]+$/.test(name));
   if (!isPlain) throw invalid(id, "the path is not absolute and plain");
-  if (recipients.length === 0) throw invalid(id, "recipients is missing");
+  if (recipients.length === 0) throw invalid(id, makeReason("{} is missing", "recipients"));
 }
 
 /** No key leaves a node of several that is not named: that is what was approved. */
 function checkLeaving(plan: Plan, { id, cluster }: ArchiveStep): void {
-  if (cluster === undefined) throw invalid(id, "cluster is missing");
+  if (cluster === undefined) throw invalid(id, makeReason("{} is missing", "cluster"));
   const present = new Set(
     plan.guards.flatMap(({ address, presence }) => (presence === "present" ? [address] : [])),
   );
   for (const { object, content } of stageSteps(plan)) {
     const { node } = parseAddress(object);
     if (present.has(object) && replacesKey(content) && !cluster.keysOf.includes(node))
-      throw invalid(id, `${node} is missing`);
+      throw invalid(id, makeReason("{} is missing", node));
   }
 }
 

@@ -1,7 +1,8 @@
 // Every etcd member of the plan, read fresh and at one time.
-import { AppError, type ErrorParams, isAppError, wordsOf } from "../core/model/errors.ts";
+import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { GateMember } from "../core/model/live-step.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
 import { etcdClient } from "../core/plan/etcd-access.ts";
 import { containerOf } from "./process-errors.ts";
 import { withEtcd } from "./etcd-target.ts";

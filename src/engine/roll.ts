@@ -8,8 +8,9 @@
 //
 //   per worker:  swap ─▶ prove ─▶ kubelet ─▶ proof ─▶ ready        batch ─▶ more than tolerated? ─▶ `workers-failed`
 import type { NodeName } from "../core/model/address.ts";
-import { AppError, isAppError, wordsOf } from "../core/model/errors.ts";
+import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
+import { wordsOf } from "../core/model/error-reason.ts";
 import { planOfNode } from "../core/plan/steps.ts";
 import { leaderNode } from "../core/policy/quorum.ts";
 import type { DriveMode } from "./steps/step-handler.ts";

@@ -7,6 +7,7 @@ import { encodePlan } from "../core/model/encode-records.ts";
 import { AppError, type PlanDifference } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { RunId } from "../core/model/run.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import { checkPlan } from "./check-plan.ts";
 import { drive } from "./drive.ts";
@@ -89,7 +90,10 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning
     const text = `${JSON.stringify(encodePlan(plan), null, 2)}\n`;
     const isNew = await state.create(`${runFolder(run)}/plan.json`, new TextEncoder().encode(text));
     if (!isNew)
-      throw new AppError("step-failed", { step: "run-started", reason: `there already is a run ${run}` });
+      throw new AppError("step-failed", {
+        step: "run-started",
+        reason: makeReason("there already is a run {}", run),
+      });
     await failpoints.hit("run.after-plan-saved");
     const journal = await openJournal(ports, run, lock);
     const { ticket = null, reason = null } = options;

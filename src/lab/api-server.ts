@@ -9,6 +9,7 @@ import { isIPv6 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket, createSecureContext } from "node:tls";
 import { isAppError, messageOf } from "../core/model/errors.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 import { type EtcdStore, openStore } from "./etcd-store.ts";
 import { type Flags, needed, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
@@ -89,7 +90,7 @@ function complaintOf(error: unknown, endpoint: string): string {
   );
 }
 
-function goReason({ reason, detail }: { readonly reason: string; readonly detail: string }): string {
+function goReason({ reason, detail }: { readonly reason: string; readonly detail: ReasonOrText }): string {
   switch (reason) {
     case "server-expired":
       return "authentication handshake failed: x509: certificate has expired or is not yet valid";
@@ -100,7 +101,7 @@ function goReason({ reason, detail }: { readonly reason: string; readonly detail
     case "refused":
       return "Error while dialing dial tcp: connect: connection refused";
     default:
-      return detail;
+      return String(detail);
   }
 }
 

@@ -5,6 +5,7 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../core/model/errors.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { type Lab, type LabNetwork, labFile, rootOf } from "./places.ts";
 import { type LabProcess, processesOf, send } from "./processes.ts";
 
@@ -59,7 +60,7 @@ function refuseMounts(directory: string): void {
     .map((line) => unescaped(line.split(" ")[4] ?? ""))
     .find((path) => path.startsWith(`${real}/`));
   if (below !== undefined) {
-    const reason = `something is mounted below it: ${below}` as const;
+    const reason = makeReason("something is mounted below it: {}", below);
     throw new AppError("input-unreadable", { path: directory, reason });
   }
 }

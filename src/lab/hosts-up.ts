@@ -1,6 +1,7 @@
 // `lab up --hosts N`: control planes with one etcd and workers; with namespaces each in a room of its own, else on 127.0.0.0/8.
 // OUTPUTS: DIR (made, or empty); processes; with namespaces one link of this machine
 import { AppError } from "../core/model/errors.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 import { planHosts } from "./hosts-plan.ts";
 import { writeClusterFile, writeSsh } from "./hosts-ssh.ts";
 import { type HostView, type HostsStatus, hostsStatus, isAllWell } from "./hosts-status.ts";
@@ -86,7 +87,7 @@ function failure({ hosts }: HostsStatus): AppError<"bounce-failed"> {
   return new AppError("bounce-failed", { consumer: where, stage: "health", where, reason });
 }
 
-function ailmentOf(host: HostView | undefined): { readonly where: string; readonly reason: string } {
+function ailmentOf(host: HostView | undefined): { readonly where: string; readonly reason: ReasonOrText } {
   const part = host?.parts.find(({ ailment }) => ailment !== null);
   const where = [host?.name, part?.name].filter((word) => word !== undefined).join(" ");
   return { where, reason: part?.ailment ?? (host?.parts.length === 0 ? "does not run" : "not Ready") };

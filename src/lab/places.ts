@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, sep } from "node:path";
 import { AppError } from "../core/model/errors.ts";
+import { makeReason } from "../core/model/reason.ts";
 import { type LabPorts, type LabRuntime, runtimeSockets } from "./lab-node.ts";
 
 export interface LabHost {
@@ -101,7 +102,7 @@ export function readLabFromOutside(directory: string): Lab {
     throw new AppError("input-unreadable", { path, reason: "it describes no lab" });
   const elsewhere = lab.hosts.map((host) => rootOf(lab, host)).find((root) => !isBelow(root, directory));
   if (elsewhere === undefined) return lab;
-  const reason = `a root outside of the lab's directory: ${elsewhere}` as const;
+  const reason = makeReason("a root outside of the lab's directory: {}", elsewhere);
   throw new AppError("input-unreadable", { path, reason });
 }
 

@@ -5,6 +5,7 @@ import { get as getTls } from "node:https";
 import { inUrl, nearOf } from "./lab-node.ts";
 import { type Lab, type LabHost, rootOf } from "./places.ts";
 import { type LabProcess, processesOf } from "./processes.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 
 export interface PartStatus {
   readonly name: string;
@@ -13,7 +14,7 @@ export interface PartStatus {
   /** null for a part that does not run. */
   readonly pid: number | null;
   /** null for one that is well, else what it answers. */
-  readonly ailment: string | null;
+  readonly ailment: ReasonOrText | null;
 }
 
 export interface HostStatus {

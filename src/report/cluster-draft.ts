@@ -1,6 +1,7 @@
 // A draft of a cluster file as its text: every value with who says so as a comment beside it.
 import type { ClusterDraft, ClusterSign, ClusterSource, DraftNode } from "../core/model/cluster-draft.ts";
 import { cliMessages } from "./cli-messages.ts";
+import { shownData } from "./details.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 
@@ -21,7 +22,7 @@ export function renderClusterDraft(draft: ClusterDraft, lang: Language): string 
     ...words.ssh.map((text) => `# ${text}`),
     "nodes:",
     ...nodes.flatMap((node) => nodeLines(node, lang)),
-    ...(noMemberList === null ? [] : [`# ${words.noMemberList(noMemberList)}`]),
+    ...(noMemberList === null ? [] : [`# ${words.noMemberList(shownData(noMemberList, lang))}`]),
     ...(draft.hasNodeList ? [] : [`# ${words.noNodeList}`]),
     "",
   ].join("\n");

@@ -1,6 +1,7 @@
 // `copies` for people and for programs.
 import type { CopiesResult } from "../core/model/copies.ts";
 import { safeData } from "./escape.ts";
+import { reasonText } from "./reason-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { formatTable } from "./table.ts";
@@ -19,7 +20,9 @@ export function renderCopies(result: CopiesResult, lang: Language): string {
     notAfter === null ? "-" : check.date(notAfter),
   ]);
   const table = rows.length === 0 ? `${text.none}\n` : formatTable([text.columns, ...rows]);
-  const lines = unread.map(({ place, what, reason }) => `${text.unread(place, what, reason)}\n`);
+  const lines = unread.map(
+    ({ place, what, reason }) => `${text.unread(place, what, reasonText(reason, lang))}\n`,
+  );
   return `${table}${kept === 0 ? "" : `${text.kept(kept)}\n`}${lines.join("")}`;
 }
 

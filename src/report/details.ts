@@ -1,34 +1,39 @@
 // Prepares the parameters of a message: makes them safe to show, and words the reasons among them.
+import {
+  type ComposedReason,
+  type ReasonOrText,
+  isComposedReason,
+  reasonFields,
+} from "../core/model/reason.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { reasonText } from "./reason-text.ts";
 
-const translated: ReadonlySet<string> = new Set([
-  "ailment",
-  "anomaly",
-  "cause",
-  "detail",
-  "expected",
-  "format",
-  "reason",
-  "type",
-  "what",
-]);
+/** `T` after its reasons were worded: only strings remain in their place. */
+export type Worded<T> = T extends ComposedReason
+  ? never
+  : T extends string | number | boolean | null | undefined
+    ? T
+    : { [K in keyof T]: Worded<T[K]> };
 
-/** Applies {@link safeData}, and {@link reasonText} to the parameters that hold a reason. */
-export function shownData<T>(value: T, lang: Language): T;
+/** In these fields a string may be a fixed reason or a code, which is looked up. */
+const lookedUp: ReadonlySet<string> = new Set([...reasonFields, "anomaly", "format", "type", "what"]);
+
+/** Applies {@link safeData}, and {@link reasonText} to every reason. */
+export function shownData<T>(value: T, lang: Language): Worded<T>;
 export function shownData(value: unknown, lang: Language): unknown {
   const safe: unknown = safeData(value);
-  return translate(safe, (text) => reasonText(text, lang));
+  return translate(safe, (reason) => reasonText(reason, lang));
 }
 
-function translate(value: unknown, say: (text: string) => string): unknown {
+function translate(value: unknown, say: (reason: ReasonOrText) => string): unknown {
+  if (isComposedReason(value)) return say(value);
   if (Array.isArray(value)) return value.map((each: unknown) => translate(each, say));
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(
     Object.entries(value).map(([key, item]: readonly [string, unknown]) => [
       key,
-      translated.has(key) && typeof item === "string" ? say(item) : translate(item, say),
+      lookedUp.has(key) && typeof item === "string" ? say(item) : translate(item, say),
     ]),
   );
 }

@@ -11,6 +11,7 @@ import { stepCommand } from "./advice/diagnose-steps.ts";
 import { shellQuote } from "./shell.ts";
 import { plainTool, rootArguments, toolCommand } from "./tool-command.ts";
 import { displayWidth } from "../core/model/display-width.ts";
+import type { Worded } from "./details.ts";
 import { wrapText } from "./wrap.ts";
 
 export interface DiagnoseTextOptions {
@@ -152,7 +153,7 @@ function physical(line: string): readonly string[] {
   return line.split("\n");
 }
 
-function unreadLines({ unread }: DiagnoseResult, messages: DiagnoseMessages): readonly string[] {
+function unreadLines({ unread }: Worded<DiagnoseResult>, messages: DiagnoseMessages): readonly string[] {
   if (unread.length === 0) return [];
   const shown = unread
     .slice(0, mostUnread)

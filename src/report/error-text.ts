@@ -6,17 +6,18 @@ import {
   type ErrorCode,
   type ErrorParams,
 } from "../core/model/errors.ts";
-import { callForRefusal, mergedRefusals, type Refusal, refusedNames } from "../core/model/refusal.ts";
+import { mergedRefusals, type Refusal, refusedNames } from "../core/model/refusal.ts";
 import { hintLines } from "./action-text.ts";
 import { type Action, distinctActions } from "./advice/action.ts";
 import { adviseError, causesOfFailedNode, withoutRollback } from "./advice/errors.ts";
 import { adviseRefusal } from "./advice/refusals.ts";
-import { shownData } from "./details.ts";
+import { type Worded, shownData } from "./details.ts";
 import { safeText } from "./escape.ts";
 import { withoutStores } from "./file-address.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { ErrorMessages } from "./messages/types.ts";
+import { wordRefusal } from "./messages/word-refusal.ts";
 import { toolCommand } from "./tool-command.ts";
 
 export interface ErrorText {
@@ -51,7 +52,7 @@ function errorText(error: string, actions: readonly Action[], lang: Language): E
   return { error, actions, hint: hintLines(actions, lang) };
 }
 
-function shownParams(error: AppError, lang: Language): ErrorParams[ErrorCode] {
+function shownParams(error: AppError, lang: Language): Worded<ErrorParams[ErrorCode]> {
   if (isAppError(error, "tool-failed") && error.params.error !== undefined) {
     const { command, error: cause } = error.params;
     return {
@@ -95,7 +96,7 @@ export function renderRefusal(refusal: Refusal, lang: Language, again: readonly 
     ? ""
     : `${refusedNames(shown).join(check.comma)}${check.colon}`;
   return errorText(
-    `${subject}${callForRefusal(refusals, shown)}`,
+    `${subject}${wordRefusal(refusals, shown)}`,
     adviseRefusal(refusal, toolCommand(again)),
     lang,
   );
@@ -110,7 +111,7 @@ export function formatError(error: unknown, lang: Language, again: readonly stri
   return errorLines(renderError(error, lang, again));
 }
 
-function describe<C extends ErrorCode>(code: C, params: ErrorParams[C], lang: Language): string {
+function describe<C extends ErrorCode>(code: C, params: Worded<ErrorParams[C]>, lang: Language): string {
   const messages: ErrorMessages = messagesFor(lang).errors;
   return messages[code](params);
 }

@@ -1,4 +1,5 @@
 // Makes text from certificates, files and logs safe to show: nothing in it can move the cursor, hide or reorder.
+import { isComposedReason, mapReasonText } from "../core/model/reason.ts";
 
 /**
  * Characters a reader cannot see or that change how their neighbours are shown: C0, DEL, C1, soft hyphen, bidi controls
@@ -40,10 +41,11 @@ export function safeData<T>(value: T): T {
   return mapStrings(value, safeText);
 }
 
-/** Returns a copy of plain data in which `change` was applied to every string, including the keys. */
+/** Returns a copy of plain data in which `change` was applied to every string, including the keys and the arguments of reasons. */
 export function mapStrings<T>(value: T, change: (text: string) => string): T;
 export function mapStrings(value: unknown, change: (text: string) => string): unknown {
   if (typeof value === "string") return change(value);
+  if (isComposedReason(value)) return mapReasonText(value, change);
   if (Array.isArray(value)) return value.map((item) => mapStrings<unknown>(item, change));
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(

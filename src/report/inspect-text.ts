@@ -1,6 +1,7 @@
 // `inspect` for people and for programs: everything in one file, in its order.
 import { assertNever } from "../core/model/errors.ts";
 import type { InspectedItem, InspectResult } from "../core/model/inspect.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
 import { reasonText } from "./reason-text.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
@@ -11,7 +12,7 @@ import { formatInstant } from "./time.ts";
 import { plainTool } from "./tool-command.ts";
 
 type InspectMessages = Messages["inspect"] & {
-  readonly say: (reason: string) => string;
+  readonly say: (reason: ReasonOrText) => string;
   /** Of the file, for commands about it. */
   readonly path: string;
 };
@@ -27,7 +28,7 @@ export function renderInspect(original: InspectResult, { lang }: { readonly lang
     ...text,
     // A handshake shows no private key.
     ...(result.form === "handshake" && { keyElsewhere: "" }),
-    say: (reason: string) => reasonText(reason, lang),
+    say: (reason: ReasonOrText) => reasonText(reason, lang),
     path: original.path,
   };
   const items = result.items.map((item) => itemText(item, result.at, told));

@@ -1,6 +1,8 @@
 // What a rollback would bring back, before it is asked about; and what is down afterwards.
 import type { DownProcess, NodeProcess, Outlook } from "../core/model/outlook.ts";
-import { safeText } from "./escape.ts";
+import { makeReason } from "../core/model/reason.ts";
+import { safeData, safeText } from "./escape.ts";
+import { reasonText } from "./reason-text.ts";
 import type { Language } from "./language.ts";
 import { type OutlookMessages, outlookMessages, wordForExpired } from "./messages/outlook.ts";
 
@@ -61,7 +63,11 @@ export function renderDown(
   const expected = down.filter(({ isExpected }) => isExpected).map(named);
   const others = down
     .filter(({ isExpected }) => !isExpected)
-    .map((each) => (each.reason === "" ? named(each) : words.because(named(each), safeText(each.reason))));
+    .map((each) =>
+      each.reason === ""
+        ? named(each)
+        : reasonText(makeReason("{} ({})", named(each), safeData(each.reason)), lang),
+    );
   return [
     ...(expected.length === 0 ? [] : [words.downExpected(expected.join(words.comma), renew)]),
     ...(others.length === 0 ? [] : [words.downOther(others.join(words.comma), verify)]),

@@ -1,32 +1,26 @@
-// Words a stored reason in one language.
-import { type DecodedReason, decodeReason } from "../core/model/decode-reason.ts";
+// Words a reason in one language.
+import { type ComposedReason, type ReasonOrText, isFixedReason } from "../core/model/reason.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { ReasonWords } from "./messages/types.ts";
 
 /** Text that is not one of this program's reasons, such as a path or a server's message, is returned unchanged. */
-export function reasonText(stored: string, lang: Language): string {
-  return word(decodeReason(stored), messagesFor(lang).reasons);
+export function reasonText(reason: ReasonOrText, lang: Language): string {
+  return word(reason, messagesFor(lang).reasons);
 }
 
-function word(reason: DecodedReason, words: ReasonWords): string {
-  switch (reason.kind) {
-    case "known":
-      return fill(
-        words.reasons[reason.id] ?? reason.id,
-        reason.args.map((arg) => word(arg, words)),
-      );
-    case "quoting":
-      // The reason already explains a system's error code, which is kept for searching.
-      return words.quoting(
-        word(reason.reason, words),
-        reason.quote.kind === "text" ? reason.quote.text : word(reason.quote, words),
-      );
-    case "about":
-      return words.about(reason.name, word(reason.reason, words));
-    case "text":
-      return wordCode(reason.text, words);
-  }
+function word(reason: ReasonOrText, words: ReasonWords): string {
+  if (typeof reason === "string")
+    return isFixedReason(reason) ? (words.reasons[reason] ?? reason) : wordCode(reason, words);
+  const { id, args } = reason;
+  const worded = args.map((arg, index) => (isVerbatim(reason, arg, index) ? String(arg) : word(arg, words)));
+  return fill(words.reasons[id] ?? id, worded);
+}
+
+/** True for the name of a subject, and for a quoted message: the reason before it already explains its error code. */
+function isVerbatim({ id }: ComposedReason, arg: ReasonOrText, index: number): boolean {
+  if (typeof arg !== "string") return false;
+  return index === 0 ? id === "{}: {}" : id === "{} ({})" && !isFixedReason(arg);
 }
 
 /** Explains the code of a certificate anomaly or of a system call, also at the end of another program's message. */

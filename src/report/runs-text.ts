@@ -1,6 +1,7 @@
 // `runs list` and `runs show` for people.
 import { AppError, type ErrorCode } from "../core/model/errors.ts";
 import type { Actor, RunFailure, RunStepSummary, RunSummary } from "../core/model/run.ts";
+import { decodeReasons } from "../core/model/decode-reason.ts";
 import { renderError, renderClosedError } from "./error-text.ts";
 import { safeData, safeText } from "./escape.ts";
 import { withoutStore } from "./file-address.ts";
@@ -125,7 +126,7 @@ function errorOf({ code, detail }: RunFailure, messages: ErrorMessages): AppErro
   try {
     // The journal's checksum vouches for it: only the engine writes it, with the parameters of the code.
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-    return new AppError(code as ErrorCode, JSON.parse(detail.slice(code.length + 1)) as never);
+    return new AppError(code as ErrorCode, decodeReasons(JSON.parse(detail.slice(code.length + 1))) as never);
   } catch {
     return null;
   }

@@ -2,6 +2,7 @@
 import type { CheckResult } from "../core/model/check.ts";
 import { assertNever } from "../core/model/errors.ts";
 import type { Proof } from "../core/model/verification.ts";
+import type { Worded } from "./details.ts";
 import { checkToJson, type CheckJsonOptions } from "./check-json.ts";
 import { authorityTable, certificateTable, otherTable } from "./check-tables.ts";
 import { type CheckTextOptions, renderFindings, summaryLine, renderNextStep } from "./check-text.ts";
@@ -82,7 +83,7 @@ function subjectOf({ kind, subject }: Proof, { subjects }: typeof verifyEn): str
   return kind === "served" || kind === "process" ? subject : subjects[kind];
 }
 
-function evidenceOf({ evidence }: Proof, words: typeof verifyEn): string {
+function evidenceOf({ evidence }: Worded<Proof>, words: typeof verifyEn): string {
   switch (evidence.code) {
     case "serves": {
       const { isStored, serialHex, notAfter } = evidence;

@@ -54,7 +54,7 @@ async function read(url: string, setup?: Setup): Promise<string> {
   } catch (error) {
     if (!isAppError(error, "store-unreadable")) throw error;
     expect(JSON.stringify(error.params)).not.toContain("secret-1");
-    return `error: ${error.params.reason}`;
+    return `error: ${String(error.params.reason)}`;
   } finally {
     store.close();
   }

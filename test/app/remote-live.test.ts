@@ -7,6 +7,7 @@ import { openRemoteLive } from "../../src/app/remote-live.ts";
 import { openSshPlace, placeThrough } from "../../src/app/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/live.ts";
+import { isReasonOrText } from "../../src/core/model/reason.ts";
 import { openSshHost } from "../../src/drivers/exec/open-ssh-host.ts";
 import { openEtcdMember } from "../../src/drivers/health/etcd-member.ts";
 import { openProbes } from "../../src/drivers/health/probes.ts";
@@ -111,8 +112,8 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(await made.live.etcd.reading(target())).toMatchObject({ members: [{ name: "m1" }] });
       const wrong = target({ serverKeys: ["00".repeat(32)] });
       const direct = openEtcdMember("/");
-      expect(await made.live.etcd.ailment(wrong)).toBe(await direct.ailment(wrong));
-      expect(await made.live.etcd.ailment(target({ identity: null }))).toEqual(expect.any(String));
+      expect(await made.live.etcd.ailment(wrong)).toEqual(await direct.ailment(wrong));
+      expect(await made.live.etcd.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
     });
 
     it("says where nobody listens what a direct look says, and is asked at the next endpoint", async () => {
@@ -202,7 +203,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     it("hand leadership over", async () => {
       const read = async (index: number) => {
         const answer = await made.live.etcd.reading(target(index));
-        if ("unreachable" in answer) throw new Error(answer.unreachable);
+        if ("unreachable" in answer) throw new Error(String(answer.unreachable));
         return answer;
       };
       const readings = await Promise.all([0, 1, 2].map(read));
@@ -262,8 +263,8 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
         "/readyz is not answered: ECONNREFUSED",
       ];
       for (const [index, endpoint] of endpoints.entries()) {
-        expect(await made.live.probes.ailment(endpoint, "/readyz")).toBe(ends[index]);
-        expect(await direct.ailment(endpoint, "/readyz")).toBe(ends[index]);
+        expect(await made.live.probes.ailment(endpoint, "/readyz")).toEqual(ends[index]);
+        expect(await direct.ailment(endpoint, "/readyz")).toEqual(ends[index]);
       }
     });
 
@@ -273,7 +274,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
         state: "unreachable",
         reason: "no answer in time",
       });
-      expect(await quick.ailment(await silent(), "/x")).toBe("/x is not answered: no answer in time");
+      expect(await quick.ailment(await silent(), "/x")).toEqual("/x is not answered: no answer in time");
       const aborted = AbortSignal.abort("SIGTERM");
       expect(await made.live.probes.served(await silent(), aborted)).toEqual({
         state: "unreachable",

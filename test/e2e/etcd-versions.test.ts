@@ -9,6 +9,7 @@ import { gatherLive } from "../../src/app/gather.ts";
 import { worldPorts } from "../../src/app/session-ports.ts";
 import type { EtcdAccess } from "../../src/core/model/live-step.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
+import { isReasonOrText } from "../../src/core/model/reason.ts";
 import { etcdAccess } from "../../src/core/plan/etcd-access.ts";
 import * as shell from "../../src/core/shell/shell.gen.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
@@ -79,7 +80,7 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
 
   async function readStatus(index: number, isCaExternal = false): Promise<MemberStatus> {
     const answer = await ask(index, (target) => client.reading(target), isCaExternal);
-    if ("unreachable" in answer) throw new Error(answer.unreachable);
+    if ("unreachable" in answer) throw new Error(String(answer.unreachable));
     return answer;
   }
 
@@ -245,8 +246,9 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
         ask(0, (target) => client.ailment(target)),
         readStatus(0),
       ]);
-      expect(problem).toEqual(expect.any(String));
-      expect(status).toMatchObject({ readFailure: expect.any(String), alarms: null });
+      expect(problem).toSatisfy(isReasonOrText);
+      expect(status.readFailure).toSatisfy(isReasonOrText);
+      expect(status.alarms).toBeNull();
       expect(status.members).toHaveLength(3);
       expect(isHealthyForScript(portOf(0), made.bin)).toBe(false);
     });

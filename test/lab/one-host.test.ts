@@ -18,6 +18,7 @@ import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { describeAdvice } from "./advice-suite.ts";
 import { describeRuntime } from "./runtime-suite.ts";
+import type { ReasonOrText } from "../../src/core/model/reason.ts";
 
 const base = mkdtempSync(join(tmpdir(), "lab-"));
 const dir = join(base, "l");
@@ -33,7 +34,7 @@ const on = (words: readonly string[], failpoint?: string): Promise<ProcessResult
     failpoint === undefined ? {} : { PERENNIAL_FAILPOINT: failpoint },
   );
 
-async function ailments(): Promise<Readonly<Record<string, string | null>>> {
+async function ailments(): Promise<Readonly<Record<string, ReasonOrText | null>>> {
   const [host] = await labStatus(readLab(dir));
   return Object.fromEntries((host as HostStatus).parts.map(({ name, ailment }) => [name, ailment]));
 }

@@ -1,19 +1,21 @@
 // Every reason there is has its Chinese: nothing English is left inside a Chinese sentence.
 import { describe, expect, it } from "vitest";
 import type { Obstacle } from "../../src/core/model/finding.ts";
-import { AppError, reasonOf } from "../../src/core/model/errors.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { decodeReason } from "../../src/core/model/decode-reason.ts";
+import { reasonOf, wordsOf } from "../../src/core/model/error-reason.ts";
+import { isReason, makeReason } from "../../src/core/model/reason.ts";
 import { reasonTemplates } from "../../src/core/model/reasons.ts";
 import type { CertificateAnomaly } from "../../src/core/pki/certificate.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
+import { sampleReason } from "../support/sample-reason.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { owner } from "./samples.ts";
-import { isReason } from "../../src/core/model/decode-reason.ts";
 
 /** The same in every language: notations and names of programs. */
 const notations: ReadonlySet<string> = new Set([
-  "--{}",
   "STORE:NODE:PATH[#ENTRY]",
   "RSA-2048, {}",
   "URI",
@@ -29,15 +31,9 @@ const notations: ReadonlySet<string> = new Set([
 const terms =
   /\b(?:jdbc:\w+|allowPublicKeyRetrieval|as(?:-uid|-groups|-user-extra)?|ff|true|false|kind|Config|kubeconfig|name|port|command|image|data|metadata|spec|containers|KubeletConfiguration|Pod|Kubernetes|perennial\/plan\/v1|id|uid|punycode|lb\.example|front-proxy-ca(?:=new)?|etcd-server|keep-key|verify|check|DIR|backup-to|backup-recipient|root|signed|cluster\.yaml|yaml|hosts|like|iproute2|sshd|process|no-probe|probe|root|openssl pkcs7|print_certs|inform|in|out|pem|UTCTime|GeneralizedTime|db8|base64|DEK-Info|cri|crictl|docker|nerdctl|ctr|openssl|AllowTcpForwarding|sh|requiretty|etcd|ssh|systemd|ExecStart|immutable)\b/g;
 
-const filled = (template: string): string =>
-  template
-    .split("{}")
-    .map((part, index) => (index === 0 ? part : `Q${index}${part}`))
-    .join("");
-
 describe("a reason in Chinese", () => {
   it.each(reasonTemplates.filter((template) => !notations.has(template)))("%s", (template) => {
-    const said = reasonText(filled(template), "zh");
+    const said = reasonText(sampleReason(template), "zh");
     expect(said).toMatch(/[\u4e00-\u9fff]/);
     expect(said.replace(terms, "")).not.toMatch(/[a-z]{2,}/);
     const holes = template.split("{}").length - 1;
@@ -46,12 +42,17 @@ describe("a reason in Chinese", () => {
   });
 
   it("is said of reasons inside reasons", () => {
-    expect(reasonText("certificate at line 3: truncated length at byte 17", "zh")).toBe(
-      "第 3 行的证书：第 17 字节处长度字段不完整",
+    expect(
+      reasonText(
+        makeReason("certificate at line {}: {}", 3, makeReason("{} at byte {}", "truncated length", 17)),
+        "zh",
+      ),
+    ).toBe("第 3 行的证书：第 17 字节处长度字段不完整");
+    expect(reasonText(makeReason("{} (line {})", "bad-indent", 9), "zh")).toBe("第 9 行：缩进有误");
+    expect(reasonText(makeReason("{} key: {}", "etcd-ca", "broken"), "zh")).toBe("etcd-ca 的私钥：已损坏");
+    expect(reasonText(makeReason("{}: {}", "ca", "it may not sign certificates"), "zh")).toBe(
+      "ca：无权签发证书",
     );
-    expect(reasonText("bad-indent (line 9)", "zh")).toBe("第 9 行：缩进有误");
-    expect(reasonText("etcd-ca key: broken", "zh")).toBe("etcd-ca 的私钥：已损坏");
-    expect(reasonText("ca: it may not sign certificates", "zh")).toBe("ca：无权签发证书");
   });
 
   it("leaves paths and unknown codes as they are", () => {
@@ -59,13 +60,30 @@ describe("a reason in Chinese", () => {
       expect(reasonText(text, "zh")).toBe(text);
   });
 
+  it.each(["the volume is missing", "error 42", "etcdserver: the key is not there", "expired (twice)"])(
+    "leaves another program's message as it is, although it looks like a template: %s",
+    (message) => {
+      expect(decodeReason(message)).not.toBeTypeOf("string");
+      const refusal = new AppError("rpc-failed", {
+        endpoint: "unix:///run/cri.sock",
+        method: "Stop",
+        status: 2,
+        message,
+      });
+      const error = new AppError("command-failed", { command: "crictl", reason: wordsOf(refusal) });
+      expect(renderError(error, "zh").error).toContain(message);
+    },
+  );
+
   it("is told from other text, which is marked when an error carries it", () => {
-    expect([isReason("truncated"), isReason("spec is not text"), isReason("truncate")]).toEqual([
-      true,
-      true,
-      false,
-    ]);
-    expect(reasonOf(new AppError("usage", { reason: "such an option" }))).toBe("error such an option");
+    expect([
+      isReason("truncated"),
+      isReason(makeReason("{} is not text", "spec")),
+      isReason("truncate"),
+    ]).toEqual([true, true, false]);
+    expect(reasonOf(new AppError("usage", { reason: "such an option" }))).toStrictEqual(
+      makeReason("error {}", "such an option"),
+    );
     expect(reasonOf(new AppError("key-unsupported", { algorithm: "X" }))).toBe("key-unsupported");
   });
 

@@ -1,8 +1,10 @@
 // etcd's members that cannot be asked: gates and findings say why in words, in both languages, and never with a code of the program's own.
 import { describe, expect, it } from "vitest";
-import { AppError, wordsOf } from "../../src/core/model/errors.ts";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading } from "../../src/core/model/quorum.ts";
 import { codeWords, faultWords } from "../../src/core/model/reasons.ts";
+import { wordsOf } from "../../src/core/model/error-reason.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { instability } from "../../src/core/policy/quorum.ts";
 import { orUnreachable } from "../../src/engine/members.ts";
 import { renderError } from "../../src/report/error-text.ts";
@@ -61,10 +63,12 @@ describe("a member that cannot be asked", () => {
   });
 
   it.each(Object.entries(faultWords))("never shows the code %s in a finding", (_, words) => {
-    for (const detail of [words, `${words} (ECONNRESET)`]) {
+    for (const detail of [words, makeReason("{} ({})", words, "ECONNRESET")]) {
       const one = finding("etcd-unwell", { problem: "no-status", detail });
       const context = { at: validAt, nodes: ["m1"], root: "/" };
-      expect(renderFinding(one, context, "en").sentence).toBe(`the etcd member cannot be asked: ${detail}`);
+      expect(renderFinding(one, context, "en").sentence).toBe(
+        `the etcd member cannot be asked: ${String(detail)}`,
+      );
       const chinese = renderFinding(one, context, "zh").sentence;
       expect(chinese).not.toContain(words);
       expect(chinese).toMatch(detail === words ? /^无法询问该 etcd 成员：/ : /（ECONNRESET）$/);

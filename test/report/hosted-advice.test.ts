@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { AppError } from "../../src/core/model/errors.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { renderFinding, renderFindingGroups } from "../../src/report/finding-text.ts";
 import { finding, validAt } from "./check-samples.ts";
@@ -67,7 +68,7 @@ describe.each(["en", "zh"] as const)("advice for a control plane in an API (%s)"
 
   it("says how a Secret that is immutable gets changeable", () => {
     const address = "file:toy:/mesh/secrets/toy-kube-certs/apiserver.crt";
-    const cause = "secrets/toy-kube-certs is immutable";
+    const cause = makeReason("{} is immutable", "secrets/toy-kube-certs");
     const error = new AppError("store-write-failed", { address, operation: "write", cause, isInApi: true });
     const told = formatError(error, lang, again);
     expect(told).toContain(

@@ -1,6 +1,7 @@
 // What an operator reads at night: words in front, the system's code behind them, and no advice that is for somebody else.
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
@@ -27,7 +28,7 @@ describe("a state directory that cannot be used", () => {
   });
 
   it.each(["en", "zh"] as const)("holds other things: it is left as it is (%s)", (lang) => {
-    const reason = "it holds other things: passwd";
+    const reason = makeReason("it holds other things: {}", "passwd");
     const text = formatError(new AppError("state-unsafe", { path: state, fault: "in-use", reason }), lang);
     expect(text).toMatch(
       lang === "en" ? /: it holds other things: passwd\n/ : /：其中另有其他内容：passwd\n/,

@@ -1,13 +1,16 @@
 // Plans, events, runs and inspections as text, in both languages.
 import { describe, expect, it } from "vitest";
+import { AppError } from "../../src/core/model/errors.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { PhaseId } from "../../src/core/model/plan.ts";
 import type { InspectResult } from "../../src/core/model/inspect.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
 import type { RunSummary } from "../../src/core/model/run.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { createProgress, formatProgressLine } from "../../src/report/events-text.ts";
 import { inspectToJson, renderInspect } from "../../src/report/inspect-text.ts";
 import { renderPlan } from "../../src/report/plan-text.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
 import { renderRun, renderRuns } from "../../src/report/runs-text.ts";
 import { expiredAuthority, samplePlan } from "./plan-samples.ts";
 import { hostile } from "./samples.ts";
@@ -290,6 +293,17 @@ describe("the page of a run", () => {
     expect(page.match(/not begun/g)).toHaveLength(1);
     const foreign = { ...failure, code: "of-tomorrow", detail: hostile };
     expect(renderRun({ ...run, failure: foreign }, { lang: "zh" })).not.toMatch(/[\u001b\u202e]/);
+  });
+
+  it("translates a reason with arguments that was read from the journal", () => {
+    const reason = makeReason("{} was not made", "m1/apiserver");
+    const { code, message } = new AppError("step-failed", { step: "m1/issue", reason });
+    const page = renderRun(
+      { ...run, failure: { step: "m1/issue", at, code, detail: message } },
+      { lang: "zh" },
+    );
+    expect(page).toContain(reasonText(reason, "zh"));
+    expect(page).not.toContain("was not made");
   });
 
   it("counts every step of a run that succeeded, and says what was taken back of others", () => {

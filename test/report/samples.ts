@@ -5,7 +5,7 @@ import { profileFaultCodes } from "../../src/core/model/profile-fault.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
 import type { Owner } from "../../src/core/model/owner.ts";
 import type { RefusalCode } from "../../src/core/model/refusal.ts";
-import type { Reason } from "../../src/core/model/reasons.ts";
+import { type Reason, makeReason } from "../../src/core/model/reason.ts";
 import type { FindingCode, FindingParams } from "../../src/core/model/finding.ts";
 import type { KeepReason, RenewReason } from "../../src/core/model/decision.ts";
 import type { Notice } from "../../src/core/model/notice.ts";
@@ -204,7 +204,7 @@ export function findingSamples(text: string) {
 
 export function errorSamples(text: string) {
   // What a parser quotes may be hostile.
-  const reason: Reason = `there is no user ${text}`;
+  const reason: Reason = makeReason("there is no user {}", text);
   return {
     "der-malformed": { reason: reason, offset: 4 },
     "pem-malformed": { reason: "truncated", line: 3 },

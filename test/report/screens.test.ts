@@ -5,6 +5,7 @@ import { renderError } from "../../src/report/error-text.ts";
 import { flags } from "../../src/report/flags.ts";
 import { reasonText } from "../../src/report/reason-text.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 
@@ -78,7 +79,9 @@ describe("refusals and hints", () => {
   it("say in Chinese what core says in English", () => {
     const error = new AppError("plan-invalid", { path: "p", reason: "the format is unknown" });
     expect(renderError(error, "zh").error).toBe("p 不是可执行的计划：格式未知");
-    expect(reasonText("not a regular file but a fifo", "zh")).toBe("不是普通文件，而是命名管道（FIFO）");
+    expect(reasonText(makeReason("not a regular file but a {}", "fifo"), "zh")).toBe(
+      "不是普通文件，而是命名管道（FIFO）",
+    );
     expect(reasonText("something new", "zh")).toBe("something new");
   });
 });

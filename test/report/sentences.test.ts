@@ -5,6 +5,7 @@ import { describe, expect, it } from "vitest";
 import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
+import { makeReason } from "../../src/core/model/reason.ts";
 import { formatError, renderError, renderRefusal } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { renderPlan } from "../../src/report/plan-text.ts";
@@ -129,7 +130,7 @@ describe("sentences", () => {
   it("name files by their node and path, without the store that all of them are in", () => {
     const address = "file:m3:/etc/kubernetes/admin.conf";
     const drift = { address, what: "mode", planned: "0600", found: "0644" } as const;
-    const step = { step: "m3/stage/x", reason: `${address} is not there` } as const;
+    const step = { step: "m3/stage/x", reason: makeReason("{} is not there", address) } as const;
     const errors = [
       new AppError("store-write-failed", { address, operation: "open", cause: "EROFS" }),
       new AppError("store-unreadable", { address, reason: "EIO", cause: "EIO" }),

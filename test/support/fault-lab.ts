@@ -74,7 +74,7 @@ export class FaultLab {
       const sick = hosts.flatMap(({ name, parts }) =>
         parts.length === 0
           ? [name]
-          : parts.flatMap(({ ailment }) => (ailment === null ? [] : [`${name}: ${ailment}`])),
+          : parts.flatMap(({ ailment }) => (ailment === null ? [] : [`${name}: ${String(ailment)}`])),
       );
       if (sick.length === 0) return;
       if (performance.now() >= end) throw new Error(sick.join("; "));

@@ -2,6 +2,7 @@
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { labDown } from "../../lab/down.ts";
 import { labExpire } from "../../lab/expire.ts";
 import { hostsDown } from "../../lab/hosts-down.ts";
@@ -141,7 +142,7 @@ function refuseGiven(
 function wholeNumber(text: string, least: number, most: number): number {
   const value = Number(text);
   if (Number.isInteger(value) && value >= least && value <= most) return value;
-  const expected = `a whole number from ${least} to ${most}` as const;
+  const expected = makeReason("a whole number from {} to {}", least, most);
   throw new AppError("value-invalid", { what: "a number", value: text, expected });
 }
 

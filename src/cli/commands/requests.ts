@@ -5,6 +5,7 @@ import type { SigningRequest } from "../../app/pending-requests.ts";
 import { requestCertificates, type Requested } from "../../app/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { LeftOut } from "../../core/plan/left-out.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderReasons } from "../../report/plan-text.ts";
@@ -48,7 +49,7 @@ function refuseMixed({ signed, validity, backupTo }: RequestCommandOptions): voi
   const other = { "--signed": signed, "--validity": validity, "--backup-to": backupTo } as const;
   for (const flag of ["--signed", "--validity", "--backup-to"] as const)
     if (other[flag] !== undefined)
-      throw new AppError("usage", { reason: `--csr-dir and ${flag} exclude each other` });
+      throw new AppError("usage", { reason: makeReason("{} and {} exclude each other", "--csr-dir", flag) });
 }
 
 function tellRequested({ requests, leftOut }: Requested, told: Told): number {

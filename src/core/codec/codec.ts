@@ -2,7 +2,7 @@
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { Content } from "../model/plan.ts";
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 
 /** What was issued for a slot. Holds a private key: memory only, zeroed by its owner. */
 export interface IssuedMaterial {

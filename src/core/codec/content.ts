@@ -1,6 +1,7 @@
 // A plan's content, whatever its codec: what it consists of, the bytes that it gives, and what an object holds of it.
 import type { SlotId } from "../model/inventory.ts";
 import type { Anchor, Content } from "../model/plan.ts";
+import { makeReason } from "../model/reason.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { readPublicHalf } from "../pki/public-half.ts";
 import { withJsonFields } from "../kubeconfig/json-fields.ts";
@@ -107,7 +108,7 @@ export function composeObject({ old, content, issued: all, read = noOther }: Com
 }
 
 function noOther(address: string): never {
-  throw lacking("stage", `${address} was not read`);
+  throw lacking("stage", makeReason("{} was not read", address));
 }
 
 /** @throws AppError of the codec's format; `step-failed` when a part is not there */

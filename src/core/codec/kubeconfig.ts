@@ -1,5 +1,6 @@
 // The codec of kubeconfigs: PEM embedded in users and clusters. An old one is spliced, so that comments and other entries stay.
 import { attempt, isAppError } from "../model/errors.ts";
+import { makeReason } from "../model/reason.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
 import { readPrivateKey } from "../pki/keys.ts";
@@ -73,13 +74,13 @@ function embedded(source: Source): Uint8Array | null {
 
 function chainOf(users: readonly KubeconfigUser[], name: string): Uint8Array {
   const pem = embedded(userOf(users, name).certificate);
-  if (pem === null) throw lacking("read", `user ${name} has no embedded certificate`);
+  if (pem === null) throw lacking("read", makeReason("user {} has no embedded certificate", name));
   return pem;
 }
 
 function userOf(users: readonly KubeconfigUser[], name: string): KubeconfigUser {
   const user = users.find((candidate) => candidate.name === name);
-  if (!user) throw lacking("read", `there is no user ${name}`);
+  if (!user) throw lacking("read", makeReason("there is no user {}", name));
   return user;
 }
 

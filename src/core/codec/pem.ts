@@ -6,6 +6,7 @@ import { readPrivateKey } from "../pki/keys.ts";
 import { encodePem, parsePem, replacePemBlocks, type PemBlock } from "../pki/pem.ts";
 import { type Codec, type ContentOf, type IssuedMaterial, lacking } from "./codec.ts";
 import { withDescription } from "./described-block.ts";
+import { makeReason } from "../model/reason.ts";
 
 export const pem: Codec<ContentOf<"pem-certificate" | "pem-key" | "pem-combined">> = {
   name: "pem",
@@ -111,7 +112,7 @@ function isCurveOf(parametersDer: Uint8Array, keyPem: Uint8Array): boolean {
 /** Certificate number `index` of a PEM file. @throws AppError `step-failed` */
 function certificateBlock(bytes: Uint8Array, index: number): PemBlock {
   const block = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE")[index];
-  if (!block) throw lacking("stage", `there is no certificate number ${index + 1}`);
+  if (!block) throw lacking("stage", makeReason("there is no certificate number {}", index + 1));
   return block;
 }
 

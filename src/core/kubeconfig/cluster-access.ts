@@ -1,5 +1,7 @@
 // Which server kubeconfigs lead to and with which credentials, over several files as client-go merges them (clientcmd/loader.go).
-import { AppError, attempt, isAppError, type KubeconfigFault, reasonOf } from "../model/errors.ts";
+import { AppError, attempt, isAppError, type KubeconfigFault } from "../model/errors.ts";
+import { reasonOf } from "../model/error-reason.ts";
+import type { ReasonOrText } from "../model/reason.ts";
 import { booleanField, mapField, mapsField, textField, wordsField } from "./fields.ts";
 import { entriesOf, type KubeconfigSource, parseKubeconfigTree, readSource } from "./kubeconfig.ts";
 import { decodeYaml } from "./yaml-source.ts";
@@ -108,7 +110,7 @@ export function readClusterAccess(files: readonly KubeconfigFile[], context: str
 export function unusable(
   { path, entry }: EntryPlace,
   fault: KubeconfigFault,
-  detail: string,
+  detail: ReasonOrText,
 ): AppError<"kubeconfig-unusable"> {
   return new AppError("kubeconfig-unusable", { path, entry, fault, detail });
 }

@@ -5,6 +5,7 @@ import type { Environment } from "./service-unit.ts";
 import { readFlags } from "./words.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
+import { makeReason } from "../model/reason.ts";
 
 /** A value, and the field of its file that has it: `--cert-file`, `ETCD_CERT_FILE`, `client-transport-security.cert-file`. */
 export interface EtcdSetting {
@@ -22,7 +23,7 @@ export type EtcdSettings = ReadonlyMap<string, EtcdSetting>;
 export function etcdSettings(command: readonly string[], environment: Environment): EtcdSettings {
   const [program = ""] = command;
   if (!/^etcd(?:[-_.]?v?\d[\w.-]*)?$/.test(program.slice(program.lastIndexOf("/") + 1)))
-    throw malformed(`it starts ${program}, which is not etcd`);
+    throw malformed(makeReason("it starts {}, which is not etcd", program));
   const variables = [...environment].flatMap(([field, value]): (readonly [string, EtcdSetting])[] => {
     const [, name] = /^ETCD_([A-Z0-9_]+)$/.exec(field) ?? [];
     if (name === undefined || value === "") return [];

@@ -1,5 +1,5 @@
 // Typed fields of manifests and of the kubelet's configuration.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 import { child, toBoolean } from "./yaml-tree.ts";
 import type { YamlMap, YamlNode } from "./yaml-tree.ts";
@@ -8,7 +8,7 @@ import type { YamlMap, YamlNode } from "./yaml-tree.ts";
 export function textField(map: YamlMap | undefined, key: string, at: string): string | undefined {
   const node = map && child(map, key);
   if (node === undefined) return undefined;
-  if (node.kind !== "scalar") throw malformed(`${at}.${key} is not text`);
+  if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at}.${key}`));
   return node.text === "" ? undefined : node.text;
 }
 
@@ -16,7 +16,7 @@ export function booleanField(map: YamlMap | undefined, key: string, at: string):
   const node = map && child(map, key);
   if (node === undefined) return undefined;
   const value = toBoolean(node);
-  if (value === undefined) throw malformed(`${at}.${key} is neither true nor false`);
+  if (value === undefined) throw malformed(makeReason("{} is neither true nor false", `${at}.${key}`));
   return value;
 }
 
@@ -26,7 +26,7 @@ export function mapField(map: YamlMap | undefined, key: string, at: string): Yam
 }
 
 export function asMap(node: YamlNode, at: string): YamlMap {
-  if (node.kind !== "map") throw malformed(`${at} is not a mapping`);
+  if (node.kind !== "map") throw malformed(makeReason("{} is not a mapping", at));
   return node;
 }
 
@@ -38,7 +38,7 @@ export function mapsField(map: YamlMap | undefined, key: string, at: string): re
 /** The words of a list of text, none when it is absent. */
 export function wordsField(map: YamlMap | undefined, key: string, at: string): readonly string[] {
   return listField(map, key, at).map((node, index) => {
-    if (node.kind !== "scalar") throw malformed(`${at}.${key}[${index}] is not text`);
+    if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at}.${key}[${index}]`));
     return node.text;
   });
 }
@@ -46,7 +46,7 @@ export function wordsField(map: YamlMap | undefined, key: string, at: string): r
 function listField(map: YamlMap | undefined, key: string, at: string): readonly YamlNode[] {
   const node = map && child(map, key);
   if (node === undefined) return [];
-  if (node.kind !== "list") throw malformed(`${at}.${key} is not a list`);
+  if (node.kind !== "list") throw malformed(makeReason("{} is not a list", `${at}.${key}`));
   return node.items;
 }
 

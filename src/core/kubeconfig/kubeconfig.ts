@@ -1,5 +1,5 @@
 // Reads a kubeconfig: who authenticates with which certificate, and which authority each cluster is trusted by.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 import { decodeBase64 } from "./base64.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
@@ -103,14 +103,14 @@ export interface NamedEntry {
 export function entriesOf(root: YamlMap, list: string, field: string): readonly NamedEntry[] {
   const node = child(root, list);
   if (node === undefined) return [];
-  if (node.kind !== "list") throw malformed(`${list} is not a list`);
+  if (node.kind !== "list") throw malformed(makeReason("{} is not a list", list));
   const seen = new Set<string>();
   return node.items.map((item, index) => {
     const at = `${list}[${index}]`;
     const entry = asMap(item, at);
     const name = textOf(entry, "name", at);
-    if (name === undefined) throw malformed(`${at} has no name`);
-    if (seen.has(name)) throw malformed(`${list} has the name ${name} twice`);
+    if (name === undefined) throw malformed(makeReason("{} has no name", at));
+    if (seen.has(name)) throw malformed(makeReason("{} has the name {} twice", list, name));
     seen.add(name);
     const body = child(entry, field) ?? emptyMap;
     return {
@@ -148,7 +148,8 @@ export function readSource(body: YamlMap, field: string, at: string): Kubeconfig
   const data = textOf(body, `${field}-data`, at);
   const path = textOf(body, field, at);
   const pem = data === undefined ? undefined : decodeBase64(data);
-  if (data !== undefined && pem === undefined) throw malformed(`${at} ${field}-data is not base64`);
+  if (data !== undefined && pem === undefined)
+    throw malformed(makeReason("{} {}-data is not base64", at, field));
   if (pem !== undefined && pem.length > 0) return { form: "embedded", pem };
   return path === undefined ? undefined : { form: "file", path };
 }
@@ -157,12 +158,12 @@ export function readSource(body: YamlMap, field: string, at: string): Kubeconfig
 function textOf(map: YamlMap, key: string, at: string): string | undefined {
   const node = child(map, key);
   if (node === undefined) return undefined;
-  if (node.kind !== "scalar") throw malformed(`${at} ${key} is not text`);
+  if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at} ${key}`));
   return node.text === "" ? undefined : node.text;
 }
 
 function asMap(node: YamlNode, at: string): YamlMap {
-  if (node.kind !== "map") throw malformed(`${at} is not a mapping`);
+  if (node.kind !== "map") throw malformed(makeReason("{} is not a mapping", at));
   return node;
 }
 

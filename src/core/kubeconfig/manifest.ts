@@ -4,6 +4,7 @@ import { readFlags, unwrapShell } from "./words.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, toInteger } from "./yaml-tree.ts";
 import type { YamlMap } from "./yaml-tree.ts";
+import { makeReason } from "../model/reason.ts";
 
 export { imageVersion } from "./image-version.ts";
 export type { ImageVersion } from "./image-version.ts";
@@ -165,7 +166,7 @@ function readProbe(container: YamlMap, probe: YamlMap, { kind, at }: ProbePlace)
 
 function readPort(container: YamlMap, target: YamlMap, at: string): number | string {
   const node = child(target, "port");
-  if (node?.kind !== "scalar") throw malformed(`${at} has no port`);
+  if (node?.kind !== "scalar") throw malformed(makeReason("{} has no port", at));
   const port = toInteger(node);
   if (port !== undefined) return port;
   const declared = mapsField(container, "ports", at).find(

@@ -2,6 +2,7 @@
 // Rules: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) "Environment".
 import { malformed } from "./fields.ts";
 import { splitWords, unwrapShell } from "./words.ts";
+import { makeReason } from "../model/reason.ts";
 
 export interface ServiceUnit {
   /** What `ExecStart=` says. */
@@ -41,7 +42,7 @@ export function parseServiceUnit(texts: readonly string[], unit: string): Servic
   if (start === undefined) throw malformed("there is no ExecStart");
   if (second !== undefined) throw malformed("there is more than one ExecStart");
   const ownRoot = last("RootDirectory") ?? last("RootImage");
-  if (ownRoot !== undefined) throw malformed(`its paths begin in ${ownRoot}`);
+  if (ownRoot !== undefined) throw malformed(makeReason("its paths begin in {}", ownRoot));
   const user = last("User") ?? "root";
   return {
     ...(user === "root" || user === "0" ? {} : { user }),

@@ -1,5 +1,5 @@
 // Replaces embedded certificates and keys of a kubeconfig by splicing bytes; everything else in the file stays as it is.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { Buffer } from "node:buffer";
 import { AppError, assertNever } from "../model/errors.ts";
 import { decodeBase64, encodeBase64 } from "./base64.ts";
@@ -87,7 +87,8 @@ interface FoundEntry extends NamedEntry {
 
 function find(entries: readonly NamedEntry[], what: "user" | "cluster", name: string): FoundEntry {
   const entry = entries.find((candidate) => candidate.name === name);
-  if (!entry) throw unsafe(`there is no ${what} ${name}`);
+  if (!entry)
+    throw unsafe(makeReason(what === "user" ? "there is no user {}" : "there is no cluster {}", name));
   return { ...entry, what };
 }
 
@@ -101,7 +102,7 @@ function fieldEdit(entry: FoundEntry, field: string, pem: Uint8Array | undefined
 function planSplice(text: string, edit: FieldEdit, rootShared: boolean): readonly Splice[] {
   const scalar = embeddedScalar(edit);
   if (rootShared || edit.entry.shared || scalar.shared) {
-    throw unsafe(`${describe(edit)}-data stands behind an anchor, an alias or a merge key`);
+    throw unsafe(makeReason("{}-data stands behind an anchor, an alias or a merge key", describe(edit)));
   }
   const old = decodeBase64(scalar.text);
   if (old !== undefined && Buffer.from(old).equals(edit.pem)) return [];
@@ -113,7 +114,9 @@ function embeddedScalar(edit: FieldEdit): YamlScalar {
   const node = child(edit.entry.body, `${edit.field}-data`);
   if (node?.kind === "scalar" && node.text !== "") return node;
   const file = child(edit.entry.body, edit.field) !== undefined;
-  throw unsafe(`${describe(edit)} is ${file ? "a file" : "absent"}, not embedded`);
+  throw unsafe(
+    makeReason(file ? "{} is a file, not embedded" : "{} is absent, not embedded", describe(edit)),
+  );
 }
 
 function describe({ entry, field }: FieldEdit): string {
@@ -171,7 +174,7 @@ function assertOnlyWantedDiffer(before: YamlMap, after: YamlMap, splices: readon
   if (differing.length !== wanted.size) throw unsafe("other fields would change");
   for (const { path, text } of differing) {
     if (text === undefined || text.trim() !== wanted.get(path))
-      throw unsafe(`${path} would not get its value`);
+      throw unsafe(makeReason("{} would not get its value", path));
   }
 }
 

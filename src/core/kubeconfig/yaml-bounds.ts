@@ -1,5 +1,5 @@
 // How large a YAML text may be, and the error of one that is larger or wrong.
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 
 /** The limits of one call, defaults filled in; see YamlLimits. */

@@ -1,5 +1,5 @@
 // What people's keyboards, chats and pages put where YAML has a character of its own: named in place of what the parser makes of it. Pure.
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 
 interface Slip {
   readonly reason: Reason;

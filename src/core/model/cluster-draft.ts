@@ -1,6 +1,7 @@
 // A cluster file before it is written: what one node knows of its cluster, each value with who says so. Data only.
 import type { NodeName } from "./address.ts";
 import type { NodeRole } from "./cluster.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export type ClusterSource =
   /** A file of the node; `field` is a flag or a key in it. */
@@ -42,5 +43,5 @@ export interface ClusterDraft {
   /** False if neither the API nor etcd's database listed the nodes, so that workers may be missing. */
   readonly hasNodeList: boolean;
   /** Why neither etcd nor its database listed the members; null if one of them did. */
-  readonly noMemberList: "files-only" | "no-etcd" | { readonly reason: string } | null;
+  readonly noMemberList: "files-only" | "no-etcd" | { readonly reason: ReasonOrText } | null;
 }

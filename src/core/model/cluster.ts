@@ -1,6 +1,7 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and the way to each. Data only.
 import type { Upkeep } from "./upkeep.ts";
 import type { NodeName } from "./address.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export type NodeRole = "control-plane" | "etcd" | "worker";
 
@@ -66,7 +67,7 @@ export interface ClusterFault {
   /** What stands there. */
   readonly value: string;
   /** By fault: what may stand there, why it is no YAML, or the line of the first of two. */
-  readonly detail: string;
+  readonly detail: ReasonOrText;
 }
 
 export type ClusterFaultCode =

@@ -1,4 +1,5 @@
 // Every place that holds a certificate, its key, or another certificate of that key.
+import type { ReasonOrText } from "./reason.ts";
 
 export interface Holding {
   /** A node, or the cluster whose API holds it. */
@@ -19,5 +20,9 @@ export interface CopiesResult {
   readonly at: number;
   readonly holdings: readonly Holding[];
   /** What could not be looked through. */
-  readonly unread: readonly { readonly place: string; readonly what: string; readonly reason: string }[];
+  readonly unread: readonly {
+    readonly place: string;
+    readonly what: string;
+    readonly reason: ReasonOrText;
+  }[];
 }

@@ -1,6 +1,7 @@
 // What a plan says of each certificate, and why.
 import type { Refusal } from "./refusal.ts";
 import type { SlotId } from "./inventory.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export type RenewReason =
   | { readonly code: "expired"; readonly notAfter: number }
@@ -36,9 +37,9 @@ export type KeepReason =
     }
   /** Missing, and what it has to say is not known either. */
   | { readonly code: "identity-unknown"; readonly lacking: IdentityGap }
-  | { readonly code: "unreadable"; readonly reason: string }
+  | { readonly code: "unreadable"; readonly reason: ReasonOrText }
   /** Readable, and yet no template for a new certificate: `reason` says why. */
-  | { readonly code: "not-usable"; readonly reason: string }
+  | { readonly code: "not-usable"; readonly reason: ReasonOrText }
   /** Due, and nothing that can be done now: what a plan that names it would be refused for. */
   | { readonly code: "refused"; readonly refusal: Refusal }
   | { readonly code: "externally-managed"; readonly authority: string }

@@ -6,6 +6,7 @@ import { AppError } from "./errors.ts";
 import type { NotStartable } from "./live.ts";
 import type { Plan } from "./plan.ts";
 import type { Refusal, RefusalCode } from "./refusal.ts";
+import { decodeReason, decodeReasons } from "./decode-reason.ts";
 
 type Stored = Pick<StoredRefusal, "slot" | "address" | "detail">;
 
@@ -14,7 +15,7 @@ const list = (text: string): readonly string[] => (text === "" ? [] : text.split
 const slots = ({ slot }: Stored) => ({ slots: list(slot) });
 const nodes = ({ slot }: Stored) => ({ nodes: list(slot) });
 const slotsAt = (s: Stored) => ({ ...slots(s), address: s.address });
-const withReason = (s: Stored) => ({ ...slotsAt(s), reason: s.detail });
+const withReason = (s: Stored) => ({ ...slotsAt(s), reason: decodeReason(s.detail) });
 const withAuthority = (s: Stored) => ({ ...slotsAt(s), authority: s.detail });
 const withTime = (s: Stored) => ({ ...slotsAt(s), at: Date.parse(s.detail) });
 const withMissing = (s: Stored) => ({ ...slotsAt(s), missing: list(s.detail) });
@@ -86,7 +87,11 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
   "authority-key-other": withAuthority,
   "authority-not-self-signed": (s) => ({ ...slotsAt(s), issuer: s.detail }),
   "outage-not-accepted": (s) => ({ ...slots(s), ...quorum(s) }),
-  "node-unreachable": (s) => ({ ...nodes(s), reason: s.detail, canBeSkipped: s.address === "" }),
+  "node-unreachable": (s) => ({
+    ...nodes(s),
+    reason: decodeReason(s.detail),
+    canBeSkipped: s.address === "",
+  }),
   "manifest-missing": (s) => ({ ...nodes(s), path: s.address, component: s.detail }),
   "quorum-out-of-reach": (s) => ({ ...nodes(s), ...partialQuorum(s) }),
   "members-missing": (s) => ({ missingMembers: list(s.slot).map(member), ...partialQuorum(s) }),
@@ -126,7 +131,7 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
 export function decodeRefusal(stored: StoredRefusal): Refusal {
   const { code, slot, address, detail, ...optional } = stored;
   const decoded = Object.hasOwn(decoders, code)
-    ? { code, ...decoders[code]({ slot, address, detail }), ...optional }
+    ? { code, ...decoders[code]({ slot, address, detail }), ...decodeReasons(optional) }
     : stored;
   // The table ties each code to its fields, which the compiler cannot follow through the union.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
@@ -139,7 +144,9 @@ export function decodePlan(plan: StoredPlan): Plan {
     ...plan,
     decisions: plan.decisions.map(decodeDecision),
     notices: plan.notices.map((notice) =>
-      notice.code === "clock-accepted" ? { ...notice, doubts: notice.doubts.map(decodeRefusal) } : notice,
+      notice.code === "clock-accepted"
+        ? { ...notice, doubts: notice.doubts.map(decodeRefusal) }
+        : decodeReasons(notice),
     ),
     refusals: plan.refusals.map(decodeRefusal),
   };
@@ -148,7 +155,7 @@ export function decodePlan(plan: StoredPlan): Plan {
 function decodeDecision(decision: StoredDecision): Decision {
   if (decision.action !== "keep") return decision;
   const reasons = decision.reasons.map((reason) =>
-    reason.code === "refused" ? { ...reason, refusal: decodeRefusal(reason.refusal) } : reason,
+    reason.code === "refused" ? { ...reason, refusal: decodeRefusal(reason.refusal) } : decodeReasons(reason),
   );
   return { ...decision, reasons };
 }
@@ -157,5 +164,5 @@ function decodeDecision(decision: StoredDecision): Decision {
 export function decodeError({ code, params }: StoredError): AppError {
   return code === "refused"
     ? new AppError(code, { refusals: params.refusals.map(decodeRefusal) })
-    : new AppError(code, params);
+    : new AppError(code, decodeReasons(params));
 }

@@ -7,6 +7,7 @@ import type { SlotId } from "./inventory.ts";
 import type { ApiOutage } from "./outage.ts";
 import type { UnreadForm } from "./unread-form.ts";
 import type { NextStep, Renewal } from "./next-step.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** One line of a log, with whatever wrapped it taken off. */
 export interface LogLine {
@@ -453,7 +454,7 @@ export interface DiagnoseResult {
   /** Logs that were read. */
   readonly sources: readonly string[];
   /** Logs that are there and could not be read. */
-  readonly unread: readonly { readonly source: string; readonly reason: string }[];
+  readonly unread: readonly { readonly source: string; readonly reason: ReasonOrText }[];
   readonly lines: number;
   /** The first of them is what to see to first. */
   readonly diagnoses: readonly Diagnosis[];

@@ -5,13 +5,16 @@ import { type AppError, type CodedError, codedError } from "./errors.ts";
 import type { Notice } from "./notice.ts";
 import type { Plan } from "./plan.ts";
 import type { Refusal } from "./refusal.ts";
+import type { ComposedReason } from "./reason.ts";
 
-/** `T` with every refusal in it in its released form. */
+/** `T` with every refusal in it in its released form. A reason writes its own released form when it is serialized. */
 type Stored<T> = T extends Refusal
   ? StoredRefusal
-  : T extends object
-    ? { readonly [K in keyof T]: Stored<T[K]> }
-    : T;
+  : T extends ComposedReason
+    ? T
+    : T extends object
+      ? { readonly [K in keyof T]: Stored<T[K]> }
+      : T;
 
 export type StoredDecision = Stored<Decision>;
 

@@ -9,6 +9,7 @@ import {
   type RefusalTable,
   refusedNames,
 } from "./refusal.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** The released form. The meaning of `slot`, `address` and `detail` depends on the code; the other fields are those of {@link Refusal}. */
 export interface StoredRefusal {
@@ -51,7 +52,7 @@ type Pair = readonly [address: string, detail: string];
 
 const timestamp = (ms: number): string => new Date(ms).toISOString();
 
-const withReason = (r: { address: string; reason: string }): Pair => [r.address, r.reason];
+const withReason = (r: { address: string; reason: ReasonOrText }): Pair => [r.address, String(r.reason)];
 const withAuthority = (r: { address: string; authority: string }): Pair => [r.address, r.authority];
 const withTime = (r: { address: string; at: number }): Pair => [r.address, timestamp(r.at)];
 const withName = (r: { address: string; name: string }): Pair => [r.address, r.name];
@@ -88,7 +89,7 @@ const encoders: RefusalTable<Pair> = {
   "authority-key-other": withAuthority,
   "authority-not-self-signed": (r) => [r.address, r.issuer],
   "outage-not-accepted": (r) => ["", `${r.needed}/${r.voters}`],
-  "node-unreachable": (r) => [r.canBeSkipped ? "" : "etcd", r.reason],
+  "node-unreachable": (r) => [r.canBeSkipped ? "" : "etcd", String(r.reason)],
   "manifest-missing": (r) => [r.path, r.component],
   "quorum-out-of-reach": partialQuorum,
   "members-missing": partialQuorum,

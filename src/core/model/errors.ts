@@ -4,14 +4,13 @@ import type { ProfileFault } from "./profile-fault.ts";
 import type { Supervised } from "./live.ts";
 import type { Owner } from "./owner.ts";
 import type { Refusal } from "./refusal.ts";
-import { codeWords, faultWords, type Reason } from "./reasons.ts";
+import type { Reason, ReasonOrText } from "./reason.ts";
 import type { ClusterFault } from "./cluster.ts";
 import type { EtcdClient, Objection } from "./quorum.ts";
 import type { SilentNode } from "./readiness.ts";
 import type { RunState } from "./run.ts";
 import type { ForeignForm } from "./unread-form.ts";
 import type { NamedCluster } from "./named-cluster.ts";
-import { isReason } from "./decode-reason.ts";
 
 export interface WayByHand {
   /** What stands behind `ssh` on a command line that goes the same way to the host. */
@@ -28,7 +27,12 @@ export interface ErrorParams {
   "key-encrypted": { readonly format: string };
   "key-unsupported": { readonly algorithm: string };
   "issue-refused": { readonly reason: Reason };
-  "value-invalid": { readonly what: Reason; readonly value: string; readonly expected: Reason };
+  /** `what` is the kind of value, or the option that it was given to. */
+  "value-invalid": {
+    readonly what: Reason | `--${string}`;
+    readonly value: string;
+    readonly expected: Reason;
+  };
 
   // --- kubeconfig and manifest surgery (core/kubeconfig). `path` is the address shown to people.
   "yaml-malformed": { readonly reason: Reason; readonly line: number };
@@ -38,7 +42,7 @@ export interface ErrorParams {
     readonly path: string;
     readonly entry: string;
     readonly fault: KubeconfigFault;
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   /** Neither a kubeconfig nor a pod's account: `tried` are the files. */
   "kubeconfig-missing": { readonly tried: readonly string[] };
@@ -49,11 +53,15 @@ export interface ErrorParams {
 
   // --- profile
   /** A parameter cannot be resolved. A profile file is checked when it is loaded, so the cause is a `--set`. */
-  "profile-invalid": { readonly profile: string; readonly reason: string };
+  "profile-invalid": { readonly profile: string; readonly reason: ReasonOrText };
   /** Every fault of the file, by line; never empty. */
   "profile-file-invalid": { readonly path: string; readonly faults: readonly ProfileFault[] };
   /** `reason` is an errno name. `extendedBy` is the profile file whose `extends` names this one. */
-  "profile-file-unreadable": { readonly path: string; readonly reason: string; readonly extendedBy?: string };
+  "profile-file-unreadable": {
+    readonly path: string;
+    readonly reason: ReasonOrText;
+    readonly extendedBy?: string;
+  };
   "profile-unknown": { readonly profile: string; readonly known: readonly string[] };
 
   // --- cluster.yaml
@@ -73,15 +81,15 @@ export interface ErrorParams {
     readonly pod: string;
     readonly node: string;
     readonly image: string;
-    readonly reason: string;
-    readonly detail: string;
+    readonly reason: ReasonOrText;
+    readonly detail: ReasonOrText;
   };
 
   // --- stores (drivers/store). `address` is formatted by formatAddress.
   "store-unreadable": {
     readonly address: string;
-    readonly reason: string;
-    readonly cause: string;
+    readonly reason: ReasonOrText;
+    readonly cause: ReasonOrText;
     /** Set for a value of a Secret or ConfigMap. */
     readonly isInApi?: true;
   };
@@ -92,11 +100,11 @@ export interface ErrorParams {
   "store-write-failed": {
     readonly address: string;
     readonly operation: string;
-    readonly cause: string;
+    readonly cause: ReasonOrText;
     /** Set for a value of a Secret or ConfigMap. */
     readonly isInApi?: true;
   };
-  "store-mismatch": { readonly address: string; readonly expected: string; readonly found: string };
+  "store-mismatch": { readonly address: string; readonly expected: ReasonOrText; readonly found: string };
 
   // --- runs: locks, plans that no longer hold, steps that fail, what is kept of them
   locked: {
@@ -150,7 +158,7 @@ export interface ErrorParams {
     readonly consumer: string;
     readonly stage: "return" | "health" | "served";
     readonly where: string;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
   };
   /** etcd is not as a step needs it; `step` is a gate, or the restart of a member. */
   "gate-refused": {
@@ -173,14 +181,14 @@ export interface ErrorParams {
     readonly of: number;
     readonly needed: number;
     readonly silent: readonly SilentNode[];
-    readonly problem: string;
+    readonly problem: ReasonOrText;
   };
   /** Workers that did not come through, of `of`. `left`: those that were not begun, since too many have failed. */
   "workers-failed": {
     readonly failures: readonly {
       readonly node: string;
       readonly code: string;
-      readonly reason: string;
+      readonly reason: ReasonOrText;
       readonly outcome: TakenBack;
     }[];
     readonly of: number;
@@ -201,12 +209,12 @@ export interface ErrorParams {
   };
   /** The old files are back; these processes are not. Never empty. */
   "rebounce-failed": {
-    readonly failures: readonly (Supervised & { readonly consumer: string; readonly reason: string })[];
+    readonly failures: readonly (Supervised & { readonly consumer: string; readonly reason: ReasonOrText })[];
   };
   /** `isAlone`: etcd runs and the plan knows no other node, where other members may be what it waits for. */
-  "snapshot-failed": { readonly step: string; readonly reason: string; readonly isAlone?: true };
-  "live-proof-failed": { readonly where: string; readonly reason: string };
-  "state-unsafe": { readonly path: string; readonly fault: StateFault; readonly reason: string };
+  "snapshot-failed": { readonly step: string; readonly reason: ReasonOrText; readonly isAlone?: true };
+  "live-proof-failed": { readonly where: string; readonly reason: ReasonOrText };
+  "state-unsafe": { readonly path: string; readonly fault: StateFault; readonly reason: ReasonOrText };
   /** Too little room for a run. `on` is the nearest parent of `path` that exists; `needed` and `free` are bytes or inodes. */
   "state-full": {
     readonly path: string;
@@ -231,7 +239,7 @@ export interface ErrorParams {
   interrupted: { readonly signal: string; readonly isBefore?: true };
 
   // --- processes of a node (drivers/process). `through` says who was asked.
-  "process-unknowable": { readonly consumer: string; readonly tried: readonly string[] };
+  "process-unknowable": { readonly consumer: string; readonly tried: readonly ReasonOrText[] };
   "process-not-found": { readonly consumer: string; readonly through: string };
   "process-ambiguous": {
     readonly consumer: string;
@@ -242,16 +250,20 @@ export interface ErrorParams {
     readonly consumer: string;
     readonly through: string;
     readonly ids: readonly string[];
-    readonly reason: string;
+    readonly reason: ReasonOrText;
   };
-  "process-not-revived": { readonly consumer: string; readonly through: string; readonly reason: string };
-  "command-failed": { readonly command: string; readonly reason: string };
+  "process-not-revived": {
+    readonly consumer: string;
+    readonly through: string;
+    readonly reason: ReasonOrText;
+  };
+  "command-failed": { readonly command: string; readonly reason: ReasonOrText };
 
   // --- running servers (drivers/shared, drivers/health). `endpoint` is a URL without credentials, `detail` the system's own words.
   "endpoint-unreachable": {
     readonly endpoint: string;
     readonly reason: EndpointFault;
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   /** `status` is gRPC's number (0 to 16), `message` the server's words. */
   "rpc-failed": {
@@ -260,11 +272,15 @@ export interface ErrorParams {
     readonly status: number;
     readonly message: string;
   };
-  "protobuf-malformed": { readonly reason: string; readonly offset: number };
+  "protobuf-malformed": { readonly reason: ReasonOrText; readonly offset: number };
   /** `what` is etcd's name for it, `since` the first minor version that has it. */
   "etcd-not-supported": { readonly endpoint: string; readonly what: string; readonly since: string };
   /** `source` is the endpoint or the file. */
-  "snapshot-damaged": { readonly source: string; readonly reason: SnapshotFault; readonly detail: string };
+  "snapshot-damaged": {
+    readonly source: string;
+    readonly reason: SnapshotFault;
+    readonly detail: ReasonOrText;
+  };
 
   // --- a cluster's API (drivers/shared/kube). `server` is a URL without credentials, `verb` Kubernetes' word, `path` the API's own.
   /** `reason` and `message` are the server's; `kubectl`: options with which kubectl asks the same server as the same user; `credentials`: the kubeconfig that has them, null in a pod. */
@@ -273,7 +289,7 @@ export interface ErrorParams {
     readonly verb: string;
     readonly path: string;
     readonly status: number;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
     readonly message: string;
     readonly kubectl: readonly string[];
     readonly credentials: string | null;
@@ -307,18 +323,22 @@ export interface ErrorParams {
   "login-refused": WayByHand & {
     readonly host: string;
     readonly methods: readonly string[];
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   "host-unreachable": WayByHand & {
     readonly host: string;
     readonly reason: HostFault;
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   /** Nothing of the tool can run there: programs that are missing, `sh` among them. */
-  "host-unfit": { readonly host: string; readonly missing: readonly string[]; readonly detail: string };
-  "sudo-refused": WayByHand & { readonly host: string; readonly reason: SudoFault; readonly detail: string };
+  "host-unfit": { readonly host: string; readonly missing: readonly string[]; readonly detail: ReasonOrText };
+  "sudo-refused": WayByHand & {
+    readonly host: string;
+    readonly reason: SudoFault;
+    readonly detail: ReasonOrText;
+  };
   /** Whether what was under way there ended is not known. */
-  "host-lost": { readonly host: string; readonly reason: string };
+  "host-lost": { readonly host: string; readonly reason: ReasonOrText };
 
   // --- daemon
   /** `detail`: what the fault is about, in the fault's own terms; empty when there is nothing to name. */
@@ -352,7 +372,7 @@ export interface ErrorParams {
   /** Steps of a plan that `plan --script` has no shell for. */
   "script-unsupported": { readonly steps: readonly string[] };
   /** `command`: the command that was typed, as far as it is one. */
-  usage: { readonly reason: string; readonly command?: string };
+  usage: { readonly reason: ReasonOrText; readonly command?: string };
   /** Only files of these nodes are named, and what is asked is of what runs; none for the one of `--root`. */
   "needs-probe": { readonly nodes: readonly string[] };
   /** `option` is set where the name is not a certificate's. */
@@ -377,7 +397,7 @@ export interface ErrorParams {
     readonly context: string | null;
     readonly known: readonly string[];
   };
-  "input-unreadable": { readonly path: string; readonly reason: string };
+  "input-unreadable": { readonly path: string; readonly reason: ReasonOrText };
   "secret-open": { readonly path: string; readonly mode: string };
   /** Common names of CAs whose keys a lab has not: what they have signed cannot be given other dates. */
   "lab-keys-missing": { readonly authorities: readonly string[] };
@@ -407,7 +427,7 @@ export interface ErrorParams {
   /** `word`: what had to be typed; default `yes`. */
   declined: { readonly command: string; readonly word?: string; readonly isOneOfSeveral?: true };
   /** `onlyReads`: of a command that changes nothing, so that there is nothing to undo. */
-  internal: { readonly reason: string; readonly onlyReads?: boolean };
+  internal: { readonly reason: ReasonOrText; readonly onlyReads?: boolean };
 }
 
 export type ErrorCode = keyof ErrorParams;
@@ -453,43 +473,6 @@ export function attempt<T>(parse: () => T): T | AppError {
     if (isAppError(error)) return error;
     throw error;
   }
-}
-
-/** What a coded error of a runtime, a server or the way to it says, for a place where any text may stand: words, and what the far side said. */
-export function wordsOf(error: AppError): string {
-  const fault = faultIn(error);
-  if (fault !== null) return fault;
-  const { reason, detail, message } = error.params as {
-    readonly reason?: unknown;
-    readonly detail?: unknown;
-    readonly message?: unknown;
-  };
-  const words = [reason, detail, message].filter((text) => typeof text === "string" && text !== "");
-  if (words.length > 0) return words.join(": ");
-  const known: Partial<Record<ErrorCode, string>> = codeWords;
-  return known[error.code] ?? error.code;
-}
-
-/** null for an error whose reason is words already. */
-function faultIn(error: AppError): string | null {
-  const said = (words: string, detail: string): string => (detail === "" ? words : `${words} (${detail})`);
-  if (
-    isAppError(error, "endpoint-unreachable") ||
-    isAppError(error, "host-unreachable") ||
-    isAppError(error, "snapshot-damaged")
-  )
-    return said(faultWords[error.params.reason], error.params.detail);
-  if (isAppError(error, "sudo-refused"))
-    return `sudo: ${said(faultWords[error.params.reason], error.params.detail)}`;
-  return null;
-}
-
-/** The reason and line that a coded error carries, as text for a finding; its code when it has no reason. */
-export function reasonOf(error: AppError): Reason {
-  const { reason, line } = error.params as { readonly reason?: unknown; readonly line?: unknown };
-  const text = typeof reason === "string" ? reason : error.code;
-  const known = isReason(text) ? text : (`error ${text}` as const);
-  return typeof line === "number" ? `${known} (line ${line})` : known;
 }
 
 /** What anything that was thrown says of itself. */

@@ -11,6 +11,7 @@ import type { LeftAlone, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export type Severity = "info" | "warning" | "critical";
 
@@ -95,9 +96,9 @@ export interface FindingParams {
   "kubeconfig-missing": { readonly obstacle?: Obstacle };
   "authority-missing": NoParams;
   /** `isDirectory`: a renewal recreates the file once the directory in its place is gone. */
-  "object-unreadable": { readonly path: string; readonly reason: string; readonly isDirectory?: true };
+  "object-unreadable": { readonly path: string; readonly reason: ReasonOrText; readonly isDirectory?: true };
   "link-dangling": { readonly path: string; readonly target: string };
-  "certificate-broken": { readonly path: string; readonly reason: string };
+  "certificate-broken": { readonly path: string; readonly reason: ReasonOrText };
   /** `isRenewable`: a renewal replaces the file. */
   "file-truncated": {
     readonly path: string;
@@ -105,13 +106,13 @@ export interface FindingParams {
     readonly isRenewable?: true;
     readonly repair?: TruncationRepair;
   };
-  "key-broken": { readonly path: string; readonly reason: string };
+  "key-broken": { readonly path: string; readonly reason: ReasonOrText };
   "key-encrypted": { readonly path: string; readonly format: string };
-  "kubeconfig-broken": { readonly path: string; readonly reason: string };
+  "kubeconfig-broken": { readonly path: string; readonly reason: ReasonOrText };
   /** `context`: the one that leads to this cluster, or empty. */
   "context-missing": { readonly path: string; readonly context: string };
-  "manifest-broken": { readonly path: string; readonly reason: string };
-  "kubelet-config-broken": { readonly path: string; readonly reason: string };
+  "manifest-broken": { readonly path: string; readonly reason: ReasonOrText };
+  "kubelet-config-broken": { readonly path: string; readonly reason: ReasonOrText };
   // --- pairs, issuers, identity
   "key-does-not-match": { readonly certificateSpki: string; readonly keySpki: string };
   "authority-key-does-not-match": { readonly certificateSpki: string; readonly keySpki: string };
@@ -195,7 +196,7 @@ export interface FindingParams {
   "authority-shared": { readonly clusters: readonly string[] };
   "externally-managed": { readonly authority: string; readonly isWorker?: true };
   "external-etcd": { readonly source: string };
-  "etcd-unit-unclear": { readonly path: string; readonly reason: string };
+  "etcd-unit-unclear": { readonly path: string; readonly reason: ReasonOrText };
   "credential-without-certificate": { readonly path: string; readonly kind: string };
   // --- what the answer does not cover, and who else has a hand in it
   /** Most or all of the node's certificates are renewed by something else. */
@@ -206,11 +207,11 @@ export interface FindingParams {
     readonly path: string;
     readonly source: string;
     readonly field: string;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
     readonly isHidden?: true;
   };
   /** How a unit starts its program cannot be told from its files. */
-  "process-unclear": { readonly process: string; readonly path: string; readonly reason: string };
+  "process-unclear": { readonly process: string; readonly path: string; readonly reason: ReasonOrText };
   /** `found` is where a manifest of that kind lies; null when it is in none of the usual places. */
   "manifest-missing": {
     readonly component: string;
@@ -269,13 +270,13 @@ export interface FindingParams {
   "endpoint-unreachable": Supervised & {
     readonly endpoint: string;
     readonly consumer: string;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
   };
   /** `detail` says why it is unwell; empty otherwise. */
   "process-down": Supervised & {
     readonly consumer: string;
     readonly state: "exited" | "absent" | "off" | "unwell";
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   /** Whether it runs is not known. */
   "process-unseen": { readonly consumer: string; readonly through: string };
@@ -298,11 +299,11 @@ export interface FindingParams {
   "etcd-unwell": Supervised & {
     readonly problem: "no-read" | "alarm" | "no-leader" | "errors" | "no-status";
     readonly client?: EtcdClient;
-    readonly detail: string;
+    readonly detail: ReasonOrText;
   };
   /** `path` is the kubeconfig that was used, `server` the URL of the API server that was asked. */
-  "api-not-writable": { readonly reason: string; readonly path?: string; readonly server?: string };
-  "node-not-ready": Swept & { readonly reason: string; readonly since: number | null };
+  "api-not-writable": { readonly reason: ReasonOrText; readonly path?: string; readonly server?: string };
+  "node-not-ready": Swept & { readonly reason: ReasonOrText; readonly since: number | null };
   "pod-crashing": Swept & { readonly pod: string; readonly container: string; readonly restarts: number };
   /** A pod behind APIServices that runs for a year or more. */
   "api-backend-old": Swept & {
@@ -329,7 +330,7 @@ export interface FindingParams {
   /** Something the sweep could not look at: nothing follows from its silence. `path` is the kubeconfig that was used. */
   "sweep-incomplete": {
     readonly what: SweptPart;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
     readonly path?: string;
     /** `NAMESPACE/NAME` of the pod whose log could not be read. */
     readonly pod?: string;

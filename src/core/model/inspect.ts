@@ -1,4 +1,5 @@
 // The result of `inspect`: everything found in one file, kubeconfig, bundle, object or handshake, with its position.
+import type { ReasonOrText } from "./reason.ts";
 
 export type InspectedItem =
   | {
@@ -48,7 +49,7 @@ export type InspectedItem =
   | { readonly kind: "other"; readonly where: string; readonly label: string }
   /** What another program opens: a keystore, an archive. */
   | { readonly kind: "closed"; readonly where: string; readonly form: string }
-  | { readonly kind: "broken"; readonly where: string; readonly code: string; readonly reason: string };
+  | { readonly kind: "broken"; readonly where: string; readonly code: string; readonly reason: ReasonOrText };
 
 export interface InspectResult {
   readonly at: number;

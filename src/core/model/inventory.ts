@@ -5,6 +5,7 @@ import type { ApiCopy, PlatformFacts } from "./platform.ts";
 import type { Owner, OwnerWay } from "./owner.ts";
 import type { NamingProcess } from "./processes.ts";
 import type { StoredMember } from "./quorum.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** `NODE/NAME`, e.g. `m1/apiserver`, `m1/admin.conf`, `m1/root/.kube/config#users/kubernetes-admin`. */
 export type SlotId = string;
@@ -159,24 +160,27 @@ export interface Consumer {
 }
 
 /** Something discovery wants said: a manifest it could not read, a path it had to assume. */
-export interface DiscoveryNote {
-  readonly code:
-    | "manifest-unreadable"
-    | "manifest-broken"
-    | "kubeconfig-unreadable"
-    | "kubeconfig-broken"
-    /** `detail` is the context that leads to this cluster, or empty. */
-    | "context-missing"
-    | "kubelet-config-broken"
-    | "kubelet-config-unreadable"
-    | "kubeconfig-without-certificate"
-    | "home-unreadable"
-    | "name-not-utf8"
-    | "external-etcd"
-    | "etcd-unit-unclear";
-  readonly address: Address;
-  readonly detail: string;
-}
+export type DiscoveryNote =
+  | {
+      readonly code:
+        | "manifest-unreadable"
+        | "manifest-broken"
+        | "kubeconfig-unreadable"
+        | "kubeconfig-broken"
+        | "kubelet-config-broken"
+        | "kubelet-config-unreadable"
+        | "home-unreadable"
+        | "etcd-unit-unclear";
+      readonly address: Address;
+      readonly detail: ReasonOrText;
+    }
+  | {
+      readonly code:
+        /** `detail` is the context that leads to this cluster, or empty. */
+        "context-missing" | "kubeconfig-without-certificate" | "name-not-utf8" | "external-etcd";
+      readonly address: Address;
+      readonly detail: string;
+    };
 
 /** A static pod that a control plane needs and that has no manifest. */
 export interface MissingManifest {

@@ -1,6 +1,6 @@
 // Parses the JDBC URLs of MySQL Connector/J, MariaDB Connector/J and pgJDBC: the hosts, and how the connection must be secured.
 import { AppError } from "./errors.ts";
-import type { Reason } from "./reasons.ts";
+import type { Reason } from "./reason.ts";
 
 /** PostgreSQL's names, from the weakest to the strictest. */
 export type TlsMode = "disable" | "allow" | "prefer" | "require" | "verify-ca" | "verify-full";

@@ -1,6 +1,7 @@
 // The live view of a node: which processes load the slots, where they listen, what they present, how they are.
 import type { NodeName } from "./address.ts";
 import type { Holder, SlotId } from "./inventory.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** A place that can be dialled. `serverName` is the SNI of a TLS handshake; null sends none. */
 export interface Endpoint {
@@ -168,7 +169,7 @@ export interface ProcessFacts {
   readonly startedAt: number | null;
   readonly container?: Container;
   /** null when it is well; why not otherwise. */
-  readonly ailment: string | null;
+  readonly ailment: ReasonOrText | null;
   /** Absent when that was not looked at: it counts as `can`. */
   readonly startability?: Startability;
 }
@@ -183,7 +184,7 @@ export type ServedFacts =
       readonly spkiSha256: string;
       readonly subject: string;
     }
-  | { readonly state: "unreachable"; readonly reason: string };
+  | { readonly state: "unreachable"; readonly reason: ReasonOrText };
 
 export interface LiveFacts {
   readonly inventory: LiveInventory;
@@ -196,7 +197,7 @@ export interface LiveFacts {
 /** Why a process is restarted, or why it is left running. */
 export type RestartReason =
   | { readonly code: "dead"; readonly state: "exited" | "absent" }
-  | { readonly code: "unwell"; readonly ailment: string }
+  | { readonly code: "unwell"; readonly ailment: ReasonOrText }
   | { readonly code: "reads-once" }
   | { readonly code: "mounts-secret" }
   /** Its containers are restarted and its pods are kept, to protect etcd's data. */

@@ -5,6 +5,7 @@ import type { SlotId } from "./inventory.ts";
 import type { Correction } from "./making-step.ts";
 import type { ValiditySource } from "./plan.ts";
 import type { PlatformFacts } from "./platform.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export type Notice =
   /** The clock may be ahead; then nothing is due. */
@@ -84,7 +85,7 @@ export type Notice =
       readonly serialHex: string;
       readonly because: "no-request" | "present-key" | "in-place";
     }
-  | { readonly code: "answer-unreadable"; readonly address: string; readonly reason: string }
+  | { readonly code: "answer-unreadable"; readonly address: string; readonly reason: ReasonOrText }
   /** In the whole folder is no certificate that could be an answer. */
   | { readonly code: "answer-none" }
   /** Requests that no answer was found for. */

@@ -2,6 +2,7 @@
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 import type { RunId } from "./run.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** A certificate that was replaced and has ended by now. */
 export interface EndedCertificate {
@@ -31,7 +32,7 @@ export interface Outlook {
 
 /** A process that does not work after a rollback, and its own word or the system's for it. */
 export interface DownProcess extends NodeProcess {
-  readonly reason: string;
+  readonly reason: ReasonOrText;
   /** True when its old certificates have ended: nothing else could come of it. */
   readonly isExpected: boolean;
 }

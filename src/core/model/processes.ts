@@ -1,5 +1,6 @@
 // Processes of a control plane as their own configuration tells them: where each was found, and every file that it names.
 import type { NodeName } from "./address.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 export const components = [
   "kube-apiserver",
@@ -41,7 +42,7 @@ export interface UnreadName {
   readonly path: string;
   readonly source: string;
   readonly field: string;
-  readonly reason: string;
+  readonly reason: ReasonOrText;
   /** No command on the node shows it: it is inside a container, or its name is not known. */
   readonly isHidden?: true;
 }

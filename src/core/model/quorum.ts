@@ -1,6 +1,7 @@
 // What the members of one etcd cluster say of themselves and of each other, read at one time. Data only.
 import type { NodeName } from "./address.ts";
 import type { Container } from "./live.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** One member as it answered. Ids and indexes are decimal digits: they have 64 bits. */
 export interface MemberStatus {
@@ -24,12 +25,12 @@ export interface MemberStatus {
   /** Alarms raised anywhere; null when they could not be asked for, which needs a quorum. */
   readonly alarms: readonly { readonly memberId: string; readonly kind: string }[] | null;
   /** null when a linearizable read through this member succeeded; else why not. */
-  readonly readFailure: string | null;
+  readonly readFailure: ReasonOrText | null;
 }
 
 export interface MemberReading {
   readonly node: NodeName;
-  readonly answer: MemberStatus | { readonly unreachable: string };
+  readonly answer: MemberStatus | { readonly unreachable: ReasonOrText };
 }
 
 /** What etcdctl needs on the node of one member. Files are paths there; without a container etcd is a program of the node. */
@@ -44,8 +45,8 @@ export interface EtcdClient {
 
 /** Everything that keeps a gate shut; ids and indexes as in {@link MemberStatus}. */
 export type Objection =
-  | { readonly code: "member-unreachable"; readonly node: NodeName; readonly reason: string }
-  | { readonly code: "member-unhealthy"; readonly node: NodeName; readonly reason: string }
+  | { readonly code: "member-unreachable"; readonly node: NodeName; readonly reason: ReasonOrText }
+  | { readonly code: "member-unhealthy"; readonly node: NodeName; readonly reason: ReasonOrText }
   | { readonly code: "no-leader"; readonly node: NodeName }
   | { readonly code: "leaders-differ"; readonly leaders: readonly string[] }
   | { readonly code: "terms-differ"; readonly terms: readonly string[] }

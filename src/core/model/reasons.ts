@@ -1,6 +1,5 @@
-// The identifiers of reasons. `{}` stands for an argument. A reason is stored and printed in JSON as its identifier with the arguments filled
-// in, because released plans, journals and JSON fields have that form (ADR 0029). Never reword an identifier: its wording is in the language
-// files. Code that decides by a reason uses `hasReason`.
+// The identifiers of reasons. `{}` stands for an argument; reason.ts has the constructor. Released plans, journals and JSON fields hold a reason
+// as its identifier with the arguments filled in (ADR 0029). Never reword an identifier: its wording is in the language files.
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault, ErrorCode } from "./errors.ts";
 
 export const faultWords = {
@@ -368,7 +367,6 @@ export const reasonTemplates = [
   "character device",
   "block device",
   // what a value is, and what it should be
-  "--{}",
   "address",
   "STORE:NODE:PATH[#ENTRY]",
   "name attribute",
@@ -466,9 +464,7 @@ export const reasonTemplates = [
 
 export type ReasonTemplate = (typeof reasonTemplates)[number];
 
-type Filled<T extends string> = T extends `${infer Before}{}${infer After}`
-  ? `${Before}${string}${Filled<After>}`
-  : T;
+/** Punctuation that joins a subject to its reason, a reason to another program's message, and one reason to the next. */
+export const connectives = ["{}: {}", "{} ({})", "{}; {}"] as const;
 
-/** Any of the texts, filled in. */
-export type Reason = Filled<ReasonTemplate>;
+export type Connective = (typeof connectives)[number];

@@ -3,6 +3,7 @@ import type { NodeName } from "./address.ts";
 import type { CodedError } from "./errors.ts";
 import type { NotStartable, ProcessFacts } from "./live.ts";
 import type { Notice } from "./notice.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** Ids of certificates, CAs or processes (`NODE/NAME`). The planner names one; {@link mergedRefusals} collects several. */
 interface ForSlots {
@@ -30,7 +31,7 @@ interface Time {
 }
 
 interface Cause {
-  readonly reason: string;
+  readonly reason: ReasonOrText;
 }
 
 /** The name of a CA. */

@@ -4,13 +4,14 @@ import type { CaCopies } from "./ca-copies.ts";
 import type { SlotId } from "./inventory.ts";
 import type { LiveFacts, RestartDecision } from "./live.ts";
 import type { EtcdClient } from "./quorum.ts";
+import type { ReasonOrText } from "./reason.ts";
 
 /** Every answer is there, or why it is not. */
 export type Looked<T> =
   | { readonly state: "seen"; readonly value: T }
   /** Not asked: not of this node, or the operator did not want it. */
   | { readonly state: "skipped"; readonly because?: SkippedBecause }
-  | { readonly state: "failed"; readonly reason: string };
+  | { readonly state: "failed"; readonly reason: ReasonOrText };
 
 /** `read-only`: the operator wants no write. `no-identity`: nothing here may ask it. `pod-ip-only`: a port-forward cannot reach it. */
 export type SkippedBecause = "read-only" | "no-identity" | "pod-ip-only";
@@ -23,14 +24,14 @@ export interface EtcdReport {
   readonly alarms: readonly { readonly kind: string; readonly member: string }[];
   /** The member's own words; empty before 3.4. */
   readonly errors: readonly string[];
-  readonly readFailure: string | null;
+  readonly readFailure: ReasonOrText | null;
 }
 
 export interface SweptNode {
   readonly name: string;
   readonly isReady: boolean;
   /** Of the condition `Ready`: `KubeletNotReady`, `NodeStatusUnknown`. */
-  readonly reason: string;
+  readonly reason: ReasonOrText;
   /** ms since the epoch. */
   readonly since: number | null;
 }
@@ -123,5 +124,5 @@ export type ProofEvidence =
   /** Members of etcd that agree, and how many of the voters are well. */
   | { readonly code: "members"; readonly healthy: number; readonly voters: number }
   | { readonly code: "counted"; readonly count: number; readonly faulty: number }
-  | { readonly code: "reason"; readonly reason: string }
+  | { readonly code: "reason"; readonly reason: ReasonOrText }
   | { readonly code: "not-asked"; readonly because?: SkippedBecause };

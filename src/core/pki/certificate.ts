@@ -1,5 +1,5 @@
 // X.509 certificates (RFC 5280 section 4.1) as slices of their DER: cheap to read by the ten thousand, exact to the byte.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import type { KeyObject } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
 import {
@@ -241,7 +241,11 @@ export function parseCertificate(der: Uint8Array): Certificate {
   } catch (error) {
     if (!isAppError(error, "der-malformed")) throw error;
     const { reason, offset } = error.params;
-    throw new AppError("certificate-malformed", { reason: `${reason} at byte ${offset}` }, { cause: error });
+    throw new AppError(
+      "certificate-malformed",
+      { reason: makeReason("{} at byte {}", reason, offset) },
+      { cause: error },
+    );
   }
 }
 

@@ -1,6 +1,7 @@
 // Certification requests (PKCS#10, RFC 2986): what a CA elsewhere is asked to sign.
 import { createPublicKey } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
+import { makeReason } from "../model/reason.ts";
 import { checkName, checkSpki, readExtension, type Extension } from "./certificate.ts";
 import { readPublicKey } from "./public-keys.ts";
 import {
@@ -107,7 +108,11 @@ export function parseRequest(der: Uint8Array): CertificationRequest {
   } catch (error) {
     if (!isAppError(error, "der-malformed")) throw error;
     const { reason, offset } = error.params;
-    throw new AppError("certificate-malformed", { reason: `${reason} at byte ${offset}` }, { cause: error });
+    throw new AppError(
+      "certificate-malformed",
+      { reason: makeReason("{} at byte {}", reason, offset) },
+      { cause: error },
+    );
   }
 }
 

@@ -1,5 +1,5 @@
 // Strict DER (X.690): slices of a byte array in, values out, and back. Nothing here copies until asked to.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 
 /** One tag-length-value as offsets into the array it was read from. Tags are the identifier octet as it stands. */
@@ -77,7 +77,10 @@ export function readWhole(der: Uint8Array, tag: number): Tlv {
 
 export function expectTag(tlv: Tlv, tag: number): Tlv {
   if (tlv.tag === tag) return tlv;
-  throw derMalformed(`tag 0x${tlv.tag.toString(16)} where 0x${tag.toString(16)} belongs`, tlv.start);
+  throw derMalformed(
+    makeReason("tag 0x{} where 0x{} belongs", tlv.tag.toString(16), tag.toString(16)),
+    tlv.start,
+  );
 }
 
 /** The values inside a constructed value; they fill it exactly. @throws AppError der-malformed */

@@ -1,5 +1,5 @@
 // The known extensions of a certificate, read by name and written as whole extensions.
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 import { AppError, assertNever } from "../model/errors.ts";
 import { findExtension, type Certificate, type Extension } from "./certificate.ts";
 import { encodeSequence, encodeTlv } from "./der.ts";

@@ -1,5 +1,5 @@
 // Issuing: a new certificate for an old identity, byte for byte where nothing has to change (RFC 5280 section 4.1).
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 import { createPublicKey } from "node:crypto";
 import { AppError } from "../model/errors.ts";
 import { parseCertificate, type Certificate } from "./certificate.ts";

@@ -1,6 +1,7 @@
 // Private keys as control planes hold them: PKCS#1, SEC1, PKCS#8, encrypted or not, PEM or DER; and what kind a key is.
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { AppError, assertNever } from "../model/errors.ts";
+import { makeReason } from "../model/reason.ts";
 import {
   checkDer,
   derMalformed,
@@ -95,7 +96,7 @@ const keySpecs: readonly KeySpec[] = [
 export function parseKeySpec(text: string): KeySpec {
   const spec = keySpecs.find((known) => formatKeySpec(known).toLowerCase() === text.trim().toLowerCase());
   if (spec) return spec;
-  const expected = `RSA-2048, ${keySpecs.slice(1).map(formatKeySpec).join(", ")}` as const;
+  const expected = makeReason("RSA-2048, {}", keySpecs.slice(1).map(formatKeySpec).join(", "));
   throw new AppError("value-invalid", { what: "key algorithm", value: text, expected });
 }
 
@@ -151,11 +152,11 @@ function load(source: Source, format: KeyFormat, passphrase?: string): PrivateKe
   try {
     keyObject = createPrivateKey(passphrase === undefined ? input : { ...input, passphrase });
   } catch (cause) {
-    const what =
+    const id =
       passphrase === undefined
-        ? "the key cannot be read"
-        : "the key cannot be decrypted with this passphrase";
-    throw new AppError("key-malformed", { reason: `${what} (${codeOf(cause)})` }, { cause });
+        ? "the key cannot be read ({})"
+        : "the key cannot be decrypted with this passphrase ({})";
+    throw new AppError("key-malformed", { reason: makeReason(id, codeOf(cause)) }, { cause });
   }
   return asPrivateKey(keyObject, format);
 }

@@ -1,5 +1,7 @@
 // The certificates in a file that a CA team hands back: PEM with anything around it, or one DER certificate.
-import { AppError, attempt, isAppError, reasonOf } from "../model/errors.ts";
+import { AppError, attempt, isAppError } from "../model/errors.ts";
+import { reasonOf } from "../model/error-reason.ts";
+import { type ReasonOrText, makeReason } from "../model/reason.ts";
 import { parseCertificate, type Certificate } from "../pki/certificate.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import { parsePem } from "../pki/pem.ts";
@@ -9,7 +11,7 @@ export interface AnswerContent {
   /** By their number among the certificates of the file; null for one that cannot be read. */
   readonly certificates: readonly (Certificate | null)[];
   /** What in it could not be read. */
-  readonly faults: readonly string[];
+  readonly faults: readonly ReasonOrText[];
 }
 
 /** More than any bundle of answers and intermediates; the rest of a larger file is not looked at, and said so. */
@@ -36,7 +38,10 @@ function hasCertificate({ certificates }: AnswerContent): boolean {
 /** A picture or a note beside the answers is no fault. */
 function closedAnswer(form: ClosedForm): AnswerContent {
   const isNote = form === "image" || form === "pdf" || form === "binary";
-  return { certificates: [], faults: isNote ? [] : [`packed (${form}): unpack it into the folder`] };
+  return {
+    certificates: [],
+    faults: isNote ? [] : [makeReason("packed ({}): unpack it into the folder", form)],
+  };
 }
 
 function certificatesIn(bytes: Uint8Array): AnswerContent {
@@ -50,11 +55,11 @@ function certificatesIn(bytes: Uint8Array): AnswerContent {
   return {
     certificates: parsed.map(({ result }) => (isAppError(result) ? null : result)),
     faults: [
-      ...faults.map(({ kind, line }) => `${kind} (line ${line})`),
+      ...faults.map(({ kind, line }) => makeReason("{} (line {})", kind, line)),
       ...parsed.flatMap(({ block, result }) =>
-        isAppError(result) ? [`certificate at line ${block.line}: ${reasonOf(result)}`] : [],
+        isAppError(result) ? [makeReason("certificate at line {}: {}", block.line, reasonOf(result))] : [],
       ),
-      ...(all.length > maxCertificates ? [`more than ${maxCertificates} certificates`] : []),
+      ...(all.length > maxCertificates ? [makeReason("more than {} certificates", maxCertificates)] : []),
       ...(blocks.some(({ label }) => /^PKCS ?#?7$|^CMS$/.test(label))
         ? ["PKCS#7; convert it: openssl pkcs7 -print_certs -in FILE -out FILE.pem"]
         : []),

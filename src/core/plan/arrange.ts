@@ -15,6 +15,7 @@ import type { BounceStep, GateMember, GateStep, PlanCluster } from "../model/liv
 import type { Phase, PhaseId, Step } from "../model/plan.ts";
 import type { MemberReading, OutsideMember } from "../model/quorum.ts";
 import type { BatchSize, MinReady } from "../model/readiness.ts";
+import type { ReasonOrText } from "../model/reason.ts";
 import { type Facts, isSlotRefused } from "../policy/facts.ts";
 import { quorumLack, quorumOf } from "../policy/quorum.ts";
 import { heldBack, isHeld } from "./held-back.ts";
@@ -48,7 +49,7 @@ export interface ManyPart {
   /** Nodes that could not be read. */
   readonly unreachable: readonly {
     readonly node: NodeName;
-    readonly reason: string;
+    readonly reason: ReasonOrText;
     readonly error?: CodedError;
   }[];
   /** True when the operator does without them. */

@@ -2,7 +2,7 @@
 import { parseAddress } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import type { IssueStep, MakingStep } from "../model/making-step.ts";
 import { parseCertificate, type Certificate } from "../pki/certificate.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
@@ -24,6 +24,10 @@ export function findAuthority(
   const blocks = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE");
   const found = blocks.find(({ der }) => sha256Hex(der) === step.authoritySha256);
   if (found) return parseCertificate(found.der);
-  const reason: Reason = `authority ${step.authority} no longer has the certificate with serial ${step.authoritySerialHex}`;
+  const reason: Reason = makeReason(
+    "authority {} no longer has the certificate with serial {}",
+    step.authority,
+    step.authoritySerialHex,
+  );
   throw new AppError("step-failed", { step: step.id, reason });
 }

@@ -1,6 +1,7 @@
 // The digest of a plan: what an operator approves and what the engine checks again.
 import { sha256Hex } from "../pki/fingerprints.ts";
 import type { Plan } from "../model/plan.ts";
+import { isComposedReason } from "../model/reason.ts";
 
 /** These fields are the same in memory and in a plan file. */
 type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
@@ -35,7 +36,7 @@ function digestOf(covered: Readonly<Record<string, unknown>>): string {
 /** JSON without white space and with the keys of every object in the order of their code units. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => canonicalJson(item ?? null)).join(",")}]`;
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
+  if (typeof value !== "object" || value === null || isComposedReason(value)) return JSON.stringify(value);
   const fields = Object.entries(value)
     .filter(([, field]) => field !== undefined)
     .sort(([a], [b]) => (a < b ? -1 : 1))

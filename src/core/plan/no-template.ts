@@ -1,5 +1,5 @@
 // Certificates that must not become the template of their successor: a renewal would repeat what is wrong with them, signed anew.
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { formatAddress } from "../model/address.ts";
 import { isAppError, attempt } from "../model/errors.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -14,7 +14,7 @@ export function noTemplate(facts: Facts, slot: SlotFacts, stored: CertificateFac
   if (basicConstraints(stored.leaf)?.isCa === true && correction?.anew === undefined)
     return "it is a certificate authority's certificate";
   if (correction?.subject !== undefined && isNameless(facts, slot))
-    return `it is the certificate of ${correction.subject.from}`;
+    return makeReason("it is the certificate of {}", correction.subject.from);
   return keyInTheWay(slot);
 }
 
@@ -37,11 +37,13 @@ function isNameless(facts: Facts, { slot }: SlotFacts): boolean {
 
 /** A new certificate needs its key's place: one that can be looked at, and that is ours to fill. */
 function keyInTheWay({ slot, key }: SlotFacts): Reason | null {
-  if (key.state === "unreadable") return `its key ${key.address.path} cannot be read: ${key.reason}`;
+  if (key.state === "unreadable")
+    return makeReason("its key {} cannot be read: {}", key.address.path, key.reason);
   if (key.state === "missing" && key.danglingLink !== null) {
-    return `its key ${key.address.path} is a link to ${key.danglingLink}, which is not there`;
+    return makeReason("its key {} is a link to {}, which is not there", key.address.path, key.danglingLink);
   }
-  if (key.state === "broken" && key.fault === "not-a-key") return `${key.address.path} holds ${key.reason}`;
+  if (key.state === "broken" && key.fault === "not-a-key")
+    return makeReason("{} holds {}", key.address.path, key.reason);
   const { holder } = slot;
   if (key.state === "missing" && (holder.form === "kubeconfig" || holder.key === null))
     return "no private key stands beside it";

@@ -16,6 +16,7 @@ import { commonName, parseName } from "../pki/names.ts";
 import { verifyChain, type ChainResult } from "../pki/verify.ts";
 import { withCorrection } from "./corrected.ts";
 import { isExpired, isNotYetValid } from "../model/validity.ts";
+import { type ReasonOrText, makeReason } from "../model/reason.ts";
 
 /** A file that was handed back. */
 export interface AnswerFile {
@@ -34,7 +35,7 @@ export interface PendingFacts {
 export interface Answers {
   readonly files: readonly AnswerFile[];
   /** What could not be read among the answers: told, and otherwise left alone. */
-  readonly unreadable: readonly { readonly address: string; readonly reason: string }[];
+  readonly unreadable: readonly { readonly address: string; readonly reason: ReasonOrText }[];
   readonly pending: readonly PendingFacts[];
   /** Requests of other nodes that are kept in the same state directory. */
   readonly elsewhere: readonly { readonly node: NodeName; readonly spkiSha256: string }[];
@@ -379,5 +380,11 @@ function chainRefusals(
   }
   const authority = authorityOf(facts, slot.slot);
   const name = authority === null ? "" : authority.slot.certificate.path;
-  return [{ code: "answer-not-signed", ...answerFor(slot, answer), reason: `${name}: ${result.reason}` }];
+  return [
+    {
+      code: "answer-not-signed",
+      ...answerFor(slot, answer),
+      reason: makeReason("{}: {}", name, result.reason),
+    },
+  ];
 }

@@ -1,6 +1,6 @@
 // What a plan refuses (exit 4): each refusal names what, where and why; `report` adds the way on.
 import { apiFlag } from "../model/profile-ref.ts";
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { formatAddress } from "../model/address.ts";
 import type { Refusal, SlotsAt } from "../model/refusal.ts";
 import type { Decision } from "../model/decision.ts";
@@ -110,7 +110,7 @@ function impossible(facts: Facts, slot: SlotFacts, request: RenewRequest): reado
     const why: Reason =
       hidden === null
         ? "no certificate of this node is its original"
-        : `its original ${hidden.slot.name} cannot be read`;
+        : makeReason("its original {} cannot be read", hidden.slot.name);
     return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: why }];
   }
   const authority = authorityOf(facts, slot.slot);
@@ -213,7 +213,7 @@ function authorityRefusals(
       {
         code: "authority-not-usable",
         ...slotAt(slot.slot, address),
-        reason: `${authority.slot.name}: ${certificate.state}`,
+        reason: makeReason("{}: {}", authority.slot.name, certificate.state),
       },
     ];
   }
@@ -223,7 +223,7 @@ function authorityRefusals(
       {
         code: "authority-not-usable",
         ...slotAt(slot.slot, address),
-        reason: `${authority.slot.name}: ${unable}`,
+        reason: makeReason("{}: {}", authority.slot.name, unable),
       },
     ];
   if (isExpired(signing, facts.at)) {
@@ -252,7 +252,7 @@ function authorityRefusals(
       {
         code: "authority-not-usable",
         ...slotAt(slot.slot, keyAt),
-        reason: `${authority.slot.name} key: ${key.state}`,
+        reason: makeReason("{} key: {}", authority.slot.name, key.state),
       },
     ];
   }
@@ -308,7 +308,7 @@ export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewR
         {
           code: "key-not-usable",
           ...slotAt(slot.slot, key),
-          reason: `${other.slot.name} uses the same key; keep it: --keep-key`,
+          reason: makeReason("{} uses the same key; keep it: --keep-key", other.slot.name),
         },
       ]
     : [];

@@ -4,7 +4,7 @@ import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import { requestedExtensions } from "../pki/renew-extensions.ts";
 import type { Certificate } from "../pki/certificate.ts";
-import type { Reason } from "../model/reasons.ts";
+import type { Reason } from "../model/reason.ts";
 import { formatKeySpec, keySpecOfSpki, parseKeySpec } from "../pki/keys.ts";
 import { authorityOf, isExternallyManaged, type Facts, type SlotFacts } from "../policy/facts.ts";
 import { withSoundStrings } from "../pki/names.ts";

@@ -10,7 +10,7 @@ import { loopbackReasons } from "./loopback.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
 import { type Outcome } from "./still-expired.ts";
 import { trustToCorrect } from "./trust.ts";
-import { hasReason } from "../model/decode-reason.ts";
+import { hasReason } from "../model/reason.ts";
 
 /** One decision per process, in the order of restarts. `isGated`: a member of etcd is stopped only where the others can do without it. */
 export function decideRestarts(outcome: Outcome, isGated = false): readonly RestartDecision[] {

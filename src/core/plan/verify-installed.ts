@@ -1,6 +1,6 @@
 // Verifies what was installed: the answer leads to the authority on the disk, through the intermediates stored behind it.
 import { AppError } from "../model/errors.ts";
-import type { Reason } from "../model/reasons.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import type { Content } from "../model/plan.ts";
 import type { InstallStep } from "../model/making-step.ts";
 import { parseCertificate, type Certificate } from "../pki/certificate.ts";
@@ -32,7 +32,8 @@ export function verifyInstalled(
       atMs: certificate.notBefore,
       ignoreTime: true,
     });
-    if (!result.ok) throw failed(step, `the authority on the disk did not sign it (${result.reason})`);
+    if (!result.ok)
+      throw failed(step, makeReason("the authority on the disk did not sign it ({})", result.reason));
   }
 }
 
@@ -53,7 +54,7 @@ export function verifyIdentityKept(step: InstallStep, old: Certificate, installe
   const lost = lostOfOld(old, step.correction, installed);
   if (lost.subject !== null) throw failed(step, "the subject differs from the old one");
   const missing = [...lost.sans, ...lost.usages, ...lost.keyUsages];
-  if (missing.length > 0) throw failed(step, `a name is lost: ${missing.join(", ")}`);
+  if (missing.length > 0) throw failed(step, makeReason("a name is lost: {}", missing.join(", ")));
 }
 
 function failed({ slot }: InstallStep, reason: Reason): AppError<"proof-failed"> {

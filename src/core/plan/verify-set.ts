@@ -1,5 +1,6 @@
 // Verifies the objects of a plan as one set: before they go live, and again as they lie on the disk afterwards.
-import type { Reason } from "../model/reasons.ts";
+import { reasonOf } from "../model/error-reason.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { equalBytes } from "../pki/der.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { extendedKeyUsages, type SanEntry, subjectAltNames } from "../pki/extensions.ts";
@@ -8,7 +9,7 @@ import { readPublicHalf } from "../pki/public-half.ts";
 import { subjectOf } from "../pki/issue-anew.ts";
 import { isSignedBy, keyMatches } from "../pki/verify.ts";
 import { parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
-import { AppError, reasonOf } from "../model/errors.ts";
+import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { IssueStep, MakingStep, TakeStep } from "../model/making-step.ts";
 import type { Plan, StageStep } from "../model/plan.ts";
@@ -68,7 +69,7 @@ function verifyAnchors({ objects, issued }: SetToVerify, { object, content }: St
     const own = found.filter((anchor) => anchor.slot === slot);
     const wanted = issued.get(slot)?.certificateSha256;
     if (own.length === 0 || own.some(({ certificate }) => sha256Hex(certificate.der) !== wanted))
-      throw failed(object, `it does not hold the new certificate of ${slot}`);
+      throw failed(object, makeReason("it does not hold the new certificate of {}", slot));
   }
 }
 
@@ -207,7 +208,8 @@ function verifyNothingLost(
   const lost = subjectAltNames(old).filter(
     (name) => !isMeant(name) && !names.some(({ der }) => equalBytes(name.der, der)),
   );
-  if (lost.length > 0) throw failed(slot, `a name is lost: ${lost.map(({ value }) => value).join(", ")}`);
+  if (lost.length > 0)
+    throw failed(slot, makeReason("a name is lost: {}", lost.map(({ value }) => value).join(", ")));
   const before = extendedKeyUsages(old)?.usages;
   const wanted = correction.usages ?? before;
   const usages = extendedKeyUsages(renewed)?.usages ?? [];

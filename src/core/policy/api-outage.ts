@@ -31,7 +31,7 @@ export function mayExplainOutage(findings: readonly AnyFinding[]): boolean {
 
 /** True if etcd has raised its alarm for a full database. */
 export function isEtcdFull({ code, params }: AnyFinding): boolean {
-  return code === "etcd-unwell" && params.detail.startsWith("NOSPACE");
+  return code === "etcd-unwell" && String(params.detail).startsWith("NOSPACE");
 }
 
 export function presentsExpired(served: ServedFacts | null, { at }: Facts): boolean {

@@ -33,7 +33,7 @@ export function checkAuthority(
         ? [
             report("file-truncated", "critical", {
               path,
-              bytes: Number.parseInt(stored.reason, 10) || 0,
+              bytes: stored.bytes,
               ...(workerFlag(facts, slot.node).isWorker && {
                 repair: { code: "copy-from-control-plane", files: [path] },
               }),
@@ -102,7 +102,7 @@ function authorityKey(authority: AuthorityFacts): readonly AnyFinding[] {
   if (key.state === "broken") {
     if (key.fault === "encrypted") return [report("key-encrypted", "warning", { path, format: key.reason })];
     return key.fault === "truncated"
-      ? [report("file-truncated", "critical", { path, bytes: Number.parseInt(key.reason, 10) || 0 })]
+      ? [report("file-truncated", "critical", { path, bytes: key.bytes })]
       : [report("key-broken", "critical", { path, reason: key.reason })];
   }
   if (key.state === "missing") {

@@ -104,7 +104,7 @@ function halfFindings(slot: KeyPairFacts["slot"], half: Stored<unknown>): readon
   }
   if (half.fault === "encrypted") return [report("key-encrypted", "warning", { path, format: half.reason })];
   return half.fault === "truncated"
-    ? [report("file-truncated", "critical", { path, bytes: Number.parseInt(half.reason, 10) || 0 })]
+    ? [report("file-truncated", "critical", { path, bytes: half.bytes })]
     : [report("key-broken", "critical", { path, reason: half.reason })];
 }
 

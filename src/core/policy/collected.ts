@@ -2,6 +2,7 @@
 import { parseRunning } from "../kubeconfig/running-commands.ts";
 import { AppError } from "../model/errors.ts";
 import type { RunningCommand } from "../model/processes.ts";
+import type { ReasonOrText } from "../model/reason.ts";
 import { type CollectedSection, parseCollectedText } from "./collected-text.ts";
 
 export type CollectedFile =
@@ -21,14 +22,14 @@ export type CollectedFile =
       readonly hasContent: boolean;
     }
   | { readonly state: "absent"; readonly path: string; readonly danglingLink: string | null }
-  | { readonly state: "unreadable"; readonly path: string; readonly reason: string }
+  | { readonly state: "unreadable"; readonly path: string; readonly reason: ReasonOrText }
   | { readonly state: "irregular"; readonly path: string; readonly type: string }
   | { readonly state: "large"; readonly path: string; readonly size: number };
 
 export type CollectedFolder =
   | { readonly state: "found"; readonly names: readonly string[] }
   | { readonly state: "absent" }
-  | { readonly state: "unreadable"; readonly reason: string };
+  | { readonly state: "unreadable"; readonly reason: ReasonOrText };
 
 export interface Collected {
   /** What the node's own clock said, ms since the epoch. */

@@ -17,6 +17,7 @@ import type { Certificate } from "../pki/certificate.ts";
 import type { KeySpec } from "../pki/keys.ts";
 import { equalBytes } from "../pki/der.ts";
 import type { HardLinks, Permissions } from "../model/file-record.ts";
+import type { Reason, ReasonOrText } from "../model/reason.ts";
 
 /** One object as it was read; key by formatAddress of the object. */
 export type ObjectReading =
@@ -28,7 +29,7 @@ export type ObjectReading =
       readonly isKeyFree?: true;
     }
   | { readonly state: "absent"; readonly address: Address; readonly danglingLink: string | null }
-  | { readonly state: "unreadable"; readonly address: Address; readonly reason: string };
+  | { readonly state: "unreadable"; readonly address: Address; readonly reason: ReasonOrText };
 
 export type Readings = ReadonlyMap<string, ObjectReading>;
 
@@ -50,11 +51,26 @@ export interface ObjectFacts {
 export type Stored<T> =
   | { readonly state: "present"; readonly value: T }
   | { readonly state: "missing"; readonly address: Address; readonly danglingLink: string | null }
-  | { readonly state: "unreadable"; readonly address: Address; readonly reason: string }
+  | { readonly state: "unreadable"; readonly address: Address; readonly reason: ReasonOrText }
   | {
       readonly state: "broken";
       readonly address: Address;
-      readonly fault: "truncated" | "certificate" | "key" | "not-a-key" | "kubeconfig" | "encrypted";
+      readonly fault: "certificate" | "key" | "not-a-key" | "kubeconfig";
+      readonly reason: Reason;
+    }
+  /** `bytes` is 0 if the size is unknown. */
+  | {
+      readonly state: "broken";
+      readonly address: Address;
+      readonly fault: "truncated";
+      readonly reason: Reason;
+      readonly bytes: number;
+    }
+  /** `reason` is the format of the key. */
+  | {
+      readonly state: "broken";
+      readonly address: Address;
+      readonly fault: "encrypted";
       readonly reason: string;
     };
 

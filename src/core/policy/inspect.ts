@@ -1,7 +1,8 @@
 // `inspect`: everything in one file, with its position. Pure; damage is an item of the answer, never an exception.
-import { type AppError, attempt, isAppError, reasonOf } from "../model/errors.ts";
+import { type AppError, attempt, isAppError } from "../model/errors.ts";
 import type { InspectResult, InspectedItem } from "../model/inspect.ts";
-import type { Reason } from "../model/reasons.ts";
+import { reasonOf } from "../model/error-reason.ts";
+import type { Reason } from "../model/reason.ts";
 import { type Kubeconfig, parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import {

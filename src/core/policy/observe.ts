@@ -1,7 +1,8 @@
 // Bytes read -> facts. Pure: what could not be read or parsed becomes a state, never an exception.
-import type { Reason } from "../model/reasons.ts";
+import { reasonOf } from "../model/error-reason.ts";
+import { type Reason, makeReason } from "../model/reason.ts";
 import { type Address, fileAddress, formatAddress } from "../model/address.ts";
-import { AppError, assertNever, attempt, isAppError, reasonOf } from "../model/errors.ts";
+import { AppError, assertNever, attempt, isAppError } from "../model/errors.ts";
 import type { AuthoritySlot, CertificateSlot, Inventory, KeyPairSlot } from "../model/inventory.ts";
 import { hasJsonField } from "../kubeconfig/json-fields.ts";
 import { type Kubeconfig, type KubeconfigSource, parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
@@ -189,9 +190,7 @@ function readPublicKeys(address: Address, bytes: Uint8Array): Stored<readonly Ui
   const all = [...found, ...certificates, ...(key?.state === "present" ? [key.value.spkiDer] : [])];
   if (all.length > 0) return { state: "present", value: all };
   const isTruncated = isBlank(bytes) || faults.some(({ kind }) => kind === "truncated");
-  return isTruncated
-    ? broken(address, "truncated", `${bytes.length} bytes`)
-    : broken(address, "key", "no public key in the file");
+  return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", "no public key in the file");
 }
 
 /** Every certificate among PEM blocks, skipping what does not parse: for trust bundles, where each stands alone. */
@@ -213,7 +212,7 @@ function readCertificates(
   const blocks = pem.blocks.filter((block) => block.label === "CERTIFICATE");
   const truncated = pem.faults.find((fault) => fault.kind === "truncated");
   if (blocks.length === 0) {
-    if (isBlank(bytes) || truncated) return broken(address, "truncated", `${bytes.length} bytes`);
+    if (isBlank(bytes) || truncated) return truncatedFile(address, bytes);
     return broken(
       address,
       "certificate",
@@ -226,7 +225,11 @@ function readCertificates(
   if (failed >= 0) {
     const error = parsed[failed];
     const reason = error instanceof AppError ? reasonOf(error) : "";
-    return broken(address, "certificate", `certificate at line ${blocks[failed]?.line ?? 0}: ${reason}`);
+    return broken(
+      address,
+      "certificate",
+      makeReason("certificate at line {}: {}", blocks[failed]?.line ?? 0, reason),
+    );
   }
   const certificates = parsed.filter((result): result is Certificate => !(result instanceof AppError));
   return { state: "present", value: chooseLeaf(certificates, key, truncated?.line ?? null) };
@@ -276,7 +279,7 @@ function readCollectedKey(address: Address, bytes: Uint8Array): Stored<KeyFacts>
     case "encrypted":
       return { state: "broken", address, fault: "encrypted", reason: key.format };
     case "truncated":
-      return broken(address, "truncated", "truncated");
+      return { state: "broken", address, fault: "truncated", reason: "truncated", bytes: 0 };
     case "broken":
       return broken(address, "key", "openssl could not read it");
     case "unread":
@@ -296,12 +299,8 @@ function readKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
     const isTruncated = isBlank(bytes) || faults.some((fault) => fault.kind === "truncated");
     const labels = blocks.map(({ label }) => label);
     if (!isTruncated && labels.length > 0 && !labels.some((label) => label.endsWith("PRIVATE KEY")))
-      return broken(address, "not-a-key", `no private key but ${labels[0]}`);
-    return broken(
-      address,
-      isTruncated ? "truncated" : "key",
-      isTruncated ? `${bytes.length} bytes` : reasonOf(result),
-    );
+      return broken(address, "not-a-key", makeReason("no private key but {}", labels[0] ?? ""));
+    return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", reasonOf(result));
   }
   // What we can read and Kubernetes cannot: tls.LoadX509KeyPair and client-go take PEM only.
   if (isHiddenByBom(pem)) return broken(address, "key", hiddenByBom);
@@ -311,11 +310,11 @@ function readKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
 }
 
 function readKubeconfig(address: Address, bytes: Uint8Array): Stored<Kubeconfig> {
-  if (isBlank(bytes)) return broken(address, "truncated", `${bytes.length} bytes`);
+  if (isBlank(bytes)) return truncatedFile(address, bytes);
   const result = attempt(() => parseKubeconfig(bytes));
   if (!(result instanceof AppError)) return { state: "present", value: result };
   return endsInEmbeddedData(bytes)
-    ? broken(address, "truncated", `${bytes.length} bytes`)
+    ? truncatedFile(address, bytes)
     : broken(address, "kubeconfig", reasonOf(result));
 }
 
@@ -359,9 +358,19 @@ function missing(address: Address): Stored<never> {
   return { state: "missing", address, danglingLink: null };
 }
 
+function truncatedFile(address: Address, { length }: Uint8Array): Stored<never> {
+  return {
+    state: "broken",
+    address,
+    fault: "truncated",
+    reason: makeReason("{} bytes", length),
+    bytes: length,
+  };
+}
+
 function broken(
   address: Address,
-  fault: "truncated" | "certificate" | "key" | "not-a-key" | "kubeconfig" | "encrypted",
+  fault: "certificate" | "key" | "not-a-key" | "kubeconfig",
   reason: Reason,
 ): Stored<never> {
   return { state: "broken", address, fault, reason };

@@ -55,7 +55,7 @@ function brokenFinding(
     case "truncated":
       return report("file-truncated", "critical", {
         path,
-        bytes: Number.parseInt(stored.reason, 10) || 0,
+        bytes: stored.bytes,
         ...(isRenewable && { isRenewable }),
       });
     case "kubeconfig":

@@ -1,7 +1,7 @@
 // Damaged certificate files that hold nothing worth keeping. Pure.
 import type { TruncationRepair } from "../model/finding.ts";
 import { isIssued } from "../model/inventory.ts";
-import type { Reason } from "../model/reasons.ts";
+import { isSameReason, makeReason } from "../model/reason.ts";
 import { type Facts, type SlotFacts, workerFlag } from "./facts.ts";
 import { isKubeletServer } from "./kubelet-serving.ts";
 
@@ -18,8 +18,10 @@ export function isTruncatedLeaf({ slot, certificate, cluster }: SlotFacts): bool
 
 /** Returns true if a directory has taken the place of the slot's file. A container runtime creates one when a file that a pod mounts is missing. */
 export function isReplacedByDirectory({ slot, certificate }: SlotFacts): boolean {
-  const directory: Reason = "not a regular file but a directory";
-  return certificate.state === "unreadable" && certificate.reason === directory && isRecreatable(slot);
+  const directory = makeReason("not a regular file but a {}", "directory");
+  return (
+    certificate.state === "unreadable" && isSameReason(certificate.reason, directory) && isRecreatable(slot)
+  );
 }
 
 /** Returns how to replace a truncated certificate that `renew` cannot recreate, or null if the usual advice applies. */

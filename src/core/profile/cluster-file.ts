@@ -2,7 +2,8 @@
 import { isProfilePath } from "./is-profile-path.ts";
 import type { ApiReach, Cluster, ClusterFault, ClusterNode, NodeRole } from "../model/cluster.ts";
 import { tryParseDuration } from "../model/duration.ts";
-import { AppError, attempt, isAppError, reasonOf } from "../model/errors.ts";
+import { AppError, attempt, isAppError } from "../model/errors.ts";
+import { reasonWithoutLine } from "../model/error-reason.ts";
 import { parseYaml } from "../kubeconfig/yaml-source.ts";
 import type { YamlMap, YamlNode } from "../kubeconfig/yaml-tree.ts";
 import { type ClusterReader, clusterReader, folderOf } from "./cluster-reader.ts";
@@ -51,7 +52,7 @@ export function readRoot(text: string, reader: ClusterReader): YamlMap | null {
       at: "",
       fault: "not-yaml",
       value: "",
-      detail: reasonOf(documents).replace(/ \(line \d+\)$/, ""),
+      detail: reasonWithoutLine(documents),
     });
     return null;
   }

@@ -1,5 +1,6 @@
 // Typed fields of cluster.yaml: what does not fit becomes a fault with its line, and reading goes on, so that all faults are told at once.
 import type { ClusterFault, ClusterFaultCode } from "../model/cluster.ts";
+import type { ReasonOrText } from "../model/reason.ts";
 import { tryParseIpAddress } from "../pki/ip-address.ts";
 import {
   type YamlList,
@@ -12,7 +13,7 @@ import {
 
 interface Said {
   readonly value?: string;
-  readonly detail?: string;
+  readonly detail?: ReasonOrText;
 }
 
 /** Every method that finds a fault notes it and answers null. `at` is the address of the mapping that holds the key. */

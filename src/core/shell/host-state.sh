@@ -4,8 +4,8 @@
 
 # A folder as such, no link to one.
 refuse_link() {
-  [ ! -L "$1" ] || answer state-unsafe "$1" "link to $(readlink "$1")"
-  [ -d "$1" ] || [ ! -e "$1" ] || answer state-unsafe "$1" 'not a directory'
+  [ ! -L "$1" ] || answer state-link "$1" "$(readlink "$1")"
+  [ -d "$1" ] || [ ! -e "$1" ] || answer state-not-directory "$1"
 }
 
 # Once, by the shell that begins the tasks: mine is the owner and mode of the directory, when all above it is safe.

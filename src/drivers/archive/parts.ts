@@ -4,6 +4,7 @@ import { type BigIntStats, constants } from "node:fs";
 import { lstat, open, readdir } from "node:fs/promises";
 import { join, posix } from "node:path";
 import { AppError, assertNever } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { ArchivePart, ArchiveRequest } from "../../engine/ports/archives.ts";
 import { errnoOf } from "../shared/directory-handles.ts";
 import { tarEnd, type TarEntry, tarHeader, tarPadding } from "./tar.ts";
@@ -157,7 +158,7 @@ async function* contentOf(
   const { sha256 } = content;
   if (count === sizeBytes && (sha256 === null || found === sha256)) return;
   const address = content.form === "file" ? content.file : path;
-  const expected = sha256 ?? `${sizeBytes} bytes`;
+  const expected = sha256 ?? makeReason("{} bytes", sizeBytes);
   throw new AppError("store-mismatch", { address, expected, found });
 }
 

@@ -1,9 +1,11 @@
 // Command lines of a control plane's processes, wherever they are written down: static pods, units of systemd, files of arguments as snaps have
 // them, containers of docker, and what runs without any of these. Nothing is judged here; which files they name is told by processes.ts.
 import { posix } from "node:path";
-import { isAppError, reasonOf } from "../../core/model/errors.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Component, RunBy, RunningCommand } from "../../core/model/processes.ts";
+import { reasonOf } from "../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import { mountedPath, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import { baseName, programIn } from "../../core/kubeconfig/program.ts";
 import type { Environment } from "../../core/kubeconfig/service-unit.ts";
@@ -36,7 +38,7 @@ export interface UnclearCommand {
   readonly name: string;
   readonly component: Component;
   readonly path: string;
-  readonly reason: string;
+  readonly reason: ReasonOrText;
 }
 
 export interface FoundCommands {

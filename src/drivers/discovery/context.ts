@@ -1,8 +1,9 @@
 // What the discovery functions share: the profile with its parameters, the node's static pods, the notes taken on the way.
 import { posix } from "node:path";
-import type { Reason } from "../../core/model/reasons.ts";
+import { reasonOf } from "../../core/model/error-reason.ts";
+import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { fileAddress } from "../../core/model/address.ts";
-import { attempt, isAppError, reasonOf } from "../../core/model/errors.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { DiscoveryNote, Origin } from "../../core/model/inventory.ts";
 import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
 import { programIn } from "../../core/kubeconfig/program.ts";
@@ -119,7 +120,7 @@ export async function readPods(
     if (reading.state === "unreadable")
       notes.push({ code: "manifest-unreadable", address, detail: reading.reason });
     if (reading.state === "absent" && reading.danglingLink !== null) {
-      const detail = `a link to ${reading.danglingLink}, which is not there`;
+      const detail = makeReason("a link to {}, which is not there", reading.danglingLink);
       notes.push({ code: "manifest-unreadable", address, detail });
     }
     // Another workload with such a process may be that of another control plane.
@@ -208,12 +209,12 @@ export function isPodOf(pod: StaticPod, component: string): boolean {
 function lackOf(pod: StaticPod): Reason | null {
   for (const [index, { command, image, name }] of pod.containers.entries()) {
     const at = `spec.containers[${index}]`;
-    if (command.length === 0) return `${at} has no command`;
-    if (image === "") return `${at} has no image`;
-    if (name === "") return `${at} has no name`;
+    if (command.length === 0) return makeReason("{} has no command", at);
+    if (image === "") return makeReason("{} has no image", at);
+    if (name === "") return makeReason("{} has no name", at);
   }
   const unknown = pod.unknownVolumes[0];
-  return unknown === undefined ? null : `there is no volume ${unknown}`;
+  return unknown === undefined ? null : makeReason("there is no volume {}", unknown);
 }
 
 /** `started` is null without such a unit, and for one whose etcd has no certificates; the note says why it is not known which it has. */
@@ -263,11 +264,12 @@ const paths = new Set<string>([...pairs.flat(), "trusted-ca-file", "peer-trusted
 function plainPaths(settings: EtcdSettings, folder: string): ReadonlyMap<string, string> {
   for (const [certificate, key] of pairs)
     if (settings.has(certificate) && !settings.has(key))
-      throw malformed(`there is no ${key} beside ${certificate}`);
+      throw malformed(makeReason("there is no {} beside {}", key, certificate));
   return new Map(
     [...settings].map(([flag, { value, field }]) => {
       if (!paths.has(flag)) return [flag, value];
-      if (/%[A-Za-z]|[$`]/.test(value)) throw malformed(`only systemd knows what ${field} is: ${value}`);
+      if (/%[A-Za-z]|[$`]/.test(value))
+        throw malformed(makeReason("only systemd knows what {} is: {}", field, value));
       return [flag, posix.resolve(folder, value)];
     }),
   );

@@ -1,7 +1,7 @@
 // Discovery of kubeconfigs: the profile's own, the copies in people's homes, and strangers beside them.
 import { posix } from "node:path";
 import { fileAddress } from "../../core/model/address.ts";
-import { attempt, isAppError, reasonOf } from "../../core/model/errors.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, Holder, Management, Origin } from "../../core/model/inventory.ts";
 import {
   type Kubeconfig,
@@ -20,7 +20,8 @@ import { certificatesOf } from "./issuer-here.ts";
 import { anything, orAny } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
 import { ownSetFirst } from "./recreate-roles.ts";
-import { hasReason } from "../../core/model/decode-reason.ts";
+import { reasonOf } from "../../core/model/error-reason.ts";
+import { hasReason } from "../../core/model/reason.ts";
 
 export interface FoundKubeconfigs {
   readonly slots: readonly CertificateSlot[];

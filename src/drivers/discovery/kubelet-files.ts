@@ -1,8 +1,9 @@
 // Discovery functions of the kubelet: what its configuration and flags say, where its own certificates are.
 import { posix } from "node:path";
 import { fileAddress } from "../../core/model/address.ts";
-import { attempt, isAppError, reasonOf } from "../../core/model/errors.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, DiscoveryNote } from "../../core/model/inventory.ts";
+import { reasonOf } from "../../core/model/error-reason.ts";
 import {
   type KubeletConfig,
   parseKubeletConfig,

@@ -1,6 +1,7 @@
 // Log files that the operator named, as a stream: pipes and files of any size, a piece in memory at a time.
 import { createReadStream } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
+import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { errnoOf } from "../shared/directory-handles.ts";
 
 /** Throws `input-unreadable` with the system's reason; an abort passes through as its own reason. */
@@ -21,7 +22,7 @@ export async function* readLogFile(path: string, signal: AbortSignal): AsyncGene
   }
 }
 
-const reasons: Readonly<Record<string, string>> = {
+const reasons: Readonly<Record<string, Reason>> = {
   ENOENT: "there is no such file",
-  EISDIR: "not a regular file but a directory",
+  EISDIR: makeReason("not a regular file but a {}", "directory"),
 };

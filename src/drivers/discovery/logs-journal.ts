@@ -1,6 +1,7 @@
 // The journal of the units that matter, asked from journalctl with a deadline; for the live node only.
 import { spawn } from "node:child_process";
 import { servers } from "../../core/policy/consumers.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 
 export interface JournalOptions {
   readonly signal: AbortSignal;
@@ -13,7 +14,7 @@ export interface JournalOptions {
 
 export type JournalText =
   | { readonly state: "read"; readonly text: string }
-  | { readonly state: "unread"; readonly reason: string };
+  | { readonly state: "unread"; readonly reason: ReasonOrText };
 
 const mostLines = 4000;
 const mostBytes = 2 * 1024 * 1024;

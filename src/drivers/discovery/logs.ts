@@ -2,6 +2,7 @@
 // INPUTS: /var/log/pods, /var/log/containers, docker's folders, /var/log/messages, /var/log/syslog. OUTPUTS: none.
 import { closeSync, fstatSync, readSync, readdirSync, type Stats } from "node:fs";
 import { isAppError } from "../../core/model/errors.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import { childPath, errnoOf, openForReading } from "../shared/directory-handles.ts";
 import { type Place, type Root, locate, locateDirectory, openRoot } from "../shared/node-walk.ts";
 
@@ -20,7 +21,7 @@ export interface LogPiece {
 export interface UnreadLog {
   readonly state: "unread";
   readonly source: string;
-  readonly reason: string;
+  readonly reason: ReasonOrText;
 }
 
 interface Candidate {

@@ -1,4 +1,5 @@
 // Paths with a `*` in components, as profiles write them: `/home/*/.kube/config`, `/etc/kubernetes/*.conf`.
+import type { DiscoveryNote } from "../../core/model/inventory.ts";
 import { fileAddress } from "../../core/model/address.ts";
 import { escapeForeignBytes, hasForeignBytes } from "../../core/model/foreign-bytes.ts";
 import { type Looking, pathIn } from "./context.ts";
@@ -27,7 +28,11 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
   const listed = await discovery.view.list(directory);
   if (listed === null) return [];
   if ("unreadable" in listed) {
-    noteOnce(discovery, "home-unreadable", { path: directory, detail: listed.unreadable });
+    noteOnce(discovery, {
+      code: "home-unreadable",
+      address: fileAddress(discovery.view.node, directory),
+      detail: listed.unreadable,
+    });
     return [];
   }
   const [before = "", after = ""] = (components[index] ?? "").split("*");
@@ -48,15 +53,15 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
 /** Such a file is never opened: its name as text leads nowhere, or to another file. */
 function noteName(discovery: Looking, path: string): void {
   const shown = escapeForeignBytes(path);
-  noteOnce(discovery, "name-not-utf8", { path: shown, detail: shown });
+  noteOnce(discovery, {
+    code: "name-not-utf8",
+    address: fileAddress(discovery.view.node, shown),
+    detail: shown,
+  });
 }
 
 /** However many patterns look there. */
-function noteOnce(
-  { notes, view }: Looking,
-  code: "home-unreadable" | "name-not-utf8",
-  { path, detail }: { readonly path: string; readonly detail: string },
-): void {
-  const isKnown = notes.some((note) => note.code === code && note.address.path === path);
-  if (!isKnown) notes.push({ code, address: fileAddress(view.node, path), detail });
+function noteOnce({ notes }: Looking, note: DiscoveryNote): void {
+  const isKnown = notes.some(({ code, address }) => code === note.code && address.path === note.address.path);
+  if (!isKnown) notes.push(note);
 }

@@ -1,8 +1,9 @@
 // Discovery of what the processes of a control plane read: each one's command line, the files of configuration that it names, and every
 // certificate, CA, kubeconfig and key in either. The one reader of flags; slots are made of its answer in named-slots.ts.
 import { posix } from "node:path";
-import { isAppError, reasonOf } from "../../core/model/errors.ts";
-import type { Reason } from "../../core/model/reasons.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import { reasonOf } from "../../core/model/error-reason.ts";
+import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { FileRole, NamedFile, NamingProcess, UnreadName } from "../../core/model/processes.ts";
 import { etcdConfiguration } from "../../core/kubeconfig/etcd-settings.ts";
 import {
@@ -157,7 +158,7 @@ async function settingsBehind(view: NodeView, command: FoundCommand, name: Writt
   const path = placeOf(command, name);
   // Its absence is told where the name itself is located.
   if (path === null) return nothingBehind;
-  const unread = (of: string, reason: string): Behind => ({
+  const unread = (of: string, reason: ReasonOrText): Behind => ({
     settings: [],
     unread: command.component === null ? [] : [{ path: of, source, field, reason }],
   });
@@ -181,7 +182,7 @@ function settingsIn(
   { component }: FoundCommand,
   path: string,
   reading: ObjectReading,
-  unread: (path: string, reason: string) => Behind,
+  unread: (path: string, reason: ReasonOrText) => Behind,
 ): Behind {
   if (reading.state === "absent") return unread(path, "ENOENT");
   if (reading.state === "unreadable") return unread(path, reading.reason);

@@ -1,7 +1,7 @@
 // Whether a node has the files that a profile is recognised by.
 import { recognitionOf, type Recognition } from "../../core/profile/recognition.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { hasReason } from "../../core/model/decode-reason.ts";
+import { hasReason } from "../../core/model/reason.ts";
 
 /**
  * The file that says so: the first of `any`, or of `all`; null when it does not fit. What cannot be read is there; what was not collected tells

@@ -8,7 +8,7 @@ import {
   type ServiceUnit,
 } from "../../core/kubeconfig/service-unit.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { hasReason } from "../../core/model/decode-reason.ts";
+import { hasReason, isSameReason, makeReason } from "../../core/model/reason.ts";
 
 /** Where systemd looks for units, first come first served (systemd.unit(5)). */
 export const unitFolders: readonly string[] = [
@@ -38,7 +38,8 @@ export async function unitPath(view: NodeView, unit: string): Promise<string | n
     // Masked: an empty file, or a link to /dev/null, which a tree of files may not have.
     const isMasked =
       (reading.state === "absent" && reading.danglingLink === "/dev/null") ||
-      (reading.state === "unreadable" && reading.reason.includes("character-device")) ||
+      (reading.state === "unreadable" &&
+        isSameReason(reading.reason, makeReason("not a regular file but a {}", "character-device"))) ||
       (reading.state === "present" && reading.bytes.length === 0);
     return isMasked ? null : path;
   }
@@ -86,7 +87,8 @@ async function dropIns(view: NodeView, unit: string): Promise<readonly string[]>
   for (const [index, names] of listed.entries()) {
     const folder = folders[index] ?? "";
     if (names === null) continue;
-    if ("unreadable" in names) throw malformed(`its file ${folder} cannot be read: ${names.unreadable}`);
+    if ("unreadable" in names)
+      throw malformed(makeReason("its file {} cannot be read: {}", folder, names.unreadable));
     for (const name of names.filter((each) => each.endsWith(".conf") && !byName.has(each)))
       byName.set(name, `${folder}/${name}`);
   }
@@ -119,6 +121,6 @@ async function textOf(view: NodeView, path: string): Promise<string> {
 export async function bytesOf(view: NodeView, path: string): Promise<Uint8Array> {
   const reading = await view.read(path);
   if (reading.state === "present") return reading.bytes;
-  if (reading.state === "absent") throw malformed(`its file ${path} is not there`);
-  throw malformed(`its file ${path} cannot be read: ${reading.reason}`);
+  if (reading.state === "absent") throw malformed(makeReason("its file {} is not there", path));
+  throw malformed(makeReason("its file {} cannot be read: {}", path, reading.reason));
 }

@@ -1,6 +1,7 @@
 // The pods behind APIServices: extensions of the API that read the front-proxy CA, and make a certificate of their own, when they start.
 import type { SweptBackend } from "../../core/model/verification.ts";
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
 import { type AskApi, complaint } from "./api-server.ts";
 
@@ -50,7 +51,7 @@ async function podsBehind(ask: AskApi, service: string): Promise<readonly string
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/endpoints/${encodeURIComponent(name)}`;
   const answer = await ask("GET", path, undefined, answerLimit);
   if (answer.status === 404) return [];
-  if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
   const subsets = arrayOf(objectOf(JSON.parse(answer.body))["subsets"]).map(objectOf);
   const targets = subsets
     .flatMap((subset) => [...arrayOf(subset["addresses"]), ...arrayOf(subset["notReadyAddresses"])])

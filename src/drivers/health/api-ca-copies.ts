@@ -1,6 +1,7 @@
 // Reads where the API holds the cluster CA, and which running pods mount it.
 import type { CaClient, CaCopies, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
 import { type AskApi, complaint } from "./api-server.ts";
 
@@ -40,7 +41,7 @@ export async function readCaCopies(
 async function readClusterInfo(ask: AskApi): Promise<string | null> {
   const response = await ask("GET", clusterInfoPath, undefined, responseLimit);
   if (response.status === 404) return null;
-  if (response.status !== 200) throw new Error(complaint(`GET ${clusterInfoPath}`, response));
+  if (response.status !== 200) throw new ReasonError(complaint(`GET ${clusterInfoPath}`, response));
   const kubeconfig = textOf(objectOf(objectOf(JSON.parse(response.body))["data"])["kubeconfig"]);
   const data = /certificate-authority-data"?:\s*"?([A-Za-z\d+/=]+)/.exec(kubeconfig)?.[1];
   return data === undefined ? null : Buffer.from(data, "base64").toString("utf8");

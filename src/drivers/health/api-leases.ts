@@ -2,6 +2,7 @@
 //
 // From 1.14 on a Lease, before an annotation of an Endpoints object (client-go tools/leaderelection/resourcelock).
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError, type ReasonOrText } from "../../core/model/reason.ts";
 import type { LeaderLease, LeaseRelease, LeasesQuestion } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/dial.ts";
 import { type AskApi, apiClient, complaint } from "./api-server.ts";
@@ -20,7 +21,7 @@ const objectLimit = 2 ** 20;
 export async function leaderLeases(
   { consumers, ...access }: LeasesQuestion & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
-): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: string }> {
+): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }> {
   try {
     const ask = apiClient(access, signal);
     const found = await Promise.all(consumers.map((consumer) => leaseOf(ask, consumer)));
@@ -58,7 +59,7 @@ async function clearHolder(ask: AskApi, { consumer, node, goneBy }: LeaseRelease
   // What client-go writes when a leader steps down (tools/leaderelection, `release`).
   const released = { ...lease, spec: { ...spec, holderIdentity: "", leaseDurationSeconds: 1 } };
   const answer = await ask("PUT", path, released);
-  if (answer.status !== 200) throw new Error(complaint(`PUT ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(complaint(`PUT ${path}`, answer));
   return true;
 }
 
@@ -97,6 +98,6 @@ async function elects(ask: AskApi, consumer: string): Promise<boolean> {
 async function objectAt(ask: AskApi, path: string): Promise<ReturnType<typeof objectOf> | null> {
   const answer = await ask("GET", path, undefined, objectLimit);
   if (answer.status === 404) return null;
-  if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
   return objectOf(JSON.parse(answer.body));
 }

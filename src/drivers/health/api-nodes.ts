@@ -7,6 +7,7 @@ import { type RegisteredNode, registeredNodeFromJson } from "../../core/model/re
 import type { NodesQuestion } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/dial.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
 import { type AskApi, apiClient, complaint } from "./api-server.ts";
 import { failureText } from "./probes.ts";
@@ -16,7 +17,7 @@ const leasesPath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leas
 const proxyMs = 3000;
 const objectLimit = 2 ** 20;
 
-type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: string };
+type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
 
 /** As `ApiServer.nodeReports`. */
 export async function nodeReports(
@@ -30,7 +31,9 @@ export async function nodeReports(
       objectsAt(ask, leasesPath, name),
     ]);
     if (nodes === null)
-      return name === null ? { failure: `GET ${nodesPath} is answered with 404` } : { nodes: [] };
+      return name === null
+        ? { failure: makeReason("{} is answered with {}", `GET ${nodesPath}`, "404") }
+        : { nodes: [] };
     const renewed = new Map(
       (leases ?? []).map((lease) => [nameOf(lease), textOf(objectOf(lease["spec"])["renewTime"])]),
     );
@@ -79,7 +82,7 @@ async function objectsAt(ask: AskApi, path: string, name: string | null): Promis
   const one = name === null ? `${path}?limit=1` : `${path}/${encodeURIComponent(name)}`;
   const answer = await ask("GET", one, undefined, objectLimit);
   if (answer.status === 404) return null;
-  if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
   return name === null ? listObjects(ask, path) : [objectOf(JSON.parse(answer.body))];
 }
 

@@ -1,5 +1,6 @@
 // Lists of the API, page by page.
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError } from "../../core/model/reason.ts";
 import { type AskApi, complaint } from "./api-server.ts";
 
 /** Characters of one answer; a list of pods is some kilobytes each. */
@@ -19,7 +20,7 @@ export async function listObjects(
   for (let page = 0; page < mostPages; page++) {
     const query = `?limit=${pageSize}${selector}${next === "" ? "" : `&continue=${encodeURIComponent(next)}`}`;
     const answer = await ask("GET", path + query, undefined, pageLimit);
-    if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+    if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
     const body = objectOf(JSON.parse(answer.body));
     items.push(...arrayOf(body["items"]).map(objectOf));
     next = textOf(objectOf(body["metadata"])["continue"]);

@@ -5,6 +5,7 @@ import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
 import type { ConnectionOptions } from "node:tls";
 import type { Dial } from "../shared/dial.ts";
 import { type Answer, exchange, failureText, wayTo } from "./probes.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 
 /** For creating and deleting together. */
 const deadlineMs = 10_000;
@@ -56,7 +57,7 @@ export function apiClient(
 
 type Proof = WriteProof & { readonly dial: Dial | undefined };
 
-async function writeFailure(proof: Proof, signal?: AbortSignal): Promise<string | null> {
+async function writeFailure(proof: Proof, signal?: AbortSignal): Promise<ReasonOrText | null> {
   const deadline = AbortSignal.timeout(deadlineMs);
   const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
   try {
@@ -114,7 +115,7 @@ function configMap(name: string): object {
 }
 
 /** `Status` objects say why in `message` (k8s.io/apimachinery/pkg/apis/meta/v1, Status). */
-export function complaint(what: string, { status, body }: Answer): string {
+export function complaint(what: string, { status, body }: Answer): ReasonOrText {
   const message = /"message":\s*"((?:[^"\\]|\\.){0,200})/.exec(body)?.[1] ?? "";
-  return `${what} is answered with ${status}${message === "" ? "" : `: ${message}`}`;
+  return makeReason("{} is answered with {}", what, message === "" ? status : `${status}: ${message}`);
 }

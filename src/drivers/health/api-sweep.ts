@@ -7,6 +7,7 @@ import type { Dial } from "../shared/dial.ts";
 import { backendsOf } from "./api-backends.ts";
 import { metadataOnly, readCaCopies } from "./api-ca-copies.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
 import { type AskApi, apiClient, complaint } from "./api-server.ts";
 import { type Answer, failureText } from "./probes.ts";
@@ -192,7 +193,7 @@ async function readLog(
   const query = `?container=${encodeURIComponent(container)}&timestamps=true&tailLines=${tailLines}&sinceSeconds=${sinceSeconds}&limitBytes=${logLimit}`;
   const answer = await withRetries(() => ask("GET", path + query, undefined, logLimit), signal);
   if (answer.status === 400 || answer.status === 404) return null;
-  if (answer.status !== 200) throw new Error(complaint(`GET ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
   const lines = answer.body.split("\n").filter(isOwnFailure);
   const line = lines.at(-1);
   return line === undefined ? null : { pod, container, node, count: lines.length, ...parseLogLine(line) };

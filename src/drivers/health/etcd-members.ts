@@ -1,6 +1,7 @@
 // The members of etcd's cluster as the node's own member lists them.
-import { isAppError, wordsOf } from "../../core/model/errors.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { Looked } from "../../core/model/verification.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
 import { firstToAnswer } from "./etcd-endpoints.ts";
 import { readDeadlineMs } from "./etcd-member.ts";

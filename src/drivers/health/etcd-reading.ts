@@ -1,6 +1,8 @@
 // What one etcd member says of itself and of the others, in one reading: for gates, which judge it.
-import { isAppError, wordsOf } from "../../core/model/errors.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../core/model/quorum.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Etcd } from "./etcd.ts";
 
 /** Members, status and a linearizable read at the same time; alarms after it, since they go through raft. */
@@ -37,7 +39,7 @@ async function alarmsOf(
 }
 
 /** Why there was no answer, in etcd's own words or the system's; null when there was one. */
-export async function failureOf(ask: () => Promise<unknown>): Promise<string | null> {
+export async function failureOf(ask: () => Promise<unknown>): Promise<ReasonOrText | null> {
   try {
     await ask();
     return null;

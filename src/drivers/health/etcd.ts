@@ -1,5 +1,6 @@
 // One etcd member, asked over gRPC, and over its JSON gateway where gRPC is not let through.
 import { AppError, isAppError, type SnapshotFault } from "../../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/dial.ts";
 import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../shared/grpc.ts";
 import { grpcStatus } from "../shared/grpc-status.ts";
@@ -317,8 +318,10 @@ function startCheck(source: string): SnapshotCheck {
       tail = joined.subarray(hashed);
     },
     finish: () => {
-      if (sizeBytes < boltHeadBytes + trailerBytes) throw damaged(source, "too-short", `${sizeBytes} bytes`);
-      if (!content.digest().equals(tail)) throw damaged(source, "hash-differs", `${sizeBytes} bytes`);
+      if (sizeBytes < boltHeadBytes + trailerBytes)
+        throw damaged(source, "too-short", makeReason("{} bytes", sizeBytes));
+      if (!content.digest().equals(tail))
+        throw damaged(source, "hash-differs", makeReason("{} bytes", sizeBytes));
       const bolt = readBoltHead(head, sizeBytes - trailerBytes);
       if ("fault" in bolt) throw damaged(source, "not-bbolt", bolt.fault);
       return { sizeBytes, sha256: whole.digest("hex"), pageSizeBytes: bolt.pageSizeBytes };
@@ -326,6 +329,6 @@ function startCheck(source: string): SnapshotCheck {
   };
 }
 
-function damaged(source: string, reason: SnapshotFault, detail: string): AppError<"snapshot-damaged"> {
+function damaged(source: string, reason: SnapshotFault, detail: ReasonOrText): AppError<"snapshot-damaged"> {
   return new AppError("snapshot-damaged", { source, reason, detail });
 }

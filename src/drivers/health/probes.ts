@@ -17,6 +17,7 @@ import {
 import type { Duplex } from "node:stream";
 import type { Endpoint, ServedFacts } from "../../core/model/live.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
+import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
@@ -160,7 +161,7 @@ async function ailment(
   { clients, ...request }: HealthRequest & Pick<ProbesOptions, "clients">,
   way: Way,
   signal: AbortSignal | undefined,
-): Promise<string | null> {
+): Promise<ReasonOrText | null> {
   let result = await checkHealth(request, way, signal);
   if (!result.isRejected || clients === undefined || request.endpoint.scheme !== "https")
     return result.problem;
@@ -185,7 +186,7 @@ function loadPair({ certificatePem, keyPem }: ClientPair): SecureContext | null 
 }
 
 interface HealthResult {
-  readonly problem: string | null;
+  readonly problem: ReasonOrText | null;
   readonly isRejected: boolean;
   /** The connection was closed before a response arrived. */
   readonly isDropped?: boolean;
@@ -217,15 +218,20 @@ async function checkOnce(
     const { status, body } = await get(stream && (async () => stream), request, either);
     if (status === 401 || status === 403)
       return {
-        problem: `${path} returns ${status}, and no client certificate on this node is accepted`,
+        problem: makeReason(
+          "{} returns {}, and no client certificate on this node is accepted",
+          path,
+          status,
+        ),
         isRejected: true,
       };
-    const problem = status === 200 ? null : `${path} is answered with ${status}${firstComplaint(body)}`;
+    const problem =
+      status === 200 ? null : makeReason("{} is answered with {}", path, `${status}${firstComplaint(body)}`);
     return { problem, isRejected: false };
   } catch (error) {
     const isDropped = error instanceof Error && "code" in error && error.code === "ECONNRESET";
     return {
-      problem: `${path} is not answered: ${failureText(error, deadline)}`,
+      problem: makeReason("{} is not answered: {}", path, failureText(error, deadline)),
       isRejected: false,
       isDropped,
     };
@@ -293,8 +299,9 @@ export function exchange(request: ClientRequest, body?: string, limit = bodyLimi
 }
 
 /** Why a server did not answer, for people: the system's code, the deadline, or the words of the TLS library. */
-export function failureText(error: unknown, deadline?: AbortSignal): string {
+export function failureText(error: unknown, deadline?: AbortSignal): ReasonOrText {
   if (deadline?.aborted === true) return "no answer in time";
+  if (error instanceof ReasonError) return error.reason;
   const undialled = dialFailure(error);
   if (undialled !== null) return undialled;
   return errnoOf(error) ?? (error instanceof Error ? error.message : "unknown");

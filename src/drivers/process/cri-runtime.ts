@@ -1,5 +1,7 @@
 // The container runtime by its own interface: gRPC over a unix socket, as the kubelet speaks it.
-import { AppError, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/dial.ts";
 import { type GrpcConnection, openGrpc } from "../shared/grpc.ts";
 import { grpcStatus } from "../shared/grpc-status.ts";
@@ -136,7 +138,7 @@ function explained(error: unknown, command: string): unknown {
     return new AppError("command-failed", { command, reason: error.params.message }, { cause: error });
   }
   if (isAppError(error, "endpoint-unreachable")) {
-    const reason = `${error.params.reason} (${error.params.detail})`;
+    const reason = makeReason("{} ({})", error.params.reason, error.params.detail);
     return new AppError("command-failed", { command, reason }, { cause: error });
   }
   if (isAppError(error, "protobuf-malformed")) {

@@ -1,6 +1,7 @@
 // Takes the manifest of a static pod out and puts it back, by a script that is brought to the node, started there and waited for. It lives on without us.
 // INPUTS: the manifest, the script's status file. OUTPUTS: script and status in the node's work folder, the holding folder.
 import { AppError } from "../../core/model/errors.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import { common, containers, manifestBounce, manifestPlace } from "../../core/shell/shell.gen.ts";
 import type { Host } from "../shared/host.ts";
 import { assign, travelling } from "../shared/remote/quote.ts";
@@ -62,7 +63,7 @@ export async function restoreManifest(place: ManifestPlace): Promise<boolean> {
 export async function bounceManifest(options: BounceOptions): Promise<void> {
   const { consumer, manifest, runtime, signal, pollMs } = options;
   signal?.throwIfAborted();
-  const fail = (reason: string): AppError => notRevived(consumer, runtime.through, reason);
+  const fail = (reason: ReasonOrText): AppError => notRevived(consumer, runtime.through, reason);
   let seen = await look(options);
   if (!seen.hasFolder) throw fail(`${manifest.replace(/\/[^/]*$/, "")} does not exist`);
   let pid = "";
@@ -140,7 +141,7 @@ function statusOf({ workFolder, consumer }: ManifestPlace): string {
   return `${workFolder}/bounce-${consumer}.status`;
 }
 
-function notRevived(consumer: string, through: string, reason: string): AppError {
+function notRevived(consumer: string, through: string, reason: ReasonOrText): AppError {
   return new AppError("process-not-revived", { consumer, through, reason });
 }
 

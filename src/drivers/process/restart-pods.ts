@@ -1,5 +1,6 @@
 // Restarts the pods of a workload one at a time, either by deleting them or by restarting their containers in place.
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { containersOf, isActive, isReady, podName, podPath, podsOf } from "../shared/kube/pods.ts";
 import { findUnrestartable } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
@@ -15,7 +16,7 @@ export async function deletePods(restart: WorkloadRestart): Promise<void> {
       const current = await client.get(podPath(state.path, pod));
       return current === null || readUid(current) !== readUid(pod);
     });
-    if (!isGone) throw restart.failure(`pod ${podName(pod)} did not terminate`);
+    if (!isGone) throw restart.failure(makeReason("pod {} did not terminate", podName(pod)));
   });
 }
 
@@ -56,7 +57,9 @@ async function restartInTurn(
       return current.filter((each) => isActive(each) && isReady(each)).length >= wanted;
     });
     if (!areAllReady)
-      throw restart.failure(`pod ${podName(pod)} was left running because another pod is not Ready`);
+      throw restart.failure(
+        makeReason("pod {} was left running because another pod is not Ready", podName(pod)),
+      );
     signal?.throwIfAborted();
     await restartPod(pod);
   }
@@ -94,7 +97,8 @@ async function restartContainersOfPod(restart: WorkloadRestart, { metadata }: Js
     }
     return pending.length === 0;
   });
-  if (!isRestarted) throw restart.failure(`the containers of pod ${podName({ metadata })} did not restart`);
+  if (!isRestarted)
+    throw restart.failure(makeReason("the containers of pod {} did not restart", podName({ metadata })));
 }
 
 function toPatch({ index, from, to }: ImageChange): readonly Json[] {

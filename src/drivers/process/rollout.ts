@@ -1,7 +1,7 @@
 // Restarts a workload through its controller, as `kubectl rollout restart` does, and reports the status of a rollout.
 import { isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
-import type { Reason } from "../../core/model/reasons.ts";
+import { type Reason, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { KubeClient } from "../shared/kube/client.ts";
 import { type ObjectPath, resourceOf } from "../shared/kube/paths.ts";
 import { findCondition, isActive, isReady, isTerminating, podPath, podsOf } from "../shared/kube/pods.ts";
@@ -128,7 +128,7 @@ function isObserved({ metadata, status }: Json): boolean {
 }
 
 /** Returns what a rollout still waits for, or null when it is complete (kubectl pkg/polymorphichelpers/rollout_status.go). */
-export function readRolloutStatus({ kind }: ObjectPath, workload: Json): string | null {
+export function readRolloutStatus({ kind }: ObjectPath, workload: Json): ReasonOrText | null {
   if (!isObserved(workload)) return notObserved;
   const status = objectOf(workload["status"]);
   const count = (name: string): number => Number(status[name] ?? 0);
@@ -145,8 +145,8 @@ export function readRolloutStatus({ kind }: ObjectPath, workload: Json): string 
           count(kind === "deployments" ? "availableReplicas" : "readyReplicas"),
         ];
   const toUpdate = isOnDelete(workload) ? 0 : wanted - readPartition(workload);
-  if (updated < toUpdate) return `${updated} of ${toUpdate} pods are updated` satisfies Reason;
+  if (updated < toUpdate) return makeReason("{} of {} pods are updated", updated, toUpdate);
   const old = kind === "deployments" ? count("replicas") - updated : 0;
-  if (old > 0) return `${old} old pods are still running` satisfies Reason;
-  return ready < wanted ? (`${ready} of ${wanted} pods are Ready` satisfies Reason) : null;
+  if (old > 0) return makeReason("{} old pods are still running", old);
+  return ready < wanted ? makeReason("{} of {} pods are Ready", ready, wanted) : null;
 }

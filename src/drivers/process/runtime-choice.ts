@@ -1,5 +1,7 @@
 // Which of the runtimes on a node is the kubelet's: several are often installed, one of them runs the pods.
-import { AppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { PodListing, PodRuntime } from "./pod-runtime.ts";
 
 export interface ChosenRuntime {
@@ -28,7 +30,7 @@ export function openRuntimeChoice(
 
   return {
     async choose(consumer, wanted, signal) {
-      const tried: string[] = [...absent];
+      const tried: ReasonOrText[] = [...absent];
       const answers: ChosenRuntime[] = [];
       const order = [...candidates].sort((a, b) => Number(b === preferred) - Number(a === preferred));
       for (const runtime of order) {
@@ -51,7 +53,7 @@ export function openRuntimeChoice(
 
 async function ask(
   runtime: PodRuntime,
-  tried: string[],
+  tried: ReasonOrText[],
   signal: AbortSignal | undefined,
 ): Promise<ChosenRuntime | null> {
   try {
@@ -59,7 +61,7 @@ async function ask(
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     signal?.throwIfAborted();
-    tried.push(`${runtime.through}: ${wordsOf(error)}`);
+    tried.push(makeReason("{}: {}", runtime.through, wordsOf(error)));
     return null;
   }
 }

@@ -1,6 +1,8 @@
 // A consumer that the kubelet runs from a manifest: found, stopped and removed through the container runtime.
 // OUTPUTS: containers and sandboxes of that one pod; its manifest, by the script of manifest-bounce.ts.
-import { AppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 import { bounceManifest, type BounceOptions } from "./manifest-bounce.ts";
@@ -158,7 +160,7 @@ async function stopPods(target: StopPods): Promise<void> {
   const { runtime, listing, uids, signal } = target;
   const containers = listing.containers.filter(({ podUid }) => uids.has(podUid));
   const sandboxes = listing.sandboxes.filter(({ podUid }) => uids.has(podUid)).map(({ id }) => id);
-  const complaints: string[] = [];
+  const complaints: ReasonOrText[] = [];
   const attempt = async (effect: () => Promise<void>): Promise<void> => {
     signal?.throwIfAborted();
     await effect().catch((error: unknown) => complaints.push(complaint(error)));
@@ -208,7 +210,7 @@ async function stopContainers(target: StopPods, ids: readonly string[]): Promise
     left = ids.filter((id) => running.has(id));
     return left.length === 0;
   };
-  let reason = "";
+  let reason: ReasonOrText = "";
   for (let asked = 0; asked < 2; asked += 1) {
     signal?.throwIfAborted();
     try {
@@ -223,7 +225,7 @@ async function stopContainers(target: StopPods, ids: readonly string[]): Promise
   throw new AppError("process-not-stopped", { consumer, through: runtime.through, ids: left, reason });
 }
 
-function complaint(error: unknown): string {
+function complaint(error: unknown): ReasonOrText {
   if (!(error instanceof AppError)) throw error;
   return wordsOf(error);
 }

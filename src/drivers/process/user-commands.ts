@@ -1,8 +1,10 @@
 // A consumer whose user knows better how it is stopped, started, looked at. What no command was given for is done the usual way.
 // OUTPUTS: whatever the user's commands do; their output in the work folder.
 import { join } from "node:path";
-import { AppError, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessCommands } from "../../core/model/live.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { StopOptions } from "../../engine/ports/node-processes.ts";
 import { waitUntil, type ConsumerDriver, type ConsumerObservation } from "./consumer-driver.ts";
 import { type CommandResult, complaintOf, runLineOn, runOn } from "./commands.ts";
@@ -49,10 +51,10 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
 
   async function look(signal?: AbortSignal): Promise<ConsumerObservation> {
     if (commands.status === undefined) return (await usual()).look(signal ? { signal } : {});
-    const tell = (reason: string, cause?: unknown): never => {
+    const tell = (reason: ReasonOrText, cause?: unknown): never => {
       throw new AppError(
         "process-unknowable",
-        { consumer, tried: [`${consumer}.status: ${reason}`] },
+        { consumer, tried: [makeReason("{}: {}", `${consumer}.status`, reason)] },
         { cause },
       );
     };
@@ -75,7 +77,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
     if (commands.start === undefined) await (await usual()).remember?.();
     const ids = (await idsNow()) ?? [];
     signal?.throwIfAborted();
-    const fail = (reason: string): never => {
+    const fail = (reason: ReasonOrText): never => {
       throw new AppError("process-not-stopped", { consumer, through, ids, reason });
     };
     const result = await shell("stop", commands.stop, graceSeconds + stopSeconds).catch((error: unknown) =>
@@ -107,7 +109,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
         await stop({ graceSeconds, ...(signal && { signal }) });
       if (start === undefined) return (await usual()).revive({ timeoutSeconds, ...(signal && { signal }) });
       signal?.throwIfAborted();
-      const fail = (reason: string): never => {
+      const fail = (reason: ReasonOrText): never => {
         throw new AppError("process-not-revived", { consumer, through, reason });
       };
       const result = await shell("start", start, timeoutSeconds).catch((error: unknown) =>
@@ -120,7 +122,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
   };
 }
 
-function reasonIn(error: unknown): string {
+function reasonIn(error: unknown): ReasonOrText {
   if (isAppError(error, "command-failed")) return wordsOf(error);
   throw error;
 }

@@ -1,6 +1,6 @@
 // The context that the three ways to restart a workload share.
 import type { AppError } from "../../core/model/errors.ts";
-import type { Reason } from "../../core/model/reasons.ts";
+import type { Reason } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { KubeClient } from "../shared/kube/client.ts";
 import type { WorkloadState } from "./restart-method.ts";

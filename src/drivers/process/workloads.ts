@@ -1,8 +1,9 @@
 // Processes that run in the pods of a workload: reads their state and restarts them.
-import { AppError, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Startability } from "../../core/model/live.ts";
-import type { Reason } from "../../core/model/reasons.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../engine/ports/node-processes.ts";
 import type { Access, Asking, KubeClient } from "../shared/kube/client.ts";
@@ -167,7 +168,7 @@ async function restartWorkload(
   state: WorkloadState,
   { consumer, timeoutSeconds, signal }: ReviveOptions & { readonly consumer: string },
 ): Promise<void> {
-  const failure = (reason: string): AppError =>
+  const failure = (reason: ReasonOrText): AppError =>
     new AppError("bounce-failed", {
       consumer,
       stage: "return",

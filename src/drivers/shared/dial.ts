@@ -1,7 +1,9 @@
 // The way to a listener, when it is not the network of this machine: through a host that is reached by SSH.
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { type EndpointFault, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { type EndpointFault, isAppError } from "../../core/model/errors.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Host, StreamTarget } from "./host.ts";
 
 /** Resolves with a connected stream; rejects with `endpoint-unreachable`, what the host rejects with, or the signal's reason. */
@@ -44,7 +46,7 @@ const codes: Partial<Readonly<Record<EndpointFault, string>>> = {
 };
 
 /** Why a dial failed, in the words of a direct connection; null for an error that is not about dialling. */
-export function dialFailure(error: unknown): string | null {
+export function dialFailure(error: unknown): ReasonOrText | null {
   if (isAppError(error, "endpoint-unreachable")) return codes[error.params.reason] ?? wordsOf(error);
   return isAppError(error) ? wordsOf(error) : null;
 }

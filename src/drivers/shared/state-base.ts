@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import { AppError, type StateFault } from "../../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { childPath, errnoOf, openDirectory } from "./directory-handles.ts";
 import { attempt } from "./temporary-file.ts";
 
@@ -44,7 +45,7 @@ export function openState(state: StateBase): number | null {
 
 function refuseLink(path: string): void {
   const stats = statsOf(path);
-  if (stats?.isSymbolicLink()) throw unsafe(path, `link to ${readlinkSync(path)}`);
+  if (stats?.isSymbolicLink()) throw unsafe(path, makeReason("link to {}", readlinkSync(path)));
   if (stats && !stats.isDirectory()) throw unsafe(path, "not a directory");
 }
 
@@ -60,9 +61,9 @@ function statsOf(path: string): Stats | undefined {
 function refuseUnsafe(path: string, stats: Stats): void {
   const uid = process.geteuid?.() ?? stats.uid;
   if (stats.uid !== uid)
-    throw refusal(path, stats.uid === 0 ? "of-root" : "unsafe", `owned by uid ${stats.uid}`);
+    throw refusal(path, stats.uid === 0 ? "of-root" : "unsafe", makeReason("owned by uid {}", stats.uid));
   if ((stats.mode & 0o022) !== 0)
-    throw unsafe(path, `mode ${(stats.mode & 0o7777).toString(8).padStart(4, "0")}`);
+    throw unsafe(path, makeReason("mode {}", (stats.mode & 0o7777).toString(8).padStart(4, "0")));
 }
 
 function notOpened(path: string, cause: unknown): AppError {
@@ -73,11 +74,11 @@ function notOpened(path: string, cause: unknown): AppError {
   );
 }
 
-function unsafe(path: string, reason: string): AppError {
+function unsafe(path: string, reason: ReasonOrText): AppError {
   return refusal(path, "unsafe", reason);
 }
 
-function refusal(path: string, fault: StateFault, reason: string): AppError {
+function refusal(path: string, fault: StateFault, reason: ReasonOrText): AppError {
   return new AppError("state-unsafe", { path, fault, reason });
 }
 
@@ -104,7 +105,7 @@ const ownEntries = /^(?:runs|lock|clusters|pending|processes|by-hand-.+|lost\+fo
 export function closeToOthers(path: string, base: number): void {
   if ((fstatSync(base).mode & 0o7777) === 0o700) return;
   const other = readdirSync(childPath(base, ".")).find((name) => !ownEntries.test(name));
-  if (other !== undefined) throw refusal(path, "in-use", `it holds other things: ${other}`);
+  if (other !== undefined) throw refusal(path, "in-use", makeReason("it holds other things: {}", other));
   chmodSync(childPath(base, "."), 0o700);
 }
 

@@ -4,9 +4,11 @@
 //   stage:  live value as expected? ─▶ the API goes through the write (dry run) ─▶ new bytes in `staging`
 //   commit: live value as expected? ─▶ fence ─▶ one patch per object, only for the version that was read ─▶ `staging` emptied
 import { type Address, formatAddress, parseAddress } from "../../core/model/address.ts";
-import { AppError, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Staged } from "../../core/model/run.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
   CommitAllOptions,
@@ -166,7 +168,7 @@ async function readable<T>(address: Address, ask: () => Promise<T>): Promise<T> 
   }
 }
 
-function unreadable(address: Address, reason: string): AppError<"store-unreadable"> {
+function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", {
     address: formatAddress(address),
     reason,
@@ -404,7 +406,10 @@ async function preflightAll(
 }
 
 /** Rights, immutable objects and their size; the dry run before the first write finds the rest. */
-async function obstacleTo({ client }: ClusterStoreOptions, own: readonly Planned[]): Promise<string | null> {
+async function obstacleTo(
+  { client }: ClusterStoreOptions,
+  own: readonly Planned[],
+): Promise<ReasonOrText | null> {
   const holder = holderOf(own[0]?.address.path ?? "");
   const bytes = own.reduce((sum, one) => sum + one.bytes, 0);
   const [found, isAllowed] = await Promise.all([
@@ -418,7 +423,7 @@ async function obstacleTo({ client }: ClusterStoreOptions, own: readonly Planned
     }),
   ]);
   if (!isAllowed) return `the API forbids to patch ${holder.kind}/${holder.name}`;
-  if (found?.["immutable"] === true) return `${holder.kind}/${holder.name} is immutable`;
+  if (found?.["immutable"] === true) return makeReason("{} is immutable", `${holder.kind}/${holder.name}`);
   const size = found === null ? 0 : keysOf(found).reduce((sum, key) => sum + sizeOf(found, holder, key), 0);
   return size + bytes > mostBytes ? `${holder.kind}/${holder.name} would be larger than 1 MiB` : null;
 }

@@ -3,6 +3,7 @@
 import { posix } from "node:path";
 import { type Address, formatAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { Collected, CollectedFile } from "../../core/policy/collected.ts";
 import type { ListingStore, Observation, Present } from "../../engine/ports/store.ts";
@@ -81,6 +82,6 @@ function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: Ad
   };
 }
 
-function unreadable(address: Address, reason: string): AppError<"store-unreadable"> {
+function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", { address: formatAddress(address), reason, cause: reason });
 }

@@ -7,6 +7,7 @@
 import { type Address, formatAddress, parseAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
   CommitAllOptions,
@@ -124,7 +125,7 @@ function rowToWrite(own: Own, address: Address): RowPath {
   return row;
 }
 
-function unreadable(address: Address, reason: string): AppError<"store-unreadable"> {
+function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", { address: formatAddress(address), reason, cause: reason });
 }
 
@@ -148,14 +149,18 @@ async function toldWriting<T>(address: Address, ask: () => Promise<T>): Promise<
 }
 
 /** A server that is down is a fault of its values, not of the node that leads to it. @throws every other error */
-function faultOfServer(error: unknown): string {
-  if (error instanceof SqlError) return error.message;
+function faultOfServer(error: unknown): ReasonOrText {
+  if (error instanceof SqlError) return error.reason;
   if (isAppError(error, "endpoint-unreachable"))
-    return `${error.params.endpoint}: ${dialFailure(error) ?? ""}`;
+    return makeReason("{}: {}", error.params.endpoint, dialFailure(error) ?? "");
   throw error;
 }
 
-function unwritten(address: Address, cause: string, operation = "write"): AppError<"store-write-failed"> {
+function unwritten(
+  address: Address,
+  cause: ReasonOrText,
+  operation = "write",
+): AppError<"store-write-failed"> {
   return new AppError("store-write-failed", { address: formatAddress(address), operation, cause });
 }
 
@@ -291,7 +296,7 @@ async function commit(
   } catch (error) {
     const first = all.find((staged) => !committed.includes(staged));
     const known =
-      error instanceof SqlError && first ? unwritten(parseAddress(first.object), error.message) : error;
+      error instanceof SqlError && first ? unwritten(parseAddress(first.object), error.reason) : error;
     return { committed, written, failure: { error: known } };
   }
 }

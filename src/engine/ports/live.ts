@@ -4,6 +4,7 @@ import type { Endpoint, ServedFacts } from "../../core/model/live.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { NodeReport } from "../../core/model/readiness.ts";
 import type { Snapshot } from "../../core/model/run.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
 /** The running nodes. @throws TypeError for one that was not opened */
@@ -35,7 +36,7 @@ export interface Probes {
    * Returns null when a GET of `path` returns 200, otherwise the reason. After 401 or 403 the request is repeated with the node's
    * client certificates. The server is not verified, and no secret is sent.
    */
-  ailment(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<string | null>;
+  ailment(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<ReasonOrText | null>;
 }
 
 /** How an etcd member is dialled. The peer is accepted for its public key or its authority, at any date: it may well have expired. */
@@ -52,7 +53,7 @@ export interface EtcdTarget {
 
 export interface EtcdMember {
   /** null when a linearizable read succeeds; else why not. */
-  ailment(target: EtcdTarget, signal?: AbortSignal): Promise<string | null>;
+  ailment(target: EtcdTarget, signal?: AbortSignal): Promise<ReasonOrText | null>;
   /**
    * Streams a snapshot into `file` (absolute, 0600), syncs it, reads it back and compares its own checksum.
    * @throws AppError `snapshot-failed`, `endpoint-unreachable`, `rpc-failed`
@@ -97,17 +98,17 @@ export interface ApiServer {
    * Creates an object and deletes it again with the identity in the kubeconfig; the server has to be signed by the authority
    * that the kubeconfig trusts. null when both succeeded, else why not.
    */
-  writeFailure(request: WriteProof, signal?: AbortSignal): Promise<string | null>;
+  writeFailure(request: WriteProof, signal?: AbortSignal): Promise<ReasonOrText | null>;
   /** What is known of all nodes, or of one; empty for one that is not known. What keeps it from being asked is an answer. */
   nodeReports(
     request: NodesQuestion,
     signal?: AbortSignal,
-  ): Promise<{ readonly nodes: readonly NodeReport[] } | { readonly failure: string }>;
+  ): Promise<{ readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText }>;
   /** Who leads as each of these processes; those without a lease are left out. Absent where no API server can be asked. */
   leases?(
     question: LeasesQuestion,
     signal?: AbortSignal,
-  ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: string }>;
+  ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }>;
   /** Clears the holder of a leader lease if that holder is known to be gone. Returns whether it did. */
   releaseLease?(request: LeaseRelease, signal?: AbortSignal): Promise<boolean>;
   /** True only if the node's kubelet responds to the API server with 401. */

@@ -1,5 +1,6 @@
 // The processes of one node that hold certificates in memory: found, stopped, made to start again.
 import type { Container, Startability } from "../../core/model/live.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 
 /** One life of a consumer; another life has another id. */
 export interface ProcessInstance {
@@ -75,7 +76,7 @@ export interface NodeProcesses {
    */
   startsSoon?(consumer: string): Promise<boolean>;
   /** What its supervisor still waits for, for people; null when all is there and ready. Absent where a supervisor does not say. */
-  lack?(consumer: string, options?: LookOptions): Promise<string | null>;
+  lack?(consumer: string, options?: LookOptions): Promise<ReasonOrText | null>;
   /** Puts back what a `revive` that was killed had taken away; returns the paths. Nothing to do is an empty list. */
   restore(): Promise<readonly string[]>;
 }

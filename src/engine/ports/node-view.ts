@@ -2,6 +2,7 @@
 import type { ObjectReading } from "../../core/policy/facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ReadFileRange } from "./store.ts";
 
 export interface NodeView {
@@ -9,7 +10,7 @@ export interface NodeView {
   /** `path` is absolute, as seen on the node. Never rejects for what a file is or is not: absent and unreadable are readings. */
   read(path: string): Promise<ObjectReading>;
   /** Names in a directory, sorted; null when it is absent or no directory, an errno code when it could not be read. */
-  list(path: string): Promise<readonly string[] | { readonly unreadable: string } | null>;
+  list(path: string): Promise<readonly string[] | { readonly unreadable: ReasonOrText } | null>;
   /** Programs of a control plane that run outside of containers; none for a tree of files. */
   running(): Promise<readonly RunningCommand[]>;
   /** For files that are too large to read whole; nothing is remembered. Absent for collected facts. */

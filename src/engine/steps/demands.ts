@@ -5,13 +5,14 @@ import { withEtcd } from "../etcd-target.ts";
 import type { Live } from "../ports/live.ts";
 import { type RunContext, viewOf } from "../run-context.ts";
 import { isExpired } from "../../core/model/validity.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
 
 /** One thing that is not as it has to be, for people. */
 export interface Shortfall {
   readonly what: "served" | "health";
   /** Id of the endpoint, or name of the consumer */
   readonly where: string;
-  readonly reason: string;
+  readonly reason: ReasonOrText;
 }
 
 /** null when the endpoint presents what is demanded, and that is valid now. */
@@ -21,7 +22,7 @@ export async function servedShortfall(
   demand: ServedDemand,
 ): Promise<Shortfall | null> {
   const served = await live.probes.served(demand.endpoint, context.signal);
-  const fall = (reason: string): Shortfall => ({ what: "served", where: demand.id, reason });
+  const fall = (reason: ReasonOrText): Shortfall => ({ what: "served", where: demand.id, reason });
   if (served.state === "unreachable") return fall(served.reason);
   const issued = demand.slot === null ? undefined : viewOf(context).issued.get(demand.slot);
   const expected = issued?.certificateSha256 ?? demand.sha256;
@@ -54,7 +55,7 @@ async function ailmentOf(
   context: RunContext,
   live: Live,
   { consumer, check, access }: HealthQuestion,
-): Promise<string | null> {
+): Promise<ReasonOrText | null> {
   if (check.form === "supervisor") {
     const lack = await live.processes.lack?.(consumer, context.signal ? { signal: context.signal } : {});
     if (lack || access === null) return lack ?? null;

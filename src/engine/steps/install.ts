@@ -2,7 +2,7 @@
 import { answerAt } from "../../core/plan/answer-certificates.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InstallStep } from "../../core/model/making-step.ts";
-import type { Reason } from "../../core/model/reasons.ts";
+import type { Reason } from "../../core/model/reason.ts";
 import type { Issued } from "../../core/model/run.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { encodePrivateKey, readPrivateKey, type PrivateKey } from "../../core/pki/keys.ts";

@@ -9,6 +9,7 @@ import type { IssueStep, IssueTemplate } from "../../core/model/making-step.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { SlotId } from "../../core/model/inventory.ts";
 import type { Issued } from "../../core/model/run.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { parseCertificate, type Certificate } from "../../core/pki/certificate.ts";
 import { renewCertificate } from "../../core/pki/issue.ts";
 import { issueAuthority, issueLeaf } from "../../core/pki/issue-anew.ts";
@@ -137,7 +138,8 @@ function shared(
   original: SlotId,
 ): { readonly step: IssueStep; readonly facts: Issued } {
   const own = material.get(original);
-  if (!own) throw new AppError("step-failed", { step: step.id, reason: `${original} was not made` });
+  if (!own)
+    throw new AppError("step-failed", { step: step.id, reason: makeReason("{} was not made", original) });
   material.set(step.slot, { ...own, keyPem: Uint8Array.from(own.keyPem) });
   return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
 }
@@ -182,7 +184,11 @@ function issuerOf(
 ): { readonly issuer: Certificate; readonly issuerKey: PrivateKey } {
   if (step.authoritySha256 === issuedHere) {
     const made = context.memory.material.get(authoritySlotOf(step));
-    if (!made) throw new AppError("step-failed", { step: step.id, reason: `${step.authority} was not made` });
+    if (!made)
+      throw new AppError("step-failed", {
+        step: step.id,
+        reason: makeReason("{} was not made", step.authority),
+      });
     return { issuer: parseCertificate(made.certificateDer), issuerKey: readPrivateKey(made.keyPem) };
   }
   const bytes = foundBytes(context);

@@ -5,6 +5,7 @@
 // A restarted process leads once its predecessor's lease is released or has expired, which takes 15 s.
 import { AppError } from "../../core/model/errors.ts";
 import type { BounceStep, ProveLiveStep } from "../../core/model/live-step.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { kindOf } from "../../core/policy/consumers.ts";
 import { bounceSteps } from "../../core/plan/steps.ts";
 import type { LeaderLease } from "../ports/live.ts";
@@ -46,7 +47,7 @@ export async function proveLeading(context: RunContext, step: ProveLiveStep): Pr
   }
 }
 
-type Answer = { readonly leases: readonly LeaderLease[] } | { readonly failure: string };
+type Answer = { readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText };
 
 async function look(context: RunContext, step: ProveLiveStep, consumers: readonly string[]): Promise<Answer> {
   const { api } = liveOf(context, step);
@@ -56,7 +57,7 @@ async function look(context: RunContext, step: ProveLiveStep, consumers: readonl
     step.api,
     async (login) => (await api.leases?.({ ...login, consumers }, context.signal)) ?? { leases: [] },
   );
-  return answer ?? { failure: `${step.api.kubeconfig} is not there` };
+  return answer ?? { failure: makeReason("{} is not there", step.api.kubeconfig) };
 }
 
 /**

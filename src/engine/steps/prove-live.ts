@@ -1,6 +1,7 @@
 // Step kind `prove-live`: the proof that counts, taken from what runs. Every listener, etcd, the API written to and cleaned up.
 import { AppError } from "../../core/model/errors.ts";
 import type { ProveLiveStep } from "../../core/model/live-step.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { canonicalJson } from "../../core/plan/digest.ts";
 import type { Live } from "../ports/live.ts";
@@ -79,6 +80,6 @@ async function writeShortfall(
     live.api.writeFailure({ ...login, name }, context.signal),
   );
   if (failure === undefined)
-    return { what: "health", where: api.kubeconfig, reason: "the kubeconfig is not there" };
+    return { what: "health", where: api.kubeconfig, reason: makeReason("{} is not there", "the kubeconfig") };
   return failure === null ? null : { what: "health", where: "kube-apiserver", reason: failure };
 }

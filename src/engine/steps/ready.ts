@@ -4,6 +4,7 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ApiAccess, ReadyStep } from "../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../core/model/readiness.ts";
+import { type ReasonOrText, joinReasons, makeReason } from "../../core/model/reason.ts";
 import { neededOf, readinessOf } from "../../core/policy/readiness.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { checkSignal, liveOf, liveOn, nodeOf, type RunContext, viewOf } from "../run-context.ts";
@@ -70,7 +71,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
 interface Look {
   readonly readiness: Readiness;
   /** Why no API server could be asked; null when one answered. */
-  readonly problem: string | null;
+  readonly problem: ReasonOrText | null;
 }
 
 function isPassed(
@@ -113,11 +114,11 @@ function refusal(
 
 /** The first API server that answers; `first` learns what each node said when it was seen first. */
 async function look(context: RunContext, step: ReadyStep, first: Map<string, string>): Promise<Look> {
-  const problems: string[] = [];
+  const problems: ReasonOrText[] = [];
   for (const api of step.apis) {
     const answer = await ask(context, step, api);
     if ("failure" in answer) {
-      problems.push(`${api.node}: ${answer.failure}`);
+      problems.push(makeReason("{}: {}", api.node, answer.failure));
       continue;
     }
     for (const { name, heartbeat } of answer.nodes) if (!first.has(name)) first.set(name, heartbeat);
@@ -126,7 +127,7 @@ async function look(context: RunContext, step: ReadyStep, first: Map<string, str
       problem: null,
     };
   }
-  return { readiness: { ready: [], silent: [] }, problem: problems.join("; ") };
+  return { readiness: { ready: [], silent: [] }, problem: joinReasons(problems, "{}; {}") };
 }
 
 /** A node that was waited for and that the API server does not know is not simply left out. */
@@ -139,7 +140,7 @@ function withMissing(
   return { ready: reported, silent: [{ node: nodeOf(context, step.id), why: "no-such-node", reason: "" }] };
 }
 
-type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: string };
+type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
 
 async function ask(context: RunContext, step: ReadyStep, api: ApiAccess): Promise<Answer> {
   const name = step.of === "node" ? nodeOf(context, step.id) : null;
@@ -147,7 +148,7 @@ async function ask(context: RunContext, step: ReadyStep, api: ApiAccess): Promis
     const answer = await asAdmin(context, api, (login) =>
       liveOn(context, api.node).api.nodeReports({ ...login, name }, context.signal),
     );
-    return answer ?? { failure: `${api.kubeconfig} is not there` };
+    return answer ?? { failure: makeReason("{} is not there", api.kubeconfig) };
   } catch (error) {
     // A node that cannot be reached is no answer; the next API server may be.
     if (isAppError(error) && error.code !== "interrupted" && error.code !== "lock-lost")

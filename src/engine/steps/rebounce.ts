@@ -1,7 +1,8 @@
 // Taking steps of the kind `bounce` back.
-import { AppError, type ErrorParams, wordsOf } from "../../core/model/errors.ts";
+import { AppError, type ErrorParams } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
 import { isExpired } from "../../core/model/validity.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
 import { installSteps, issueSteps, swapSteps } from "../../core/plan/steps.ts";
 import { noSuccessor } from "../derive-run.ts";
 import type { Live } from "../ports/live.ts";

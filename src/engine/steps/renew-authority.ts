@@ -2,6 +2,7 @@
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Issued } from "../../core/model/run.ts";
+import { makeReason } from "../../core/model/reason.ts";
 import type { AuthorityStep } from "../../core/plan/steps.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { renewAuthority } from "../../core/pki/issue.ts";
@@ -29,7 +30,11 @@ export async function renewAuthorities(
   return steps.map((step) => {
     const { slot, template } = step;
     const own = material.get(template.sameAs ?? slot);
-    if (!own) throw new AppError("step-failed", { step: step.id, reason: `${step.authority} was not made` });
+    if (!own)
+      throw new AppError("step-failed", {
+        step: step.id,
+        reason: makeReason("{} was not made", step.authority),
+      });
     // Each is overwritten by itself.
     material.set(slot, template.sameAs === undefined ? own : { ...own, keyPem: Uint8Array.from(own.keyPem) });
     return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
@@ -75,7 +80,10 @@ async function checkBelow(
         ? certificateAt(object.bytes, template.index)
         : embeddedCertificate(object.bytes, template.user);
     if (isSignedBy(leaf, old) && !holdsUnder(leaf, successor))
-      throw new AppError("step-failed", { step: id, reason: `${slot} would not hold under the new CA` });
+      throw new AppError("step-failed", {
+        step: id,
+        reason: makeReason("{} would not hold under the new CA", slot),
+      });
   }
   for (const object of objects.values()) if (object?.state === "present") object.bytes.fill(0);
 }

@@ -1,8 +1,9 @@
 // Step kind `snapshot`: etcd's data saved into the run's folder before anything is written, and read back.
-import { AppError, isAppError, wordsOf } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotStep } from "../../core/model/live-step.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { Snapshot } from "../../core/model/run.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
 import { isEtcdDenial } from "../etcd-denial.ts";
 import { withEtcd } from "../etcd-target.ts";
 import { runFolder } from "../journal.ts";

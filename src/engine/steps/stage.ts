@@ -17,6 +17,7 @@ import { sweepOlder } from "../sweep.ts";
 import type { PreparedUndo, StepHandler } from "./step-handler.ts";
 import { composeObject } from "../../core/codec/content.ts";
 import { plannedAttributes } from "../../core/model/file-record.ts";
+import { makeReason } from "../../core/model/reason.ts";
 
 export const stage: StepHandler<StageStep> = {
   changesLive: false,
@@ -106,7 +107,7 @@ function bytesAt({ found, memory }: RunContext, step: StageStep, address: string
   if (composed) return composed;
   const other = found.get(address);
   if (other?.state === "present") return other.bytes;
-  throw new AppError("step-failed", { step: step.id, reason: `${address} is not there` });
+  throw new AppError("step-failed", { step: step.id, reason: makeReason("{} is not there", address) });
 }
 
 /**

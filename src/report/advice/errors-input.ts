@@ -12,7 +12,7 @@ import { type Action, note, run, when } from "./action.ts";
 import { listRuns, nothingChanged, ownerProcedure, parentDirectory, rollBack, showRun } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { correctManifest } from "./findings-files.ts";
-import { hasReason } from "../../core/model/decode-reason.ts";
+import { hasReason } from "../../core/model/reason.ts";
 
 /** Names beyond this number are only counted. */
 const maxNames = 10;
@@ -36,7 +36,7 @@ function adviseKubeconfig({ fault, detail }: ErrorParams["kubeconfig-unusable"])
     case "no-context":
     case "context-unknown":
       if (detail === "") return note("no-contexts");
-      return note("choose-context", { contexts: detail });
+      return note("choose-context", { contexts: String(detail) });
     case "cluster-unknown":
       return note("add-cluster");
     case "user-unknown":

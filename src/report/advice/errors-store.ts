@@ -14,11 +14,11 @@ import {
   resumeOrRollBack,
 } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
-import { hasReason } from "../../core/model/decode-reason.ts";
+import { type ReasonOrText, hasReason } from "../../core/model/reason.ts";
 
 interface Failure {
   readonly address: string;
-  readonly cause: string;
+  readonly cause: ReasonOrText;
   readonly isInApi?: true;
 }
 

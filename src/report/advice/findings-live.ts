@@ -106,7 +106,10 @@ export const liveAdvisers = {
     ),
   ],
   "etcd-unwell": ({ params, node, tool }) => [
-    ...when(params.detail.startsWith("NOSPACE"), freeEtcdSpace(makeRoom(params.client), params.client)),
+    ...when(
+      String(params.detail).startsWith("NOSPACE"),
+      freeEtcdSpace(makeRoom(params.client), params.client),
+    ),
     readLog({ ...params, consumer: "etcd" }, tool),
     explainLogs(tool, node),
   ],

@@ -16,7 +16,6 @@ const en = {
   downExpected: (names: string, renew: string) =>
     `These processes cannot work with the restored certificates, which have expired: ${names}. To recover them: ${renew}`,
   downOther: (names: string, verify: string) => `Not well: ${names}. What is wrong with them: ${verify}`,
-  because: (name: string, reason: string) => `${name} (${reason})`,
 };
 
 export type OutlookMessages = typeof en;
@@ -31,7 +30,6 @@ const zh: OutlookMessages = {
   ask: `确定要这样做，请输入 ${wordForExpired}，输入其他内容则取消：`,
   downExpected: (names, renew) => `换回的证书已过期，以下组件无法正常工作：${names}。恢复方法：${renew}`,
   downOther: (names, verify) => `以下组件不正常：${names}。查看原因：${verify}`,
-  because: (name, reason) => `${name}（${reason}）`,
 };
 
 export const outlookMessages = { en, zh } as const;

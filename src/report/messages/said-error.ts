@@ -1,10 +1,11 @@
 // The sentence of an error inside another sentence.
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
+import type { Worded } from "../details.ts";
 import type { ErrorMessages } from "./types.ts";
 
 interface Coded<C extends ErrorCode> {
   readonly code: C;
-  readonly params: ErrorParams[C];
+  readonly params: Worded<ErrorParams[C]>;
 }
 
 export function saidError<C extends ErrorCode>({ code, params }: Coded<C>, errors: ErrorMessages): string {

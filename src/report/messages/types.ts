@@ -3,15 +3,16 @@ import type { ErrorCode, ErrorParams, RequestFault, StateFault } from "../../cor
 import type { MinReady } from "../../core/model/readiness.ts";
 import type { Notice } from "../../core/model/notice.ts";
 import type { FindingCode, FindingParams } from "../../core/model/finding.ts";
-import type { ReasonTemplate } from "../../core/model/reasons.ts";
-import type { RefusalTable } from "../../core/model/refusal.ts";
+import type { Connective, ReasonTemplate } from "../../core/model/reasons.ts";
+import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
+import type { Worded } from "../details.ts";
 
 /** The parameters of a wording that are all strings. */
 export type Texts<K extends string> = Readonly<Record<K, string>>;
 
 /** What a finding's sentence may use. Every string in it has been through `safeText`. */
 export interface FindingView<C extends FindingCode> {
-  readonly params: FindingParams[C];
+  readonly params: Worded<FindingParams[C]>;
   /** As in kubeadm's table: `apiserver`. */
   readonly name: string;
   readonly node: string;
@@ -38,7 +39,7 @@ export type ManyMessage<C extends FindingCode> = (
 export type ManyMessages = { readonly [C in FindingCode]?: ManyMessage<C> };
 
 export type ErrorMessages<C extends ErrorCode = ErrorCode> = {
-  readonly [K in C]: (params: ErrorParams[K]) => string;
+  readonly [K in C]: (params: Worded<ErrorParams[K]>) => string;
 };
 
 /** Why a state directory cannot be used. */
@@ -47,11 +48,11 @@ export type StateFaultWords = Readonly<Record<StateFault, (path: string, reason:
 /** Why the daemon refuses a request. */
 export type RequestFaultWords = Readonly<Record<RequestFault, (detail: string) => string>>;
 
-export type RefusalMessages = RefusalTable<string>;
+export type RefusalMessages = { readonly [K in RefusalCode]: (refusal: Worded<Refusal<K>>) => string };
 
 /** A table of sentences keyed by a union's `code`. */
 export type MessagesOf<U extends { readonly code: string }> = {
-  readonly [C in U["code"]]: (value: Extract<U, { readonly code: C }>) => string;
+  readonly [C in U["code"]]: (value: Worded<Extract<U, { readonly code: C }>>) => string;
 };
 
 /** Of the encrypted archive in a plan: where it goes, for whom, and whose keys leave their nodes for it (null when none leave any). */
@@ -105,9 +106,7 @@ export type StepWords = Readonly<Record<"why" | "expected" | "stop", string>> &
   Readonly<Record<string, unknown>>;
 
 export interface ReasonWords {
-  readonly reasons: Readonly<Partial<Record<ReasonTemplate, string>>>;
+  readonly reasons: Readonly<Partial<Record<ReasonTemplate | Connective, string>>>;
   /** By the error code of a system call, or the code of a certificate anomaly. */
   readonly codes: Readonly<Record<string, string>>;
-  quoting(reason: string, quote: string): string;
-  about(name: string, reason: string): string;
 }

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import { leftOutOf } from "../../../src/core/plan/left-out.ts";
 import { canonicalJson, digestOfPlan, isIntact } from "../../../src/core/plan/digest.ts";
@@ -433,9 +434,9 @@ describe("a saved plan", () => {
     ["not JSON", "{", "not a JSON object"],
     ["a list", "[]", "not a JSON object"],
     ["of another format", '{"format":"perennial/plan/v2"}', "its format is not perennial/plan/v1"],
-    ["cut short", '{"format":"perennial/plan/v1"}', "toolVersion is missing"],
+    ["cut short", '{"format":"perennial/plan/v1"}', makeReason("{} is missing", "toolVersion")],
     ["not UTF-8", Buffer.from([0x7b, 0xff, 0x7d]), "not a JSON object"],
-    ["huge", Buffer.alloc(4 * 1024 * 1024 + 1), "larger than 4194304 bytes"],
+    ["huge", Buffer.alloc(4 * 1024 * 1024 + 1), makeReason("larger than {} bytes", 4194304)],
   ])("that is %s is told", (_, bytes, reason) => {
     expect(() => parsePlan("p.json", Buffer.from(bytes))).toThrow(
       expect.objectContaining({ code: "plan-invalid", params: { path: "p.json", reason } }),
@@ -486,7 +487,7 @@ describe("whatever the facts are", () => {
       case "unreadable":
         return { state: "unreadable", address, reason: "EIO" } as T;
       case "broken":
-        return { state: "broken", address, fault: "key", reason: "x" } as T;
+        return { state: "broken", address, fault: "key", reason: "broken" } as T;
       default:
         return stored;
     }

@@ -1,6 +1,7 @@
 // Which processes are restarted, and every reason for it.
 import { beforeAll, describe, expect, it } from "vitest";
 import type { RestartDecision } from "../../../src/core/model/live.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../src/core/plan/restarts.ts";
 import { reloadOf } from "../../../src/core/policy/reloads.ts";
 import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
@@ -76,7 +77,7 @@ describe("restarts", () => {
   it("call a late answer an illness only where nothing else asks for one", () => {
     const late = withProcess(base.healthy, {
       consumer: "kube-scheduler",
-      ailment: "/healthz is not answered: no answer in time",
+      ailment: makeReason("{} is not answered: {}", "/healthz", "no answer in time"),
     });
     expect(of("kube-scheduler", decide(late))).toBe("bounce unwell");
     expect(of("kube-scheduler", decide(late, ["scheduler.conf"]))).toBe("bounce reads-once");

@@ -13,7 +13,7 @@ describe("the journal", () => {
   it("is its end when there is too much of it", async () => {
     const command = ["sh", "-c", "head -c 8000000 /dev/zero | tr '\\0' x; echo last"] as const;
     const journal = await readJournal({ signal, command });
-    if (journal.state !== "read") throw new TypeError(journal.reason);
+    if (journal.state !== "read") throw new TypeError(String(journal.reason));
     expect(journal.text.length).toBeLessThanOrEqual(2 * 1024 * 1024);
     expect(journal.text.endsWith("xlast\n")).toBe(true);
   });

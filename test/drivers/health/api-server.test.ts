@@ -109,7 +109,7 @@ describe("a write to the API", () => {
 
   it.each([401, 403, 500, 503])("that is answered with %i fails with the server's words", async (status) => {
     const { endpoint, asked } = await serve({ POST: status, DELETE: 200 });
-    expect(await write(endpoint)).toMatch(
+    expect(String(await write(endpoint))).toMatch(
       new RegExp(String.raw`^creating an object is answered with ${status}: configmaps `),
     );
     expect(asked).toHaveLength(1);
@@ -117,7 +117,7 @@ describe("a write to the API", () => {
 
   it("whose object cannot be deleted fails", async () => {
     const { endpoint } = await serve({ POST: 201, DELETE: 403 });
-    expect(await write(endpoint)).toMatch(/^deleting an object is answered with 403: /);
+    expect(String(await write(endpoint))).toMatch(/^deleting an object is answered with 403: /);
   });
 
   it("fails where nobody listens", async () => {

@@ -6,6 +6,7 @@ import { makeAuthority, makeLeaf } from "../../../src/lab/lab-issuer.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
 import { now, valid, years } from "../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 
 afterEach(closeServers);
 
@@ -79,7 +80,11 @@ describe("a request for a log", () => {
     const swept = await sweepLogs((response) => response.writeHead(status).end());
     expect(swept).toEqual({
       attempts,
-      logs: { state: "failed", reason: expect.stringContaining(`with ${status}`), pod: "kube-system/a" },
+      logs: {
+        state: "failed",
+        reason: makeReason("{} is answered with {}", "GET /api/v1/namespaces/kube-system/pods/a/log", status),
+        pod: "kube-system/a",
+      },
     });
   });
 });

@@ -17,6 +17,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
+import { isReasonOrText } from "../../../src/core/model/reason.ts";
 import { openEtcdMember, readDeadlineMs } from "../../../src/drivers/health/etcd-member.ts";
 import type { EtcdTarget } from "../../../src/engine/ports/live.ts";
 import type { LabPair } from "../../../src/lab/lab-issuer.ts";
@@ -73,11 +74,11 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
   });
 
   it("is not for who knows another, has no certificate, or one that has expired", async () => {
-    expect(await member.ailment(target({ serverKeys: ["00".repeat(32)] }))).toEqual(expect.any(String));
-    expect(await member.ailment(target({ serverKeys: [] }))).toEqual(expect.any(String));
-    expect(await member.ailment(target({ identity: null }))).toEqual(expect.any(String));
+    expect(await member.ailment(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReasonOrText);
+    expect(await member.ailment(target({ serverKeys: [] }))).toSatisfy(isReasonOrText);
+    expect(await member.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
     const old = await clientPair(made.ca, expired);
-    expect(await member.ailment(target({ identity: old }))).toEqual(expect.any(String));
+    expect(await member.ailment(target({ identity: old }))).toSatisfy(isReasonOrText);
   });
 
   it("is asked at the next endpoint when one does not answer", async () => {
@@ -106,7 +107,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
       expect(answered.ailment).toBeNull();
       expect(answered.ms).toBeLessThan(readDeadlineMs);
       const mute = await elapsed([at(port), at(port)]);
-      expect(mute.ailment).toEqual(expect.any(String));
+      expect(mute.ailment).toSatisfy(isReasonOrText);
       expect(mute.ms).toBeGreaterThan(readDeadlineMs - 100);
       expect(mute.ms).toBeLessThan(2 * readDeadlineMs);
     } finally {

@@ -90,7 +90,7 @@ describe("the certificate presented", () => {
     ]);
     expect(looks[0]).toEqual({ state: "unreachable", reason: "no answer in time" });
     expect(looks[1]).toMatchObject({ state: "unreachable" });
-    expect(looks[2]).toBe("/readyz is not answered: no answer in time");
+    expect(looks[2]).toEqual("/readyz is not answered: no answer in time");
     expect(performance.now() - before).toBeLessThan(10_000);
   });
 
@@ -101,7 +101,7 @@ describe("the certificate presented", () => {
       state: "unreachable",
       reason: "no answer in time",
     });
-    expect(await hurried.ailment(await silent(), "/readyz")).toBe(
+    expect(await hurried.ailment(await silent(), "/readyz")).toEqual(
       "/readyz is not answered: no answer in time",
     );
     expect(performance.now() - before).toBeLessThan(5000);
@@ -122,13 +122,13 @@ describe("a health check", () => {
   });
 
   it.each([401, 403])("fails with %i, which says nothing about the server's health", async (status) => {
-    expect(await probes.ailment(await answering(status), "/readyz")).toBe(
+    expect(await probes.ailment(await answering(status), "/readyz")).toEqual(
       `/readyz returns ${status}, and no client certificate on this node is accepted`,
     );
   });
 
   it.each([404, 429, 500])("is failed with %i", async (status) => {
-    expect(await probes.ailment(await answering(status, "no\nmore"), "/healthz")).toBe(
+    expect(await probes.ailment(await answering(status, "no\nmore"), "/healthz")).toEqual(
       `/healthz is answered with ${status}: no`,
     );
   });
@@ -136,7 +136,7 @@ describe("a health check", () => {
   it("tells the first complaint of a list", async () => {
     const body =
       "[+]ping ok\n[-]etcd failed: reason withheld\n[-]informer-sync failed\nreadyz check failed\n";
-    expect(await probes.ailment(await answering(503, body), "/readyz")).toBe(
+    expect(await probes.ailment(await answering(503, body), "/readyz")).toEqual(
       "/readyz is answered with 503: [-]etcd failed: reason withheld",
     );
   });
@@ -154,7 +154,7 @@ describe("a health check", () => {
   it("may be plain HTTP", async () => {
     const endpoint = await http((_, answer) => void answer.end("ok"));
     expect(await probes.ailment(endpoint, "/healthz")).toBeNull();
-    expect(await probes.ailment({ ...endpoint, scheme: "https" }, "/healthz")).toMatch(
+    expect(String(await probes.ailment({ ...endpoint, scheme: "https" }, "/healthz"))).toMatch(
       /^\/healthz is not answered: /,
     );
   });
@@ -162,13 +162,13 @@ describe("a health check", () => {
   it("is failed where nobody listens, and where the answer breaks off", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
-    expect(await probes.ailment(nobody, "/readyz")).toBe("/readyz is not answered: ECONNREFUSED");
+    expect(await probes.ailment(nobody, "/readyz")).toEqual("/readyz is not answered: ECONNREFUSED");
     const broken = await https(made.valid, (request, answer) => {
       answer.writeHead(200, { "content-length": "100" });
       answer.write("half");
       setImmediate(() => request.socket.destroy());
     });
-    expect(await probes.ailment(broken, "/readyz")).toMatch(/^\/readyz is not answered: /);
+    expect(String(await probes.ailment(broken, "/readyz"))).toMatch(/^\/readyz is not answered: /);
   });
 });
 
@@ -202,6 +202,6 @@ describe("a health check whose connection is dropped", () => {
   });
 
   it("fails after three attempts", async () => {
-    expect(await probes.ailment(await dropping(3), "/readyz")).toMatch(/socket hang up|ECONNRESET/);
+    expect(String(await probes.ailment(await dropping(3), "/readyz"))).toMatch(/socket hang up|ECONNRESET/);
   });
 });

@@ -20,6 +20,7 @@ import { describeStateDirectory } from "../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../contract/store-contract.ts";
 import { bundleChild, type Child } from "../store/files-support.ts";
 import { needs } from "../../support/prerequisites.ts";
+import { makeReason } from "../../../src/core/model/reason.ts";
 
 describeStateDirectory("local", (path) => openStateDirectory(path));
 
@@ -52,7 +53,7 @@ describe("the state directory on this machine", () => {
     mkdirSync(path, { recursive: true, mode: 0o700 });
     const asked = vi.spyOn(process, "geteuid").mockReturnValue(1234);
     try {
-      const params = { path, fault: "of-root", reason: "owned by uid 0" };
+      const params = { path, fault: "of-root", reason: makeReason("owned by uid {}", 0) };
       expect(() => openStateDirectory(path)).toThrow(
         expect.objectContaining({ code: "state-unsafe", params }),
       );

@@ -1,6 +1,6 @@
 // Why an authority cannot get a new certificate for its own key.
 import { formatAddress } from "../../model/address.ts";
-import type { Reason } from "../../model/reasons.ts";
+import { type Reason, makeReason } from "../../model/reason.ts";
 import type { Refusal } from "../../model/refusal.ts";
 import { publicKeyFingerprint } from "../../pki/fingerprints.ts";
 import { formatName, parseName } from "../../pki/names.ts";
@@ -19,10 +19,14 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
   if (certificate.state === "missing")
     return missingAuthority(authority, oldAuthorityPath(facts, authority))[0] ?? null;
   if (certificate.state !== "present" || signing === null)
-    return { code: "authority-not-usable", ...slotAt(slot), reason: `${slot.name}: ${certificate.state}` };
+    return {
+      code: "authority-not-usable",
+      ...slotAt(slot),
+      reason: makeReason("{}: {}", slot.name, certificate.state),
+    };
   const unable = cannotSign(signing) ?? renamed(facts, authority);
   if (unable !== null)
-    return { code: "authority-not-usable", ...slotAt(slot), reason: `${slot.name}: ${unable}` };
+    return { code: "authority-not-usable", ...slotAt(slot), reason: makeReason("{}: {}", slot.name, unable) };
   if (!isSignedBy(signing, signing))
     return {
       code: "authority-not-self-signed",
@@ -41,7 +45,11 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
     return facts.inventory.nodes.every(({ isWorker }) => isWorker) ? { ...absent, isWorker: true } : absent;
   }
   if (key.state !== "present")
-    return { code: "authority-not-usable", ...slotAt(slot, keyAt), reason: `${slot.name} key: ${key.state}` };
+    return {
+      code: "authority-not-usable",
+      ...slotAt(slot, keyAt),
+      reason: makeReason("{} key: {}", slot.name, key.state),
+    };
   if (hasMatchingKey(signing, key)) return null;
   return {
     code: "authority-key-other",

@@ -2,6 +2,7 @@
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding, SweptPart } from "../../model/finding.ts";
 import type { Looked, Sweep } from "../../model/verification.ts";
+import type { ReasonOrText } from "../../model/reason.ts";
 import type { AuthorityFacts } from "../facts.ts";
 import { findingOf } from "../finding-of.ts";
 import { oldCaFindings } from "./old-ca.ts";
@@ -73,7 +74,7 @@ function failed(
 function incomplete(
   { node, path }: Asker,
   what: SweptPart,
-  { reason, pod }: { readonly reason: string; readonly pod?: string },
+  { reason, pod }: { readonly reason: ReasonOrText; readonly pod?: string },
 ): AnyFinding {
   return about(node, what)("sweep-incomplete", "warning", {
     what,

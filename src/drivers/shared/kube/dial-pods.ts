@@ -1,6 +1,8 @@
 // The way to what listens inside a pod: a target's host is the name of the workload that runs there.
-import { AppError, isAppError, wordsOf } from "../../../core/model/errors.ts";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { wordsOf } from "../../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Dial } from "../dial.ts";
 import type { KubeClient } from "./client.ts";
 import { workloads } from "./paths.ts";
@@ -26,6 +28,6 @@ export function dialPods(client: KubeClient, namespace: string): Dial {
   };
 }
 
-function unreachable(endpoint: string, detail: string): AppError<"endpoint-unreachable"> {
+function unreachable(endpoint: string, detail: ReasonOrText): AppError<"endpoint-unreachable"> {
   return new AppError("endpoint-unreachable", { endpoint, reason: "not-forwarded", detail });
 }

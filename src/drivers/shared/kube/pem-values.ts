@@ -1,6 +1,8 @@
 // Every value in a cluster's API that holds PEM or a kubeconfig: Secrets, ConfigMaps, and the CA bundles of webhooks, aggregated APIs and conversions.
-import { isAppError, wordsOf } from "../../../core/model/errors.ts";
+import { isAppError } from "../../../core/model/errors.ts";
 import { type Json, isObject, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { wordsOf } from "../../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { KubeClient } from "./client.ts";
 
 const collections = [
@@ -25,13 +27,13 @@ export interface PemValue {
 export interface PemValues {
   readonly values: readonly PemValue[];
   /** Kinds that the caller may not list, and why. */
-  readonly unread: readonly { readonly kind: string; readonly reason: string }[];
+  readonly unread: readonly { readonly kind: string; readonly reason: ReasonOrText }[];
 }
 
 /** A kind that the cluster does not have holds nothing. */
 export async function pemValues(client: KubeClient): Promise<PemValues> {
   const values: PemValue[] = [];
-  const unread: { readonly kind: string; readonly reason: string }[] = [];
+  const unread: { readonly kind: string; readonly reason: ReasonOrText }[] = [];
   for (const path of collections) {
     const kind = path.slice(path.lastIndexOf("/") + 1);
     try {

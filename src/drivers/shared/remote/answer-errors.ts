@@ -1,5 +1,6 @@
 // What a host's script answers instead of a result, as the error it stands for.
 import { AppError } from "../../../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { errnoOfText } from "./errno.ts";
 import { textOf, type Answer } from "./parse-answers.ts";
 
@@ -43,7 +44,11 @@ export function errorOf(answer: Answer, asked: Asked): AppError {
     case "unverified":
       return failed(address, "verify-temporary", one ?? "");
     case "unsafe":
-      return failed(address, "open-directory", `${trimmed(one ?? "")}: ${unsafeReason(two ?? "")}`);
+      return failed(
+        address,
+        "open-directory",
+        makeReason("{}: {}", trimmed(one ?? ""), unsafeReason(two ?? "")),
+      );
     case "lost":
       return new AppError("lock-lost", {
         path: asked.claim?.lock ?? "",
@@ -58,19 +63,19 @@ export function errorOf(answer: Answer, asked: Asked): AppError {
 }
 
 /** `UID MODE` of a folder that others may write to. */
-export function unsafeReason(traits: string): string {
+export function unsafeReason(traits: string): ReasonOrText {
   const [uid = "", mode = ""] = traits.split(" ");
-  return `owned by uid ${uid}, mode ${mode.padStart(4, "0")}`;
+  return makeReason("owned by uid {}", `${uid}, mode ${mode.padStart(4, "0")}`);
 }
 
 export function trimmed(folder: string): string {
   return folder === "/" ? "/" : folder.replace(/\/$/, "");
 }
 
-function unreadable(address: string, reason: string): AppError {
+function unreadable(address: string, reason: ReasonOrText): AppError {
   return new AppError("store-unreadable", { address, reason, cause: reason });
 }
 
-function failed(address: string, operation: string, cause: string): AppError {
+function failed(address: string, operation: string, cause: ReasonOrText): AppError {
   return new AppError("store-write-failed", { address, operation, cause });
 }

@@ -2,6 +2,7 @@
 import { isAppError } from "../../../core/model/errors.ts";
 import type { TlsMode } from "../../../core/model/jdbc-url.ts";
 import { hostPort } from "../../../core/model/live.ts";
+import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
 import { dialFailure } from "../dial.ts";
 import { type ConnectOptions, type Database, SqlError, textOfFirstValue } from "./database.ts";
 
@@ -27,22 +28,24 @@ export interface DatabaseRequest extends Pick<
 export async function connectDatabase(request: DatabaseRequest): Promise<Database> {
   const [first, second] = request.servers;
   if (first !== undefined && second === undefined) return connectServer(request, first);
-  const failures: string[] = [];
+  const failures: ReasonOrText[] = [];
   for (const server of request.servers) {
     try {
       return await requireWritable(await connectServer(request, server));
     } catch (error) {
       if (error instanceof SqlError && error.fault === "no-table") throw error;
       const { target } = server;
-      failures.push(`${target.kind === "tcp" ? hostPort(target) : target.path}: ${describeFailure(error)}`);
+      failures.push(
+        makeReason("{}: {}", target.kind === "tcp" ? hostPort(target) : target.path, describeFailure(error)),
+      );
     }
   }
-  throw new SqlError("refused", "", failures.join("; "));
+  throw new SqlError("refused", "", joinReasons(failures, "{}; {}"));
 }
 
 /** @throws errors that do not concern this one server */
-function describeFailure(error: unknown): string {
-  if (error instanceof SqlError) return error.message;
+function describeFailure(error: unknown): ReasonOrText {
+  if (error instanceof SqlError) return error.reason;
   if (isAppError(error, "endpoint-unreachable")) return dialFailure(error) ?? "";
   if (error instanceof Error && error.name === "TimeoutError") return "ETIMEDOUT";
   throw error;

@@ -1,6 +1,7 @@
 // A database server as the store of rows needs it: statements with exact bytes in them, and how the products differ.
 import type { Dial } from "../dial.ts";
 import type { StreamTarget } from "../host.ts";
+import { ReasonError, type ReasonOrText, mapReasonText } from "../../../core/model/reason.ts";
 
 /** A piece of a statement: its text, or a value, which is never part of the text that a server's log repeats. */
 export type Part = string | { readonly value: Uint8Array; readonly as: "bytes" | "text" };
@@ -44,14 +45,14 @@ export type SqlFault =
   | "refused";
 
 /** `message` repeats no value: some servers quote what they refuse. */
-export class SqlError extends Error {
+export class SqlError extends ReasonError {
   override readonly name = "SqlError";
   readonly fault: SqlFault;
   /** The server's or the system's own code. */
   readonly code: string;
 
-  constructor(fault: SqlFault, code: string, message: string) {
-    super(withoutValues(message));
+  constructor(fault: SqlFault, code: string, reason: ReasonOrText) {
+    super(mapReasonText(reason, withoutValues));
     this.fault = fault;
     this.code = code;
   }

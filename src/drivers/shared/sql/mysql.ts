@@ -11,6 +11,7 @@ import {
   type SqlFault,
   statementMs,
 } from "./database.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 
 const name = (identifier: string): string => `\`${identifier.replaceAll("`", "``")}\``;
 const read = (column: string, isText: boolean): string =>
@@ -116,7 +117,11 @@ function sqlError(error: unknown): SqlError {
     message = "",
   } = error as { readonly code?: string; readonly errno?: number; readonly message?: string };
   if (code === "HANDSHAKE_NO_SSL_SUPPORT" || code === "HANDSHAKE_SSL_ERROR")
-    return new SqlError("transport", code, `failed to establish TLS with the database: ${message}`);
+    return new SqlError(
+      "transport",
+      code,
+      makeReason("failed to establish TLS with the database: {}", message),
+    );
   if (code === "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED")
     return new SqlError(
       "refused",

@@ -12,6 +12,7 @@ import {
   type SqlFault,
   statementMs,
 } from "./database.ts";
+import { makeReason } from "../../../core/model/reason.ts";
 
 const name = (identifier: string): string => `"${identifier.replaceAll('"', '""')}"`;
 
@@ -68,7 +69,7 @@ export async function connectPostgresql(options: ConnectOptions): Promise<Databa
       throw new SqlError(
         "transport",
         failure.code,
-        `failed to establish TLS with the database: ${failure.message}`,
+        makeReason("failed to establish TLS with the database: {}", failure.message),
       );
     });
     const own: Database = {

@@ -87,6 +87,4 @@ export const reasonWords: ReasonWords = {
     ...anomalies,
     ...Object.fromEntries(Object.entries(systemCodes).map(([code, text]) => [code, `${text} (${code})`])),
   },
-  quoting: (reason, quote) => `${reason} (${quote})`,
-  about: (name, reason) => `${name}: ${reason}`,
 };

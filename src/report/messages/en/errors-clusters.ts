@@ -1,8 +1,9 @@
 // English: errors of cluster.yaml and of the way to its nodes.
 import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
+import type { Worded } from "../../details.ts";
 import type { ErrorMessages } from "../types.ts";
 
-const faults: { readonly [C in ClusterFaultCode]: (fault: ClusterFault) => string } = {
+const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) => string } = {
   "not-yaml": ({ detail }) => `not valid YAML: ${detail}`,
   "several-documents": () => "a second document begins here; a file has one",
   "unknown-key": ({ detail }) => `is no key that is known here: ${detail}`,
@@ -29,7 +30,7 @@ const faults: { readonly [C in ClusterFaultCode]: (fault: ClusterFault) => strin
   "second-local": ({ value }) => `${value} cannot be this machine too: only one node is local`,
 };
 
-export function faultLine(fault: ClusterFault): string {
+export function faultLine(fault: Worded<ClusterFault>): string {
   const where = fault.at === "" ? "" : `${fault.at} `;
   return `  line ${fault.line}: ${where}${faults[fault.fault](fault)}`;
 }

@@ -1,5 +1,6 @@
 // English: errors of runs over several nodes.
 import type { ErrorParams, TakenBack } from "../../../core/model/errors.ts";
+import type { Worded } from "../../details.ts";
 import { say } from "../../say.ts";
 import { formatDate } from "../../time.ts";
 import { objectionsEn } from "../quorum.ts";
@@ -13,7 +14,11 @@ const outcomes: Readonly<Record<TakenBack, string>> = {
   stuck: "it could not be taken back either",
 };
 
-function failure({ node, reason, outcome }: ErrorParams["workers-failed"]["failures"][number]): string {
+function failure({
+  node,
+  reason,
+  outcome,
+}: Worded<ErrorParams["workers-failed"]>["failures"][number]): string {
   return `${node} (${reason}; ${outcomes[outcome]})`;
 }
 

@@ -12,7 +12,7 @@ import { manual, platformNotices } from "./platform.ts";
 import { refusals } from "./refusals.ts";
 import { counted } from "./runs.ts";
 import { clockAheadEn } from "../clock-ahead.ts";
-import { callForRefusal } from "../../../core/model/refusal.ts";
+import { wordRefusal } from "../word-refusal.ts";
 
 const renewReasons: MessagesOf<RenewReason> = {
   expired: (r) => `expired on ${formatDate(r.notAfter)}`,
@@ -61,7 +61,7 @@ const keepReasons: MessagesOf<KeepReason> = {
   "identity-unknown": (r) => identityGaps[r.lacking],
   unreadable: (r) => `not readable: ${r.reason}`,
   "not-usable": (r) => `cannot be renewed as it is: ${r.reason}`,
-  refused: ({ refusal }) => callForRefusal(refusals, refusal),
+  refused: ({ refusal }) => wordRefusal(refusals, refusal),
   "externally-managed": (r) => `the key of CA ${r.authority} is not here`,
   "kubelet-rotates": (r) => `the kubelet rotates it while it is valid (until ${formatDate(r.notAfter)})`,
   "kubelet-request-overdue": kubeletServing.overdue,
@@ -170,7 +170,7 @@ const notices: MessagesOf<Notice> = {
     ].join("; "),
   "clock-ahead": (n) => `${clockAheadEn(n)}; if it is ahead, set it and renew nothing`,
   "clock-accepted": (n) =>
-    `${flags.acceptClock}: the clock is taken for right, although ${n.doubts.map((doubt) => callForRefusal(refusals, doubt)).join("; ")}`,
+    `${flags.acceptClock}: the clock is taken for right, although ${n.doubts.map((doubt) => wordRefusal(refusals, doubt)).join("; ")}`,
   "client-is-no-link": (n) =>
     `${n.path} is a file where the kubelet of ${n.node} expects its own link, and it would never renew it: it becomes a link to a dated file, as the kubelet makes them`,
   "kubelet-client-needs-binding": () =>

@@ -47,8 +47,6 @@ const anomalies: Readonly<Record<CertificateAnomaly, string>> = {
 };
 
 export const reasonWords: ReasonWords = {
-  reasons,
+  reasons: { ...reasons, "{}: {}": "{}：{}", "{} ({})": "{}（{}）", "{}; {}": "{}；{}" },
   codes: { ...anomalies, ...codes },
-  quoting: (reason, quote) => `${reason}（${quote}）`,
-  about: (name, reason) => `${name}：${reason}`,
 };

@@ -1,5 +1,6 @@
 // 中文：cluster.yaml 与到达各节点方式的错误。
 import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
+import type { Worded } from "../../details.ts";
 import type { errorsClusters as english } from "../en/errors-clusters.ts";
 
 /** `a, b` 写作 `a、b`。 */
@@ -7,7 +8,7 @@ function list(words: string): string {
   return words.replaceAll(", ", "、");
 }
 
-const faults: { readonly [C in ClusterFaultCode]: (fault: ClusterFault) => string } = {
+const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) => string } = {
   "not-yaml": ({ detail }) => `不是有效的 YAML：${detail}`,
   "several-documents": () => "此处开始了第二个文档；一个文件只能有一个文档",
   "unknown-key": ({ detail }) => `不是此处可用的键，可用：${list(detail)}`,
@@ -34,7 +35,7 @@ const faults: { readonly [C in ClusterFaultCode]: (fault: ClusterFault) => strin
   "second-local": ({ value }) => `${value === "" ? "" : `${value} `}不能也是本机：只有一个节点可以是 local`,
 };
 
-export function faultLine(fault: ClusterFault): string {
+export function faultLine(fault: Worded<ClusterFault>): string {
   const where = fault.at === "" ? "" : `${fault.at} `;
   return `  第 ${fault.line} 行：${where}${faults[fault.fault](fault)}`;
 }

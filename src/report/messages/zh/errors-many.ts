@@ -1,5 +1,6 @@
 // 中文：多节点运行的错误。
 import type { ErrorParams, TakenBack } from "../../../core/model/errors.ts";
+import type { Worded } from "../../details.ts";
 import { say } from "../../say.ts";
 import { formatDateIso } from "../../time.ts";
 import { objectionsZh } from "../quorum.ts";
@@ -13,7 +14,11 @@ const outcomes: Readonly<Record<TakenBack, string>> = {
   stuck: "也未能回滚",
 };
 
-function failure({ node, reason, outcome }: ErrorParams["workers-failed"]["failures"][number]): string {
+function failure({
+  node,
+  reason,
+  outcome,
+}: Worded<ErrorParams["workers-failed"]>["failures"][number]): string {
   return `${node}：${outcomes[outcome]}（${reason}）`;
 }
 

@@ -10,7 +10,7 @@ import { correctionNotices } from "./corrections.ts";
 import { manual, platformNotices } from "./platform.ts";
 import { refusals } from "./refusals.ts";
 import { clockAheadZh } from "../clock-ahead.ts";
-import { callForRefusal } from "../../../core/model/refusal.ts";
+import { wordRefusal } from "../word-refusal.ts";
 
 function caMissing({ authority, isThere }: { readonly authority: string; readonly isThere?: true }): string {
   return isThere === true ? `其 CA ${authority} 缺失` : `缺失，其 CA ${authority} 也缺失`;
@@ -108,7 +108,7 @@ export const plan: typeof english = {
     "identity-unknown": (r) => identityGaps[r.lacking],
     unreadable: (r) => `无法读取：${r.reason}`,
     "not-usable": (r) => `不能照原样续期：${r.reason}`,
-    refused: ({ refusal }) => callForRefusal(refusals, refusal),
+    refused: ({ refusal }) => wordRefusal(refusals, refusal),
     "externally-managed": (r) => `CA ${r.authority} 的私钥不在此处`,
     "kubelet-rotates": (r) => `由 kubelet 自动轮换，有效期至 ${date(r.notAfter)}`,
     "kubelet-request-overdue": kubeletServing.overdue,
@@ -197,7 +197,7 @@ export const plan: typeof english = {
       ].join("；"),
     "clock-ahead": (n) => `${clockAheadZh(n)}；如果时钟偏快，请先校准，不要续期`,
     "clock-accepted": (n) =>
-      `${flags.acceptClock}：按时钟正确处理，尽管${n.doubts.map((doubt) => callForRefusal(refusals, doubt)).join("；")}`,
+      `${flags.acceptClock}：按时钟正确处理，尽管${n.doubts.map((doubt) => wordRefusal(refusals, doubt)).join("；")}`,
     "client-is-no-link": (n) =>
       `${n.path} 本应是 ${n.node} 的 kubelet 自己的链接，却是普通文件，kubelet 不会为它轮换证书；本次会把它改为指向带日期文件的链接，与 kubelet 的做法一致`,
     "kubelet-client-needs-binding": () =>

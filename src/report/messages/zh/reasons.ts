@@ -345,7 +345,6 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   socket: "套接字",
   "character device": "字符设备",
   "block device": "块设备",
-  "--{}": "--{}",
   address: "地址",
   "STORE:NODE:PATH[#ENTRY]": "STORE:NODE:PATH[#ENTRY]",
   "name attribute": "名称属性",

@@ -29,7 +29,8 @@ function chosen(
   try {
     return proxyFor({ ...cluster, proxyUrl }, new URL(server), environment)?.href ?? null;
   } catch (error) {
-    if (isAppError(error, "kubeconfig-unusable")) return `${error.params.path}: ${error.params.detail}`;
+    if (isAppError(error, "kubeconfig-unusable"))
+      return `${error.params.path}: ${String(error.params.detail)}`;
     throw error;
   }
 }

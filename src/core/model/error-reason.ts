@@ -1,0 +1,51 @@
+// Turns a coded error into a reason, for a finding or another error that reports it as its cause.
+import { type AppError, type ErrorCode, isAppError } from "./errors.ts";
+import {
+  type Reason,
+  type ReasonOrText,
+  isReason,
+  isReasonOrText,
+  joinReasons,
+  makeReason,
+} from "./reason.ts";
+import { codeWords, faultWords } from "./reasons.ts";
+
+/** Returns why a runtime, a server or a connection failed, including the other side's message. */
+export function wordsOf(error: AppError): ReasonOrText {
+  const fault = describeFault(error);
+  if (fault !== null) return fault;
+  const { reason, detail, message } = error.params as Partial<
+    Record<"reason" | "detail" | "message", unknown>
+  >;
+  const parts = [reason, detail, message].filter(isReasonOrText).filter((part) => part !== "");
+  if (parts.length > 0) return joinReasons(parts, "{}: {}");
+  const known: Partial<Record<ErrorCode, string>> = codeWords;
+  return known[error.code] ?? error.code;
+}
+
+/** Returns null unless the error's `reason` is a fault code. */
+function describeFault(error: AppError): Reason | null {
+  const describe = ({ reason, detail }: { reason: keyof typeof faultWords; detail: ReasonOrText }): Reason =>
+    detail === "" ? faultWords[reason] : makeReason("{} ({})", faultWords[reason], detail);
+  if (
+    isAppError(error, "endpoint-unreachable") ||
+    isAppError(error, "host-unreachable") ||
+    isAppError(error, "snapshot-damaged")
+  )
+    return describe(error.params);
+  return isAppError(error, "sudo-refused") ? makeReason("{}: {}", "sudo", describe(error.params)) : null;
+}
+
+/** Returns {@link reasonWithoutLine}, followed by the line number if the error has one. */
+export function reasonOf(error: AppError): Reason {
+  const { line } = error.params as { readonly line?: unknown };
+  const reason = reasonWithoutLine(error);
+  return typeof line === "number" ? makeReason("{} (line {})", reason, line) : reason;
+}
+
+/** Returns the reason of a parser's error, or the error's code if it has no reason. */
+export function reasonWithoutLine(error: AppError): Reason {
+  const { reason } = error.params as { readonly reason?: unknown };
+  const given = isReasonOrText(reason) ? reason : error.code;
+  return isReason(given) ? given : makeReason("error {}", given);
+}

@@ -1,0 +1,12 @@
+// Selects the sentence for a refusal.
+import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
+import type { Worded } from "../details.ts";
+import type { RefusalMessages } from "./types.ts";
+
+export function wordRefusal<C extends RefusalCode>(
+  messages: RefusalMessages,
+  refusal: Worded<Refusal<C>> & { readonly code: C },
+): string {
+  const code: C = refusal.code;
+  return messages[code](refusal);
+}
