@@ -4,7 +4,8 @@
 //
 // OUTPUTS  runs/ID/{plan.json,journal.jsonl,before/...}, the plan's written objects
 import { encodePlan } from "../core/model/encode-records.ts";
-import { AppError, type PlanDifference } from "../core/model/errors.ts";
+import { AppError } from "../core/model/errors.ts";
+import type { PlanDifference } from "../core/model/faults.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { RunId } from "../core/model/run.ts";
 import { makeReason } from "../core/model/reason.ts";

@@ -1,6 +1,7 @@
 // What becomes of one node of several that did not come through: taken back alone, unless that would bring back expired certificates.
 import type { NodeName } from "../core/model/address.ts";
-import { type AppError, isAppError, type TakenBack } from "../core/model/errors.ts";
+import { type AppError, isAppError } from "../core/model/errors.ts";
+import type { TakenBack } from "../core/model/faults.ts";
 import { allSteps, planOfNode } from "../core/plan/steps.ts";
 import { expiredBefore } from "./expired-before.ts";
 import { isTouched } from "./node-progress.ts";

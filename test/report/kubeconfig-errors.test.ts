@@ -1,6 +1,7 @@
 // What a kubeconfig lacks and what an API server refuses, in both languages.
 import { describe, expect, it } from "vitest";
-import { AppError, type KubeconfigFault } from "../../src/core/model/errors.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import type { KubeconfigFault } from "../../src/core/model/faults.ts";
 import { formatError } from "../../src/report/error-text.ts";
 
 const faults = {

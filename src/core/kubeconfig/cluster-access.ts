@@ -1,5 +1,6 @@
 // Which server kubeconfigs lead to and with which credentials, over several files as client-go merges them (clientcmd/loader.go).
-import { AppError, attempt, isAppError, type KubeconfigFault } from "../model/errors.ts";
+import { AppError, attempt, isAppError } from "../model/errors.ts";
+import type { KubeconfigFault } from "../model/faults.ts";
 import { reasonOf } from "../model/error-reason.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 import { booleanField, mapField, mapsField, textField, wordsField } from "./fields.ts";

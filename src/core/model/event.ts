@@ -1,6 +1,6 @@
 // What a run tells its audience while it works: progress for people and, with `-o json`, for programs.
 import type { NodeName } from "./address.ts";
-import type { TakenBack } from "./errors.ts";
+import type { TakenBack } from "./faults.ts";
 import type { PhaseId, Step } from "./plan.ts";
 import type { ReadyCount } from "./readiness.ts";
 import type { Archive, Issued, RunId, RunOutcome, Snapshot } from "./run.ts";

@@ -1,6 +1,6 @@
 // What a store of files records beside the bytes, and the forms in which plans and journals keep it. Objects of other stores have no such record.
 // The engine hands a record from one port to another and asks here whether two are alike; it does not take one apart.
-import type { PlanDifference } from "./errors.ts";
+import type { PlanDifference } from "./faults.ts";
 
 export interface Permissions {
   /** Permission bits, 0..0o7777. */

@@ -1,7 +1,8 @@
 // What went wrong as an answer: {error, hint} and the status that programs understand.
 import type { Context } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
-import { type ErrorCode, isAppError, type RequestFault } from "../../core/model/errors.ts";
+import { type ErrorCode, isAppError } from "../../core/model/errors.ts";
+import type { RequestFault } from "../../core/model/faults.ts";
 import { renderError } from "../../report/error-text.ts";
 import type { Problem } from "../views.ts";
 import { languageOf } from "./api.ts";

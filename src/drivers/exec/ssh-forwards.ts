@@ -1,7 +1,8 @@
 // Listeners of the far side through the master: one unix socket here for each of them, and whether the far side could connect.
 import { connect as connectSocket, type Socket } from "node:net";
 import { join } from "node:path";
-import { AppError, type EndpointFault } from "../../core/model/errors.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { EndpointFault } from "../../core/model/faults.ts";
 import { endpointOf } from "../shared/grpc-connect.ts";
 import type { StreamTarget } from "../shared/host.ts";
 import { firstLine } from "./host-of-pool.ts";

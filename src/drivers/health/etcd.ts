@@ -1,5 +1,6 @@
 // One etcd member, asked over gRPC, and over its JSON gateway where gRPC is not let through.
-import { AppError, isAppError, type SnapshotFault } from "../../core/model/errors.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { SnapshotFault } from "../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/dial.ts";
 import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../shared/grpc.ts";

@@ -1,7 +1,8 @@
 // The way to a listener, when it is not the network of this machine: through a host that is reached by SSH.
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { type EndpointFault, isAppError } from "../../core/model/errors.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { EndpointFault } from "../../core/model/faults.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Host, StreamTarget } from "./host.ts";

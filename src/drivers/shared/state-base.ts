@@ -12,7 +12,8 @@ import {
   type Stats,
 } from "node:fs";
 import { posix } from "node:path";
-import { AppError, type StateFault } from "../../core/model/errors.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { StateFault } from "../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { childPath, errnoOf, openDirectory } from "./directory-handles.ts";
 import { attempt } from "./temporary-file.ts";

@@ -1,5 +1,5 @@
 // Advice for errors of `perennial serve`.
-import type { NotNow, RequestFault } from "../../core/model/errors.ts";
+import type { NotNow, RequestFault } from "../../core/model/faults.ts";
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, toolCommand } from "../tool-command.ts";

@@ -1,5 +1,5 @@
 // What is not as planned, one file a line: hashes tell people nothing, they are in `-o json`.
-import type { PlanDifference } from "../../core/model/errors.ts";
+import type { PlanDifference } from "../../core/model/faults.ts";
 
 const most = 10;
 

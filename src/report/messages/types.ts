@@ -1,5 +1,6 @@
 // The shape of a language: one sentence for every code. A missing one does not compile.
-import type { ErrorCode, ErrorParams, RequestFault, StateFault } from "../../core/model/errors.ts";
+import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
+import type { RequestFault, StateFault } from "../../core/model/faults.ts";
 import type { MinReady } from "../../core/model/readiness.ts";
 import type { Notice } from "../../core/model/notice.ts";
 import type { FindingCode, FindingParams } from "../../core/model/finding.ts";

@@ -2,7 +2,8 @@
 // directory of the host.
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
-import { AppError, type StateFault } from "../../../core/model/errors.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { StateFault } from "../../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { StateDirectory } from "../../../engine/ports/state.ts";

@@ -1,6 +1,6 @@
 // English: errors of `perennial serve`.
 import { faultLine } from "./errors-clusters.ts";
-import type { NotNow } from "../../../core/model/errors.ts";
+import type { NotNow } from "../../../core/model/faults.ts";
 import type { ErrorMessages, RequestFaultWords } from "../types.ts";
 
 const requestFaults: RequestFaultWords = {

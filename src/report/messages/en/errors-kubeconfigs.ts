@@ -1,5 +1,5 @@
 // English: kubeconfigs that lead to no cluster.
-import type { KubeconfigFault } from "../../../core/model/errors.ts";
+import type { KubeconfigFault } from "../../../core/model/faults.ts";
 import { shellQuote } from "../../shell.ts";
 import type { ErrorMessages } from "../types.ts";
 import { namedClusterEn } from "../named-cluster.ts";

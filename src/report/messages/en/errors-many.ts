@@ -1,5 +1,6 @@
 // English: errors of runs over several nodes.
-import type { ErrorParams, TakenBack } from "../../../core/model/errors.ts";
+import type { ErrorParams } from "../../../core/model/errors.ts";
+import type { TakenBack } from "../../../core/model/faults.ts";
 import type { Worded } from "../../details.ts";
 import { say } from "../../say.ts";
 import { formatDate } from "../../time.ts";

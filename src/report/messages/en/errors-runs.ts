@@ -1,5 +1,5 @@
 // English: errors of locks, plans and runs.
-import type { PlanDifference } from "../../../core/model/errors.ts";
+import type { PlanDifference } from "../../../core/model/faults.ts";
 import { formatDate } from "../../time.ts";
 import { staleFiles } from "../stale-files.ts";
 import type { ErrorMessages, StateFaultWords } from "../types.ts";

@@ -1,6 +1,6 @@
 // English: every error as what went wrong, where, why; and what to do next.
 import { hostErrors } from "./hosts.ts";
-import type { FactsDamage } from "../../../core/model/errors.ts";
+import type { FactsDamage } from "../../../core/model/faults.ts";
 import { flags } from "../../flags.ts";
 import type { ErrorMessages } from "../types.ts";
 import { errorsClusters } from "./errors-clusters.ts";

@@ -1,5 +1,5 @@
 // English: what runs. Restarts and their reasons, steps on a live node, and what a run tells of them.
-import type { TakenBack } from "../../../core/model/errors.ts";
+import type { TakenBack } from "../../../core/model/faults.ts";
 import type { KeepRunningReason, RestartReason } from "../../../core/model/live.ts";
 import type { ReadyCount } from "../../../core/model/readiness.ts";
 import { formatDate } from "../../time.ts";

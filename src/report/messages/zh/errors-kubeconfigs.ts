@@ -1,5 +1,5 @@
 // 中文：无法通向集群的 kubeconfig。
-import type { KubeconfigFault } from "../../../core/model/errors.ts";
+import type { KubeconfigFault } from "../../../core/model/faults.ts";
 import { shellQuote } from "../../shell.ts";
 import type { ErrorMessages } from "../types.ts";
 import { namedClusterZh } from "../named-cluster.ts";

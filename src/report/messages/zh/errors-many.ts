@@ -1,5 +1,6 @@
 // 中文：多节点运行的错误。
-import type { ErrorParams, TakenBack } from "../../../core/model/errors.ts";
+import type { ErrorParams } from "../../../core/model/errors.ts";
+import type { TakenBack } from "../../../core/model/faults.ts";
 import type { Worded } from "../../details.ts";
 import { say } from "../../say.ts";
 import { formatDateIso } from "../../time.ts";

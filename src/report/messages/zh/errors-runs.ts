@@ -1,5 +1,5 @@
 // 中文：锁、计划与运行的错误。
-import type { PlanDifference } from "../../../core/model/errors.ts";
+import type { PlanDifference } from "../../../core/model/faults.ts";
 import { formatDateIso } from "../../time.ts";
 import type { ErrorMessages, StateFaultWords } from "../types.ts";
 import { staleFiles } from "../stale-files.ts";

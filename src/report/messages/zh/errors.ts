@@ -1,6 +1,6 @@
 // 中文：每种错误——什么、哪里、为何；以及下一步。
 import { hostErrors } from "./hosts.ts";
-import type { FactsDamage } from "../../../core/model/errors.ts";
+import type { FactsDamage } from "../../../core/model/faults.ts";
 import { flags } from "../../flags.ts";
 import type { ErrorMessages } from "../types.ts";
 import { errorsClusters } from "./errors-clusters.ts";
