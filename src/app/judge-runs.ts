@@ -200,7 +200,12 @@ function openFinding(
   const { run, view } = open;
   const subject = subjectOf(open.from, run);
   if (held === null) {
-    const params = { run, ...whose, ...(hasTouchedNothing(view) ? { isUntouched: true as const } : {}) };
+    const params = {
+      run,
+      ...whose,
+      ...(hasTouchedNothing(view) ? { isUntouched: true as const } : {}),
+      ...(view.hasStuckWorkers && { hasStuckWorkers: true as const }),
+    };
     return { ...subject, code: "run-unfinished", severity: "critical", params };
   }
   const { holder, sinceAt, what } = held.record;

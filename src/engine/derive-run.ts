@@ -55,6 +55,8 @@ export interface RunView {
   /** Who or what began to undo, null when the run was not undone. */
   readonly rollback: "operator" | "failure" | null;
   readonly resumes: number;
+  /** True if workers failed in the latest attempt, and that was not the first one. */
+  readonly hasStuckWorkers: boolean;
   /** True when more may have been done than the journal says: it goes on from a copy. */
   readonly adopted: boolean;
   /** The window that the run's commands gave it, the last one; null for none. */
@@ -99,6 +101,7 @@ export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
     allStaged: false,
     rollback: null,
     resumes: 0,
+    hasStuckWorkers: false,
     adopted: false,
     window,
   };
@@ -170,13 +173,27 @@ function withEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "nodes-ready":
       return withStep(view, body.step, { proof: `${body.count.ready}/${body.count.of}` });
     case "failed":
-      return withStep(view, body.step, { failed: body.code });
+      return {
+        ...withStep(view, body.step, { failed: body.code }),
+        hasStuckWorkers: view.resumes > 0 && body.code === "workers-failed",
+      };
     case "resumed":
-      return { ...view, resumes: view.resumes + 1, window: body.window ?? view.window };
+      return {
+        ...view,
+        resumes: view.resumes + 1,
+        hasStuckWorkers: false,
+        window: body.window ?? view.window,
+      };
     case "adopted":
       return { ...view, adopted: true };
     case "rollback-started":
-      return { ...view, state: "rolling-back", endedAt: null, rollback: view.rollback ?? body.cause };
+      return {
+        ...view,
+        state: "rolling-back",
+        endedAt: null,
+        hasStuckWorkers: false,
+        rollback: view.rollback ?? body.cause,
+      };
     case "undo-intent":
       return withStep(view, body.step, { undoIntent: true });
     case "undone":

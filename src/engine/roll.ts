@@ -128,6 +128,7 @@ function workersFailed(context: RunContext): AppError<"workers-failed"> {
     failures,
     of: nodes.length,
     left: left.filter((node) => !failures.some((failure) => failure.node === node)),
+    ...(viewOf(context).resumes > 0 && { resumedRun: context.run }),
   });
 }
 

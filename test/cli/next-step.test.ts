@@ -3,7 +3,10 @@ import { spawnSync } from "node:child_process";
 import { basename, join } from "node:path";
 import fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
-import type { NextStepJson } from "../../src/report/next-step-text.ts";
+import { fileAddress } from "../../src/core/model/address.ts";
+import type { AnyFinding } from "../../src/core/model/finding.ts";
+import { nextStep } from "../../src/core/plan/next-step.ts";
+import { type NextStepJson, nextStepToJson } from "../../src/report/next-step-text.ts";
 import { runCli } from "../support/cli.ts";
 import {
   controlPlaneNodes,
@@ -38,7 +41,7 @@ interface State {
 
 async function stateOf({ target }: DamagedCluster): Promise<State> {
   const { out } = await runCli(["check", ...target, "-o", "json"]);
-  const { findings, nextStep } = JSON.parse(out) as {
+  const { findings, nextStep: step } = JSON.parse(out) as {
     readonly findings: readonly Readonly<Record<"code" | "node" | "name" | "severity", string>>[];
     readonly nextStep: NextStepJson;
   };
@@ -46,8 +49,8 @@ async function stateOf({ target }: DamagedCluster): Promise<State> {
     findings: findings.flatMap(({ code, node, name, severity }) =>
       severity === "info" ? [] : `${code} ${node} ${name}`,
     ),
-    step: nextStep,
-    text: nextStep.actions.map(({ text }) => text).join("\n"),
+    step,
+    text: step.actions.map(({ text }) => text).join("\n"),
   };
 }
 
@@ -158,6 +161,22 @@ describe("following the next step", () => {
       expect(wholeTree(join(folder, "m2"))).toEqual(before);
     });
 
+    it("renew refuses to leave a worker down that lacks the CA certificate", async () => {
+      const nodes = [...controlPlaneNodes, "w1"] as const;
+      const damages: readonly Damage[] = [
+        ...expired,
+        { node: "w1", files: workerFiles[0]!, how: "expired" },
+        { node: "w1", files: workerFiles[1]!, how: "missing" },
+      ];
+      const { target } = damagedCluster(trees, nodes, damages);
+
+      const { code, err } = await runCli(["renew", ...target, "--yes"]);
+
+      expect(code).toBe(4);
+      expect(err).toContain("ca.crt on w1 is missing");
+      await follow(nodes, damages);
+    });
+
     it("diagnose confirms a foreign CA, although that node's files agree with each other", async () => {
       const files = [...shared[0]!, ...leaves.flat(), ...shared[1]!, ...shared[2]!];
       const { target } = damagedCluster(trees, controlPlaneNodes, [{ node: "m2", files, how: "foreign" }]);
@@ -196,6 +215,26 @@ it("is the same in the first screen, check and plan for one expired member of an
     ),
   );
   expect(lines).toEqual(Array(3).fill(`perennial init --root ${root}; then perennial renew -f cluster.yaml`));
+});
+
+describe("an open run", () => {
+  it.each([
+    [{}, /^perennial resume$/],
+    [{ hasStuckWorkers: true }, /^perennial runs close r1 && perennial$/],
+  ] as const)("is resumed, unless that has already failed for its workers: %o", (params, command) => {
+    const finding: AnyFinding = {
+      code: "run-unfinished",
+      severity: "critical",
+      node: "m1",
+      slot: null,
+      name: "r1",
+      address: fileAddress("m1", "/var/lib/perennial"),
+      params: { run: "r1", ...params },
+    };
+    const situation = { facts: null, withinSeconds: 0, hasClusterFile: false, peers: null, plan: () => null };
+    const step = nextStep({ ...situation, findings: [finding] });
+    expect(firstCommand(nextStepToJson(step, { nodes: ["m1"], root: "/", at: 0 }))).toMatch(command);
+  });
 });
 
 describe("a state that nothing has expired in", () => {

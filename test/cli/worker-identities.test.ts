@@ -2,9 +2,14 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { buildPlan } from "../../src/core/plan/build.ts";
+import { allSteps } from "../../src/core/plan/steps.ts";
+import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
+import { seen } from "../support/live-facts.ts";
+import { renewRequest } from "../support/renew-request.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
-import { authorityIn, controlPlane, pki } from "../support/control-plane.ts";
+import { authorityIn, controlPlane, pki, today } from "../support/control-plane.ts";
 import { years } from "../support/machine-time.ts";
 import { snapshotTree } from "../support/tree.ts";
 import {
@@ -114,6 +119,33 @@ describe("a worker", () => {
     const { master, worker, words } = await setUp();
     put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), kubelet)));
     expect(changesOf(await planBy(...words))).toEqual({ "w1/kubelet.conf": "renew" });
+  });
+
+  it("is not waited for if its kubelet is left with an expired certificate", async () => {
+    const waitsFor = async (identity: typeof kubelet): Promise<readonly string[]> => {
+      const { master, worker } = await setUp();
+      put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), identity)));
+      const [m1, w1] = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+      const stopped = new Map(
+        [...w1.live.processes].map(([id, one]) => [id, { ...one, state: "absent" as const }]),
+      );
+      const many = {
+        live: [m1.live, { ...w1.live, processes: stopped }],
+        workers: ["w1"],
+        members: [],
+        unreachable: [],
+        takesSnapshot: false,
+        acceptOutage: false,
+        skipsUnreachable: false,
+      };
+      const facts = mergeFacts("prod", [m1.facts, w1.facts]);
+      const plan = buildPlan(facts, renewRequest, { toolVersion: "1", root: "/", many });
+      return allSteps(plan).flatMap(({ id, kind }) => (id.startsWith("w1/") ? kind : []));
+    };
+    expect(await waitsFor(kubelet)).toEqual(expect.arrayContaining(["bounce", "ready"]));
+    const left = await waitsFor({ ...kubelet, organizations: ["system:nodes", "system:masters"] });
+    expect(left).toContain("bounce");
+    expect(left).not.toContain("ready");
   });
 
   it("keeps an identity for which it has the cluster's certificate and the key", async () => {

@@ -8,6 +8,7 @@ import type { RunOptions } from "../../src/engine/run-context.ts";
 import type { RunResult } from "../../src/engine/run-result.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { listRuns, showRun } from "../../src/engine/runs.ts";
+import { renderError } from "../../src/report/error-text.ts";
 import { expectRunning, onNodes } from "../support/many-checks.ts";
 import { type ManyOptions, type ManyScene, manyScene } from "../support/many-tiny.ts";
 import { paths } from "../support/tiny-cluster.ts";
@@ -186,6 +187,21 @@ describe("workers in batches", () => {
     expect(await resume(scene)).toMatchObject({ outcome: "succeeded" });
     expect(onNodes(many.log.filter((line) => line.includes(" start ")))).toEqual(["w2"]);
     expectRunning(scene);
+  });
+
+  it("that fail again when resumed lead to a new plan instead of another resume", async () => {
+    const scene = outage({ workers: ["w1"] });
+    scene.many.live("w1").behaviour("kubelet").canBeRevived = false;
+    const lastCommand = ({ error }: RunResult) => renderError(error, "en").hint.at(-1);
+    const isStuck = (id: string) =>
+      scene.many.once(async ({ ports }) => (await showRun(ports.state, id)).view.hasStuckWorkers);
+
+    const first = await run(scene);
+    expect(lastCommand(first)).toMatch(/perennial resume$/);
+    expect(await isStuck(first.run)).toBe(false);
+
+    expect(lastCommand(await resume(scene))).toContain(`perennial runs close ${first.run} && perennial`);
+    expect(await isStuck(first.run)).toBe(true);
   });
 
   it("stop beyond what is tolerated: the batches that follow are not begun", async () => {

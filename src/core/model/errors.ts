@@ -209,6 +209,8 @@ export interface ErrorParams {
     }[];
     readonly of: number;
     readonly left: readonly string[];
+    /** The run's id, if this was not its first attempt. */
+    readonly resumedRun?: string;
   };
   /** An open run that is not one of this state directory: of a cluster, or of the node itself. `cluster` is empty for the node's own. */
   "run-unfinished-elsewhere": {

@@ -363,6 +363,8 @@ export interface FindingParams {
     readonly needsProbe?: true;
     /** It was cut off before it changed anything; the next renewal ends it. */
     readonly isUntouched?: true;
+    /** Its workers failed, also when it was resumed. */
+    readonly hasStuckWorkers?: true;
   };
   /** An open run whose lock is held by somebody who lives, or may live. */
   "run-locked": {

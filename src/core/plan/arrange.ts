@@ -21,6 +21,7 @@ import { quorumLack, quorumOf } from "../policy/quorum.ts";
 import { heldBack, isHeld } from "./held-back.ts";
 import { etcdAccess } from "./etcd-access.ts";
 import type { LiveSteps } from "./live-steps.ts";
+import { isUnverified } from "./steps.ts";
 import type { Install } from "./pair-answers.ts";
 import { type FileSteps, phaseOf } from "./phase-of.ts";
 import {
@@ -331,7 +332,9 @@ export function batches(
   const stepsOf = (node: NodeName): readonly Step[] => {
     const { bounces = [], proof = [] } = live.get(node) ?? {};
     const work = [...(swaps.get(node) ?? []), ...(proofs.get(node) ?? []), ...bounces, ...proof];
-    const reports = bounces.length > 0 && apis.length > 0;
+    // A kubelet that is left with an expired certificate cannot report.
+    const isLeftDown = bounces.some((step) => step.consumer === "kubelet" && isUnverified(step));
+    const reports = bounces.length > 0 && !isLeftDown && apis.length > 0;
     return reports ? [...work, nodeReady(node, { apis, without: [] })] : work;
   };
   const busy = workers.filter((node) => stepsOf(node).length > 0);

@@ -49,7 +49,10 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
   const withCode = (...codes: readonly AnyFinding["code"][]): NextStep | null =>
     resolve(findings.find(({ code }) => codes.includes(code)));
   const open = findings.filter((finding) => finding.code === "run-unfinished");
-  const own = open.find(({ params }) => params.own === undefined && params.cluster === undefined);
+  const own = open.find(
+    ({ params }) =>
+      params.own === undefined && params.cluster === undefined && params.hasStuckWorkers !== true,
+  );
   return (
     withCode("run-locked") ??
     (findings.some(isUnreadableForUs) ? { code: "run-as-root" } : null) ??

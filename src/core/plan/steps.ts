@@ -179,3 +179,8 @@ function placedSwaps(plan: Plan): readonly { readonly node: string; readonly ste
     ),
   );
 }
+
+/** True if the step requires nothing of the new process, neither a health check nor a served certificate. */
+export function isUnverified({ health, demands }: BounceStep): boolean {
+  return health.form === "none" && demands.length === 0;
+}

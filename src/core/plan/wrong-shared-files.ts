@@ -8,20 +8,22 @@ import { repairNamed } from "./shared-file-repairs.ts";
 
 /**
  * A node with a foreign CA passes every verification against its own files, while the rest of the cluster rejects it. A node that lacks
- * a CA would be restarted without it. In both cases another node has the right file, so copying it comes first.
+ * a CA would be restarted without it, or stay down until its pods are evicted. In both cases another node has the right file, so copying it comes first.
  */
 export function wrongSharedFiles(facts: Facts, decisions: readonly Decision[]): readonly Refusal[] {
   if (facts.inventory.nodes.length < 2 || facts.inventory.profile.isInApi === true) return [];
   const slotsWhere = (test: (decision: Decision) => boolean) =>
     decisions.filter(test).flatMap(({ slot }) => facts.slots.get(slot)?.slot ?? []);
-  const changedNodes = new Set(slotsWhere(({ action }) => action === "renew").map(({ node }) => node));
   const withoutCa = slotsWhere(({ reasons }) => reasons.some(lacksAuthority));
+  const dueNodes = new Set(
+    [...slotsWhere(({ action }) => action === "renew"), ...withoutCa].map(({ node }) => node),
+  );
   const names = new Set([
     ...nodeDifferences(facts).map(({ name }) => name),
     ...withoutCa.flatMap(({ authority }) => authority ?? []),
   ]);
   return repairNamed(facts, names)
-    .filter(({ code, file }) => code !== "lost" && changedNodes.has(file.node))
+    .filter(({ code, file }) => code !== "lost" && dueNodes.has(file.node))
     .map(({ file: { node, path } }) => ({
       code: "shared-file-wrong",
       nodes: [node],

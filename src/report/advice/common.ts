@@ -55,6 +55,11 @@ export function finishRun(id: string, tool: Tool): readonly Action[] {
   return [showRun(id, tool), rollBack(tool(`rollback ${id}`)), run("finish-run", tool("resume"))];
 }
 
+/** A resumed run repeats its plan, whereas a new plan takes account of what has been repaired since. */
+export function closeAndCheck(id: string, tool: Tool): Action {
+  return run("close-and-check", `${tool(`runs close ${id}`)} && ${tool("")}`);
+}
+
 export function listRuns(tool: Tool): Action {
   return run("find-open-run", tool("runs list"));
 }

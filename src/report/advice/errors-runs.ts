@@ -16,6 +16,7 @@ import {
   parentDirectory,
   readLog,
   renewAllNodes,
+  closeAndCheck,
   resumeOrRollBack,
   resumeRun,
   rollBack,
@@ -177,7 +178,11 @@ export const runAdvisers = {
     note("plan-with-outage", { option: flags.acceptOutage }),
   ],
   "node-failed": (_, tool) => resumeOrRollBack(tool),
-  "workers-failed": (_, tool) => resumeOrRollBack(tool),
+  "workers-failed": ({ resumedRun }, tool) => [
+    note("eviction-follows"),
+    ...resumeOrRollBack(tool),
+    ...(resumedRun === undefined ? [] : [closeAndCheck(resumedRun, tool)]),
+  ],
   "run-lacks-quorum": ({ run: id }, tool) => [
     run("close-and-keep", tool(`runs close ${id}`)),
     tool.isCluster ? run("renew-with-all-nodes", tool("renew")) : run("renew-after-close", tool("renew")),

@@ -6,7 +6,7 @@ import { toolForRun } from "./commands/own-run.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool } from "../tool-command.ts";
 import { type Action, note, onNode, run, shell } from "./action.ts";
-import { checkAgain, etcdRemedies, finishRun, onEtcdMember } from "./common.ts";
+import { checkAgain, etcdRemedies, closeAndCheck, finishRun, onEtcdMember } from "./common.ts";
 import { adviseCodedError } from "./errors.ts";
 import { adviseOtherCluster } from "./errors-input.ts";
 import { awaitHolder } from "./errors-runs.ts";
@@ -53,7 +53,13 @@ export const clusterAdvisers = {
     explainLogs(tool),
   ],
   "run-unfinished": ({ params, node, tool }) => [
-    ...whereRunIs(params, node, finishRun(params.run, toolForRun(params, tool))),
+    ...whereRunIs(
+      params,
+      node,
+      params.hasStuckWorkers
+        ? [closeAndCheck(params.run, toolForRun(params, tool))]
+        : finishRun(params.run, toolForRun(params, tool)),
+    ),
     ...(params.cluster === undefined
       ? []
       : [

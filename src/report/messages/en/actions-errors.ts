@@ -204,6 +204,9 @@ export const errorActions = {
     `if etcd may be unavailable for a while, make a new plan with ${p.option}`,
   "close-and-keep": "close it, which keeps what it has renewed",
   "renew-with-all-nodes": "then plan again, with all nodes in the cluster file",
+  "eviction-follows": "by default, pods are evicted from a node that has not reported for 5 minutes",
+  "close-and-check":
+    "if resuming does not help, close the run, which keeps what it has renewed, and see what is left",
   "controller-manager-held":
     "no controller-manager was started: it would evict pods from nodes that it considers dead",
   "read-silent-kubelets":

@@ -22,7 +22,9 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
 
 export const findingsRuns = {
   "run-unfinished": ({ params, node }) =>
-    `${named(params, node)} was cut off${params.isUntouched ? " before it changed anything" : ": some files may be new, others old"}`,
+    params.hasStuckWorkers
+      ? `${named(params, node)} is not finished: its workers failed, also when it was resumed`
+      : `${named(params, node)} was cut off${params.isUntouched ? " before it changed anything" : ": some files may be new, others old"}`,
   "run-locked": ({ params, node }) =>
     ({
       alive: `${named(params, node)} is at work now: ${holderOf(params)}`,

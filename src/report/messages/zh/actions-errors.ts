@@ -173,6 +173,8 @@ export const errorActions: typeof english = {
   "plan-with-outage": (p) => `如果允许 etcd 暂时不可用，请加上 ${p.option} 重新生成计划`,
   "close-and-keep": "请关闭该运行；已续期的证书会保留",
   "renew-with-all-nodes": "然后把所有节点写入集群文件，重新生成计划",
+  "eviction-follows": "默认情况下，节点 5 分钟未上报，其上的 Pod 就会被驱逐",
+  "close-and-check": "如果继续运行无济于事，请关闭该运行（已续期的证书会保留），再查看剩余问题",
   "controller-manager-held": "未启动任何 controller-manager：否则它会驱逐它认为已失联的节点上的 Pod",
   "read-silent-kubelets":
     "证书已过期且不在集群文件中的工作节点，需在本次运行结束后用新计划修复；请在每个未上报的节点上查看 kubelet 日志",

@@ -25,7 +25,9 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
 
 export const findingsRuns: typeof english = {
   "run-unfinished": ({ params, node }) =>
-    `${named(params, node)}中途中断${params.isUntouched ? "，尚未改动任何文件" : "：部分文件可能是新的，部分仍是旧的"}`,
+    params.hasStuckWorkers
+      ? `${named(params, node)}尚未结束：工作节点续期失败，继续运行后仍然失败`
+      : `${named(params, node)}中途中断${params.isUntouched ? "，尚未改动任何文件" : "：部分文件可能是新的，部分仍是旧的"}`,
   "run-locked": ({ params, node }) =>
     ({
       alive: `${named(params, node)}正在进行：${holderOf(params)}`,
