@@ -113,7 +113,10 @@ function linesOf(
       return [...finished(), ...labelled("archive", text.archived(file, bytes, event.recipients))];
     }
     case "process":
-      return labelled("restart", live.process[event.isDown ? "down" : event.state](placed(event)));
+      return labelled(
+        "restart",
+        live.process[event.isDown ? "down" : event.isUnverified ? "unverified" : event.state](placed(event)),
+      );
     case "live-proved":
       return labelled("prove", live.proved(event.served.length, event.wrote, event.node ?? null));
     case "leading":

@@ -23,6 +23,8 @@ export type RunEvent =
       readonly state: ProcessState;
       /** With `stopping`: none of its instances runs. */
       readonly isDown?: true;
+      /** With `well`: the plan has no health check for it. */
+      readonly isUnverified?: true;
     }
   | { readonly type: "node-started" | "node-done"; readonly node: NodeName }
   | {

@@ -6,7 +6,6 @@
 // journal the step begins anew: what came then was not well, and looking at it again makes it no better.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
-import { isUnverified } from "../../core/plan/steps.ts";
 import type { Live } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { supervisorOf } from "../process-errors.ts";
@@ -120,7 +119,7 @@ async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean
   checkSignal(context);
   if (shortfall !== null) throw await failure(live, step, shortfall);
   await journal.append({ type: "effect", step: step.id, sha256: await lastLife(live, step, instance) });
-  if (!isUnverified(step)) tellProcess(context, step, "well");
+  tellProcess(context, step, "well");
   await ports.failpoints.hit("run.after-bounce");
   return true;
 }

@@ -2,6 +2,7 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessState } from "../../core/model/event.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
+import { isUnverified } from "../../core/plan/steps.ts";
 import type { Live } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { supervisorOf } from "../process-errors.ts";
@@ -18,7 +19,14 @@ const pollMs = 100;
 
 export function tellProcess(context: RunContext, step: BounceStep, state: ProcessState | "down"): void {
   const told = state === "down" ? ({ state: "stopping", isDown: true } as const) : { state };
-  context.tell({ type: "process", ...eventNode(context, step.id), consumer: step.consumer, ...told });
+  const unverified = state === "well" && isUnverified(step) && ({ isUnverified: true } as const);
+  context.tell({
+    type: "process",
+    ...eventNode(context, step.id),
+    consumer: step.consumer,
+    ...told,
+    ...unverified,
+  });
 }
 
 interface Life {

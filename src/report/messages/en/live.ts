@@ -99,6 +99,7 @@ export const live = {
       unblocked: (consumer: string) =>
         `${consumer} has crashed and was held back by the kubelet: its exited container is removed, the next one starts at once`,
       returned: (consumer: string) => `${consumer}: a new process has started`,
+      unverified: (consumer: string) => `${consumer} was started; its health was not checked`,
       well: (consumer: string) => `${consumer} is back, well and serving what it has to`,
     },
     proved: (served: number, wrote: boolean, node: string | null) =>

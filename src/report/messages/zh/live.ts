@@ -86,6 +86,7 @@ export const live: typeof english = {
       unblocked: (consumer) =>
         `${consumer} 崩溃后处于 kubelet 的重启退避中：已清除退出的容器，将立即重新启动`,
       returned: (consumer) => `${consumer}：新进程已启动`,
+      unverified: (consumer) => `${consumer} 已启动；未检查其健康状态`,
       well: (consumer) => `${consumer} 已恢复正常并使用正确的证书`,
     },
     proved: (served, wrote, node) =>
