@@ -30,6 +30,8 @@ export interface StaticContainer {
   /** By name without dashes, values in order; a flag without a value is "true". */
   readonly flags: ReadonlyMap<string, readonly string[]>;
   readonly probes: readonly Probe[];
+  /** The variables that have a literal value; absent if there are none. */
+  readonly environment?: ReadonlyMap<string, string>;
 }
 
 /** `host` is absent when the kubelet uses the pod's address; a named port that the container does not declare stays a name. */
@@ -134,7 +136,9 @@ function readContainer(container: YamlMap, at: string): StaticContainer {
     ...wordsField(container, "command", at),
     ...wordsField(container, "args", at),
   ]);
+  const environment = readEnvironment(container);
   return {
+    ...(environment.size === 0 ? {} : { environment }),
     name: textField(container, "name", at) ?? "",
     image: textField(container, "image", at) ?? "",
     command,
@@ -144,6 +148,17 @@ function readContainer(container: YamlMap, at: string): StaticContainer {
       return probe ? [readProbe(container, probe, { kind, at: `${at}.${kind}Probe` })] : [];
     }),
   };
+}
+
+/** Skips malformed entries, so that they do not hide the flags of a component. */
+function readEnvironment(container: YamlMap): ReadonlyMap<string, string> {
+  const list = child(container, "env");
+  return new Map(
+    (list?.kind === "list" ? list.items : []).flatMap((item): (readonly [string, string])[] => {
+      const [name, value] = item.kind === "map" ? [child(item, "name"), child(item, "value")] : [];
+      return name?.kind === "scalar" && value?.kind === "scalar" ? [[name.text, value.text]] : [];
+    }),
+  );
 }
 
 interface ProbePlace {

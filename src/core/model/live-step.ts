@@ -43,7 +43,7 @@ export interface BounceStep {
   readonly consumer: string;
   /** Of systemd, when neither the kubelet nor its unit is meant. */
   readonly unit?: string;
-  /** Of a static pod that the profile does not list. */
+  /** Of a static pod that the profile does not list, or whose container name is not unique on the node. */
   readonly pod?: { readonly name: string; readonly container: string };
   /** Path of the workload whose pods run it; absent for a process of a node. */
   readonly workload?: string;

@@ -49,8 +49,8 @@ client() {
   esac
 }
 
-# Prints what runs of the container; fails when the runtime does not answer.
-running() { if [ "$runtime" = proc ]; then by_mark; else containers "$container"; fi; }
+# Prints the running containers; fails when the runtime does not answer. $selector replaces a container name that other pods may have.
+running() { if [ "$runtime" = proc ]; then by_mark; else containers "${selector:-$container}"; fi; }
 
 # Prints the sandboxes that are up.
 sandboxes() {

@@ -10,6 +10,7 @@ import {
   commandsOfProcesses,
   commandsOfUnits,
 } from "./commands.ts";
+import { selectClusterProcesses } from "./cluster-clients.ts";
 import type { Started } from "./context.ts";
 import type { KubeletSettings } from "./kubelet-files.ts";
 import { namingProcesses } from "./processes.ts";
@@ -29,17 +30,14 @@ export const snapArguments: readonly string[] = [
   "/var/snap/microk8s/current/args",
 ];
 
-/** Folders that say that a control plane's files are in them, or copies of these: `/etc/kubernetes/pki`, `/etc/etcd-backup`. */
-const ownFolders = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
-
 /**
- * A unit or container of what a static pod runs is one that was left behind. Other programs count when they name a file of the control plane
- * or an etcd client certificate: those of the node's own business do not. What runs in a unit is told by the unit, and by itself where the unit does not say it.
+ * A unit or container of what a static pod runs is one that was left behind. Other programs count if they use a file of the cluster.
+ * What runs in a unit is told by the unit, and by itself where the unit does not say it.
  */
 export async function allProcesses(view: NodeView, sources: Sources): Promise<readonly NamingProcess[]> {
   const pods = sources.pods
     .filter(({ unit }) => unit === undefined)
-    .flatMap(({ pod, manifest }) => commandsOfPod(pod, manifest));
+    .flatMap(({ pod, manifest, unlistedName }) => commandsOfPod(pod, manifest, unlistedName));
   const [units, containers, running, ...args] = await Promise.all([
     commandsOfUnits(view),
     commandsOfContainers(view),
@@ -55,18 +53,8 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
   const hasKubelet = elsewhere.some(({ component }) => component === "kubelet");
   const kubelet = sources.kubelet === null || hasKubelet ? [] : [kubeletCommand(sources.kubelet)];
   const processes = await namingProcesses(view, [...pods, ...elsewhere, ...kubelet]);
-  const folders = new Set(
-    processes.flatMap(({ component, files }) =>
-      component === null ? [] : files.map(({ path }) => folderOf(path)),
-    ),
-  );
-  const isOurs = ({ component, files }: NamingProcess): boolean =>
-    component !== null ||
-    files.some(
-      ({ path, field }) => ownFolders.test(path) || folders.has(folderOf(path)) || /etcd/i.test(field),
-    );
   return [
-    ...processes.filter(isOurs),
+    ...(await selectClusterProcesses(view, processes)),
     ...units.unclear
       .filter(({ component, name }) => !inPods.has(component) && !plain.some(({ unit }) => unit === name))
       .map((one) => unclearProcess(view.node, one)),
@@ -89,10 +77,6 @@ export async function runsControlPlane(view: NodeView): Promise<boolean> {
 export async function runsApiServer(view: NodeView): Promise<boolean> {
   const masters = new Set<unknown>(["kube-apiserver", "kube-controller-manager", "kube-scheduler"]);
   return (await commandsOfUnits(view)).found.some(({ component }) => masters.has(component));
-}
-
-function folderOf(path: string): string {
-  return path.slice(0, path.lastIndexOf("/"));
 }
 
 function kubeletCommand({ flags, flagsSource, hasConfig, source }: KubeletSettings): FoundCommand {

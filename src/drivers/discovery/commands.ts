@@ -48,17 +48,25 @@ export interface FoundCommands {
 
 const nothingSet: Environment = new Map();
 
-/** One command per container; a container that names no program of Kubernetes' is told as well. */
-export function commandsOfPod(pod: StaticPod, manifest: string): readonly FoundCommand[] {
-  return pod.containers.map(({ name, command }): FoundCommand => {
-    const program = programIn(command);
+/** Returns one command per container. With `unlistedName`, no container counts as a Kubernetes component, whichever program it runs. */
+export function commandsOfPod(
+  pod: StaticPod,
+  manifest: string,
+  unlistedName?: string,
+): readonly FoundCommand[] {
+  return pod.containers.map(({ name, command, environment = nothingSet }): FoundCommand => {
+    const program = unlistedName === undefined ? programIn(command) : null;
+    // With `args` alone, the program is the image's entry point.
+    const words = program?.words ?? command.slice(command[0]?.startsWith("-") === true ? 0 : 1);
     return {
-      name: pod.name,
+      name: unlistedName ?? pod.name,
       component: program?.component ?? null,
       runBy: "static-pod",
       source: manifest,
-      words: program?.words ?? command.slice(1),
-      environment: nothingSet,
+      words: words.map((word) =>
+        word.replaceAll(/\$\((\w+)\)/g, (whole, variable: string) => environment.get(variable) ?? whole),
+      ),
+      environment,
       sources: new Map(),
       onNode: (path) => mountedPath(pod, path, name),
       ...(program === null
@@ -73,8 +81,10 @@ const telling = /kube|k8s|etcd|api-?server|controller-manager|scheduler|flannel|
 const written = new Set(["/etc/systemd/system", "/run/systemd/system"]);
 /** Links to the services that start with the machine, whichever folder they are in. */
 export const enabledUnits = "/etc/systemd/system/multi-user.target.wants";
-/** What such a unit holds, whatever it is called. Most units are none, and are not read any further. */
+/** Text in the unit file of a Kubernetes component, whatever the unit is called. */
 const mayBeOurs = /kube|k8s|etcd|-cert|certfile/;
+/** Arguments and variables that can lead to a certificate. */
+const mayNameCertificate = /kube|cert|\.crt|\.pem|-config/i;
 
 export async function unitsToRead(view: NodeView): Promise<readonly string[]> {
   const [enabled = [], ...listed] = await Promise.all(
@@ -101,14 +111,19 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
   const path = await unitPath(view, unit);
   const reading = path === null ? null : await view.read(path);
   if (path === null || reading?.state !== "present") return null;
-  if (!mayBeOurs.test(Buffer.from(reading.bytes).toString("latin1")) && !telling.test(unit)) return null;
+  const mayBeComponent = mayBeOurs.test(Buffer.from(reading.bytes).toString("latin1")) || telling.test(unit);
   try {
     const { manifest, command, environment, sources, workingDirectory, user } = await readUnit(view, {
       unit,
       path,
     });
+    const isRelevant =
+      mayBeComponent ||
+      (command[0] ?? "").endsWith(".sh") ||
+      mayNameCertificate.test([command, ...environment].join(" "));
+    if (!isRelevant) return null;
     const words = await insideScript(view, command);
-    const program = programIn(words);
+    const program = mayBeComponent ? programIn(words) : null;
     const volumes = volumesOf(words);
     return {
       name: unit,

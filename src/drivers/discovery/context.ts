@@ -24,6 +24,8 @@ export interface Started {
   readonly unit?: string;
   /** Where a flag was found, when its value does not stand behind the flag in `manifest`. */
   readonly said?: ReadonlyMap<string, Said>;
+  /** The consumer name of an additional pod that runs a component's program, such as a second scheduler. It is not that component. */
+  readonly unlistedName?: string;
 }
 
 interface Said {
@@ -126,7 +128,7 @@ export async function readPods(
     // Another workload with such a process may be that of another control plane.
     const isSought = profile.place === undefined && !pods.has(consumer.name);
     if (reading.state === "absent" && reading.danglingLink === null && isSought) {
-      const renamed = others.findIndex(({ pod }) => isPodOf(pod, consumer.name));
+      const renamed = findComponentPod(others, consumer.name, manifest);
       const [started] = renamed < 0 ? [] : others.splice(renamed, 1);
       if (started !== undefined) pods.set(consumer.name, started);
       else if (consumer.unit !== undefined) {
@@ -148,14 +150,51 @@ export async function readPods(
       notes.push({ code: "manifest-broken", address, detail: reasonOf(error) });
     }
   }
-  const originals = [...pods].filter(([, { unit }]) => unit === undefined);
-  const copies = others.flatMap(({ pod, manifest }): readonly ManifestCopy[] => {
-    const [, original] =
-      originals.find(([name, one]) => one.pod.name === pod.name || isPodOf(pod, name)) ?? [];
-    return original === undefined ? [] : [{ path: manifest, original: original.manifest }];
-  });
-  const copied = new Set(copies.map(({ path }) => path));
-  return { pods, others: others.filter(({ manifest }) => !copied.has(manifest)), copies, notes };
+  return { pods, ...classifyOthers(others, pods, profile), notes };
+}
+
+/** Separates the copies of a component's manifest from additional pods. The kubelet identifies a static pod by its name and namespace. */
+function classifyOthers(
+  found: readonly Started[],
+  pods: Discovery["pods"],
+  { consumers }: Profile,
+): Pick<Discovery, "others" | "copies"> {
+  const identify = ({ name, namespace = "default" }: StaticPod): string => `${name}.${namespace}`;
+  const originals = [...pods.values()].filter(({ unit }) => unit === undefined);
+  const others: Started[] = [];
+  const copies: ManifestCopy[] = [];
+  for (const started of found) {
+    const { pod, manifest } = started;
+    const original = originals.find((one) => identify(one.pod) === identify(pod));
+    const isAdditional = consumers.some(({ name }) => name !== pod.name && isPodOf(pod, name));
+    if (original !== undefined) copies.push({ path: manifest, original: original.manifest });
+    else if (originals.some((one) => one.pod.name === pod.name))
+      others.push({ ...started, unlistedName: identify(pod) });
+    else others.push(isAdditional ? { ...started, unlistedName: pod.name } : started);
+  }
+  return { others, copies };
+}
+
+/** Returns the index of the pod that is the component although its manifest is not at `manifest`, or -1. */
+function findComponentPod(found: readonly Started[], component: string, manifest: string): number {
+  const named = found.findIndex(({ pod }) => pod.name === component && isPodOf(pod, component));
+  return named >= 0 ? named : found.findIndex(({ pod }) => isComponentPod(pod, component, manifest));
+}
+
+/** Flags with which a second scheduler or controller-manager gets a separate identity. */
+const identityFlags = ["config", "scheduler-name", "leader-elect-resource-name"];
+
+/**
+ * Returns true if a pod can be the component whose manifest belongs at `manifest`. Under an unusual name, it must have the component's label or
+ * use the control plane's directory, and must have no separate identity.
+ */
+export function isComponentPod(pod: StaticPod, component: string, manifest: string): boolean {
+  if (!isPodOf(pod, component)) return false;
+  if ([component, component.replace(/^kube-/, ""), `${component}-server`].includes(pod.name)) return true;
+  if (identityFlags.some((flag) => flagValue(pod, flag) !== undefined)) return false;
+  const directory = `${posix.dirname(posix.dirname(manifest))}/`;
+  const values = pod.containers.flatMap(({ flags }) => [...flags.values()].flat());
+  return pod.component === component || values.some((value) => hostPathOf(pod, value).startsWith(directory));
 }
 
 function podsBeside(
@@ -197,8 +236,8 @@ function ownContainers(pod: StaticPod, component: string): StaticPod | null {
   return isKnown && programs.some((program) => program !== undefined) ? null : pod;
 }
 
-/** Whether a pod is that process, whatever its file is called. */
-export function isPodOf(pod: StaticPod, component: string): boolean {
+/** Returns true if a pod has the component's label or runs its program. */
+function isPodOf(pod: StaticPod, component: string): boolean {
   return (
     pod.component === component ||
     pod.containers.some(({ command }) => programIn(command)?.component === component)

@@ -178,7 +178,7 @@ export function staticPod(
       node: inventory.node,
       consumer: name,
       ...(entry.unit === undefined
-        ? { manifest: entry.manifest, ...containerOf(name, entry.pod) }
+        ? { manifest: entry.manifest, ...containerOf(name, entry.pod), ...selectPod(discovery, entry.pod) }
         : { manifest: null, unit: entry.unit, flags: fileFlags(entry) }),
       version: consumer?.version ?? null,
       reads: consumer?.slots ?? [],
@@ -194,6 +194,15 @@ export function staticPod(
 function containerOf(name: string, { containers }: StaticPod): Pick<ProcessSlot, "container"> {
   const [own, ...others] = containers;
   return own === undefined || others.length > 0 || own.name === name ? {} : { container: own.name };
+}
+
+/** Returns the name of the pod if another static pod has a container of the same name. The runtime is otherwise queried by container name. */
+function selectPod({ others, view }: Discovery, pod: StaticPod): Pick<ProcessSlot, "container" | "pod"> {
+  const taken = new Set(others.flatMap((other) => other.pod.containers.map(({ name }) => name)));
+  const shared = pod.containers.find(({ name }) => taken.has(name));
+  return shared === undefined
+    ? {}
+    : { container: shared.name, pod: `${pod.name}-${view.node}`.toLowerCase() };
 }
 
 /** Where no systemd answers it is a process among others. */

@@ -88,14 +88,36 @@ function containerLogs(look: Look): readonly Found[] {
 /** `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log` (kubelet), before 1.14 without the namespace. */
 function podLogs(look: Look): readonly Found[] {
   const pods = "/var/log/pods";
-  return names(look, pods)
+  const containers = names(look, pods)
     .flatMap((pod) => names(look, `${pods}/${pod}`).map((container) => ({ pod, container })))
-    .slice(0, mostEntries)
-    .flatMap(({ pod, container }) => {
-      const folder = `${pods}/${pod}/${container}`;
-      const logs = names(look, folder).filter((name) => name.endsWith(".log"));
-      return logs.flatMap((name) => candidate(look.root, `${folder}/${name}`, container));
-    });
+    .slice(0, mostEntries);
+  return containers.flatMap(({ pod, container }) => {
+    const folder = `${pods}/${pod}/${container}`;
+    const writer = nameWriter({ pod, container }, containers);
+    const logs = names(look, folder).filter((name) => name.endsWith(".log"));
+    return logs.flatMap((name) => candidate(look.root, `${folder}/${name}`, writer));
+  });
+}
+
+interface LogDirectory {
+  /** `NAMESPACE_POD_UID`. */
+  readonly pod: string;
+  readonly container: string;
+}
+
+/**
+ * Returns the container's name, or the pod's name for a second static pod with a component's container name. The component is the pod
+ * `COMPONENT-NODE`, which is the shortest name with that prefix. The UID of a static pod is a hash without dashes.
+ */
+function nameWriter({ pod, container }: LogDirectory, all: readonly LogDirectory[]): string {
+  const staticName = (directory: string): string => /^[^_]+_([^_]+)_[0-9a-f]{32}$/.exec(directory)?.[1] ?? "";
+  const name = staticName(pod);
+  if (name === "" || !telling.test(container)) return container;
+  const [component = name] = all
+    .flatMap((one) => (one.container === container ? [staticName(one.pod)] : []))
+    .filter((one) => one.startsWith(`${container}-`))
+    .toSorted((one, other) => one.length - other.length);
+  return component === name ? container : name;
 }
 
 /** `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log`, links into the above. */

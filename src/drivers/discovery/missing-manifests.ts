@@ -5,7 +5,7 @@ import type { MissingManifest } from "../../core/model/inventory.ts";
 import type { NamingProcess } from "../../core/model/processes.ts";
 import { parseManifest } from "../../core/kubeconfig/manifest.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type Discovery, flagValue, isPodOf, pathIn, type Started } from "./context.ts";
+import { type Discovery, flagValue, isComponentPod, pathIn, type Started } from "./context.ts";
 import { hostOf } from "./expected-names.ts";
 import { namesIn } from "./names-in.ts";
 
@@ -121,7 +121,7 @@ async function lookFor({ view }: Discovery, component: string, manifest: string)
       .map((path) => manifestAt(view, path)),
   );
   const [newest] = found
-    .flatMap((one) => (one !== null && isPodOf(one.pod, component) ? [one] : []))
+    .flatMap((one) => (one !== null && isComponentPod(one.pod, component, manifest) ? [one] : []))
     .toSorted((a, b) => b.changedAt - a.changedAt);
   return newest ?? null;
 }

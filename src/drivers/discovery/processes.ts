@@ -1,7 +1,7 @@
 // Discovery of what the processes of a control plane read: each one's command line, the files of configuration that it names, and every
 // certificate, CA, kubeconfig and key in either. The one reader of flags; slots are made of its answer in named-slots.ts.
 import { posix } from "node:path";
-import { isAppError } from "../../core/model/errors.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
 import { reasonOf } from "../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { FileRole, NamedFile, NamingProcess, UnreadName } from "../../core/model/processes.ts";
@@ -12,6 +12,7 @@ import {
   type WrittenName,
   writtenNames,
 } from "../../core/kubeconfig/named-files.ts";
+import { currentUser, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import { readFlags } from "../../core/kubeconfig/words.ts";
 import { settingsInYaml } from "../../core/kubeconfig/yaml-settings.ts";
 import type { ObjectReading } from "../../core/policy/facts.ts";
@@ -61,6 +62,9 @@ async function followed(view: NodeView, command: FoundCommand): Promise<NamingPr
     ),
   ];
   const located = all.flatMap((name) => locate(command, name));
+  const files = await Promise.all(
+    located.flatMap((one) => ("role" in one ? [throughMounts(view, command, one)] : [])),
+  );
   return {
     node: view.node,
     name: command.name,
@@ -69,7 +73,7 @@ async function followed(view: NodeView, command: FoundCommand): Promise<NamingPr
     source: command.source,
     ...(command.user === undefined ? {} : { user: command.user }),
     files: [
-      ...located.flatMap((one) => ("role" in one ? [one] : [])),
+      ...files,
       ...(await selfMade(view, command, [...given, ...inFiles])),
       ...(await mountedFiles(view, command)),
     ],
@@ -91,8 +95,7 @@ function settingsOf(command: FoundCommand): readonly Setting[] {
     const own = repeated.has(name) ? values : values.slice(-1);
     return own.map((value): Setting => ({ name, value, field: `--${name}`, source: sourceOf(name) }));
   });
-  if (component === null && command.runBy === "unit")
-    return [...flags, ...etcdClientSettings(command, flags)];
+  if (component === null) return [...flags, ...clientSettings(command, flags)];
   if (component !== "etcd") return flags;
   const variables = [...environment].flatMap(([field, value]): readonly Setting[] => {
     const name = /^ETCD_([A-Z0-9_]+)$/.exec(field)?.[1]?.toLowerCase().replaceAll("_", "-");
@@ -103,10 +106,10 @@ function settingsOf(command: FoundCommand): readonly Setting[] {
 }
 
 /**
- * Returns the variables that configure a unit's etcd client, such as flannel's `FLANNELD_ETCD_CERTFILE` and Calico's `ETCD_CERT_FILE`. A flag
+ * Returns the variables that name a program's credentials, such as `KUBECONFIG`, `TLS_CERT_FILE` and flannel's `FLANNELD_ETCD_CERTFILE`. A flag
  * overrides the variable of the same name, and so does `docker run -e`.
  */
-function etcdClientSettings(
+function clientSettings(
   { words, environment, source, sources }: FoundCommand,
   flags: readonly Setting[],
 ): readonly Setting[] {
@@ -116,14 +119,22 @@ function etcdClientSettings(
     return field === undefined || value === undefined ? [] : [[field, value]];
   });
   return [...new Map([...environment, ...passed])].flatMap(([field, value]): readonly Setting[] => {
-    // Felix writes the words as one: FELIX_ETCDCERTFILE.
-    const rest = /(?:^|_)ETCD_?((?:CA|CERT|KEY)\w*)$/.exec(field)?.[1];
-    if (rest === undefined) return [];
-    const name = `etcd-${rest.toLowerCase().replaceAll("_", "-")}`;
-    return flags.some((flag) => flag.name === name)
-      ? []
-      : [{ name, value, field, source: sources.get(field) ?? source }];
+    const name = settingNameOf(field, value);
+    if (name === null || flags.some((flag) => flag.name === name)) return [];
+    const values = name === "kubeconfig" ? value.split(":") : [value];
+    return values.map((one) => ({ name, value: one, field, source: sources.get(field) ?? source }));
   });
+}
+
+/** Returns the flag that a variable corresponds to, or null if the variable names no credential. */
+function settingNameOf(variable: string, value: string): string | null {
+  // Felix writes the words as one: FELIX_ETCDCERTFILE.
+  const ofEtcd = /(?:^|_)ETCD_?((?:CA|CERT|KEY)\w*)$/.exec(variable)?.[1];
+  // SSL_CERT_FILE is OpenSSL's trust store.
+  const isCredential =
+    /KUBE_?CONFIG|CERT|CRT|KEY/.test(variable) && variable !== "SSL_CERT_FILE" && value.startsWith("/");
+  if (ofEtcd === undefined && !isCredential) return null;
+  return (ofEtcd === undefined ? variable : `etcd-${ofEtcd}`).toLowerCase().replaceAll("_", "-");
 }
 
 /** KubeKey and kubespray set etcdctl's client certificate in etcd's environment file, for operators and for backup jobs. */
@@ -234,6 +245,19 @@ function locate(command: FoundCommand, name: WrittenName): readonly (NamedFile |
       ...(/bootstrap-kubeconfig$|^etcdctl-/.test(setting.name) ? { isOptional: true as const } : {}),
     },
   ];
+}
+
+/** Replaces a kubeconfig with the pair that it refers to, if the container mounts that pair at another path than the node has it. */
+async function throughMounts(view: NodeView, command: FoundCommand, file: NamedFile): Promise<NamedFile> {
+  if (command.component !== null || file.role !== "kubeconfig") return file;
+  const reading = await view.read(file.path);
+  const kubeconfig = reading.state === "present" ? attempt(() => parseKubeconfig(reading.bytes)) : null;
+  const user = kubeconfig === null || isAppError(kubeconfig) ? undefined : currentUser(kubeconfig);
+  if (user?.certificate?.form !== "file" || user.key?.form !== "file") return file;
+  const inside = user.certificate.path;
+  const path = inside.startsWith("/") ? command.onNode(inside) : null;
+  if (path === null || path === inside) return file;
+  return { ...file, role: "certificate", path, key: command.onNode(user.key.path) };
 }
 
 /** Certificates and kubeconfigs that are mounted file by file, as kube-vip has its kubeconfig. */

@@ -49,7 +49,9 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
   const consumers = new Map(found.consumers.map((consumer) => [consumer.name, consumer]));
   for (const process of processes) {
     // etcd's environment file also configures etcdctl, which reads its files at every call.
-    const files = process.files.filter(({ field }) => !field.startsWith("ETCDCTL_"));
+    const files = process.files.filter(
+      ({ field }) => process.component !== "etcd" || !field.startsWith("ETCDCTL_"),
+    );
     const isListed = found.consumers.some(({ name }) => name === process.component);
     const isCore = isListed || process.component === "kubelet";
     const candidates = isCore ? slots.filter(isAdoptable) : slots;

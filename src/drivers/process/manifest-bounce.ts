@@ -19,6 +19,8 @@ export interface ManifestPlace {
 export interface BounceOptions extends ManifestPlace {
   readonly container: string;
   readonly pod: string;
+  /** Selects containers by the name of the pod, because another pod may have a container of the same name. */
+  readonly selectsByPod?: boolean;
   readonly runtime: PodRuntime;
   /** How the pod's processes are known in /proc where no command line can be asked (ScriptValues). */
   readonly marks: readonly string[];
@@ -93,7 +95,17 @@ export async function bounceManifest(options: BounceOptions): Promise<void> {
 async function launch(options: BounceOptions, held: string): Promise<string> {
   const { manifest, container, pod, graceSeconds: grace, patienceSeconds: patience } = options;
   const marks = options.marks.join(" ");
-  const values = { manifest, held, status: statusOf(options), container, pod, marks, patience, grace };
+  const values = {
+    manifest,
+    held,
+    status: statusOf(options),
+    container,
+    pod,
+    marks,
+    patience,
+    grace,
+    ...(options.selectsByPod === true && { selector: `@${pod}` }),
+  };
   const how = commandLineOf(options.runtime, options.find);
   const text = manifestBounceScript({ ...values, ...how, limit: options.timeoutSeconds });
   const answer = await ask(options, `${assign({ held })}\nlaunch`, Buffer.from(text));
@@ -198,6 +210,8 @@ export interface ScriptValues {
   readonly container: string;
   /** "" when unknown: sandboxes are not looked at then. */
   readonly pod: string;
+  /** `@POD`, to select containers by their pod. */
+  readonly selector?: string;
   /**
    * For `proc`, words: `pid=PID@START` of a process that ran, or a part of its control group's path: the pod's uid, the ids of its
    * containers. "" when nothing of the pod was there.

@@ -94,6 +94,7 @@ export function staticPod(options: StaticPodOptions): ConsumerDriver {
         ...options.bounce,
         runtime,
         pod,
+        selectsByPod: options.pod !== null,
         marks,
         timeoutSeconds,
         ...(signal && { signal }),

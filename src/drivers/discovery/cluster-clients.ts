@@ -1,0 +1,59 @@
+// Decides which files of other programs belong to the cluster. A web server's public certificate, for example, does not.
+import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { commonName, parseName } from "../../core/pki/names.ts";
+import { isAuthority } from "../../core/pki/verify.ts";
+import { hasPath } from "../../core/policy/issuer-checks.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { certificatesOf } from "./issuer-here.ts";
+
+/** Directories of a control plane's files, or of copies: `/etc/kubernetes/pki`, `/etc/etcd-backup`. */
+const clusterDirectories = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
+
+/** A worker has no copy of most CAs. The issuer's name only gets a certificate listed: renewal verifies the signature. */
+const clusterIssuers = /kube|k8s|etcd|front-proxy/i;
+
+/**
+ * Returns the Kubernetes components, and the other programs that use a file of the cluster. If no path or flag of a program points to the
+ * cluster, only its kubeconfigs and the leaf certificates of the cluster's CAs are kept.
+ */
+export async function selectClusterProcesses(
+  view: NodeView,
+  processes: readonly NamingProcess[],
+): Promise<readonly NamingProcess[]> {
+  const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
+  const directories = new Set(componentFiles.map(({ path }) => directoryOf(path)));
+  const pointsToCluster = ({ path, field }: NamedFile): boolean =>
+    clusterDirectories.test(path) || directories.has(directoryOf(path)) || /etcd/i.test(field);
+  const selected = await Promise.all(
+    processes.map(async (process): Promise<readonly NamingProcess[]> => {
+      if (process.component !== null || process.files.some(pointsToCluster)) return [process];
+      const isKept = await Promise.all(process.files.map((file) => isCredential(view, file, componentFiles)));
+      const files = process.files.filter((_, index) => isKept[index]);
+      return files.length === 0 ? [] : [{ ...process, files }];
+    }),
+  );
+  return selected.flat();
+}
+
+async function isCredential(
+  view: NodeView,
+  { role, path }: NamedFile,
+  componentFiles: readonly NamedFile[],
+): Promise<boolean> {
+  if (role === "kubeconfig") return (await view.read(path)).state !== "absent";
+  if (role !== "certificate") return false;
+  const [leaf, ...chain] = await certificatesOf(view, path);
+  if (leaf === undefined || isAuthority(leaf)) return false;
+  if (clusterIssuers.test(commonName(parseName(leaf.issuerDer)) ?? "")) return true;
+  return hasPath(leaf, chain, await readAuthorities(view, componentFiles));
+}
+
+async function readAuthorities(view: NodeView, files: readonly NamedFile[]): Promise<readonly Certificate[]> {
+  const paths = new Set(files.filter(({ role }) => role === "authority").map(({ path }) => path));
+  return (await Promise.all([...paths].map((path) => certificatesOf(view, path)))).flat();
+}
+
+function directoryOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/"));
+}
