@@ -10,5 +10,8 @@ for path; do
   number=$((number + 1))
 done
 [ ! -d "$ROOT/run/systemd/system" ] || echo systemd
-sed -n 's/^btime /boot /p' /proc/stat
+# The clock is read before the uptime: see parseBootTime.
+now=$(date +%s.%N)
+read -r up _ </proc/uptime
+sed -n "s/^btime \(.*\)/boot \1 $now ${up:-}/p" /proc/stat
 echo done

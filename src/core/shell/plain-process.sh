@@ -22,7 +22,12 @@ find_all() {
   echo done
 }
 
-boot() { sed -n 's/^btime /boot /p' stat; }
+# The clock is read before the uptime: see parseBootTime.
+boot() {
+  now=$(date +%s.%N) up=''
+  [ ! -r uptime ] || read -r up _ <uptime
+  sed -n "s/^btime \(.*\)/boot \1 $now $up/p" stat
+}
 
 show() { printf 'process %s %s %s\n' "$pid" "$whose" "$(tr '\n' ' ' 2>/dev/null <"$pid/stat")"; }
 

@@ -3,6 +3,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
+import { parseBootTime } from "../shared/boot-time.ts";
 import { errnoOf } from "../shared/directory-handles.ts";
 import { parseStat } from "../shared/processes.ts";
 import { servers } from "../../core/policy/consumers.ts";
@@ -31,14 +32,15 @@ export function ownAddresses(): ReadonlySet<string> {
 
 /** Starts of the control plane's processes, ms since the epoch. One that runs twice is somebody else's as well, and says nothing. */
 export function componentStarts(proc = "/proc"): ReadonlyMap<string, number> {
-  const [, seconds] = /^btime (\d+)$/m.exec(textAt(join(proc, "stat")) ?? "") ?? [];
-  if (seconds === undefined) return new Map();
+  const [, seconds = ""] = /^btime (\d+)$/m.exec(textAt(join(proc, "stat")) ?? "") ?? [];
+  const bootAt = parseBootTime(`${seconds} ${Date.now() / 1000} ${textAt(join(proc, "uptime")) ?? ""}`);
+  if (bootAt === null) return new Map();
   const found = pidsIn(proc).flatMap((pid) => {
     const name = basename((textAt(join(proc, pid, "cmdline")) ?? "").split("\0")[0] ?? "");
     if (!servers.includes(name)) return [];
     const stat = parseStat(textAt(join(proc, pid, "stat")) ?? "");
     if (stat === null || stat.isZombie) return [];
-    const at = Number(seconds) * 1000 + (Number(stat.start) * 1000) / ticksPerSecond;
+    const at = bootAt + (Number(stat.start) * 1000) / ticksPerSecond;
     return [[name, at] as const];
   });
   return new Map(found.filter(([name]) => found.filter(([other]) => other === name).length === 1));

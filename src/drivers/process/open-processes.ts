@@ -4,6 +4,7 @@ import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { CommandsByProcess, ProcessCommands } from "../../core/model/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
+import { parseBootTime } from "../shared/boot-time.ts";
 import { dialThrough } from "../shared/dial.ts";
 import type { Host } from "../shared/host.ts";
 import { runOn } from "./commands.ts";
@@ -276,11 +277,11 @@ async function lookAtNode(host: Host, root: string, sockets: readonly string[]):
       return name === "" ? [] : [[name, path]];
     }),
   );
-  const [boot] = values("boot");
+  const [boot = ""] = values("boot");
   return {
     find: (name) => programs.get(name) ?? null,
     isSocket: (path) => there.has(path),
     hasSystemd: lines.includes("systemd"),
-    bootAt: boot === undefined ? null : Number(boot) * 1000,
+    bootAt: parseBootTime(boot),
   };
 }

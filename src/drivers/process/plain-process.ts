@@ -5,6 +5,7 @@ import { AppError } from "../../core/model/errors.ts";
 import type { Startability } from "../../core/model/live.ts";
 import { common, plainProcess as functions } from "../../core/shell/shell.gen.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
+import { parseBootTime } from "../shared/boot-time.ts";
 import type { Host } from "../shared/host.ts";
 import { parseStat } from "../shared/processes.ts";
 import { assign, travelling } from "../shared/remote/quote.ts";
@@ -169,19 +170,19 @@ export async function livesOf(
 }
 
 /**
- * `boot SECONDS` and `process PID own|unsaid STAT`, then `done`; null for an answer that is none. Where one names the node's own files only
+ * `boot BTIME NOW UPTIME` and `process PID own|unsaid STAT`, then `done`; null for an answer that is none. Where one names the node's own files only
  * such ones count, and a child that was forked has its parent's words until it runs a program of its own.
  */
 function livesIn(answer: string): readonly Life[] | null {
   const lines = answer.split("\n");
   if (lines.at(-1) !== "done") return null;
-  const boot = lines.flatMap((line) => /^boot (\d+)$/.exec(line)?.[1] ?? [])[0];
+  const bootAt = parseBootTime(lines.flatMap((line) => /^boot (.*)$/.exec(line)?.[1] ?? [])[0] ?? "");
   const found = lines.flatMap((line) => {
     const [, pid, whose, text = ""] = /^process (\d+) (\w+) (.*)$/.exec(line) ?? [];
     const stat = parseStat(text);
     if (pid === undefined || !stat || stat.isZombie) return [];
     const sinceBootMs = (Number(stat.start) * 1000) / ticksPerSecond;
-    const startedAt = boot === undefined ? null : Number(boot) * 1000 + sinceBootMs;
+    const startedAt = bootAt === null ? null : bootAt + sinceBootMs;
     return [{ pid: Number(pid), whose, start: stat.start, startedAt, parent: stat.parent }];
   });
   const certain = found.filter(({ whose }) => whose === "own");

@@ -1,0 +1,19 @@
+// Computes when a machine booted. The start of a process or unit is reported relative to that.
+
+/** `/proc/uptime` is truncated to hundredths of a second. */
+const uptimeResolutionMs = 10;
+
+/**
+ * Returns the boot time in ms since the epoch, from the text `BTIME NOW UPTIME` in seconds, or null without `BTIME`.
+ *
+ * The kernel truncates `btime` to whole seconds, so a process seems up to a second older than it is, and older than a file written just before
+ * it started. `NOW - UPTIME` supplies the fraction. Read the clock before the uptime: the result is then never later than the real boot, so a
+ * process that started before a file changed is never missed. `btime` is used alone if the other values are missing or contradict it.
+ */
+export function parseBootTime(text: string): number | null {
+  const [btime, now = Number.NaN, uptime = Number.NaN] = text.split(" ").map(Number);
+  if (btime === undefined || !/^\d+(?: |$)/.test(text)) return null;
+  const coarse = btime * 1000;
+  const precise = Math.floor(now * 1000 - uptime * 1000) - uptimeResolutionMs;
+  return precise > coarse && precise < coarse + 1000 ? precise : coarse;
+}
