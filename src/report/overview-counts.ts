@@ -39,12 +39,16 @@ export function countsOf(findings: readonly AnyFinding[], { lang, hasColor }: Sh
   const own = urgent.filter((finding) => !noCertificate.has(finding.code) && !isUnreadableForUs(finding));
   const subjects = (severity: Severity): ReadonlySet<string> =>
     distinct(own.filter((finding) => finding.severity === severity).map(subjectOf));
-  const dead = subjects("critical");
+  // An expired certificate is only a warning if nothing verifies it, but it counts as expired.
+  const expired = own.filter(({ code }) => code === "certificate-expired").map(subjectOf);
+  const dead = distinct([...subjects("critical"), ...expired]);
   const dying = [...subjects("warning")].filter((subject) => !dead.has(subject)).length;
   const certificates = dead.size + dying;
   return [
     ...(unread.size > 0 ? [paint(severityStyles.critical, bare.unread(unread.size))] : []),
-    ...(dead.size > 0 ? [paint(severityStyles.critical, bare.dead(dead.size))] : []),
+    ...(dead.size > 0
+      ? [paint(severityStyles[subjects("critical").size > 0 ? "critical" : "warning"], bare.dead(dead.size))]
+      : []),
     ...(dying > 0
       ? [paint(severityStyles.warning, dead.size > 0 ? bare.dying(dying) : bare.warned(dying))]
       : []),

@@ -30,6 +30,8 @@ function renewals(findings: readonly AnyFinding[]): {
   };
 }
 
+const maxNamed = 3;
+
 interface Recovery {
   readonly sentences: readonly string[];
   /** Processes have to be restarted afterwards. */
@@ -59,6 +61,15 @@ export function recoveryOf(
   const peers = next.code === "renew" ? next.peers : undefined;
   const renewed = countOf(here);
   const requested = isWorker ? 0 : countOf(elsewhere);
+  const leftOut = findings.flatMap(({ code, severity, slot, unwritten }) =>
+    code === "certificate-expired" &&
+    severity !== "info" &&
+    unwritten !== undefined &&
+    slot != null &&
+    !mended.has(slot)
+      ? [safeText(slot)]
+      : [],
+  );
   const sentences = [
     ...(isRecreatable(findings) ? [recovery.copyAuthority] : []),
     ...(isLacking ? [recovery.files] : []),
@@ -70,6 +81,9 @@ export function recoveryOf(
             : recovery.perhapsTogether(safeText(peers.endpoint)),
         ]),
     ...(renewed > 0 ? [recovery.renew(renewed)] : []),
+    ...(renewed > 0 && leftOut.length > 0
+      ? [recovery.leftOut(leftOut.slice(0, maxNamed), leftOut.length)]
+      : []),
     ...(requested > 0 ? [recovery.elsewhere(requested)] : []),
   ];
   if (sentences.length > 0) return { sentences, restarts: renewed + requested > 0 };

@@ -14,6 +14,7 @@ import { seen } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import {
+  addSelfSignedKubelet,
   changesOf,
   clusterWith,
   expired,
@@ -139,6 +140,20 @@ describe("a credential outside the directories of Kubernetes", () => {
     putPair(root, pair, await expiredClient(await makeAuthority("company", "ECDSA-P256", expired)));
     putUnit(root, `ExecStart=/bin/web --cert=/${pair[0]} --key=/${pair[1]}`);
     expect(await linesOf(root, Date.now())).toEqual([]);
+  });
+});
+
+describe("the first screen", () => {
+  it("counts every expired certificate, and names the one that a renewal leaves out", async () => {
+    const root = await controlPlane();
+    await addSelfSignedKubelet(root);
+    putPair(root, pair, await expiredClient(await makeAuthority("other-etcd", "ECDSA-P256", expired)));
+    putUnit(root, `ExecStart=/bin/watch --cert=/${pair[0]} --key=/${pair[1]}`);
+    const { out } = await on(root);
+    expect(out).toMatch(/^2 certificates are expired or unusable \(m1\)/);
+    expect(out).toMatch(
+      /^Recovery: renew 1 certificate .*\nNot covered by that renewal: m1\/opt\/watch\/client.crt$/m,
+    );
   });
 });
 

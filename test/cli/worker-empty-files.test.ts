@@ -99,6 +99,25 @@ describe("a worker with empty certificate files", () => {
     );
   });
 
+  it.each([
+    ["etc/cilium/certs/etcd_cert.crt", "etc/cilium/certs/etcd_key.pem"],
+    ["etc/calico/certs/cert.crt", "etc/calico/certs/key.pem"],
+  ])("is told about an empty %s or %s", async (...pair) => {
+    for (const emptied of pair) {
+      const { master, worker } = await setUp([]);
+      putPair(
+        worker,
+        pair,
+        await expiredClient(authorityIn(master, "etcd/ca"), { notAfter: today + 300 * day }),
+      );
+      truncateSync(join(worker, emptied));
+      expect(await on(worker, "check")).toMatchObject({
+        code: 3,
+        out: expect.stringContaining(`/${emptied}`),
+      });
+    }
+  });
+
   it("is told to reissue a unit's certificate, whose subject is lost", async () => {
     const { worker } = await setUp(["etc/flannel/client.pem"]);
     const start = "/usr/bin/flanneld --etcd-certfile=/etc/flannel/client.pem";

@@ -124,7 +124,9 @@ describe("a worker's expired etcd client whose CA only the control plane knows",
     );
     expect(await on(worker, "renew", "--yes")).toMatchObject({
       code: 3,
-      err: expect.stringContaining("perennial check"),
+      err: expect.stringMatching(
+        /perennial check.*\nhint: Next, on a control-plane node: perennial init; then perennial renew -f cluster.yaml\n/,
+      ),
     });
   });
 

@@ -4,6 +4,7 @@ import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { isPlanInApi } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/apply.ts";
+import { checkStored, readStored } from "../../app/check-places.ts";
 import { planFor, type PlanRequest } from "../../app/plan.ts";
 import type { Session } from "../../app/session.ts";
 import { waitingRequests } from "../../app/signing-requests.ts";
@@ -14,12 +15,13 @@ import { hasChanges, installSteps } from "../../core/plan/steps.ts";
 import { parsePlan } from "../../core/plan/parse-plan.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
+import { nextStepLines } from "../../report/next-step-text.ts";
 import { renderScript } from "../../report/script/render-script.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { tellLeftOut } from "../left-out.ts";
 import { minReadyOf, parseBatch } from "../min-ready.ts";
-import { isDryRun, type NodeOptions, type PlanningOptions } from "../options.ts";
+import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../options.ts";
 import { atRoot, type PlanOptions, showAndApply, tellPlan } from "../plan-output.ts";
 import { archiveOf, renewRequestOf } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
@@ -144,9 +146,26 @@ export async function runRenew(
     if (options.signed !== undefined) return tellUnsettled(plan, code, io);
     const waiting = (): ReturnType<typeof waitingRequests> => waitingRequests(session);
     const advice = await adviceForOutside(leftOutOf(plan), waiting, { options, io });
-    return tellLeftOut(plan, code, { options: atRoot(options, session), io, isPlanSaved: false, advice });
+    const told = { options: atRoot(options, session), io };
+    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice });
+    if (code === exitCodes.ok) await printWorkerNextStep(plan, session, told);
+    return exitCode;
   };
   return failingAsData({ options, io }, () => withSession(options, io, renew)).finally(() => keys.close());
+}
+
+/** Prints the next step of `check` if a worker without a cluster file left certificates out, which only a control-plane node can renew. */
+async function printWorkerNextStep(
+  plan: Plan,
+  session: Session,
+  { options, io }: How<NodeOptions>,
+): Promise<void> {
+  if (session.cluster !== null || leftOutOf(plan).length === 0) return;
+  const request = { at: io.now(), withinMs: plan.request.withinSeconds * 1000, skipsProbe: true };
+  const result = await checkStored(session, await readStored(session, request.at), request);
+  if (result.next?.code !== "use-control-plane") return;
+  for (const line of nextStepLines(result.next, { ...result, again: nodeArguments(options) }, io.lang))
+    io.err(`hint: ${line}\n`);
 }
 
 /** Answers that fit nothing and requests without an answer have been shown with the plan. */

@@ -2,6 +2,7 @@
 import { fileAddress } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot } from "../../core/model/inventory.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
+import { isAuthority } from "../../core/pki/verify.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { adopt, type AdoptionContext, resolvePath } from "./adopt.ts";
 import { certificatesOf } from "./issuer-here.ts";
@@ -32,23 +33,37 @@ export async function withPluginAuthority(
   return authorities;
 }
 
-/** A pair with the key of a known slot is a copy that follows it. Any other pair is renewed separately, if a CA of the cluster signed it. */
+/**
+ * Returns the slots of the plugins' directories. A pair with the key of a known slot is a copy that follows it. Any other pair is renewed
+ * separately, if a CA of the cluster signed it. An empty certificate or key is only reported.
+ */
 export async function networkPluginSlots(
   context: AdoptionContext,
   known: readonly CertificateSlot[],
 ): Promise<readonly CertificateSlot[]> {
   const { view } = context;
   const slots: CertificateSlot[] = [];
+  const listed = new Set(
+    known.flatMap(({ holder }) => (holder.form === "pem" ? holder.certificate.path : [])),
+  );
   for (const directory of networkPluginDirectories) {
     const paths = (await namesIn(view, directory))
       .filter((name) => /^[^.].*\.(?:crt|key|pem)$/.test(name))
       .map((name) => `${directory}/${name}`);
+    const empty = await findEmpty(view, paths);
     for (const path of paths) {
       const [leaf] = await certificatesOf(view, path);
       const key = leaf === undefined ? null : await findKey(view, paths, leaf.spkiDer);
-      if (leaf === undefined || key === null) continue;
       const origin = { kind: "scan", source: path } as const;
-      const slot = observedSlot(view.node, { name: path.slice(1), certificate: path, key, origin });
+      const file = { name: path.slice(1), certificate: path, origin };
+      if (leaf === undefined || key === null) {
+        const emptyKey = leaf === undefined || isAuthority(leaf) ? undefined : empty.find(isKeyFile);
+        const isDamaged = emptyKey !== undefined || (empty.includes(path) && !isKeyFile(path));
+        if (isDamaged && !listed.has(path))
+          slots.push({ ...observedSlot(view.node, { ...file, key: emptyKey ?? null }), optional: false });
+        continue;
+      }
+      const slot = observedSlot(view.node, { ...file, key });
       const sharing = await findWithKey(context, [...known, ...slots], leaf.spkiDer);
       // A symbolic link needs no slot.
       const realPath = await resolvePath(view, path);
@@ -62,6 +77,17 @@ export async function networkPluginSlots(
     }
   }
   return slots;
+}
+
+function isKeyFile(path: string): boolean {
+  return /(?:\.key|key\.pem)$/.test(path);
+}
+
+async function findEmpty(view: NodeView, paths: readonly string[]): Promise<readonly string[]> {
+  const readings = await Promise.all(paths.map((path) => view.read(path)));
+  return paths.filter(
+    (_, index) => readings[index]?.state === "present" && readings[index].bytes.length === 0,
+  );
 }
 
 async function findWithKey(

@@ -311,6 +311,8 @@ export const diagnoseEn = {
   recovery: {
     renew: (count: number) =>
       `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} from the CAs on this node; needs no API server`,
+    leftOut: (names: readonly string[], count: number) =>
+      `Not covered by that renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
     together: (members: number) =>
       `Together: renew all masters in one run: etcd has ${members} members and needs a majority`,
     perhapsTogether: (api: string) => `Together: renew all masters in one run, if others serve ${api} too`,
