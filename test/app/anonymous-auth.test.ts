@@ -62,7 +62,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   it("is healthy for a client certificate of the node, and never for an anonymous request", async () => {
     await expect.poll(checkHealth, { timeout: 180_000, interval: 500 }).toBeNull();
     expect(isHealthyForScript()).toBe(true);
-    expect(await openProbes().ailment(endpoint(), "/readyz")).toMatch(/^\/readyz returns 401/);
+    expect(String(await openProbes().ailment(endpoint(), "/readyz"))).toMatch(/^\/readyz returns 401/);
     expect(isHealthyForScript("")).toBe(false);
   });
 
@@ -72,7 +72,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
     writeFileSync(join(root, admin), readFileSync(join(other, admin)));
     writeFileSync(join(root, "etc/kubernetes/super-admin.conf"), "{");
     expect(await checkHealth(root)).toBeNull();
-    expect(await checkHealth(other)).toBe(
+    expect(String(await checkHealth(other))).toBe(
       "/readyz returns 401, and no client certificate on this node is accepted",
     );
   });
@@ -80,8 +80,12 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   it("is unhealthy without etcd", async () => {
     await made.etcd.stop();
     // The server waits 2 s for each of its two etcd checks, which may exceed the probe's deadline.
-    await expect.poll(checkHealth, { interval: 500 }).toMatch(/500: \[-\]etcd|no answer in time/);
-    await expect.poll(() => openProbes().ailment(endpoint(), "/readyz")).toMatch(/^\/readyz returns 401/);
+    await expect
+      .poll(async () => String(await checkHealth()), { interval: 500 })
+      .toMatch(/500: \[-\]etcd|no answer in time/);
+    await expect
+      .poll(async () => String(await openProbes().ailment(endpoint(), "/readyz")))
+      .toMatch(/^\/readyz returns 401/);
     expect(isHealthyForScript()).toBe(false);
   });
 });
