@@ -170,5 +170,7 @@ async function preflightFiles(plan: Plan, stores: Stores): Promise<void> {
     }),
   );
   const first = errors.find((error) => isAppError(error));
+  if (isAppError(first, "store-write-failed"))
+    throw new AppError(first.code, { ...first.params, isBefore: true }, { cause: first.cause });
   if (first) throw first;
 }

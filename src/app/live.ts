@@ -161,7 +161,7 @@ async function observe(
   consumer: string,
 ): Promise<Omit<ProcessFacts, "consumer" | "ailment">> {
   try {
-    const { instances, through, isOff, container } = await processes.look(consumer);
+    const { instances, through, isOff, hasFailed, container } = await processes.look(consumer);
     const running = instances.find(({ state }) => state === "running");
     const [newest] = instances;
     const state = running ? "running" : newest ? "exited" : isOff ? "off" : "absent";
@@ -172,6 +172,7 @@ async function observe(
       startedAt: (running ?? newest)?.startedAt ?? null,
       startability,
       ...(container && { container }),
+      ...(hasFailed && { hasFailed }),
     };
   } catch (error) {
     if (!isAppError(error)) throw error;

@@ -23,6 +23,7 @@ import { toolVersion } from "./version.ts";
 import type { KeysAhead } from "./keys-ahead.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 import { wordsOf } from "../core/model/error-reason.ts";
+import { planWithoutUnwritable } from "./unwritable-leaves.ts";
 import { checkStored, withKeptRuns } from "./check-places.ts";
 
 export interface PlanRequest {
@@ -91,7 +92,9 @@ export async function planFrom(
     const pairing =
       signed === undefined ? undefined : await pairingOf(session, signed, { facts, places, request, stores });
     const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
-    return buildPlan(facts, await withConfiguredValidity(request, session, nodes), frame, pairing);
+    const configured = await withConfiguredValidity(request, session, nodes);
+    const build = (from: Facts): Plan => buildPlan(from, configured, frame, pairing);
+    return session.cluster === null ? build(facts) : planWithoutUnwritable(facts, stores, build);
   });
 }
 

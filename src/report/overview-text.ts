@@ -13,6 +13,7 @@ import { outageMessages } from "./messages/outage.ts";
 import { countsOf } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { recoveryOf, type Situation } from "./overview-recovery.ts";
+import { toolCommand } from "./tool-command.ts";
 import { wrapText } from "./wrap.ts";
 
 const mostLines = 8;
@@ -27,6 +28,8 @@ export interface OverviewOptions {
   readonly again?: readonly string[];
   /** See {@link Situation}. */
   readonly isWorker?: boolean;
+  /** True if one of several control-plane nodes was read. */
+  readonly hasPeers?: boolean;
 }
 
 /** Worst findings first, as many as fit; what that stops and spares; the recovery, the next command, and that nothing was changed. */
@@ -82,6 +85,9 @@ export function renderOverview(
     "",
     ...(situation.isWorker ? [wrapText(words.bare.worker, width, "  ")] : []),
     ...nextStepLines(situation.next, context, options.lang),
+    ...(options.hasPeers === true && situation.next.code === "none"
+      ? [words.bare.otherNodes(toolCommand(["-f", "cluster.yaml"])(""))]
+      : []),
     words.bare.look(tool("check")),
     words.nothingChanged,
     "",

@@ -29,6 +29,15 @@ describe("a master of several whose members have all expired", () => {
     expect((await runCli(["plan", "--root", root], { now, lang: "zh" })).out).toContain("etcd 有 3 个成员");
   });
 
+  it("says that the other nodes were not checked, when it has nothing else to say", async () => {
+    const root = fixture("kubeadm-ha-expired/m3");
+    expect((await runCli(["--root", root])).out).not.toContain("perennial -f cluster.yaml\n");
+    await runCli(["renew", "--root", root, "--yes"]);
+    const { code, out } = await runCli(["--root", root]);
+    expect(code).toBe(0);
+    expect(out).toContain("perennial -f cluster.yaml\n");
+  });
+
   it("asks the first master for the others, which its manifest never names, where the API has an address of its own", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const { out } = await runCli(["--root", root], { now });

@@ -2,6 +2,11 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { planWithoutUnwritable } from "../../src/app/unwritable-leaves.ts";
+import { AppError } from "../../src/core/model/errors.ts";
+import { openFileStore } from "../../src/drivers/store/files.ts";
+import { adviseError } from "../../src/report/advice/errors.ts";
+import { toolCommand } from "../../src/report/tool-command.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { bounceSteps } from "../../src/core/plan/steps.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
@@ -9,7 +14,7 @@ import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
 import { keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
-import { seen } from "../support/live-facts.ts";
+import { seen, withProcess } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -109,6 +114,61 @@ describe.each(Object.entries(layouts))("a worker's expired etcd client, named by
     );
     const plan = buildPlan(facts, renewRequest, { toolVersion: "1", root: "/", many });
     expect(bounceSteps(plan)).toMatchObject([{ id: expect.stringMatching(/^w1\//), unit: layout.unit }]);
+  });
+});
+
+describe("a worker's expired etcd client that cannot be renewed as usual", () => {
+  const frame = { toolVersion: "1", root: "/" };
+  const many = {
+    takesSnapshot: false,
+    members: [],
+    acceptOutage: false,
+    unreachable: [],
+    skipsUnreachable: false,
+  };
+
+  async function readNodes() {
+    const { master, worker } = await setUp(flannel);
+    const [m1, w1] = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+    return { worker, w1, facts: mergeFacts("prod", [m1.facts, w1.facts]) };
+  }
+
+  it("names its failed unit instead of starting it", async () => {
+    const { w1, facts } = await readNodes();
+    const { live } = withProcess(w1, { consumer: flannel.unit, state: "absent", hasFailed: true });
+    const plan = buildPlan(facts, renewRequest, { ...frame, many: { ...many, live: [live] } });
+    expect(bounceSteps(plan)).toEqual([]);
+    expect(plan.notices).toContainEqual({ code: "unit-failed", node: "w1", unit: flannel.unit });
+  });
+
+  it("is left out if its directory is unsafe, unless it is the only one due", async () => {
+    const { worker, facts } = await readNodes();
+    const unsafeDirectory = { path: join(worker, "opt/net/tls"), uid: "65534", mode: "750" };
+    const params = {
+      address: `file:w1:${certificate}`,
+      operation: "open-directory",
+      cause: "x",
+      unsafeDirectory,
+    };
+    const error = new AppError("store-write-failed", { ...params, isBefore: true });
+    const store = openFileStore({ root: worker, node: "w1", allowLinksTo: [] });
+    const stores = new Map([["w1", { ...store, preflight: async () => error }]]);
+    const planFor = async (all: boolean) =>
+      changesOf(
+        await planWithoutUnwritable(facts, stores, (from) =>
+          buildPlan(from, { ...renewRequest, all }, { ...frame, many: { ...many, live: [] } }),
+        ),
+      );
+
+    expect(await planFor(true)).toMatchObject({ "m1/apiserver": "renew" });
+    expect(Object.keys(await planFor(true))).not.toContain(`w1/${pair[0]}`);
+    expect(await planFor(false)).toEqual({ [`w1/${pair[0]}`]: "renew" });
+    expect(adviseError(error, toolCommand(["-f", "cluster.yaml"]))).toMatchObject([
+      { code: "take-directory", runOn: { node: "w1" } },
+      { code: "repeat-once-writable" },
+      { code: "return-directory", command: expect.stringMatching(/^chmod 750 \S+ && chown 65534 \S+$/) },
+    ]);
+    store.close();
   });
 });
 

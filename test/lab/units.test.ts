@@ -75,6 +75,27 @@ describe("an expired master of systemd units", needs("lab", "systemd"), () => {
     expect(await node.must(mainPid)).not.toBe(before);
   });
 
+  it("names a failed unit that reads a renewed certificate, and how to start it", async () => {
+    const flags = "--cert-file=/etc/kubernetes/ssl/etcd.pem --key-file=/etc/kubernetes/ssl/etcd-key.pem";
+    node.put("/opt/watch", "#!/bin/sh\ntest -e /may-start && exec sleep 600\n");
+    node.put("/etc/systemd/system/watch.service", `[Service]\nExecStart=/opt/watch ${flags}\n`);
+    await node.must("chmod +x /opt/watch; systemctl daemon-reload; systemctl start watch");
+    await expect.poll(() => node.sh("systemctl is-failed watch")).toMatchObject({ code: 0 });
+    expect(await node.sh("perennial verify")).toMatchObject({ code: 3 });
+
+    const plan = await node.sh("perennial plan --all");
+    const renewal = await node.must("perennial renew --all --yes");
+    expect(renewal.trimEnd().split("\n").at(-1)).toMatch(/systemctl restart watch\.service$/);
+    await typeAdvice("notice unit-failed: systemctl", plan, {
+      ...node,
+      first: () => node.must("touch /may-start"),
+    });
+
+    await node.must("systemctl is-active watch && systemctl stop watch");
+    await expect.poll(() => node.sh("perennial verify"), { interval: 1000 }).toMatchObject({ code: 0 });
+    await node.must("rm /etc/systemd/system/watch.service; systemctl daemon-reload");
+  });
+
   it("has a unit that holds an old certificate restarted by hand", async () => {
     // The real API server reloads its certificates. The fake one reads them once, and stays for the remaining tests.
     const program = join(node.root, "opt/kube/bin", apiserver);

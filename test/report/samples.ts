@@ -596,6 +596,7 @@ export function planSamples(text: string) {
     "token-kubeconfig-left": { code: "token-kubeconfig-left", platform: "tkestack", paths: [text] },
     "client-is-no-link": { code: "client-is-no-link", node: text, path: text },
     "kubelet-serving-untrusted": { code: "kubelet-serving-untrusted", slots: [text] },
+    "unit-failed": { code: "unit-failed", node: text, unit: text },
     "hard-links-left": {
       code: "hard-links-left",
       node: text,

@@ -142,6 +142,8 @@ async function linesOf(kind: string, code: string, answer: Answer) {
 function linesInJson(kind: string, code: string, { out, err }: CliResult): readonly string[] {
   if (kind === "error" || kind === "refusal")
     return new RegExp(`"code": ?"${code}"`).test(out) ? (err.match(/(?<=^hint: ).*/gm) ?? []) : [];
+  // A plan in JSON has no advice, so this answer is its text.
+  if (kind === "notice") return out.match(/(?<=^ +-> ).*/gm) ?? [];
   const {
     findings = [],
     diagnoses = [],

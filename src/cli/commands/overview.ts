@@ -4,6 +4,7 @@ import { diagnosesOf } from "../../app/diagnose-places.ts";
 import { factsOf } from "../../app/read-places.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Diagnosis } from "../../core/model/diagnosis.ts";
+import { memberCountBeyondNode } from "../../core/policy/several-members.ts";
 import { renderOverview } from "../../report/overview-text.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings, exitCodes } from "../exit-codes.ts";
@@ -20,6 +21,7 @@ interface Overview {
   readonly result: CheckResult;
   readonly diagnoses: readonly Diagnosis[];
   readonly isWorker: boolean;
+  readonly hasPeers: boolean;
 }
 
 /** One screen: what is dead or dying, why, which recovery, the next command; nothing is changed. */
@@ -32,11 +34,12 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     const diagnoses = diagnosesOf(places, result);
     const isSingleNode = session.cluster === null && facts !== null && result.isInApi !== true;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
+    const hasPeers = isSingleNode && memberCountBeyondNode(facts) !== null;
     // A clock from the past makes dates look well.
     const isClockWrong = diagnoses.some(({ cause }) => cause === "clock-wrong");
     const exitCode =
       isClockWrong || result.outage !== undefined ? exitCodes.attention : exitCodeOfFindings(result.worst);
-    return { answer: { result, diagnoses, isWorker }, exitCode };
+    return { answer: { result, diagnoses, isWorker, hasPeers }, exitCode };
   });
   const { lang, hasColor, width } = io;
   const forms = {

@@ -277,6 +277,8 @@ export interface FindingParams {
     readonly consumer: string;
     readonly state: "exited" | "absent" | "off" | "unwell";
     readonly detail: ReasonOrText;
+    /** Set for a failed unit that no profile lists, which `renew` does not start. */
+    readonly hasFailed?: true;
   };
   /** Whether it runs is not known. */
   "process-unseen": { readonly consumer: string; readonly through: string };

@@ -168,6 +168,8 @@ export interface ProcessFacts {
   /** ms since the epoch. */
   readonly startedAt: number | null;
   readonly container?: Container;
+  /** Set for a systemd unit in the state `failed`. */
+  readonly hasFailed?: true;
   /** null when it is well; why not otherwise. */
   readonly ailment: ReasonOrText | null;
   /** Absent when that was not looked at: it counts as `can`. */

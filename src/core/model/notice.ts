@@ -202,6 +202,8 @@ export type Notice =
       readonly searchFrom: string;
     }
   /** The programs that use these certificates were not found, so the plan cannot restart them. */
+  /** A unit that reads a renewed certificate has failed. The run does not start it, because another failure must not stop the run. */
+  | { readonly code: "unit-failed"; readonly node: string; readonly unit: string }
   | { readonly code: "readers-unknown"; readonly slots: readonly SlotId[] }
   /** API servers verify kubelets, so they reject these self-signed certificates even after a renewal. */
   | { readonly code: "kubelet-serving-untrusted"; readonly slots: readonly SlotId[] }

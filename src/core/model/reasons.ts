@@ -262,6 +262,7 @@ export const reasonTemplates = [
   "its key {} is a link to {}, which is not there",
   "{} holds {}",
   "no private key stands beside it",
+  "its files cannot be replaced: {}",
   "its private key is damaged",
   "no certificate of this node is its original",
   "its original {} cannot be read",

@@ -1,7 +1,8 @@
-// Reports what keeps an old certificate after a run: other hard links of a file, and programs that were not found. Pure.
+// Reports what keeps an old certificate after a run: other hard links of a file, programs that were not found, and failed units. Pure.
 import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
+import type { Outcome } from "./still-expired.ts";
 import type { Written } from "./written.ts";
 
 /** A file is replaced by a rename, so those of its names that the plan does not write keep the old content. */
@@ -51,4 +52,12 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
     )
     .map(({ id }) => id);
   return slots.length === 0 ? [] : [{ code: "readers-unknown", slots }];
+}
+
+/** Reports the failed units that no profile lists and that read a certificate which the plan renews. */
+export function failedUnitNotices({ live, changed }: Outcome): readonly Notice[] {
+  return live.inventory.processes
+    .filter(({ isOther, reads }) => isOther === true && reads.some((slot) => changed.has(slot)))
+    .filter(({ consumer }) => live.processes.get(consumer)?.hasFailed === true)
+    .map(({ node, consumer, unit = consumer }) => ({ code: "unit-failed", node, unit }));
 }

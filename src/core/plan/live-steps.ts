@@ -29,6 +29,7 @@ import { refusesServer } from "../policy/issuer-checks.ts";
 import { isLost } from "./recreate/decide.ts";
 import { userToBe } from "./recreate/recreate.ts";
 import { signingRefusals } from "./signing-bundle.ts";
+import { failedUnitNotices } from "./left-behind.ts";
 import { loopbackNotices } from "./loopback.ts";
 import { decideRestarts, dependsOnLocalEtcd } from "./restarts.ts";
 import {
@@ -130,6 +131,7 @@ export function liveSteps(
     reads: readsOf(outcome),
     notices: [
       ...staysExpiredNotice(outcome, known),
+      ...failedUnitNotices(outcome),
       ...known.flatMap((each) => loopbackNotices(outcome, each)),
     ],
     refusals: [

@@ -20,6 +20,7 @@ export function noTemplate(facts: Facts, slot: SlotFacts, stored: CertificateFac
 
 /** What stands in the way only when something is to be done. */
 export function noTemplateNow(facts: Facts, slot: SlotFacts, { keyAlgorithm }: RenewRequest): Reason | null {
+  if (slot.unwritable !== undefined) return makeReason("its files cannot be replaced: {}", slot.unwritable);
   if (slot.certificate.state !== "present") return null;
   const { leaf } = slot.certificate.value;
   const { correction } = correctionOf(facts, slot, leaf);

@@ -81,7 +81,7 @@ export function systemdUnit(options: SystemdOptions): ConsumerDriver {
   async function look(signal?: AbortSignal): Promise<ConsumerObservation> {
     const { activeState, mainPid, startedMicroseconds } = await show(signal);
     const isUp = mainPid > 0 && activeState !== "inactive" && activeState !== "failed";
-    if (!isUp) return { through, instances: [] };
+    if (!isUp) return { through, instances: [], ...(activeState === "failed" && { hasFailed: true }) };
     const startedAt = startedMicroseconds > 0 ? Math.round(bootAt + startedMicroseconds / 1000) : null;
     const id = `${mainPid}@${startedMicroseconds}`;
     return { through, instances: [{ id, state: "running", startedAt, image: null, pid: mainPid }] };

@@ -25,6 +25,8 @@ export interface ProcessObservation {
   readonly container?: Container;
   /** Set where nothing is to run: no supervisor starts it before somebody wants it again. */
   readonly isOff?: true;
+  /** Set for a systemd unit in the state `failed`, as opposed to one that was stopped or has finished. */
+  readonly hasFailed?: true;
 }
 
 export interface LookOptions {

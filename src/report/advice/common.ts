@@ -33,6 +33,11 @@ export function readLog(...[subject, tool]: Parameters<typeof logCommand>): Acti
   return shell("read-log", logCommand(subject, tool), { consumer: subject.consumer });
 }
 
+export function startFailedUnit(unit: string): Action {
+  const name = shellQuote(unit);
+  return shell("start-failed-unit", `systemctl reset-failed ${name}; systemctl restart ${name}`, { unit });
+}
+
 export function resumeRun(command: string): Action {
   return run("resume", command);
 }

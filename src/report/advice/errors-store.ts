@@ -58,10 +58,20 @@ export const storeAdvisers = {
   "store-conflict": (_, tool) => [note("stop-other-writer"), run("plan-again", tool("plan"))],
   "store-write-failed": (params, tool) => {
     const special = checkDatabase(pathInAddress(params.address)) ?? adviseObject(params, "patch", tool);
+    const again = params.isBefore
+      ? [note("repeat-once-writable")]
+      : [listRuns(tool), ...resumeOrRollBack(tool)];
+    if (params.unsafeDirectory === undefined)
+      return [...(special === null ? adviseWriteFailure(params, params.operation) : [special]), ...again];
+    const { path, uid, mode } = params.unsafeDirectory;
+    const directory = shellQuote(path);
     return [
-      ...(special === null ? adviseWriteFailure(params, params.operation) : [special]),
-      listRuns(tool),
-      ...resumeOrRollBack(tool),
+      shell("take-directory", `chown root ${directory} && chmod go-w ${directory}`),
+      ...again,
+      shell(
+        "return-directory",
+        `chmod ${shellQuote(mode)} ${directory} && chown ${shellQuote(uid)} ${directory}`,
+      ),
     ];
   },
   "store-mismatch": (_, tool) => [

@@ -7,7 +7,7 @@ import { deletePod, isMirror, kubectlLogs, sweepQuestion } from "./commands/pods
 import { shellQuote } from "../shell.ts";
 import { plainTool, remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onNode, run, shell, when } from "./action.ts";
-import { freeEtcdSpace, ownerProcedure, readLog, renewAllNodes } from "./common.ts";
+import { freeEtcdSpace, ownerProcedure, readLog, startFailedUnit, renewAllNodes } from "./common.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
 export function restartByRenewal(consumer: string, tool: Tool): Action {
@@ -93,7 +93,10 @@ export const liveAdvisers = {
   "served-expired": ({ params, tool }) =>
     params.owner === undefined ? restart(params.consumer, tool) : ownerProcedure(params.owner),
   "endpoint-unreachable": ({ params, tool }) => [listListeners("-lntp"), readLog(params, tool)],
-  "process-down": ({ params, node, tool }) => [readLog(params, tool), explainLogs(tool, node)],
+  "process-down": ({ params, node, tool }) => [
+    readLog(params, tool),
+    params.hasFailed ? startFailedUnit(params.unit ?? params.consumer) : explainLogs(tool, node),
+  ],
   "process-unseen": () => [note("name-runtime", { option: flags.runtime })],
   "process-holds-old": ({ params, tool }) => [
     ...when(params.reloads, awaitReload(params.consumer, tool)),

@@ -5,7 +5,7 @@ import { kubectlAs } from "./commands/processes.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, locate, note, onNode, placeOfNode, run, shell, when } from "./action.ts";
-import { renewAllNodes } from "./common.ts";
+import { renewAllNodes, startFailedUnit } from "./common.ts";
 import { moveManifestCopies } from "./findings-copies.ts";
 import { belowRoot, bundleBelow } from "../below-root.ts";
 
@@ -69,6 +69,8 @@ function adviseUnlocated(notice: Notice, tool: Tool): readonly Action[] {
         ),
       ),
     ];
+  if (notice.code === "unit-failed")
+    return [onNode(tool.isCluster ? notice.node : "", startFailedUnit(notice.unit))];
   if (notice.code === "members-together") return renewAllNodes(tool, notice.authorities);
   if (notice.code === "lifetime-changes") return adviseLifetime(notice);
   if (notice.code === "nodes-not-awaited" && notice.because !== "not-wanted")

@@ -230,6 +230,7 @@ export const cliEn = {
     well: "All certificates are well",
     worker:
       "This is a worker node. The control plane's certificates were not checked, and its CA keys are not here.",
+    otherNodes: (command: string) => `Other nodes were not checked. With a cluster file: ${command}`,
     look: (command: string) => `Details: ${command}`,
   },
 };

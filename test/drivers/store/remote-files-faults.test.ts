@@ -365,16 +365,24 @@ describeShells(shells, "the remote file store, %s", (shell) => {
   describe("folders that others may write to", () => {
     it("are read, and refused for a change; a sticky one is not", needs("root"), async () => {
       const folder = join(root, "etc/kubernetes");
-      const refused = (reason: string): unknown => writeFailure("open-directory", `${folder}: ${reason}`);
+      const refused = (uid: string, mode: string): unknown => ({
+        code: "store-write-failed",
+        params: {
+          address: object,
+          operation: "open-directory",
+          cause: `${folder}: owned by uid ${uid}, mode 0${mode}`,
+          unsafeDirectory: { path: folder, uid, mode },
+        },
+      });
       chmodSync(folder, 0o775);
       const before = treeOf(root);
       expect((await store.read(address)).state).toBe("present");
-      expect(await failure(replace())).toEqual(refused("owned by uid 0, mode 0775"));
-      expect(await foreseen()).toEqual(refused("owned by uid 0, mode 0775"));
+      expect(await failure(replace())).toEqual(refused("0", "775"));
+      expect(await foreseen()).toEqual(refused("0", "775"));
       expect(treeOf(root)).toEqual(before);
       chmodSync(folder, 0o755);
       chownSync(folder, 1234, 0);
-      expect(await failure(replace())).toEqual(refused("owned by uid 1234, mode 0755"));
+      expect(await failure(replace())).toEqual(refused("1234", "755"));
       chownSync(folder, 0, 0);
       chmodSync(folder, 0o1777);
       expect(await replace()).toBe("written");

@@ -30,7 +30,7 @@ export function nodeProofs(facts: Facts, state: RunningState): readonly Proof[] 
   ];
 }
 
-function processProof({ live, restarts }: RunningState, { consumer, reads }: ProcessSlot): Proof {
+function processProof({ live, restarts }: RunningState, { consumer, reads, isOther }: ProcessSlot): Proof {
   const seen = live.processes.get(consumer);
   const proof = { kind: "process", subject: consumer } as const;
   const through = seen?.through ?? "";
@@ -45,7 +45,13 @@ function processProof({ live, restarts }: RunningState, { consumer, reads }: Pro
   }
   const isUnseen = seen === undefined || seen.state === "unknown";
   const reason = isUnseen ? through : (seen.ailment ?? seen.state);
-  return { ...proof, outcome: isUnseen ? "skipped" : "failed", evidence: { code: "reason", reason } };
+  // A process that no profile lists may be stopped on purpose, or be a job that has finished.
+  const isIdle = isOther === true && seen?.hasFailed !== true;
+  return {
+    ...proof,
+    outcome: isUnseen || isIdle ? "skipped" : "failed",
+    evidence: { code: "reason", reason },
+  };
 }
 
 function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): Proof {

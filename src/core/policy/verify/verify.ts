@@ -61,10 +61,21 @@ function reporter(node: string): (name: string, path: string) => Report {
 function processFindings({ live }: RunningState, process: ProcessSlot): readonly AnyFinding[] {
   const { consumer, manifest, node, endpoints, isOther } = process;
   const report = reporter(node)(consumer, manifest ?? "");
-  // A process that the profile does not list may be stopped on purpose.
-  if (isOther === true) return [];
   const runBy = supervised(live, consumer);
   const seen = live.processes.get(consumer);
+  // A process that the profile does not list may be stopped on purpose, unless systemd reports a failure.
+  if (isOther === true)
+    return seen?.hasFailed === true
+      ? [
+          report("process-down", "warning", {
+            consumer,
+            state: "exited",
+            detail: "",
+            hasFailed: true,
+            ...runBy,
+          }),
+        ]
+      : [];
   if (seen === undefined || seen.state === "unknown") {
     // What listens runs: only since when is not known.
     const answers = endpoints.some(({ id }) => live.served.get(id)?.state === "served");

@@ -44,11 +44,7 @@ export function errorOf(answer: Answer, asked: Asked): AppError {
     case "unverified":
       return failed(address, "verify-temporary", one ?? "");
     case "unsafe":
-      return failed(
-        address,
-        "open-directory",
-        makeReason("{}: {}", trimmed(one ?? ""), unsafeReason(two ?? "")),
-      );
+      return unsafeDirectory(address, trimmed(one ?? ""), two ?? "");
     case "lost":
       return new AppError("lock-lost", {
         path: asked.claim?.lock ?? "",
@@ -74,6 +70,16 @@ export function trimmed(folder: string): string {
 
 function unreadable(address: string, reason: ReasonOrText): AppError {
   return new AppError("store-unreadable", { address, reason, cause: reason });
+}
+
+function unsafeDirectory(address: string, path: string, traits: string): AppError {
+  const [uid = "", mode = ""] = traits.split(" ");
+  return new AppError("store-write-failed", {
+    address,
+    operation: "open-directory",
+    cause: makeReason("{}: {}", path, unsafeReason(traits)),
+    unsafeDirectory: { path, uid, mode },
+  });
 }
 
 function failed(address: string, operation: string, cause: ReasonOrText): AppError {

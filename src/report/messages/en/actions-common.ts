@@ -18,6 +18,7 @@ export const commonActions = {
   "write-requests": "write certificate signing requests for the external CA",
   "install-signed": "have them signed where the CA key is kept, then install the certificates",
   "write-cluster-file": "etcd's members recover only together, so write a cluster file first",
+  "start-failed-unit": (p: Texts<"unit">) => `${p.unit} has failed; start it once its certificates are valid`,
   "renew-control-plane": "renew all control-plane nodes in one run",
   "renew-all-nodes": "then renew all nodes in one run",
   "renew-ca": "renew the CA with its own key; the certificates that it signed stay valid",

@@ -204,6 +204,10 @@ export const errorActions = {
     `if etcd may be unavailable for a while, make a new plan with ${p.option}`,
   "close-and-keep": "close it, which keeps what it has renewed",
   "renew-with-all-nodes": "then plan again, with all nodes in the cluster file",
+  "take-directory":
+    "over SSH, files are replaced only in directories that no other user can change; give the directory to root for the renewal",
+  "return-directory": "afterwards, give it back and restart the service if it could not read its files",
+  "repeat-once-writable": "nothing was changed; repeat the command once the cause is fixed",
   "eviction-follows": "by default, pods are evicted from a node that has not reported for 5 minutes",
   "close-and-check":
     "if resuming does not help, close the run, which keeps what it has renewed, and see what is left",

@@ -48,7 +48,7 @@ export const check = {
   kubeletRotates: "(the kubelet rotates it)",
   kubeletEmbedded: "(embedded: not rotated)",
   unmanaged: "(nothing)",
-  outsideKubeadm: "(renewed; not in kubeadm's list)",
+  outsideKubeadm: "(renewable; not in kubeadm's list)",
   allWell: (certificates: number, authorities: number, node: string, at: number) =>
     `all well: ${counted(certificates, "certificate")} and ${counted(authorities, "CA")} on ${node} as of ${formatDate(at)}`,
   firstEnd: (name: string, notAfter: number, residual: string) =>

@@ -70,7 +70,7 @@ export const phases = {
     name: "workers",
     title: "one batch, side by side: swap, prove, restart the kubelet, wait until the node reports",
     line: () =>
-      "side by side; each is swapped, proved, its kubelet restarted and waited for, and taken back alone if it fails",
+      "side by side; each gets its new files and the restarts listed below, and is rolled back alone if it fails",
   },
   ready: {
     name: "ready",

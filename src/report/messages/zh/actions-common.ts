@@ -18,6 +18,7 @@ export const commonActions: typeof english = {
   "write-requests": "为外部 CA 生成证书签名请求",
   "install-signed": "交给保管 CA 私钥的一方签发，然后安装证书",
   "write-cluster-file": "etcd 各成员只能一起恢复，请先生成集群文件",
+  "start-failed-unit": (p) => `${p.unit} 处于失败状态；请在其证书有效后启动它`,
   "renew-control-plane": "在一次运行中为所有控制平面节点续期",
   "renew-all-nodes": "然后在一次运行中为所有节点续期",
   "renew-ca": "用原私钥为 CA 续期；它签发的证书继续有效",

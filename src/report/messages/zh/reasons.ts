@@ -201,6 +201,7 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "{} would not hold under the new CA": "{} 在新的 CA 证书下将失效",
   "it does not hold the new certificate of {}": "其中没有 {} 的新证书",
   "{} holds {}": "{1} 的内容：{2}",
+  "its files cannot be replaced: {}": "无法替换其文件：{}",
   "no private key stands beside it": "旁边没有私钥",
   "its private key is damaged": "其私钥已损坏",
   "no certificate of this node is its original": "本节点上没有它的原件",

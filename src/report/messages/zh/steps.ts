@@ -64,7 +64,7 @@ export const phases: typeof englishPhases = {
   workers: {
     name: "工作节点",
     title: "一批节点同时进行：替换、验证、重启 kubelet、等待节点上报",
-    line: () => "同时进行；各自替换、验证、重启 kubelet 并等待其上报，失败则只回滚该节点",
+    line: () => "同时进行；各自替换文件并执行下列重启，失败则只回滚该节点",
   },
   ready: {
     name: "就绪",

@@ -109,6 +109,21 @@ function told(world: World): readonly (readonly [string, string, string, AnyFind
   ]);
 }
 
+describe("a unit that no profile lists and that is not running", () => {
+  function verifyUnit(change: Partial<ProcessFacts>) {
+    const state = running({ processes: { "kube-scheduler": { state: "absent", ...change } } });
+    const processes = [{ ...scheduler, endpoints: [], isOther: true as const }];
+    const live = { ...state.live, inventory: { ...state.live.inventory, processes } };
+    const proof = nodeProofs(facts, { ...state, live }).find(({ kind }) => kind === "process");
+    return [proof?.outcome, verify(facts, { ...state, live }).map(({ code, severity }) => [code, severity])];
+  }
+
+  it("is a failure only if systemd reports one", () => {
+    expect(verifyUnit({})).toEqual(["skipped", []]);
+    expect(verifyUnit({ hasFailed: true })).toEqual(["failed", [["process-down", "warning"]]]);
+  });
+});
+
 const report: EtcdReport = { version: "3.5.9", hasLeader: true, alarms: [], errors: [], readFailure: null };
 const sweep: Sweep = {
   nodes: { state: "seen", value: [] },
