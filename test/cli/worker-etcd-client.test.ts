@@ -143,12 +143,12 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
 
   it("is left out if its directory is unsafe, unless it is the only one due", async () => {
     const { worker, facts } = await readNodes();
-    const unsafeDirectory = { path: join(worker, "opt/net/tls"), uid: "65534", mode: "750" };
+    const unsafeDirectories = [{ path: join(worker, "opt/net/tls"), uid: "65534", mode: "750" }];
     const params = {
       address: `file:w1:${certificate}`,
       operation: "open-directory",
       cause: "x",
-      unsafeDirectory,
+      unsafeDirectories,
     };
     const error = new AppError("store-write-failed", { ...params, isBefore: true });
     const store = openFileStore({ root: worker, node: "w1", allowLinksTo: [] });

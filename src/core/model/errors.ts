@@ -119,8 +119,12 @@ export interface ErrorParams {
     readonly cause: ReasonOrText;
     /** Set for a value of a Secret or ConfigMap. */
     readonly isInApi?: true;
-    /** Set if the write was refused because another user can change this directory. `mode` is octal. */
-    readonly unsafeDirectory?: { readonly path: string; readonly uid: string; readonly mode: string };
+    /** Set if the write was refused because another user can change these directories, outermost first. `mode` is octal. */
+    readonly unsafeDirectories?: readonly {
+      readonly path: string;
+      readonly uid: string;
+      readonly mode: string;
+    }[];
     /** Set if this was found before a run began. */
     readonly isBefore?: true;
   };

@@ -111,7 +111,7 @@ survey() {
   unset IFS
 }
 
-# safe_folders FOLDER...: another user who may write to one of them could lead a path elsewhere.
+# safe_folders FOLDER...: another user who may write to one of them could lead a path elsewhere. Answers with all such folders, outermost first.
 safe_folders() {
   for each; do
     shift
@@ -120,12 +120,17 @@ safe_folders() {
   [ "$#" -gt 0 ] || return 0
   [ -n "$me" ] || me=$(id -u)
   modes=$(stat -L -c '%u %a' "$@" 2>&1) || answer failed open-directory "$modes"
-  IFS=$nl
+  IFS=$nl unsafe=0
   for line in $modes; do
-    is_safe "${line%% *}" "${line#* }" || answer unsafe "$1" "$line"
+    if ! is_safe "${line%% *}" "${line#* }"; then
+      [ "$unsafe" = 1 ] || out unsafe
+      unsafe=1
+      out "$1" "$line"
+    fi
     shift
   done
   unset IFS
+  [ "$unsafe" = 0 ] || finish
 }
 
 # --- new files; $bare is 1 when $like is known to have no labels; $mode $uid $gid $mtime $xattrs $context $like $sha say what they shall be

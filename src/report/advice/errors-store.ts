@@ -1,4 +1,5 @@
 // Advice for errors in reading or writing a file, an API object or a database row.
+import type { ErrorParams } from "../../core/model/errors.ts";
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { objectCommands } from "./commands/kubectl-object.ts";
 import { shellQuote } from "../shell.ts";
@@ -43,6 +44,23 @@ function adviseWriteFailure({ address, cause }: Failure, operation: string): rea
   return [shell("check-disk", programs.map((program) => `${program} ${directory}`).join("; "))];
 }
 
+type UnsafeDirectory = NonNullable<ErrorParams["store-write-failed"]["unsafeDirectories"]>[number];
+
+/**
+ * The previous owner keeps read access through its group, so that its service can be restarted. The parent belongs to root by then, so
+ * the test for a link cannot be outrun.
+ */
+function takeDirectory({ path, uid }: UnsafeDirectory): string {
+  const directory = shellQuote(path);
+  if (uid === "0") return `test ! -L ${directory} && chmod go-w ${directory}`;
+  const group = `$(id -g ${shellQuote(uid)} || stat -c %g ${directory})`;
+  return `test ! -L ${directory} && chown "0:${group}" ${directory} && chmod g+rx,go-w ${directory}`;
+}
+
+function returnDirectory({ path, uid, mode }: UnsafeDirectory): string {
+  return `chmod ${shellQuote(mode)} ${shellQuote(path)} && chown ${shellQuote(uid)} ${shellQuote(path)}`;
+}
+
 export const storeAdvisers = {
   "store-unreadable": (params, tool) => {
     const path = pathInAddress(params.address);
@@ -61,17 +79,13 @@ export const storeAdvisers = {
     const again = params.isBefore
       ? [note("repeat-once-writable")]
       : [listRuns(tool), ...resumeOrRollBack(tool)];
-    if (params.unsafeDirectory === undefined)
+    const { unsafeDirectories } = params;
+    if (unsafeDirectories === undefined)
       return [...(special === null ? adviseWriteFailure(params, params.operation) : [special]), ...again];
-    const { path, uid, mode } = params.unsafeDirectory;
-    const directory = shellQuote(path);
     return [
-      shell("take-directory", `chown root ${directory} && chmod go-w ${directory}`),
+      shell("take-directory", unsafeDirectories.map(takeDirectory).join(" && ")),
       ...again,
-      shell(
-        "return-directory",
-        `chmod ${shellQuote(mode)} ${directory} && chown ${shellQuote(uid)} ${directory}`,
-      ),
+      shell("return-directory", unsafeDirectories.toReversed().map(returnDirectory).join(" && ")),
     ];
   },
   "store-mismatch": (_, tool) => [

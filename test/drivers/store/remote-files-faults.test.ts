@@ -31,6 +31,8 @@ import {
 } from "../../support/local-shell.ts";
 import { leftOvers, makeTree, mount, treeOf, unmount } from "./files-support.ts";
 import { describeMissingFolder } from "./missing-folder-suite.ts";
+import { adviseError } from "../../../src/report/advice/errors.ts";
+import { toolCommand } from "../../../src/report/tool-command.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { useDisk } from "../../support/use-disk.ts";
 
@@ -363,6 +365,30 @@ describeShells(shells, "the remote file store, %s", (shell) => {
   });
 
   describe("folders that others may write to", () => {
+    it(
+      "are all named, and the advice makes them safe without locking their user out",
+      needs("root"),
+      async () => {
+        const [outer, inner] = [join(root, "etc"), join(root, "etc/kubernetes")];
+        for (const folder of [outer, inner]) chownSync(folder, 65_534, 0);
+        chmodSync(inner, 0o700);
+        const traits = () =>
+          [outer, inner].map((folder) => [statSync(folder).uid, statSync(folder).mode & 0o777]);
+        const before = traits();
+        const error = (await store.preflight(address))!;
+        const commands = new Map(
+          adviseError(error, toolCommand([])).map(({ code, command }) => [code, command]),
+        );
+
+        execFileSync("sh", ["-c", commands.get("take-directory")!]);
+        expect(statSync(inner)).toMatchObject({ uid: 0, gid: 65_534, mode: 0o40_750 });
+        expect(await replace()).toBe("written");
+
+        execFileSync("sh", ["-c", commands.get("return-directory")!]);
+        expect(traits()).toEqual(before);
+      },
+    );
+
     it("are read, and refused for a change; a sticky one is not", needs("root"), async () => {
       const folder = join(root, "etc/kubernetes");
       const refused = (uid: string, mode: string): unknown => ({
@@ -371,7 +397,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
           address: object,
           operation: "open-directory",
           cause: `${folder}: owned by uid ${uid}, mode 0${mode}`,
-          unsafeDirectory: { path: folder, uid, mode },
+          unsafeDirectories: [{ path: folder, uid, mode }],
         },
       });
       chmodSync(folder, 0o775);

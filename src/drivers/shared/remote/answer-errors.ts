@@ -44,7 +44,7 @@ export function errorOf(answer: Answer, asked: Asked): AppError {
     case "unverified":
       return failed(address, "verify-temporary", one ?? "");
     case "unsafe":
-      return unsafeDirectory(address, trimmed(one ?? ""), two ?? "");
+      return unsafeDirectories(address, fields.map(textOf));
     case "lost":
       return new AppError("lock-lost", {
         path: asked.claim?.lock ?? "",
@@ -72,13 +72,18 @@ function unreadable(address: string, reason: ReasonOrText): AppError {
   return new AppError("store-unreadable", { address, reason, cause: reason });
 }
 
-function unsafeDirectory(address: string, path: string, traits: string): AppError {
-  const [uid = "", mode = ""] = traits.split(" ");
+/** `fields` alternate between a path and its `UID MODE`. */
+function unsafeDirectories(address: string, fields: readonly string[]): AppError {
+  const [first = "", traits = ""] = fields;
+  const directories = fields.flatMap((path, index) => {
+    const [uid = "", mode = ""] = fields[index + 1]?.split(" ") ?? [];
+    return index % 2 === 0 ? { path: trimmed(path), uid, mode } : [];
+  });
   return new AppError("store-write-failed", {
     address,
     operation: "open-directory",
-    cause: makeReason("{}: {}", path, unsafeReason(traits)),
-    unsafeDirectory: { path, uid, mode },
+    cause: makeReason("{}: {}", trimmed(first), unsafeReason(traits)),
+    unsafeDirectories: directories,
   });
 }
 

@@ -205,8 +205,8 @@ export const errorActions = {
   "close-and-keep": "close it, which keeps what it has renewed",
   "renew-with-all-nodes": "then plan again, with all nodes in the cluster file",
   "take-directory":
-    "over SSH, files are replaced only in directories that no other user can change; give the directory to root for the renewal",
-  "return-directory": "afterwards, give it back and restart the service if it could not read its files",
+    "over SSH, files are replaced only in directories that no other user can change; give these to root, which leaves their user read access",
+  "return-directory": "after the renewal, give them back if their user has to write there",
   "repeat-once-writable": "nothing was changed; repeat the command once the cause is fixed",
   "eviction-follows": "by default, pods are evicted from a node that has not reported for 5 minutes",
   "close-and-check":

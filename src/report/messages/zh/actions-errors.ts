@@ -173,8 +173,9 @@ export const errorActions: typeof english = {
   "plan-with-outage": (p) => `如果允许 etcd 暂时不可用，请加上 ${p.option} 重新生成计划`,
   "close-and-keep": "请关闭该运行；已续期的证书会保留",
   "renew-with-all-nodes": "然后把所有节点写入集群文件，重新生成计划",
-  "take-directory": "通过 SSH 操作时，只在其他用户无法修改的目录中替换文件；请在续期期间将该目录交给 root",
-  "return-directory": "之后恢复目录的属主和权限；如果服务曾无法读取文件，请重启该服务",
+  "take-directory":
+    "通过 SSH 操作时，只在其他用户无法修改的目录中替换文件；请将这些目录交给 root（原用户仍可读取）",
+  "return-directory": "续期之后，如果原用户需要写入，请恢复目录的属主和权限",
   "repeat-once-writable": "未做任何更改；排除原因后重新执行该命令",
   "eviction-follows": "默认情况下，节点 5 分钟未上报，其上的 Pod 就会被驱逐",
   "close-and-check": "如果继续运行无济于事，请关闭该运行（已续期的证书会保留），再查看剩余问题",
