@@ -11,6 +11,7 @@ import {
   commandsOfUnits,
 } from "./commands.ts";
 import { selectClusterProcesses } from "./cluster-clients.ts";
+import { withConfiguredLeaves } from "./configured-leaves.ts";
 import type { Started } from "./context.ts";
 import type { KubeletSettings } from "./kubelet-files.ts";
 import { namingProcesses } from "./processes.ts";
@@ -52,9 +53,10 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
   );
   const hasKubelet = elsewhere.some(({ component }) => component === "kubelet");
   const kubelet = sources.kubelet === null || hasKubelet ? [] : [kubeletCommand(sources.kubelet)];
-  const processes = await namingProcesses(view, [...pods, ...elsewhere, ...kubelet]);
+  const commands = [...pods, ...elsewhere, ...kubelet];
+  const processes = await selectClusterProcesses(view, await namingProcesses(view, commands));
   return [
-    ...(await selectClusterProcesses(view, processes)),
+    ...(await withConfiguredLeaves(view, processes, commands)),
     ...units.unclear
       .filter(({ component, name }) => !inPods.has(component) && !plain.some(({ unit }) => unit === name))
       .map((one) => unclearProcess(view.node, one)),

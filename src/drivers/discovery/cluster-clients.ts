@@ -36,7 +36,8 @@ export async function selectClusterProcesses(
   return selected.flat();
 }
 
-async function isCredential(
+/** Whether the file is a kubeconfig that exists, or a leaf certificate that a CA of the cluster may have signed. */
+export async function isCredential(
   view: NodeView,
   { role, path }: NamedFile,
   componentFiles: readonly NamedFile[],

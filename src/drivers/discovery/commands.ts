@@ -6,6 +6,7 @@ import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-j
 import type { Component, RunBy, RunningCommand } from "../../core/model/processes.ts";
 import { reasonOf } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
+import { configurationPaths } from "../../core/kubeconfig/configuration-text.ts";
 import { mountedPath, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import { baseName, programIn } from "../../core/kubeconfig/program.ts";
 import type { Environment } from "../../core/kubeconfig/service-unit.ts";
@@ -120,6 +121,7 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
     const isRelevant =
       mayBeComponent ||
       (command[0] ?? "").endsWith(".sh") ||
+      configurationPaths(command).length > 0 ||
       mayNameCertificate.test([command, ...environment].join(" "));
     if (!isRelevant) return null;
     const words = await insideScript(view, command);

@@ -68,7 +68,10 @@ export const inputAdvisers = {
     run("check-files-only", tool("check")),
   ],
   "lab-keys-missing": () => [note("return-lab-keys")],
-  "name-unknown": ({ known }) => [note("known-names", { known })],
+  "name-unknown": ({ name, option, known }) => [
+    note("known-names", { known }),
+    ...when(option === undefined && /\/.*\/|\.(?:pem|crt|cer)$/.test(name), note("declare-in-profile")),
+  ],
   "not-a-node": ({ root, cause }, tool) => [
     ...when(cause !== undefined, run("list-root", `ls -ld ${shellQuote(root)}`)),
     ...(tool.isCluster

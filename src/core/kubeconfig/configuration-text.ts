@@ -1,0 +1,50 @@
+// Finds paths in the command line and the configuration files of a program whose syntax is unknown.
+
+const configurationOption = /^(?:-[cCf]|--?(?:[\w.-]+[.-])?(?:conf|cfg|config)(?:[.-]?(?:file|path))?)$/;
+const configurationEnding = /\.(?:conf|cfg|ya?ml|toml|ini|json)$/;
+const credentialEnding = /\.(?:pem|crt|cer|cert|key)$/;
+const credentialWord = /cert|crt|key|ssl|tls/i;
+/** Devices, kernel interfaces and logs hold neither settings nor credentials. */
+const excluded = /^\/(?:dev|proc|sys|var\/log)\/|\.log$/;
+
+/** Returns the arguments that name a configuration file, by their option or by their extension. */
+export function configurationPaths(words: readonly string[]): readonly string[] {
+  const paths = words.flatMap((word, index) => {
+    const [, option = words[index - 1] ?? "", value = word] = /^(-[^=]+)=(.*)$/.exec(word) ?? [];
+    if (/^-|[\s$%]/.test(value) || excluded.test(value) || /^-.*kubeconfig$/.test(option)) return [];
+    const isNamed = configurationOption.test(option) && value.includes("/");
+    return isNamed || configurationEnding.test(value) ? [value] : [];
+  });
+  return [...new Set(paths)];
+}
+
+export interface PathInText {
+  readonly path: string;
+  /** The first line that has it, from 1. */
+  readonly line: number;
+}
+
+/** Not the end of a URL, of a relative path, or of a path that starts with a variable. */
+const absolutePath = /(?<![\w./~})*-])\/[\w.@+-][\w.@+/-]*/g;
+
+/** Returns the absolute paths outside comments that may be certificates or keys. Those with a usual extension come first. */
+export function credentialPaths(text: string): readonly PathInText[] {
+  const lines = new Map<string, number>();
+  for (const [index, line] of withoutComments(text).split("\n").entries()) {
+    const isAboutCredentials = credentialWord.test(line);
+    for (const [path] of line.matchAll(absolutePath))
+      if ((isAboutCredentials || credentialEnding.test(path)) && !excluded.test(path) && !lines.has(path))
+        lines.set(path, index + 1);
+  }
+  const rank = ({ path }: PathInText): number => (credentialEnding.test(path) ? 0 : 1);
+  return [...lines].map(([path, line]) => ({ path, line })).toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Keeps the line breaks. A block comment must start its line, because the same characters are common in URL patterns. */
+function withoutComments(text: string): string {
+  return text
+    .replaceAll(/^[ \t]*(?:\/\*[^]*?(?:\*\/|(?![^]))|<!--[^]*?(?:-->|(?![^]))|;.*)/gm, (comment) =>
+      comment.replaceAll(/[^\n]/g, ""),
+    )
+    .replaceAll(/("[^"\n]*")|(?<![^\s;])(?:#|\/\/).*/g, "$1");
+}
