@@ -1,6 +1,5 @@
 // The use case `apply`: does exactly what a plan says, on every node that it names, and on none when one of them would refuse.
-import { parseAddress } from "../core/model/address.ts";
-import { AppError, isAppError } from "../core/model/errors.ts";
+import { AppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { Refusal } from "../core/model/refusal.ts";
 import { makeReason } from "../core/model/reason.ts";
@@ -16,6 +15,7 @@ import type { RunResult } from "../engine/run-result.ts";
 import { refuseIfOpenElsewhere } from "../engine/runs-elsewhere.ts";
 import { preflightArchives } from "./archive-of-plan.ts";
 import { doubtsOfNow } from "./clock-witnesses.ts";
+import { preflightFiles } from "./file-preflight.ts";
 import { preflightProcesses } from "./process-preflight.ts";
 import { findRuns, openAmong, planOfRun, runPlaces } from "./run-copies.ts";
 import { type Session, theOnlyPlace } from "./session.ts";
@@ -24,7 +24,6 @@ import {
   placesOf,
   portsOf,
   statePorts,
-  type Stores,
   withFilesOf,
   withPlan,
   withStores,
@@ -158,19 +157,4 @@ export async function overruledDoubts(
   const doubts = await doubtsOfNow(session, plan);
   if (doubts.length > 0 && !acceptClock) throw new AppError("refused", { refusals: doubts });
   return doubts;
-}
-
-/** Read-only file systems, immutable files, mount points, full disks: found here, with nothing changed anywhere. */
-async function preflightFiles(plan: Plan, stores: Stores): Promise<void> {
-  const written = plan.guards.filter(({ use }) => use === "written");
-  const errors = await Promise.all(
-    written.map(async ({ address }) => {
-      const parsed = parseAddress(address);
-      return (await stores.get(parsed.node)?.preflight(parsed)) ?? null;
-    }),
-  );
-  const first = errors.find((error) => isAppError(error));
-  if (isAppError(first, "store-write-failed"))
-    throw new AppError(first.code, { ...first.params, isBefore: true }, { cause: first.cause });
-  if (first) throw first;
 }

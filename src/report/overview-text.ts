@@ -86,7 +86,7 @@ export function renderOverview(
     ...(situation.isWorker ? [wrapText(words.bare.worker, width, "  ")] : []),
     ...nextStepLines(situation.next, context, options.lang),
     ...(options.hasPeers === true && situation.next.code === "none"
-      ? [words.bare.otherNodes(toolCommand(["-f", "cluster.yaml"])(""))]
+      ? [words.bare.otherNodes(tool("init"), toolCommand(["-f", "cluster.yaml"])(""))]
       : []),
     words.bare.look(tool("check")),
     words.nothingChanged,

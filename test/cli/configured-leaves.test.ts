@@ -67,6 +67,13 @@ async function expectRenewal(root: string, file: string, consumer: string): Prom
 describe("a certificate in a configuration file", () => {
   it.each([
     ["ExecStart=/usr/sbin/haproxy -db -f /srv/gw/gw.cfg", "gw.cfg", haproxy, both],
+    ["ExecStart=/usr/sbin/haproxy -f /srv/gw/gw.cfg", "gw.cfg", "bind :8443 ssl crt gw.pem", both],
+    [
+      "ExecStart=/usr/sbin/haproxy -f /srv/gw/a/gw.cfg",
+      "a/gw.cfg",
+      "crt-base /srv/gw\nbind :8443 ssl crt gw.pem",
+      both,
+    ],
     ["Environment=FILE=/srv/gw/main\nExecStart=/usr/sbin/haproxy -f $FILE", "main", haproxy, both],
     [
       "ExecStart=/usr/sbin/nginx -c /srv/gw/gw.conf",
@@ -142,7 +149,7 @@ describe("a certificate in a configuration file", () => {
     expect(await linesOf(root, Date.now())).toEqual([]);
   });
 
-  it("is not taken from comments, URLs, relative paths or paths with variables", () => {
+  it("is not taken from comments, URLs or paths with variables", () => {
     const text = [
       "# /a.pem",
       "x; // /b.pem",
@@ -151,7 +158,11 @@ describe("a certificate in a configuration file", () => {
       "crt https://host/e.pem tls/f.pem ./g.pem $DIR/h.pem",
       '{"note": "a # b", "file": "/real.pem"}',
     ].join("\n");
-    expect(credentialPaths(text)).toEqual([{ path: "/real.pem", line: 7 }]);
+    expect(credentialPaths(text, "/etc")).toEqual([
+      { path: "/real.pem", line: 7 },
+      { path: "/etc/tls/f.pem", line: 6 },
+      { path: "/etc/./g.pem", line: 6 },
+    ]);
   });
 });
 

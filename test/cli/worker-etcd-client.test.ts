@@ -2,6 +2,7 @@
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { preflightFiles } from "../../src/app/file-preflight.ts";
 import { planWithoutUnwritable } from "../../src/app/unwritable-leaves.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";
@@ -139,6 +140,22 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
     const plan = buildPlan(facts, renewRequest, { ...frame, many: { ...many, live: [live] } });
     expect(bounceSteps(plan)).toEqual([]);
     expect(plan.notices).toContainEqual({ code: "unit-failed", node: "w1", unit: flannel.unit });
+  });
+
+  it("has the directories of its certificate and its key named in one error", async () => {
+    const { facts } = await readNodes();
+    const plan = buildPlan(facts, renewRequest, { ...frame, many: { ...many, live: [] } });
+    const owned = (path: string) => ({ path, uid: "999", mode: "700" });
+    const preflight = async ({ path }: { readonly path: string }) =>
+      new AppError("store-write-failed", {
+        address: path,
+        operation: "open-directory",
+        cause: "x",
+        unsafeDirectories: [owned("/tls"), owned(path === key ? "/tls/private" : "/tls/certs")],
+      });
+    await expect(preflightFiles(plan, new Map([["w1", { preflight }]]))).rejects.toMatchObject({
+      params: { isBefore: true, unsafeDirectories: ["/tls", "/tls/private", "/tls/certs"].map(owned) },
+    });
   });
 
   it("is left out if its directory is unsafe, unless it is the only one due", async () => {

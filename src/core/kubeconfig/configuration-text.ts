@@ -7,6 +7,8 @@ const credentialWord = /cert|crt|key|ssl|tls/i;
 /** Devices, kernel interfaces and logs hold neither settings nor credentials. */
 const excluded = /^\/(?:dev|proc|sys|var\/log)\/|\.log$/;
 
+const maxBases = 8;
+
 /** Returns the arguments that name a configuration file, by their option or by their extension. */
 export function configurationPaths(words: readonly string[]): readonly string[] {
   const paths = words.flatMap((word, index) => {
@@ -27,17 +29,32 @@ export interface PathInText {
 /** Not the end of a URL, of a relative path, or of a path that starts with a variable. */
 const absolutePath = /(?<![\w./~})*-])\/[\w.@+-][\w.@+/-]*/g;
 
-/** Returns the absolute paths outside comments that may be certificates or keys. Those with a usual extension come first. */
-export function credentialPaths(text: string): readonly PathInText[] {
+const relativeCredential = /(?<![^\s"'=])[\w.][\w.@+/-]*\.(?:pem|crt|cer|cert|key)(?![^\s"';,])/g;
+
+/**
+ * Returns the paths outside comments that may be certificates or keys. Those with a usual extension come first. A relative name is
+ * tried in `directory`, which holds the file, and in each directory that a setting such as haproxy's `crt-base` may name.
+ */
+export function credentialPaths(text: string, directory: string): readonly PathInText[] {
   const lines = new Map<string, number>();
+  const relative: PathInText[] = [];
   for (const [index, line] of withoutComments(text).split("\n").entries()) {
     const isAboutCredentials = credentialWord.test(line);
     for (const [path] of line.matchAll(absolutePath))
       if ((isAboutCredentials || credentialEnding.test(path)) && !excluded.test(path) && !lines.has(path))
         lines.set(path, index + 1);
+    for (const [path] of line.matchAll(relativeCredential)) relative.push({ path, line: index + 1 });
   }
+  const bases = [...[...lines.keys()].filter((path) => !credentialEnding.test(path)), directory].slice(
+    -maxBases,
+  );
+  const resolved = relative.flatMap(({ path, line }) =>
+    bases.map((base) => ({ path: `${base}/${path}`, line })),
+  );
   const rank = ({ path }: PathInText): number => (credentialEnding.test(path) ? 0 : 1);
-  return [...lines].map(([path, line]) => ({ path, line })).toSorted((a, b) => rank(a) - rank(b));
+  return [...[...lines].map(([path, line]) => ({ path, line })), ...resolved].toSorted(
+    (a, b) => rank(a) - rank(b),
+  );
 }
 
 /** Keeps the line breaks. A block comment must start its line, because the same characters are common in URL patterns. */

@@ -69,16 +69,20 @@ async function leavesOf(
 /** Returns every file that may be a certificate or a key. Only its path and line number are taken from the text. */
 async function candidatesOf(view: NodeView, { words, onNode }: FoundCommand): Promise<readonly NamedFile[]> {
   const sources = configurationPaths(words)
-    .flatMap((path) => onNode(path) ?? [])
+    .flatMap((named) => {
+      const source = onNode(named);
+      return source === null ? [] : { source, directory: posix.dirname(named) };
+    })
     .slice(0, limits.configurations);
-  const readings = await Promise.all(sources.map((source) => view.read(source)));
+  const readings = await Promise.all(sources.map(({ source }) => view.read(source)));
   const files = new Map<string, NamedFile>();
-  for (const [index, source] of sources.entries()) {
+  for (const [index, { source, directory }] of sources.entries()) {
     const reading = readings[index];
     if (reading?.state !== "present" || reading.bytes.length > limits.bytes || reading.bytes.includes(0))
       continue;
-    for (const { path: written, line } of credentialPaths(Buffer.from(reading.bytes).toString("utf8"))) {
-      const path = onNode(posix.resolve(written));
+    const text = Buffer.from(reading.bytes).toString("utf8");
+    for (const { path: written, line } of credentialPaths(text, directory)) {
+      const path = onNode(posix.normalize(written));
       if (path === null || files.has(path) || files.size >= limits.paths) continue;
       const origin = { source, field: `line ${line}` };
       files.set(path, {

@@ -230,7 +230,8 @@ export const cliEn = {
     well: "All certificates are well",
     worker:
       "This is a worker node. The control plane's certificates were not checked, and its CA keys are not here.",
-    otherNodes: (command: string) => `Other nodes were not checked. With a cluster file: ${command}`,
+    otherNodes: (init: string, check: string) =>
+      `Other nodes were not checked. To check them: ${init} (once); then ${check}`,
     look: (command: string) => `Details: ${command}`,
   },
 };

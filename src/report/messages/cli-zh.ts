@@ -180,7 +180,7 @@ export const cliZh: typeof cliEn = {
     others: (count) => `另有 ${count} 件事需要注意`,
     matters: (count) => `${count} 件事需要注意`,
     well: "所有证书正常",
-    otherNodes: (command) => `未检查其他节点。使用集群文件检查：${command}`,
+    otherNodes: (init, check) => `未检查其他节点。如需检查：${init}（只需一次）；然后 ${check}`,
     worker: "本节点是工作节点：未检查控制平面的证书，CA 私钥也不在本节点。",
     look: (command) => `详情：${command}`,
   },
