@@ -4,7 +4,7 @@ import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { isPlanInApi } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/apply.ts";
-import { checkStored, readStored } from "../../app/check-places.ts";
+import { checkPlaces } from "../../app/check-places.ts";
 import { planFor, type PlanRequest } from "../../app/plan.ts";
 import type { Session } from "../../app/session.ts";
 import { waitingRequests } from "../../app/signing-requests.ts";
@@ -162,7 +162,7 @@ async function printWorkerNextStep(
 ): Promise<void> {
   if (session.cluster !== null || leftOutOf(plan).length === 0) return;
   const request = { at: io.now(), withinMs: plan.request.withinSeconds * 1000, skipsProbe: true };
-  const result = await checkStored(session, await readStored(session, request.at), request);
+  const result = await checkPlaces(session, request);
   if (result.next?.code !== "use-control-plane") return;
   for (const line of nextStepLines(result.next, { ...result, again: nodeArguments(options) }, io.lang))
     io.err(`hint: ${line}\n`);

@@ -37,14 +37,14 @@ export type FactsFault =
   | "not-understood";
 
 /**
- * What became of a node that did not come through. `untouched`: nothing was swapped or stopped there. `rolled-back`: its old bytes are back. `left`: as the failure left it, since its old
- * certificates have expired. `stuck`: it could not be taken back either, perhaps since it cannot be reached.
+ * The state of a node that failed. `untouched`: nothing was replaced or stopped. `rolled-back`: its previous files are restored.
+ * `left`: it was not rolled back, because its previous certificates have expired. `stuck`: the rollback failed too.
  */
 export type TakenBack = "untouched" | "rolled-back" | "left" | "stuck";
 
 /**
- * Why a state directory is not worked in. `not-opened`: it could not be read, and nothing is known to be unsafe. `of-root`: it is root's, and it is not root
- * who asks. `in-use`: somebody keeps other things there. `unsafe`: a link, another's, open to others, or taken by another under our eyes.
+ * Why a state directory is refused. `not-opened`: it could not be read. `of-root`: it belongs to root, and the caller is not root.
+ * `in-use`: it holds unrelated files. `unsafe`: it is a link, belongs to or is writable by another user, or changed owner while in use.
  */
 export type StateFault = "not-opened" | "of-root" | "in-use" | "unsafe";
 

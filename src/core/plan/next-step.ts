@@ -67,7 +67,8 @@ function outageStep({ outage, isVerified, findings }: Situation): NextStep | nul
   if (outage === undefined) return null;
   if (outage.mayUseOldCertificate) return isVerified === true ? null : { code: "verify" };
   // `diagnose` advises `verify` for a full etcd, so that finding keeps its own advice.
-  return resolve(findings.find(isEtcdFull)) ?? { code: "diagnose" };
+  const full = findings.find(({ code, params }) => code === "etcd-unwell" && isEtcdFull(params));
+  return resolve(full) ?? { code: "diagnose" };
 }
 
 function recoveryStep(situation: Known): NextStep {

@@ -1,5 +1,5 @@
 // Decides from probes of a running node whether its API server is out for a reason other than the stored certificates.
-import type { AnyFinding } from "../model/finding.ts";
+import type { AnyFinding, FindingParams } from "../model/finding.ts";
 import { type Endpoint, type ServedFacts, hostPort } from "../model/live.ts";
 import type { ApiOutage } from "../model/outage.ts";
 import { isExpired } from "../model/validity.ts";
@@ -30,8 +30,8 @@ export function mayExplainOutage(findings: readonly AnyFinding[]): boolean {
 }
 
 /** True if etcd has raised its alarm for a full database. */
-export function isEtcdFull({ code, params }: AnyFinding): boolean {
-  return code === "etcd-unwell" && String(params.detail).startsWith("NOSPACE");
+export function isEtcdFull({ detail }: FindingParams["etcd-unwell"]): boolean {
+  return String(detail).startsWith("NOSPACE");
 }
 
 export function presentsExpired(served: ServedFacts | null, { at }: Facts): boolean {

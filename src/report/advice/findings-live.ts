@@ -4,6 +4,7 @@ import { flags } from "../flags.ts";
 import { diagnoseJournal, kubectlAs, stopCommand } from "./commands/processes.ts";
 import { makeRoom } from "./commands/etcdctl.ts";
 import { deletePod, isMirror, kubectlLogs, sweepQuestion } from "./commands/pods.ts";
+import { isEtcdFull } from "../../core/policy/api-outage.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onNode, run, shell, when } from "./action.ts";
@@ -109,10 +110,7 @@ export const liveAdvisers = {
     ),
   ],
   "etcd-unwell": ({ params, node, tool }) => [
-    ...when(
-      String(params.detail).startsWith("NOSPACE"),
-      freeEtcdSpace(makeRoom(params.client), params.client),
-    ),
+    ...when(isEtcdFull(params), freeEtcdSpace(makeRoom(params.client), params.client)),
     readLog({ ...params, consumer: "etcd" }, tool),
     explainLogs(tool, node),
   ],
