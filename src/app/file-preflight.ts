@@ -4,7 +4,7 @@ import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { PreflightStore } from "../engine/ports/store.ts";
 
-/** Throws the first error. For unsafe directories, it names all those of that node, so that one repair is enough. */
+/** Throws the error of the first node on which a file of the plan cannot be replaced. */
 export async function preflightFiles(
   { guards }: Pick<Plan, "guards">,
   stores: ReadonlyMap<string, PreflightStore>,
@@ -18,17 +18,27 @@ export async function preflightFiles(
         return error ? [{ node: address.node, error }] : [];
       }),
   );
-  const failures = results.flat();
-  const [first] = failures;
-  if (first === undefined) return;
-  const { error } = first;
-  if (!isAppError(error, "store-write-failed")) throw error;
-  const directories = failures.flatMap((one) =>
-    one.node === first.node && isAppError(one.error, "store-write-failed")
-      ? (one.error.params.unsafeDirectories ?? [])
-      : [],
-  );
-  const distinct = [...new Map(directories.map((one) => [one.path, one])).values()];
-  const all = error.params.unsafeDirectories && { unsafeDirectories: distinct };
-  throw new AppError(error.code, { ...error.params, ...all, isBefore: true }, { cause: error.cause });
+  const [first] = mergeByNode(results.flat());
+  if (first !== undefined) throw first;
+}
+
+export interface PreflightFailure {
+  readonly node: string;
+  readonly error: AppError;
+}
+
+/** Returns the first error of each node, extended with all unsafe directories of that node so that one repair is enough. */
+export function mergeByNode(failures: readonly PreflightFailure[]): readonly AppError[] {
+  const firsts = failures.filter((one) => one === failures.find(({ node }) => node === one.node));
+  return firsts.map(({ node, error }) => {
+    if (!isAppError(error, "store-write-failed")) return error;
+    const directories = failures.flatMap((one) =>
+      one.node === node && isAppError(one.error, "store-write-failed")
+        ? (one.error.params.unsafeDirectories ?? [])
+        : [],
+    );
+    const distinct = [...new Map(directories.map((one) => [one.path, one])).values()];
+    const all = error.params.unsafeDirectories && { unsafeDirectories: distinct };
+    return new AppError(error.code, { ...error.params, ...all, isBefore: true }, { cause: error.cause });
+  });
 }

@@ -45,6 +45,8 @@ export interface PlanRequest {
   readonly keys?: KeysAhead;
   /** If given, receives the next step for the facts of the plan. */
   readonly onNextStep?: (step: NextStep) => void;
+  /** Receives the reasons why certificates that no profile lists cannot be written, if the plan leaves them out. */
+  readonly onUnwritable?: (errors: readonly AppError[]) => void;
 }
 
 /** Changes nothing. @throws AppError `refused` when no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid` */
@@ -94,7 +96,9 @@ export async function planFrom(
     const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
     const configured = await withConfiguredValidity(request, session, nodes);
     const build = (from: Facts): Plan => buildPlan(from, configured, frame, pairing);
-    return session.cluster === null ? build(facts) : planWithoutUnwritable(facts, stores, build);
+    return session.cluster === null
+      ? build(facts)
+      : planWithoutUnwritable(facts, stores, build, asked.onUnwritable);
   });
 }
 

@@ -1,9 +1,12 @@
 // What a plan should have done and could not, told at the end of the command that did the rest.
 import { encodeDecision } from "../core/model/encode-records.ts";
+import type { AppError } from "../core/model/errors.ts";
+import { hasReason } from "../core/model/reason.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { type LeftOut, leftOutOf } from "../core/plan/left-out.ts";
 import { isForbidden } from "../core/policy/unreadable.ts";
 import { cliMessages } from "../report/cli-messages.ts";
+import { renderError } from "../report/error-text.ts";
 import { flags } from "../report/flags.ts";
 import { safeText } from "../report/escape.ts";
 import { sudoCommand, toolCommand } from "../report/tool-command.ts";
@@ -23,6 +26,8 @@ interface Told {
   readonly isPlanSaved: boolean;
   /** The way on for what only a CA elsewhere can sign. */
   readonly advice?: readonly string[];
+  /** Why certificates were left out because their files cannot be replaced. */
+  readonly unwritable?: readonly AppError[];
 }
 
 /** The line of `-o json`, before anything is done. */
@@ -50,7 +55,7 @@ export function tellLeftOut(plan: Decided, code: number, told: Told): number {
 function tellCertificates(
   plan: Decided,
   code: number,
-  { options, io, isPlanSaved, advice = [] }: Told,
+  { options, io, isPlanSaved, advice = [], unwritable = [] }: Told,
 ): number {
   const leftOut = leftOutOf(plan);
   if (leftOut.length === 0) return code;
@@ -64,6 +69,10 @@ function tellCertificates(
   for (const name of missingAuthorities(leftOut))
     io.err(`hint: ${commandLine(["renew", flags.recreateAuthority, name], again)}\n`);
   for (const line of advice) io.err(`hint: ${line}\n`);
+  for (const line of unwritable.flatMap((error) => renderError(error, io.lang, again).hint))
+    io.err(`hint: ${line}\n`);
+  if (unwritable.length > 0 && leftOut.every(isUnwritable))
+    return code === exitCodes.ok ? exitCodes.attention : code;
   if (advice.length > 0 && leftOut.every((each) => each.code === "externally-managed"))
     return code === exitCodes.ok ? exitCodes.attention : code;
   if (unread.length === leftOut.length) {
@@ -73,6 +82,12 @@ function tellCertificates(
   const next = isPlanSaved ? words.leftOutPlan(commandLine(["plan"], again)) : words.leftOutAgain;
   io.err(`hint: ${words.leftOutHint(commandLine(["check"], again), next)}\n`);
   return code === exitCodes.ok ? exitCodes.attention : code;
+}
+
+function isUnwritable({ decision }: LeftOut): boolean {
+  return decision.reasons.some(
+    (reason) => reason.code === "not-usable" && hasReason(reason.reason, "its files cannot be replaced: {}"),
+  );
 }
 
 /** Root would read it: why one certificate was left out is why all of these were. */

@@ -170,14 +170,19 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
     const error = new AppError("store-write-failed", { ...params, isBefore: true });
     const store = openFileStore({ root: worker, node: "w1", allowLinksTo: [] });
     const stores = new Map([["w1", { ...store, preflight: async () => error }]]);
+    const unwritable: AppError[] = [];
     const planFor = async (all: boolean) =>
       changesOf(
-        await planWithoutUnwritable(facts, stores, (from) =>
-          buildPlan(from, { ...renewRequest, all }, { ...frame, many: { ...many, live: [] } }),
+        await planWithoutUnwritable(
+          facts,
+          stores,
+          (from) => buildPlan(from, { ...renewRequest, all }, { ...frame, many: { ...many, live: [] } }),
+          (errors) => unwritable.push(...errors),
         ),
       );
 
     expect(await planFor(true)).toMatchObject({ "m1/apiserver": "renew" });
+    expect(unwritable).toMatchObject([{ params: { unsafeDirectories } }]);
     expect(Object.keys(await planFor(true))).not.toContain(`w1/${pair[0]}`);
     expect(await planFor(false)).toEqual({ [`w1/${pair[0]}`]: "renew" });
     expect(adviseError(error, toolCommand(["-f", "cluster.yaml"]))).toMatchObject([

@@ -66,7 +66,9 @@ async function makePlan(
     io,
     keys,
     onNextStep,
-  }: How<(PlanOptions | RenewCommandOptions) & PlanningOptions> & Pick<PlanRequest, "keys" | "onNextStep">,
+    onUnwritable,
+  }: How<(PlanOptions | RenewCommandOptions) & PlanningOptions> &
+    Pick<PlanRequest, "keys" | "onNextStep" | "onUnwritable">,
 ): Promise<Plan> {
   const archive = await archiveOf(options);
   const request = { ...renewRequestOf(names, options), ...(archive ? { archive } : {}) };
@@ -76,6 +78,7 @@ async function makePlan(
     planFor(session, {
       onWait,
       ...(onNextStep && signed === undefined && { onNextStep }),
+      ...(onUnwritable && { onUnwritable }),
       request,
       at: io.now(),
       ...(signed === undefined ? keys && { keys } : { signed }),
@@ -139,7 +142,9 @@ export async function runRenew(
   const renew = async (session: Session): Promise<number> => {
     const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
-    const plan = await makePlan(names, session, { options, io, keys });
+    const unwritable: AppError[] = [];
+    const onUnwritable = (errors: readonly AppError[]): void => void unwritable.push(...errors);
+    const plan = await makePlan(names, session, { options, io, keys, onUnwritable });
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
     if (hasChanges(plan)) await refuseWhileOpen(session, plan);
     const code = await showAndApply(plan, { options, io, session, command: "renew" }, keys);
@@ -147,7 +152,7 @@ export async function runRenew(
     const waiting = (): ReturnType<typeof waitingRequests> => waitingRequests(session);
     const advice = await adviceForOutside(leftOutOf(plan), waiting, { options, io });
     const told = { options: atRoot(options, session), io };
-    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice });
+    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice, unwritable });
     if (code === exitCodes.ok) await printWorkerNextStep(plan, session, told);
     return exitCode;
   };

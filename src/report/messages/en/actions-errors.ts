@@ -209,7 +209,7 @@ export const errorActions = {
   "take-directory":
     "over SSH, files are replaced only in directories that no other user can change; give these to root, which leaves their user read access",
   "return-directory": "after the renewal, give them back if their user has to write there",
-  "repeat-once-writable": "nothing was changed; repeat the command once the cause is fixed",
+  "repeat-once-writable": "no file there was changed; repeat the command once the cause is fixed",
   "eviction-follows": "by default, pods are evicted from a node that has not reported for 5 minutes",
   "close-and-check":
     "if resuming does not help, close the run, which keeps what it has renewed, and see what is left",

@@ -178,7 +178,7 @@ export const errorActions: typeof english = {
   "take-directory":
     "通过 SSH 操作时，只在其他用户无法修改的目录中替换文件；请将这些目录交给 root（原用户仍可读取）",
   "return-directory": "续期之后，如果原用户需要写入，请恢复目录的属主和权限",
-  "repeat-once-writable": "未做任何更改；排除原因后重新执行该命令",
+  "repeat-once-writable": "该处的文件未被更改；排除原因后重新执行该命令",
   "eviction-follows": "默认情况下，节点 5 分钟未上报，其上的 Pod 就会被驱逐",
   "close-and-check": "如果继续运行无济于事，请关闭该运行（已续期的证书会保留），再查看剩余问题",
   "controller-manager-held": "未启动任何 controller-manager：否则它会驱逐它认为已失联的节点上的 Pod",
