@@ -1,8 +1,8 @@
 // Counts what a renewal of a hosted mesh asks of the API for each object that it changes; prints it as JSON.
-import { openApiPlace } from "../src/app/api-place.ts";
-import { applyPlan } from "../src/app/apply.ts";
-import { planFor } from "../src/app/plan.ts";
-import { openPlace } from "../src/app/session.ts";
+import { openApiPlace } from "../src/app/session/api-place.ts";
+import { applyPlan } from "../src/app/run/apply.ts";
+import { planFor } from "../src/app/plan/plan.ts";
+import { openPlace } from "../src/app/session/session.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../test/support/hosted-mesh.ts";
 import { renewRequest } from "../test/support/renew-request.ts";
 

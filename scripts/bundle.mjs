@@ -199,7 +199,7 @@ export async function bundle(dist) {
     }),
     await make("yaml", { stdin: yaml }),
     await make("profile-files", {
-      entryPoints: [join(root, "src/app/profile-files.ts")],
+      entryPoints: [join(root, "src/app/session/profile-files.ts")],
       plugins: [yamlBesideUs],
     }),
     await make("age", { stdin: age }),

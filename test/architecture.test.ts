@@ -137,7 +137,7 @@ describe("the direction of imports", () => {
       (file) =>
         !tables.test(file) && importsOf(file).some((name) => tables.test(resolve(dirname(file), name))),
     );
-    expect(importers.map((file) => relative(src, file))).toEqual(["app/profile-registry.ts"]);
+    expect(importers.map((file) => relative(src, file))).toEqual(["app/session/profile-registry.ts"]);
   });
 
   it("decodes refusals only where a stored plan or the output of a child process is read", () => {
@@ -184,9 +184,9 @@ describe("the direction of imports", () => {
       );
     // These match a template by coincidence.
     expect(offences.toSorted()).toEqual([
-      "drivers/shared/etcd-data/bolt-reader.ts: page X is missing",
-      "drivers/shared/http-request.ts: an answer of more than X bytes",
-      "drivers/shared/remote/errno.ts: Structure needs cleaning",
+      "drivers/shared/etcd/bolt-reader.ts: page X is missing",
+      "drivers/shared/network/http-request.ts: an answer of more than X bytes",
+      "drivers/shared/ssh/errno.ts: Structure needs cleaning",
       "drivers/store/cluster.ts: other bytes",
       "drivers/store/rows.ts: other bytes",
       "lab/leader.ts: error retrieving resource lock kube-system/X: X",

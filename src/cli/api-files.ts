@@ -1,6 +1,6 @@
 // A cluster file of a control plane that another cluster runs in pods says what options of a call say: they take its place, so that one way goes on from here.
 import { readFile } from "node:fs/promises";
-import { argumentsOf, readClusterFile } from "../app/cluster-files.ts";
+import { argumentsOf, readClusterFile } from "../app/session/cluster-files.ts";
 import type { Cluster } from "../core/model/cluster.ts";
 import { textOf } from "../core/policy/text-form.ts";
 

@@ -1,5 +1,5 @@
 // `--kubeconfig` and `--context` on the command line: every command uses them or refuses them.
-import type { Session } from "../app/session.ts";
+import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { NamedCluster } from "../core/model/named-cluster.ts";
 import { safeText } from "../report/escape.ts";
@@ -18,7 +18,7 @@ export async function compareWithFlags(
   io: Io,
 ): Promise<NamedCluster | null> {
   if (kubeconfig === undefined && context === undefined) return null;
-  const { compareNamedCluster } = await import("../app/named-cluster.ts");
+  const { compareNamedCluster } = await import("../app/check/named-cluster.ts");
   return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
 }
 

@@ -1,5 +1,5 @@
 // `--ask-pass` and `--ask-become-pass`: asked once, before anything is reached, for all nodes. Kept in memory; in no argument, environment or file.
-import type { Passwords } from "../app/session.ts";
+import type { Passwords } from "../app/session/session.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
 import type { NodeOptions } from "./options.ts";

@@ -1,7 +1,7 @@
 // What a plan prints, and how it is shown, confirmed and applied in one go.
 import { encodePlan } from "../core/model/encode-records.ts";
-import { applyPlan } from "../app/apply.ts";
-import type { Session } from "../app/session.ts";
+import { applyPlan } from "../app/run/apply.ts";
+import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -22,7 +22,7 @@ import { writeLeftOut } from "./left-out.ts";
 import { type NodeOptions, type RenewOptions, nodeArguments } from "./options.ts";
 import { keptAt, type RunCommandOptions, reportRun, watched } from "./run-output.ts";
 import { writeOut } from "./write-out.ts";
-import type { KeysAhead } from "../app/keys-ahead.ts";
+import type { KeysAhead } from "../app/plan/keys-ahead.ts";
 import { programName } from "../report/program-name.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 

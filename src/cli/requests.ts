@@ -1,8 +1,8 @@
 // What a command's options mean: which node, which profile, which renewal.
 import { resolve } from "node:path";
-import type { CollectedNode } from "../app/collected-node.ts";
-import { type LiveChoice, runtimeNames } from "../app/place.ts";
-import type { ProfileChoice } from "../app/gather.ts";
+import type { CollectedNode } from "../app/session/collected-node.ts";
+import { type LiveChoice, runtimeNames } from "../app/session/place.ts";
+import type { ProfileChoice } from "../app/read/gather.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type Address, fileAddress, formatAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -25,7 +25,7 @@ export async function factsNodeOf(
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--file", "--facts") });
   if (root !== undefined && root !== "/")
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--facts", "--root") });
-  const { collectedNode, readFacts, unpackedFacts } = await import("../app/collected-node.ts");
+  const { collectedNode, readFacts, unpackedFacts } = await import("../app/session/collected-node.ts");
   const saved = path === "-" ? await io.readInput() : await readFacts(path);
   return collectedNode(await unpackedFacts(saved, path), path);
 }
@@ -98,7 +98,7 @@ export async function archiveOf({
   if (backupTo === undefined) throw new AppError("usage", { reason: "--backup-recipient needs --backup-to" });
   if (backupRecipient.length === 0)
     throw new AppError("usage", { reason: "--backup-to needs --backup-recipient" });
-  const { chooseArchive } = await import("../app/archive.ts");
+  const { chooseArchive } = await import("../app/run/archive.ts");
   return chooseArchive(backupTo, backupRecipient);
 }
 

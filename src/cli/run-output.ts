@@ -1,8 +1,8 @@
 // What renew, apply, resume and rollback say while they work and when they end, and with which exit code.
 import { encodeError } from "../core/model/encode-records.ts";
 import { allSteps } from "../core/plan/steps.ts";
-import type { RunOptions, RunResult } from "../app/apply.ts";
-import type { Session } from "../app/session.ts";
+import type { RunOptions, RunResult } from "../app/run/apply.ts";
+import type { Session } from "../app/session/session.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { nodeDirectoryOf } from "../core/model/state-places.ts";

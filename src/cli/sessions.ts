@@ -1,10 +1,10 @@
 // The places that a command line means, open for its command: a lone node, or the nodes of `-f`, one cluster after the other.
 import { resolveParams } from "../core/profile/profile.ts";
-import type { ProfileChoice } from "../app/gather.ts";
+import type { ProfileChoice } from "../app/read/gather.ts";
 import { isProfilePath } from "../core/profile/is-profile-path.ts";
-import { apiProfileIds, findProfile, isReadOnly } from "../app/profile-registry.ts";
-import { argumentsOf, findClusterFiles, optionsOf, readClusterFile } from "../app/cluster-files.ts";
-import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/session.ts";
+import { apiProfileIds, findProfile, isReadOnly } from "../app/session/profile-registry.ts";
+import { argumentsOf, findClusterFiles, optionsOf, readClusterFile } from "../app/session/cluster-files.ts";
+import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/session/session.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
@@ -101,11 +101,11 @@ async function withSessionOf<T>(
       const session = openNode(options.root, lone);
       if (failure === undefined) return guarded(session);
       // The file may have described a control plane in an API. Then the runs of this node are not the ones that are meant.
-      const { hasRunOfProfile } = await import("../app/runs-of-profile.ts");
+      const { hasRunOfProfile } = await import("../app/run/runs-of-profile.ts");
       if (await hasRunOfProfile(session, given.id ?? "")) return guarded(session);
       throw failure;
     }
-    const { openApi } = await import("../app/api-place.ts");
+    const { openApi } = await import("../app/session/api-place.ts");
     const { kubeconfig = null, context = null } = options;
     return closedBehind(await openApi(profile, { ...lone, kubeconfig, context }), action);
   }

@@ -2,7 +2,12 @@
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { basename, resolve } from "node:path";
-import { argumentsOf, isProfileFile, listClusterFiles, readClusterFile } from "../app/cluster-files.ts";
+import {
+  argumentsOf,
+  isProfileFile,
+  listClusterFiles,
+  readClusterFile,
+} from "../app/session/cluster-files.ts";
 import { isAppError } from "../core/model/errors.ts";
 import { defaultUpkeep } from "../core/model/upkeep.ts";
 import type { ClusterFile, ClusterSource } from "./commands.ts";

@@ -1,5 +1,5 @@
 // The file that says whom the daemon tells of changes. Addresses have tokens in them, so they stand in files of their own.
-import { readOwnFile, readSecretFile } from "../app/cluster-files.ts";
+import { readOwnFile, readSecretFile } from "../app/session/cluster-files.ts";
 import type { ClusterFault } from "../core/model/cluster.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { YamlNode } from "../core/kubeconfig/yaml-tree.ts";

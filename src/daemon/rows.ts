@@ -1,5 +1,5 @@
 // Verdicts as people read them: the rows of the overview and its answer in one line.
-import { builtinTitle } from "../app/profile-registry.ts";
+import { builtinTitle } from "../app/session/profile-registry.ts";
 import type { Language } from "../report/language.ts";
 import { standingDetail, standingText, serveWords } from "../report/serve-words.ts";
 import { shellQuote } from "../report/shell.ts";

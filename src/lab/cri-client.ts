@@ -1,8 +1,8 @@
 // What the kubelet asks of its runtime.
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/shared/protobuf.ts";
-import { openGrpc } from "../drivers/shared/grpc.ts";
+import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/shared/network/protobuf.ts";
+import { openGrpc } from "../drivers/shared/network/grpc.ts";
 import {
   containerMetadata,
   entriesField,

@@ -1,8 +1,8 @@
 // A gRPC server on a unix socket, just enough for one call in and one message out (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { rmSync } from "node:fs";
 import { createServer, type ServerHttp2Stream } from "node:http2";
-import { encodeFrame } from "../drivers/shared/grpc-frames.ts";
-import { grpcStatus } from "../drivers/shared/grpc-status.ts";
+import { encodeFrame } from "../drivers/shared/network/grpc-frames.ts";
+import { grpcStatus } from "../drivers/shared/network/grpc-status.ts";
 import { messageOf } from "../core/model/errors.ts";
 
 /** Undefined for a method that is not known. An Error's message is what the caller reads. */

@@ -1,10 +1,10 @@
 // Three masters as trees of files: one plan, one run, one rollback over all of them.
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { applyPlan } from "../../src/app/apply.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { resume, rollback } from "../../src/app/runs.ts";
-import type { Session } from "../../src/app/session.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { resume, rollback } from "../../src/app/run/runs.ts";
+import type { Session } from "../../src/app/session/session.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { acquireLock } from "../../src/engine/lock.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";

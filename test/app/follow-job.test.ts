@@ -1,6 +1,6 @@
 // A Job is followed through what its API answers, question after question.
 import { describe, expect, it } from "vitest";
-import { followJob, type JobEnd } from "../../src/app/follow-job.ts";
+import { followJob, type JobEnd } from "../../src/app/job/follow-job.ts";
 import type { Json } from "../../src/core/model/foreign-json.ts";
 import { errorOf } from "../support/errors.ts";
 import { memoryCluster, refusal } from "../support/memory-cluster.ts";

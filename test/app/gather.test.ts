@@ -1,7 +1,7 @@
 // Gathering looks at a node once: one store, every file read once, and what was read before the node's name was known has that name.
 import { describe, expect, it } from "vitest";
-import { gather } from "../../src/app/gather.ts";
-import type { Place } from "../../src/app/place.ts";
+import { gather } from "../../src/app/read/gather.ts";
+import type { Place } from "../../src/app/session/place.ts";
 import { choice, controlPlane, nodeAt, today } from "../support/control-plane.ts";
 
 interface Counted extends Place {

@@ -1,10 +1,10 @@
 // A hosted mesh in the memory of a cluster: a Secret that somebody deleted comes back, and the API is asked no more than it takes.
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/api-place.ts";
-import { applyPlan } from "../../src/app/apply.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { openPlace, type Session } from "../../src/app/session.ts";
+import { openApiPlace } from "../../src/app/session/api-place.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { openPlace, type Session } from "../../src/app/session/session.ts";
 import { objectOf } from "../../src/core/model/foreign-json.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";

@@ -1,12 +1,12 @@
 // The objects with which a cluster renews a hosted mesh by itself, made and applied in memory.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { openApiPlace, type ReachedApi } from "../../src/app/api-place.ts";
-import { applyPlan } from "../../src/app/apply.ts";
-import { applyObjects, collectionFor, nameIn, planJob } from "../../src/app/job.ts";
-import type { JobManifests } from "../../src/app/job-manifests.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { openPlace } from "../../src/app/session.ts";
+import { openApiPlace, type ReachedApi } from "../../src/app/session/api-place.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { applyObjects, collectionFor, nameIn, planJob } from "../../src/app/job/job.ts";
+import type { JobManifests } from "../../src/app/job/job-manifests.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { openPlace } from "../../src/app/session/session.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
 import { renderYaml } from "../../src/report/data-text.ts";
 import { type MemoryCluster, refusal } from "../support/memory-cluster.ts";

@@ -1,10 +1,10 @@
 // Karmada in the memory of a cluster: one pair in four Secrets, whose key signs tokens as well.
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/api-place.ts";
-import { applyPlan } from "../../src/app/apply.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { openPlace, type Session } from "../../src/app/session.ts";
+import { openApiPlace } from "../../src/app/session/api-place.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { openPlace, type Session } from "../../src/app/session/session.ts";
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import { objectOf } from "../../src/core/model/foreign-json.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";

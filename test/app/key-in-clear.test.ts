@@ -1,8 +1,8 @@
 // A private key outside Secrets is told with the place that it lies in.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/api-place.ts";
-import { checkPlaces } from "../../src/app/check-places.ts";
-import { openPlace } from "../../src/app/session.ts";
+import { openApiPlace } from "../../src/app/session/api-place.ts";
+import { checkPlaces } from "../../src/app/check/check-places.ts";
+import { openPlace } from "../../src/app/session/session.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 
 it("tells the administrator's key in a ConfigMap, and none in a Secret", async () => {

@@ -1,8 +1,8 @@
 // Keys that are begun before the plan: each goes to one step, and none is begun that the request does not want.
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
-import { keysAhead } from "../../src/app/keys-ahead.ts";
-import { readForPlan } from "../../src/app/plan.ts";
+import { keysAhead } from "../../src/app/plan/keys-ahead.ts";
+import { readForPlan } from "../../src/app/plan/plan.ts";
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 import { type KeySpec, parseKeySpec } from "../../src/core/pki/keys.ts";
 import { threadPoolKeyGenerator } from "../../src/drivers/shared/world.ts";

@@ -1,6 +1,6 @@
 // Which run is the newest, where ids cannot say it.
 import { expect, it } from "vitest";
-import { findRuns } from "../../src/app/run-copies.ts";
+import { findRuns } from "../../src/app/run/run-copies.ts";
 import { withEntry } from "../../src/engine/choose-journal.ts";
 import type { ReadableState } from "../../src/engine/runs.ts";
 

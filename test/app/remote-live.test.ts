@@ -3,22 +3,22 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } fr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { openRemoteLive } from "../../src/app/remote-live.ts";
-import { openSshPlace, placeThrough } from "../../src/app/ssh-place.ts";
+import { openRemoteLive } from "../../src/app/session/remote-live.ts";
+import { openSshPlace, placeThrough } from "../../src/app/session/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/live.ts";
 import { isReasonOrText } from "../../src/core/model/reason.ts";
 import { openSshHost } from "../../src/drivers/exec/open-ssh-host.ts";
 import { openEtcdMember } from "../../src/drivers/health/etcd-member.ts";
 import { openProbes } from "../../src/drivers/health/probes.ts";
-import { dialThrough } from "../../src/drivers/shared/dial.ts";
-import type { Host, StreamTarget } from "../../src/drivers/shared/host.ts";
+import { dialThrough } from "../../src/drivers/shared/network/dial.ts";
+import type { Host, StreamTarget } from "../../src/drivers/shared/ssh/host.ts";
 import { openProcesses } from "../../src/drivers/process/open-processes.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
 import type { EtcdTarget, Live } from "../../src/engine/ports/live.ts";
 import { serveGrpc } from "../../src/lab/cri-server.ts";
 import { type Container, containerList, containerStatus, sandboxList } from "../../src/lab/cri-messages.ts";
-import { encodeMessage, decodeMessage } from "../../src/drivers/shared/protobuf.ts";
+import { encodeMessage, decodeMessage } from "../../src/drivers/shared/network/protobuf.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import {
   clientPair,

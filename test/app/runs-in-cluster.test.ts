@@ -1,9 +1,9 @@
 // Runs that a cluster keeps are read together: each question is a way there and back.
 import { expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/api-place.ts";
-import { applyPlan } from "../../src/app/apply.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { openPlace } from "../../src/app/session.ts";
+import { openApiPlace } from "../../src/app/session/api-place.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { openPlace } from "../../src/app/session/session.ts";
 import { newestEntry } from "../../src/engine/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";

@@ -2,12 +2,12 @@
 import { mkdirSync, readFileSync, readdirSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { readAnswers } from "../../src/app/answers.ts";
-import { readersHere } from "../../src/app/routed-store.ts";
-import { openStateDirectory } from "../../src/drivers/shared/state-directory.ts";
-import { gatherLive } from "../../src/app/gather.ts";
-import { portsOf, withStores } from "../../src/app/session-ports.ts";
-import { requestCertificates } from "../../src/app/signing-requests.ts";
+import { readAnswers } from "../../src/app/plan/answers.ts";
+import { readersHere } from "../../src/app/session/routed-store.ts";
+import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
+import { gatherLive } from "../../src/app/read/gather.ts";
+import { portsOf, withStores } from "../../src/app/session/session-ports.ts";
+import { requestCertificates } from "../../src/app/plan/signing-requests.ts";
 import { toolVersion } from "../../src/app/version.ts";
 import type { LiveFacts, LiveInventory, ServedFacts } from "../../src/core/model/live.ts";
 import type { Plan } from "../../src/core/model/plan.ts";

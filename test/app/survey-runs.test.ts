@@ -1,6 +1,6 @@
 // Runs are judged by what was read of the nodes while the way to them was open.
 import { expect, it } from "vitest";
-import { surveyRuns } from "../../src/app/run-copies.ts";
+import { surveyRuns } from "../../src/app/run/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 
 it("does not ask a node for the journal of a run that it had no part in", async () => {

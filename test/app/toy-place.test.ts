@@ -1,12 +1,12 @@
 // A place of a kind of its own: objects in a map and one process. Everything above the drivers works on it as it does on a node.
 import { describe, expect, it } from "vitest";
-import { openApiPlace } from "../../src/app/api-place.ts";
-import { applyPlan } from "../../src/app/apply.ts";
-import { checkPlaces } from "../../src/app/check-places.ts";
-import type { Place } from "../../src/app/place.ts";
-import { planFor } from "../../src/app/plan.ts";
-import { resume, rollback } from "../../src/app/runs.ts";
-import { openPlace, type Session } from "../../src/app/session.ts";
+import { openApiPlace } from "../../src/app/session/api-place.ts";
+import { applyPlan } from "../../src/app/run/apply.ts";
+import { checkPlaces } from "../../src/app/check/check-places.ts";
+import type { Place } from "../../src/app/session/place.ts";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { resume, rollback } from "../../src/app/run/runs.ts";
+import { openPlace, type Session } from "../../src/app/session/session.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
 import { objectOf } from "../../src/core/model/foreign-json.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";

@@ -2,7 +2,7 @@
 import { copyFileSync, lutimesSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, vi } from "vitest";
-import { parseCluster } from "../../src/app/cluster-files.ts";
+import { parseCluster } from "../../src/app/session/cluster-files.ts";
 import { runCli } from "../support/cli.ts";
 import { etcdctl, freePorts, startEtcd } from "../support/etcd-server.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";

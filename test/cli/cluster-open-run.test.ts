@@ -3,11 +3,11 @@ import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { checkPlaces } from "../../src/app/check-places.ts";
-import type { Session } from "../../src/app/session.ts";
-import { verifyPlaces } from "../../src/app/verify.ts";
+import { checkPlaces } from "../../src/app/check/check-places.ts";
+import type { Session } from "../../src/app/session/session.ts";
+import { verifyPlaces } from "../../src/app/verify/verify.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
-import { openStateDirectory } from "../../src/drivers/shared/state-directory.ts";
+import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
 import { asDialled, clusterSession, farPlace } from "../support/sessions.ts";

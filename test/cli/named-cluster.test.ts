@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { openKubeSource } from "../../src/drivers/shared/kube/kube-source.ts";
+import { openKubeSource } from "../../src/drivers/shared/kubernetes/kube-source.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";

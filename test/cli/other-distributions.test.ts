@@ -2,7 +2,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ownedState } from "../../src/app/owned-state.ts";
+import { ownedState } from "../../src/app/verify/owned-state.ts";
 import { nodeProofs } from "../../src/core/policy/verify/proofs.ts";
 import { verify } from "../../src/core/policy/verify/verify.ts";
 import { ownedProfiles } from "../../src/core/profile/builtin-owned.ts";

@@ -6,14 +6,14 @@ import type { Address } from "../../src/core/model/address.ts";
 import { check } from "../../src/core/policy/check.ts";
 import type { Facts } from "../../src/core/policy/facts.ts";
 import { diagnose } from "../../src/core/policy/diagnose/diagnose.ts";
-import { checkResult } from "../../src/app/check.ts";
-import { nodeKnowledge } from "../../src/app/node-knowledge.ts";
+import { checkResult } from "../../src/app/check/check.ts";
+import { nodeKnowledge } from "../../src/app/diagnose/node-knowledge.ts";
 import { renderOverview } from "../../src/report/overview-text.ts";
 import { renderCheck } from "../../src/report/check-text.ts";
 import { factsOf, nodeAt } from "../support/control-plane.ts";
 import { runCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { withNextStep } from "../../src/app/with-next-step.ts";
+import { withNextStep } from "../../src/app/check/with-next-step.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 

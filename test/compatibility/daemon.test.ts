@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { parseCluster } from "../../src/app/cluster-files.ts";
+import { parseCluster } from "../../src/app/session/cluster-files.ts";
 import { machineClock } from "../../src/daemon/clock.ts";
 import { parseWebConfig } from "../../src/daemon/http/web-config.ts";
 import { parseNotifyConfig } from "../../src/daemon/notify-config.ts";

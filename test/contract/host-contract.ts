@@ -1,11 +1,11 @@
-// The contract of Host (src/drivers/shared/host.ts) as a suite: every implementation runs it through a small harness.
+// The contract of Host (src/drivers/shared/ssh/host.ts) as a suite: every implementation runs it through a small harness.
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Host, ShellOptions, StreamTarget } from "../../src/drivers/shared/host.ts";
+import type { Host, ShellOptions, StreamTarget } from "../../src/drivers/shared/ssh/host.ts";
 import { codeOf } from "../support/failures.ts";
 
 export interface HostHarness {

@@ -5,7 +5,7 @@ import type { RunEvent } from "../../src/core/model/event.ts";
 import { deriveRun } from "../../src/engine/derive-run.ts";
 import { readJournal } from "../../src/engine/read-journal.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
-import { summaryOf } from "../../src/app/run-summary.ts";
+import { summaryOf } from "../../src/app/run/run-summary.ts";
 import { lastUndoable, showRun } from "../../src/engine/runs.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";

@@ -9,7 +9,7 @@ import { parseManifest } from "../../src/core/kubeconfig/manifest.ts";
 import { localHost } from "../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../src/drivers/process/open-processes.ts";
 import { systemdUnit } from "../../src/drivers/process/systemd-unit.ts";
-import { openGrpc } from "../../src/drivers/shared/grpc.ts";
+import { openGrpc } from "../../src/drivers/shared/network/grpc.ts";
 import { shellQuote } from "../../src/report/shell.ts";
 import { breaks, issuedAt } from "../support/broken-control-planes.ts";
 import { controlPlane, day, edit } from "../support/control-plane.ts";

@@ -3,7 +3,7 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { dirname, join } from "node:path";
-import type { Dial } from "../../src/drivers/shared/dial.ts";
+import type { Dial } from "../../src/drivers/shared/network/dial.ts";
 import type { ConnectOptions, Database, DatabaseProduct } from "../../src/drivers/shared/sql/database.ts";
 import { connectMysql } from "../../src/drivers/shared/sql/mysql.ts";
 import { connectPostgresql } from "../../src/drivers/shared/sql/postgresql.ts";

@@ -1,5 +1,5 @@
 // What runs on a throw-away control plane, as if it had been looked at: well, started after its files, presenting what is stored.
-import { gatherLive } from "../../src/app/gather.ts";
+import { gatherLive } from "../../src/app/read/gather.ts";
 import type { LiveFacts, ProcessFacts, ServedFacts } from "../../src/core/model/live.ts";
 import type { CertificateSlot } from "../../src/core/model/inventory.ts";
 import type { Facts, SlotFacts } from "../../src/core/policy/facts.ts";

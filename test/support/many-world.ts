@@ -1,7 +1,7 @@
 // Several nodes in memory, each with its files, state directory and processes: one etcd over the masters, kubelets that report to an API.
-import { profileOfPlan } from "../../src/app/profile-registry.ts";
-import { stateOfNodes, storeOfNodes } from "../../src/app/node-ports.ts";
-import { runCopies } from "../../src/app/run-copies.ts";
+import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
+import { stateOfNodes, storeOfNodes } from "../../src/app/session/node-ports.ts";
+import { runCopies } from "../../src/app/run/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../src/core/model/quorum.ts";
 import type { NodeReport } from "../../src/core/model/readiness.ts";

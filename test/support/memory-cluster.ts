@@ -1,5 +1,5 @@
 // A cluster's API in memory: objects by path, each with a version that every write raises.
-import type { KubeClient } from "../../src/drivers/shared/kube/client.ts";
+import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { type Json, isObject, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
 

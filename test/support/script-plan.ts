@@ -1,5 +1,5 @@
 // Plans of throw-away control planes for scripts of `plan --script`.
-import { planFor as planOf } from "../../src/app/plan.ts";
+import { planFor as planOf } from "../../src/app/plan/plan.ts";
 import type { BounceStep, ProveLiveStep } from "../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { renewRequest } from "./renew-request.ts";

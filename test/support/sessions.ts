@@ -3,8 +3,8 @@ import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Place, placeHere } from "../../src/app/place.ts";
-import { openNode, type Session, type SessionOptions } from "../../src/app/session.ts";
+import { type Place, placeHere } from "../../src/app/session/place.ts";
+import { openNode, type Session, type SessionOptions } from "../../src/app/session/session.ts";
 import type { Cluster, ClusterNode, NodeRole } from "../../src/core/model/cluster.ts";
 
 const options: SessionOptions = {

@@ -1,9 +1,9 @@
 // `perennial check`.
 import { basename } from "node:path";
-import { checkResult } from "../../app/check.ts";
-import { checkPlaces, type CheckRequest } from "../../app/check-places.ts";
-import { gather } from "../../app/gather.ts";
-import type { Session } from "../../app/session.ts";
+import { checkResult } from "../../app/check/check.ts";
+import { checkPlaces, type CheckRequest } from "../../app/check/check-places.ts";
+import { gather } from "../../app/read/gather.ts";
+import type { Session } from "../../app/session/session.ts";
 import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
@@ -20,7 +20,7 @@ import { type NodeOptions, nodeArguments } from "../options.ts";
 import { factsNodeOf, profileChoiceOf } from "../requests.ts";
 import { type Answered, type Answers, answersOf, eachSession, oneAnswer, tellAnswers } from "../sessions.ts";
 import { whileReading } from "../live-line.ts";
-import { withNextStep } from "../../app/with-next-step.ts";
+import { withNextStep } from "../../app/check/with-next-step.ts";
 
 export interface CheckOptions extends NodeOptions {
   readonly at?: string;

@@ -1,8 +1,8 @@
 // `perennial collect`: what `check --facts` needs of a node, as text; with `--bundle` that of all nodes and every answer about them.
 import { resolve } from "node:path";
 import { extractBundle } from "../../report/advice/commands/saved-files.ts";
-import { type BundledText, packTexts } from "../../app/bundle.ts";
-import { collectFacts, collectScript } from "../../app/collect.ts";
+import { type BundledText, packTexts } from "../../app/diagnose/bundle.ts";
+import { collectFacts, collectScript } from "../../app/read/collect.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { formatError } from "../../report/error-text.ts";

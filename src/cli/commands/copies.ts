@@ -1,5 +1,5 @@
 // `perennial copies NAME|FILE|SHA256...`.
-import { findCopies } from "../../app/copies.ts";
+import { findCopies } from "../../app/inspect/copies.ts";
 import type { CopiesResult } from "../../core/model/copies.ts";
 import { copiesToJson, renderCopies } from "../../report/copies-text.ts";
 import { exitCodes } from "../exit-codes.ts";

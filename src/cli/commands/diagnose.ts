@@ -1,6 +1,6 @@
 // `perennial diagnose [FILE...|-]`.
-import { diagnoseNode } from "../../app/diagnose.ts";
-import { type Diagnoses, diagnosePlaces } from "../../app/diagnose-places.ts";
+import { diagnoseNode } from "../../app/diagnose/diagnose.ts";
+import { type Diagnoses, diagnosePlaces } from "../../app/diagnose/diagnose-places.ts";
 import { toolVersion } from "../../app/version.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { needsAttention } from "../../core/policy/diagnose/diagnose.ts";

@@ -2,9 +2,9 @@
 import { writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, relative, resolve } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
-import { parseCluster } from "../../app/cluster-files.ts";
-import { checkPlaces } from "../../app/check-places.ts";
-import { type NamedNode, draftCluster } from "../../app/init-cluster.ts";
+import { parseCluster } from "../../app/session/cluster-files.ts";
+import { checkPlaces } from "../../app/check/check-places.ts";
+import { type NamedNode, draftCluster } from "../../app/init/init-cluster.ts";
 import type { ClusterDraft, ClusterSign, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { clusterNamePattern } from "../../core/profile/cluster-reader.ts";

@@ -1,7 +1,7 @@
 // Bare `perennial`: the files of the places, what that means, the next command. It reads no log, and probes only the local API server.
-import { checkStored, readStored } from "../../app/check-places.ts";
-import { diagnosesOf } from "../../app/diagnose-places.ts";
-import { factsOf } from "../../app/read-places.ts";
+import { checkStored, readStored } from "../../app/check/check-places.ts";
+import { diagnosesOf } from "../../app/diagnose/diagnose-places.ts";
+import { factsOf } from "../../app/read/read-places.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Diagnosis } from "../../core/model/diagnosis.ts";
 import { memberCountBeyondNode } from "../../core/policy/several-members.ts";

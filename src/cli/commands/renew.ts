@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { isPlanInApi } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
-import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/apply.ts";
-import { checkPlaces } from "../../app/check-places.ts";
-import { planFor, type PlanRequest } from "../../app/plan.ts";
-import type { Session } from "../../app/session.ts";
-import { waitingRequests } from "../../app/signing-requests.ts";
+import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/run/apply.ts";
+import { checkPlaces } from "../../app/check/check-places.ts";
+import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
+import type { Session } from "../../app/session/session.ts";
+import { waitingRequests } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
 import { leftOutOf } from "../../core/plan/left-out.ts";
@@ -31,7 +31,7 @@ import { adviceForOutside, runRequests } from "./requests.ts";
 import { resumeFirst } from "./runs.ts";
 import { failingAsData, type RunCommandOptions } from "../run-output.ts";
 import { whileReading } from "../live-line.ts";
-import { keysAhead } from "../../app/keys-ahead.ts";
+import { keysAhead } from "../../app/plan/keys-ahead.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
 
 export async function runPlanCommand(

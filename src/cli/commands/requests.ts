@@ -1,8 +1,8 @@
 // `perennial renew --csr-dir DIR`: requests for what a CA elsewhere has to sign; and what to say of them.
 import { join } from "node:path";
 import { encodeDecision } from "../../core/model/encode-records.ts";
-import type { SigningRequest } from "../../app/pending-requests.ts";
-import { requestCertificates, type Requested } from "../../app/signing-requests.ts";
+import type { SigningRequest } from "../../app/plan/pending-requests.ts";
+import { requestCertificates, type Requested } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
 import { makeReason } from "../../core/model/reason.ts";

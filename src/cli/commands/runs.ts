@@ -1,5 +1,5 @@
 // `perennial resume`, `rollback`, `runs list|show|report|close|prune`.
-import type { RunResult } from "../../app/apply.ts";
+import type { RunResult } from "../../app/run/apply.ts";
 import {
   type Resumed,
   close,
@@ -12,9 +12,9 @@ import {
   undoableRun,
   runs,
   show,
-} from "../../app/runs.ts";
-import { clusterRunsOn } from "../../app/run-findings.ts";
-import type { Session } from "../../app/session.ts";
+} from "../../app/run/runs.ts";
+import { clusterRunsOn } from "../../app/check/run-findings.ts";
+import type { Session } from "../../app/session/session.ts";
 import { renderFinding } from "../../report/finding-text.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";

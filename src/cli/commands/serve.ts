@@ -9,7 +9,7 @@ import { makeLog } from "../../daemon/log.ts";
 import { startHttp } from "../../daemon/http/start-http.ts";
 import { keepInFolder, keepNothing } from "../../daemon/keeping.ts";
 import { claim, noClaim } from "../../daemon/process-life.ts";
-import { readSecretFile } from "../../app/cluster-files.ts";
+import { readSecretFile } from "../../app/session/cluster-files.ts";
 import { startNotifying } from "../../daemon/notify.ts";
 import { readNotifyConfig } from "../../daemon/notify-config.ts";
 import { realCommands } from "../../daemon/real-commands.ts";

@@ -1,5 +1,5 @@
 // `perennial verify`.
-import { type VerifyResult, verifyPlaces } from "../../app/verify.ts";
+import { type VerifyResult, verifyPlaces } from "../../app/verify/verify.ts";
 import { toolVersion } from "../../app/version.ts";
 import { renderVerify, verifyToJson } from "../../report/verify-text.ts";
 import { parseDuration } from "../durations.ts";

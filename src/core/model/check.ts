@@ -70,7 +70,7 @@ export interface CheckResult {
   readonly findings: readonly AnyFinding[];
   /** The worst severity among the findings; null when there are none. */
   readonly worst: Severity | null;
-  /** Absent until the planner was asked, see app/with-next-step.ts. */
+  /** Absent until the planner was asked, see app/check/with-next-step.ts. */
   readonly next?: NextStep;
   /** Set if the API server of this machine is down or unready and no stored file explains that. */
   readonly outage?: ApiOutage;

@@ -308,7 +308,7 @@ export interface ErrorParams {
     readonly detail: ReasonOrText;
   };
 
-  // --- a cluster's API (drivers/shared/kube). `server` is a URL without credentials, `verb` Kubernetes' word, `path` the API's own.
+  // --- a cluster's API (drivers/shared/kubernetes). `server` is a URL without credentials, `verb` Kubernetes' word, `path` the API's own.
   /** `reason` and `message` are the server's; `kubectl`: options with which kubectl asks the same server as the same user; `credentials`: the kubeconfig that has them, null in a pod. */
   "api-refused": {
     readonly server: string;

@@ -95,7 +95,7 @@ export interface SlotFacts {
   readonly slot: CertificateSlot;
   readonly certificate: Stored<CertificateFacts>;
   readonly key: Stored<KeyFacts>;
-  /** Why its files cannot be replaced. Known only while a plan is made, see app/unwritable-leaves.ts. */
+  /** Why its files cannot be replaced. Known only while a plan is made, see app/plan/unwritable-leaves.ts. */
   readonly unwritable?: ReasonOrText;
   /** Set for kubeconfigs: trust anchors that they have for the cluster of the user's context. */
   readonly trusted: readonly Certificate[] | null;

@@ -1,7 +1,7 @@
 // The web config file and the certificates that it names, as they are on disk: read anew at intervals, and kept when what is new cannot be used.
 import { createHash } from "node:crypto";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { readOwnFile } from "../../app/cluster-files.ts";
+import { readOwnFile } from "../../app/session/cluster-files.ts";
 import { AppError, messageOf } from "../../core/model/errors.ts";
 import { textOf } from "../../core/policy/text-form.ts";
 import { isLoopbackName } from "./access.ts";

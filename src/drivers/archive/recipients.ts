@@ -3,7 +3,7 @@ import { readFileSync, statSync } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import type { RecipientProblem } from "../../core/model/faults.ts";
 import { textOf as decoded } from "../../core/policy/text-form.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
 import { loadAge } from "./age.ts";
 
 const limitBytes = 256 * 1024;

@@ -4,8 +4,8 @@ import { basename, dirname, join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveProblem } from "../../core/model/faults.ts";
 import type { ArchiveChoice } from "../../core/model/plan.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
-import { diskSpaceAt } from "../shared/disk-space.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
+import { diskSpaceAt } from "../shared/files/disk-space.ts";
 
 export type ArchivePlace = Pick<ArchiveChoice, "directory" | "name">;
 

@@ -4,8 +4,8 @@ import { hostPathOf, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import type { Consumer } from "../../core/model/inventory.ts";
 import type { StoredMember } from "../../core/model/quorum.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import type { ReadRange } from "../shared/etcd-data/bolt-reader.ts";
-import { readStoredMembers } from "../shared/etcd-data/stored-members.ts";
+import type { ReadRange } from "../shared/etcd/bolt-reader.ts";
+import { readStoredMembers } from "../shared/etcd/stored-members.ts";
 import { flagValue } from "./context.ts";
 
 export interface EtcdDatabase {

@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
 
 /** Throws `input-unreadable` with the system's reason; an abort passes through as its own reason. */
 export async function* readLogFile(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {

@@ -4,7 +4,7 @@ import { readFileSync, readdirSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
 import { parseBootTime } from "../shared/boot-time.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
 import { parseStat } from "../shared/processes.ts";
 import { servers } from "../../core/policy/consumers.ts";
 

@@ -3,8 +3,8 @@
 import { closeSync, fstatSync, readSync, readdirSync, type Stats } from "node:fs";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
-import { childPath, errnoOf, openForReading } from "../shared/directory-handles.ts";
-import { type Place, type Root, locate, locateDirectory, openRoot } from "../shared/node-walk.ts";
+import { childPath, errnoOf, openForReading } from "../shared/files/directory-handles.ts";
+import { type Place, type Root, locate, locateDirectory, openRoot } from "../shared/files/node-walk.ts";
 
 /** The end of one log. */
 export interface LogPiece {

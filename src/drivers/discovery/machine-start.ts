@@ -1,7 +1,7 @@
 // What this machine itself knows of the time beside its clock: when it was started, and what its hardware clock says.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { uptime } from "node:os";
-import { orNull } from "../shared/directory-handles.ts";
+import { orNull } from "../shared/files/directory-handles.ts";
 
 export interface MachineStart {
   /** By the clock as it is, ms. */

@@ -1,8 +1,8 @@
 // The youngest modification among a node's files: a file from the future says that the clock was set back.
 import { closeSync, lstatSync, readdirSync } from "node:fs";
 import { isAppError } from "../../core/model/errors.ts";
-import { childPath, errnoOf, openDirectory } from "../shared/directory-handles.ts";
-import { locate, locateDirectory, openRoot } from "../shared/node-walk.ts";
+import { childPath, errnoOf, openDirectory } from "../shared/files/directory-handles.ts";
+import { locate, locateDirectory, openRoot } from "../shared/files/node-walk.ts";
 
 export interface NewestChange {
   readonly path: string;

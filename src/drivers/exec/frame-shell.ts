@@ -1,7 +1,7 @@
 // One long-lived shell that runs frames, one at a time: what it said, and what ends a frame too early. How it is begun: open-frame-shell.ts.
 // INPUTS: a process whose standard streams lead to a shell. OUTPUTS: those of the scripts.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
-import type { ShellResult } from "../shared/host.ts";
+import type { ShellResult } from "../shared/ssh/host.ts";
 import { encodeFrame } from "./frame-loop.ts";
 import type { readMarks } from "./mark-reader.ts";
 

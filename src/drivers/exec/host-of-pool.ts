@@ -1,7 +1,7 @@
 // A Host whose scripts run in a pool of shells: defaults, and how a frame's end is told (contract of Host, 3 to 6).
 import type { Duplex } from "node:stream";
 import { AppError } from "../../core/model/errors.ts";
-import type { Host, ShellOptions, ShellResult, StreamTarget } from "../shared/host.ts";
+import type { Host, ShellOptions, ShellResult, StreamTarget } from "../shared/ssh/host.ts";
 import type { PoolEnd, ShellPool } from "./shell-pool.ts";
 
 export interface HostRest {

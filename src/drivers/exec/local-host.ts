@@ -3,8 +3,8 @@
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
-import { unreachable } from "../shared/grpc-connect.ts";
-import type { Host } from "../shared/host.ts";
+import { unreachable } from "../shared/network/grpc-connect.ts";
+import type { Host } from "../shared/ssh/host.ts";
 import { hostOfPool } from "./host-of-pool.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";

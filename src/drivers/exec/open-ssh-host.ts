@@ -3,8 +3,8 @@
 // `close`; on the far side nothing but what scripts leave.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { Host, StreamTarget } from "../shared/host.ts";
-import { readSecretFile } from "../shared/secret-file.ts";
+import type { Host, StreamTarget } from "../shared/ssh/host.ts";
+import { readSecretFile } from "../shared/files/secret-file.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
 import { hostOfPool } from "./host-of-pool.ts";

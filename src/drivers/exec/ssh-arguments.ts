@@ -1,7 +1,7 @@
 // Arguments of the system's OpenSSH client, always as an array.
 import type { Reach } from "../../core/model/cluster.ts";
 import { hostPort } from "../../core/model/live.ts";
-import type { StreamTarget } from "../shared/host.ts";
+import type { StreamTarget } from "../shared/ssh/host.ts";
 
 export type SshReach = Extract<Reach, { readonly kind: "ssh" }>;
 

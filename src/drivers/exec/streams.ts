@@ -1,7 +1,7 @@
 // Sockets that lead to a host's listeners: waiting for one, and its name in messages.
 import type { Socket } from "node:net";
-import type { GrpcTarget } from "../shared/grpc-connect.ts";
-import type { StreamTarget } from "../shared/host.ts";
+import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
+import type { StreamTarget } from "../shared/ssh/host.ts";
 
 const connectMs = 10_000;
 

@@ -4,7 +4,7 @@
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError, type ReasonOrText } from "../../core/model/reason.ts";
 import type { LeaderLease, LeaseRelease, LeasesQuestion } from "../../engine/ports/live.ts";
-import type { Dial } from "../shared/dial.ts";
+import type { Dial } from "../shared/network/dial.ts";
 import { type AskApi, apiClient, complaint } from "./api-server.ts";
 import { failureText } from "./probes.ts";
 

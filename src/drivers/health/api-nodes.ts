@@ -5,7 +5,7 @@
 import type { NodeReport } from "../../core/model/readiness.ts";
 import { type RegisteredNode, registeredNodeFromJson } from "../../core/model/registered-node.ts";
 import type { NodesQuestion } from "../../engine/ports/live.ts";
-import type { Dial } from "../shared/dial.ts";
+import type { Dial } from "../shared/network/dial.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";

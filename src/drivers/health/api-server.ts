@@ -3,7 +3,7 @@ import { type RequestOptions, request } from "node:https";
 import { parseKubeconfig, type Kubeconfig, type KubeconfigSource } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
 import type { ConnectionOptions } from "node:tls";
-import type { Dial } from "../shared/dial.ts";
+import type { Dial } from "../shared/network/dial.ts";
 import { type Answer, exchange, failureText, wayTo } from "./probes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { byServer } from "../../core/policy/diagnose/ends-of-connection.ts";
 import type { Looked, Sweep, SweptContainer, SweptLog, SweptNode } from "../../core/model/verification.ts";
 import type { WriteProof } from "../../engine/ports/live.ts";
-import type { Dial } from "../shared/dial.ts";
+import type { Dial } from "../shared/network/dial.ts";
 import { backendsOf } from "./api-backends.ts";
 import { metadataOnly, readCaCopies } from "./api-ca-copies.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";

@@ -1,6 +1,6 @@
 // What etcd answers, read the same way from protocol buffers and from the gateway's JSON
 // (etcd api/etcdserverpb/rpc.proto; the numbers below are its field numbers, the names its JSON names).
-import type { ProtoMessage } from "../shared/protobuf.ts";
+import type { ProtoMessage } from "../shared/network/protobuf.ts";
 
 /** Every answer's `ResponseHeader`. */
 export interface EtcdHeader {

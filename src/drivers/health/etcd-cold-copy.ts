@@ -3,8 +3,8 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
-import { decodeMessage } from "../shared/protobuf.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
+import { decodeMessage } from "../shared/network/protobuf.ts";
 
 export interface ColdFile {
   /** Where it lies now. */

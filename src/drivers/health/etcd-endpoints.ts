@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
-import type { GrpcTarget } from "../shared/grpc.ts";
+import type { GrpcTarget } from "../shared/network/grpc.ts";
 import { type Etcd, type EtcdOptions, openEtcd } from "./etcd.ts";
 
 type Ask<T> = (etcd: Etcd) => Promise<T>;

@@ -1,10 +1,10 @@
 // etcd's JSON gateway: the second way, for when gRPC is not let through. It may be switched off, and it dials etcd with the
 // *server's* certificate, so one without clientAuth makes it answer 503 (etcd issue 9785) while etcd itself is well.
 import { AppError } from "../../core/model/errors.ts";
-import type { Dial } from "../shared/dial.ts";
-import { endpointOf, type GrpcTarget } from "../shared/grpc-connect.ts";
-import { grpcStatus } from "../shared/grpc-status.ts";
-import { requestHttp, type HttpAnswer } from "../shared/http-request.ts";
+import type { Dial } from "../shared/network/dial.ts";
+import { endpointOf, type GrpcTarget } from "../shared/network/grpc-connect.ts";
+import { grpcStatus } from "../shared/network/grpc-status.ts";
+import { requestHttp, type HttpAnswer } from "../shared/network/http-request.ts";
 import { jsonReader, type AnswerReader } from "./etcd-answers.ts";
 
 /** 3.4 and later, 3.3 and 3.4, 3.1 and 3.2. */

@@ -1,6 +1,6 @@
 // etcd's /health: whether the process answers, and what it says of itself. Liveness only, never a gate for quorum.
-import { requestHttp, type HttpRequest } from "../shared/http-request.ts";
-import type { GrpcTarget } from "../shared/grpc-connect.ts";
+import { requestHttp, type HttpRequest } from "../shared/network/http-request.ts";
+import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
 
 export interface EtcdHealth {
   readonly through: "/health";

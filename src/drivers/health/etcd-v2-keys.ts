@@ -1,7 +1,7 @@
 // Keys of etcd's v2 API (flannel and calico of old), which no v3 snapshot holds: the answer to one question, as it came.
 import { isAppError } from "../../core/model/errors.ts";
-import type { GrpcTarget } from "../shared/grpc-connect.ts";
-import { type HttpRequest, requestHttp } from "../shared/http-request.ts";
+import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
+import { type HttpRequest, requestHttp } from "../shared/network/http-request.ts";
 
 export type V2Answer =
   /** Not served, as by default from 3.4 on, or nothing is in it. */

@@ -2,10 +2,10 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotFault } from "../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
-import type { Dial } from "../shared/dial.ts";
-import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../shared/grpc.ts";
-import { grpcStatus } from "../shared/grpc-status.ts";
-import { decodeMessage, encodeMessage, type ProtoField } from "../shared/protobuf.ts";
+import type { Dial } from "../shared/network/dial.ts";
+import { openGrpc, type GrpcConnection, type GrpcMethod, type GrpcTarget } from "../shared/network/grpc.ts";
+import { grpcStatus } from "../shared/network/grpc-status.ts";
+import { decodeMessage, encodeMessage, type ProtoField } from "../shared/network/protobuf.ts";
 import {
   protoReader,
   readAlarms,
@@ -22,7 +22,7 @@ import { askGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.
 import { askHealth, type EtcdHealth } from "./etcd-health.ts";
 import { type V2Answer, v2Keys } from "./etcd-v2-keys.ts";
 import { createHash } from "node:crypto";
-import { readBoltHead, boltHeadBytes } from "../shared/etcd-data/bolt-meta.ts";
+import { readBoltHead, boltHeadBytes } from "../shared/etcd/bolt-meta.ts";
 
 export type { EtcdAlarm, EtcdHeader, EtcdMember, EtcdStatus } from "./etcd-answers.ts";
 export type { EtcdHealth } from "./etcd-health.ts";

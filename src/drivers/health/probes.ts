@@ -22,9 +22,9 @@ import { type Certificate, parseCertificate } from "../../core/pki/certificate.t
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
-import { anyCertificate, chainShown } from "../shared/chain-shown.ts";
-import { type Dial, dialFailure, tlsOver } from "../shared/dial.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
+import { anyCertificate, chainShown } from "../shared/network/chain-shown.ts";
+import { type Dial, dialFailure, tlsOver } from "../shared/network/dial.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
 
 const usualDeadlineMs = 3000;
 /** Of the way through another host, before the look begins. */

@@ -4,9 +4,9 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { EtcdMember, Saved } from "../../engine/ports/live.ts";
-import type { Host } from "../shared/host.ts";
+import type { Host } from "../shared/ssh/host.ts";
 import { coldCopy, coldList } from "../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "../shared/remote/quote.ts";
+import { assign, quote, travelling } from "../shared/ssh/quote.ts";
 import { v2KeysOf } from "./etcd-cold-copy.ts";
 
 export interface RemoteColdCopyOptions {

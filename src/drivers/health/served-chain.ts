@@ -3,8 +3,8 @@ import { isIP } from "node:net";
 import { connect } from "node:tls";
 import { AppError } from "../../core/model/errors.ts";
 import type { Endpoint } from "../../core/model/live.ts";
-import { anyCertificate, chainShown } from "../shared/chain-shown.ts";
-import { unreachable } from "../shared/grpc-connect.ts";
+import { anyCertificate, chainShown } from "../shared/network/chain-shown.ts";
+import { unreachable } from "../shared/network/grpc-connect.ts";
 
 const usualDeadlineMs = 5000;
 

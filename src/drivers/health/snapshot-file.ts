@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import { errnoOf } from "../shared/directory-handles.ts";
+import { errnoOf } from "../shared/files/directory-handles.ts";
 import type { SnapshotSink } from "./etcd.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_RDWR } = constants;

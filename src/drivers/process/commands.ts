@@ -3,8 +3,8 @@
 import { basename } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { plainEnvironment, runLine } from "../../core/shell/shell.gen.ts";
-import type { Host, ShellOptions, ShellResult } from "../shared/host.ts";
-import { assign, quote, travelling } from "../shared/remote/quote.ts";
+import type { Host, ShellOptions, ShellResult } from "../shared/ssh/host.ts";
+import { assign, quote, travelling } from "../shared/ssh/quote.ts";
 
 export interface CommandResult {
   readonly code: number;

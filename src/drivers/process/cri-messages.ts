@@ -1,6 +1,6 @@
 // The messages of the Container Runtime Interface that are spoken here (kubernetes/cri-api, pkg/apis/runtime/v1/api.proto;
 // v1alpha2 has the same numbers).
-import { decodeMessage, encodeMessage, type ProtoMessage } from "../shared/protobuf.ts";
+import { decodeMessage, encodeMessage, type ProtoMessage } from "../shared/network/protobuf.ts";
 import {
   isSandbox,
   podLabels,

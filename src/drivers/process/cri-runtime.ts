@@ -2,9 +2,9 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import type { Dial } from "../shared/dial.ts";
-import { type GrpcConnection, openGrpc } from "../shared/grpc.ts";
-import { grpcStatus } from "../shared/grpc-status.ts";
+import type { Dial } from "../shared/network/dial.ts";
+import { type GrpcConnection, openGrpc } from "../shared/network/grpc.ts";
+import { grpcStatus } from "../shared/network/grpc-status.ts";
 import {
   idRequest,
   listRequest,

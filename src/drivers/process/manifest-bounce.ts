@@ -3,8 +3,8 @@
 import { AppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { common, containers, manifestBounce, manifestPlace } from "../../core/shell/shell.gen.ts";
-import type { Host } from "../shared/host.ts";
-import { assign, travelling } from "../shared/remote/quote.ts";
+import type { Host } from "../shared/ssh/host.ts";
+import { assign, travelling } from "../shared/ssh/quote.ts";
 import { waitUntil } from "./consumer-driver.ts";
 import type { PodRuntime } from "./pod-runtime.ts";
 

@@ -5,8 +5,8 @@ import { AppError } from "../../core/model/errors.ts";
 import type { CommandsByProcess, ProcessCommands } from "../../core/model/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import { parseBootTime } from "../shared/boot-time.ts";
-import { dialThrough } from "../shared/dial.ts";
-import type { Host } from "../shared/host.ts";
+import { dialThrough } from "../shared/network/dial.ts";
+import type { Host } from "../shared/ssh/host.ts";
 import { runOn } from "./commands.ts";
 import type { ConsumerDriver } from "./consumer-driver.ts";
 import { restoreManifest } from "./manifest-bounce.ts";
@@ -18,7 +18,7 @@ import { staticPod } from "./static-pods.ts";
 import { hasUnit, systemdUnit } from "./systemd-unit.ts";
 import { userCommands } from "./user-commands.ts";
 import { nodePrograms } from "../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "../shared/remote/quote.ts";
+import { assign, quote, travelling } from "../shared/ssh/quote.ts";
 
 /** A process whose name the profile knows. */
 export interface Consumer {

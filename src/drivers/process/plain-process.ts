@@ -6,9 +6,9 @@ import type { Startability } from "../../core/model/live.ts";
 import { common, plainProcess as functions } from "../../core/shell/shell.gen.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
 import { parseBootTime } from "../shared/boot-time.ts";
-import type { Host } from "../shared/host.ts";
+import type { Host } from "../shared/ssh/host.ts";
 import { parseStat } from "../shared/processes.ts";
-import { assign, travelling } from "../shared/remote/quote.ts";
+import { assign, travelling } from "../shared/ssh/quote.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 
 /** A flag with a file of the node's own: who names another one is another node's process on the same machine. */

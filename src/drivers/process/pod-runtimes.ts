@@ -1,6 +1,6 @@
 // The container runtimes that may be on a node, in the order in which they are asked.
 import { join } from "node:path";
-import type { Dial } from "../shared/dial.ts";
+import type { Dial } from "../shared/network/dial.ts";
 import { commandLineRuntime, type CommandLineName } from "./command-line-runtimes.ts";
 import { criRuntime } from "./cri-runtime.ts";
 import { runtimeNames, type PodRuntime, type RuntimeName } from "./pod-runtime.ts";

@@ -1,11 +1,11 @@
 // Chooses how the processes of a workload are restarted without losing etcd's data.
 import { isAppError } from "../../core/model/errors.ts";
 import { type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
-import type { KubeClient } from "../shared/kube/client.ts";
-import { type EtcdContainer, findEtcdContainers } from "../shared/kube/etcd-containers.ts";
-import type { ObjectPath } from "../shared/kube/paths.ts";
-import { readClaimNames } from "../shared/kube/pod-of-workload.ts";
-import { isActive, isReady } from "../shared/kube/pods.ts";
+import type { KubeClient } from "../shared/kubernetes/client.ts";
+import { type EtcdContainer, findEtcdContainers } from "../shared/kubernetes/etcd-containers.ts";
+import type { ObjectPath } from "../shared/kubernetes/paths.ts";
+import { readClaimNames } from "../shared/kubernetes/pod-of-workload.ts";
+import { isActive, isReady } from "../shared/kubernetes/pods.ts";
 
 /** A workload and its pods, read together. */
 export interface WorkloadState {

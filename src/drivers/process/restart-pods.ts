@@ -1,7 +1,7 @@
 // Restarts the pods of a workload one at a time, either by deleting them or by restarting their containers in place.
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { containersOf, isActive, isReady, podName, podPath, podsOf } from "../shared/kube/pods.ts";
+import { containersOf, isActive, isReady, podName, podPath, podsOf } from "../shared/kubernetes/pods.ts";
 import { findUnrestartable } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 

@@ -2,9 +2,16 @@
 import { isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { type Reason, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
-import type { KubeClient } from "../shared/kube/client.ts";
-import { type ObjectPath, resourceOf } from "../shared/kube/paths.ts";
-import { findCondition, isActive, isReady, isTerminating, podPath, podsOf } from "../shared/kube/pods.ts";
+import type { KubeClient } from "../shared/kubernetes/client.ts";
+import { type ObjectPath, resourceOf } from "../shared/kubernetes/paths.ts";
+import {
+  findCondition,
+  isActive,
+  isReady,
+  isTerminating,
+  podPath,
+  podsOf,
+} from "../shared/kubernetes/pods.ts";
 import { isOnDelete, readPartition, readTemplateSpec } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 

@@ -6,8 +6,8 @@ import { parseRunning } from "../../core/kubeconfig/running-commands.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
 import { running } from "../../core/shell/shell.gen.ts";
-import type { Host } from "../shared/host.ts";
-import { travelling } from "../shared/remote/quote.ts";
+import type { Host } from "../shared/ssh/host.ts";
+import { travelling } from "../shared/ssh/quote.ts";
 import { readOrEmpty } from "../shared/processes.ts";
 
 /** Those of others, and of containers, are left out; empty where there is no /proc. */

@@ -2,7 +2,7 @@
 import type { AppError } from "../../core/model/errors.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
-import type { KubeClient } from "../shared/kube/client.ts";
+import type { KubeClient } from "../shared/kubernetes/client.ts";
 import type { WorkloadState } from "./restart-method.ts";
 
 export interface WorkloadRestart {

@@ -6,9 +6,9 @@ import { wordsOf } from "../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../engine/ports/node-processes.ts";
-import type { Access, Asking, KubeClient } from "../shared/kube/client.ts";
-import { objectAt, type ObjectPath, pathOf, resourceOf } from "../shared/kube/paths.ts";
-import { containersOf, isRunning, podName, podsOf } from "../shared/kube/pods.ts";
+import type { Access, Asking, KubeClient } from "../shared/kubernetes/client.ts";
+import { objectAt, type ObjectPath, pathOf, resourceOf } from "../shared/kubernetes/paths.ts";
+import { containersOf, isRunning, podName, podsOf } from "../shared/kubernetes/pods.ts";
 import {
   chooseRestartMethod,
   findUnrestartable,

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
 import type { Actor } from "../../core/model/run.ts";
 import type { Life, Processes } from "../../engine/ports/state.ts";
-import { errnoOf } from "./directory-handles.ts";
+import { errnoOf } from "./files/directory-handles.ts";
 
 /** The processes of this machine. */
 export function systemProcesses(

@@ -22,7 +22,7 @@ import type {
   WritableStore,
 } from "../../engine/ports/store.ts";
 import { type Committed, commitsOf } from "../shared/commits.ts";
-import type { KubeClient } from "../shared/kube/client.ts";
+import type { KubeClient } from "../shared/kubernetes/client.ts";
 import {
   holders,
   isHolder,
@@ -32,11 +32,17 @@ import {
   pathOf,
   resourceOf,
   workloads,
-} from "../shared/kube/paths.ts";
-import { podOfWorkload } from "../shared/kube/pod-of-workload.ts";
-import { type ObjectReader, openObjectReader } from "../shared/kube/read-objects.ts";
-import { keysOf, valueOf } from "../shared/kube/values.ts";
-import { type Holder, isOwn, updateValues, type Values, writeValues } from "../shared/kube/write-values.ts";
+} from "../shared/kubernetes/paths.ts";
+import { podOfWorkload } from "../shared/kubernetes/pod-of-workload.ts";
+import { type ObjectReader, openObjectReader } from "../shared/kubernetes/read-objects.ts";
+import { keysOf, valueOf } from "../shared/kubernetes/values.ts";
+import {
+  type Holder,
+  isOwn,
+  updateValues,
+  type Values,
+  writeValues,
+} from "../shared/kubernetes/write-values.ts";
 import { gatherCalls } from "../shared/gather-calls.ts";
 
 export interface ClusterStoreOptions {

@@ -7,7 +7,7 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { Collected, CollectedFile } from "../../core/policy/collected.ts";
 import type { ListingStore, Observation, Present } from "../../engine/ports/store.ts";
-import { defaultTrees } from "../shared/node-files.ts";
+import { defaultTrees } from "../shared/files/node-files.ts";
 
 /** What `read` gives of a file holds public halves where private keys were. What was not collected is `store-unreadable`, never absent. */
 export function openFactsStore(collected: Collected, node: string): ListingStore & { close(): void } {

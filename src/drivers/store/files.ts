@@ -13,12 +13,12 @@ import type {
   WritableStore,
 } from "../../engine/ports/store.ts";
 import type { Failpoints } from "../../engine/ports/world.ts";
-import { childPath, syncDirectory } from "../shared/directory-handles.ts";
-import { rememberingLabels, systemLabels, type Labels } from "../shared/file-labels.ts";
-import { linkFile } from "../shared/file-link.ts";
-import { preflightFile } from "../shared/file-preflight.ts";
-import { failForMissingDirectory, unlinkIfThere, type Replacing } from "../shared/file-replacing.ts";
-import { stageFile } from "../shared/file-staging.ts";
+import { childPath, syncDirectory } from "../shared/files/directory-handles.ts";
+import { rememberingLabels, systemLabels, type Labels } from "../shared/files/file-labels.ts";
+import { linkFile } from "../shared/files/file-link.ts";
+import { preflightFile } from "../shared/files/file-preflight.ts";
+import { failForMissingDirectory, unlinkIfThere, type Replacing } from "../shared/files/file-replacing.ts";
+import { stageFile } from "../shared/files/file-staging.ts";
 import {
   expectLive,
   expectStill,
@@ -29,11 +29,11 @@ import {
   verifyTemporary,
   withTarget,
   type Target,
-} from "../shared/file-target.ts";
-import { adoptFile, discardFile, sweepFiles } from "../shared/file-temporaries.ts";
-import { withMissingFolder } from "../shared/missing-folder.ts";
-import { openNodeFiles } from "../shared/node-files.ts";
-import { attempt, hit } from "../shared/temporary-file.ts";
+} from "../shared/files/file-target.ts";
+import { adoptFile, discardFile, sweepFiles } from "../shared/files/file-temporaries.ts";
+import { withMissingFolder } from "../shared/files/missing-folder.ts";
+import { openNodeFiles } from "../shared/files/node-files.ts";
+import { attempt, hit } from "../shared/files/temporary-file.ts";
 
 export interface FileStoreOptions {
   /** The directory that is `/` for the node; `/` is the live system. */

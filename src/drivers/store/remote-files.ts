@@ -3,19 +3,19 @@
 // What the local one does and a shell cannot: hold every folder of a path open. Folders that others may write to are refused for
 // changes instead (ADR 0014). Times are whole seconds where the userland knows no others (busybox).
 import type { ListingStore, PreflightStore, WritableStore } from "../../engine/ports/store.ts";
-import type { Host } from "../shared/host.ts";
-import { preflightRemote } from "../shared/remote/preflight.ts";
-import { listRemote, readRemote } from "../shared/remote/reading.ts";
-import { openRemoteFiles } from "../shared/remote/remote-files.ts";
+import type { Host } from "../shared/ssh/host.ts";
+import { preflightRemote } from "../shared/ssh/preflight.ts";
+import { listRemote, readRemote } from "../shared/ssh/reading.ts";
+import { openRemoteFiles } from "../shared/ssh/remote-files.ts";
 import {
   commitAllRemote,
   commitRemote,
   linkRemote,
   removeRemote,
   stageRemote,
-} from "../shared/remote/replacing.ts";
-import { callsAtOnce } from "../shared/remote/script-queue.ts";
-import { adoptRemote, discardRemote, sweepRemote } from "../shared/remote/temporaries.ts";
+} from "../shared/ssh/replacing.ts";
+import { callsAtOnce } from "../shared/ssh/script-queue.ts";
+import { adoptRemote, discardRemote, sweepRemote } from "../shared/ssh/temporaries.ts";
 
 export interface RemoteFileStoreOptions {
   readonly host: Host;

@@ -18,7 +18,7 @@ import type {
   WritableStore,
 } from "../../engine/ports/store.ts";
 import { type Committed, commitsOf } from "../shared/commits.ts";
-import { dialFailure } from "../shared/dial.ts";
+import { dialFailure } from "../shared/network/dial.ts";
 import {
   type Columns,
   columnsOf,

@@ -1,8 +1,8 @@
 // FACTS of `lab up --like`: one text of `perennial collect` for each node, or folders of them, and what each says of its node.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { collectedNode, readFacts, unpackedFacts } from "../../app/collected-node.ts";
-import { gather } from "../../app/gather.ts";
+import { collectedNode, readFacts, unpackedFacts } from "../../app/session/collected-node.ts";
+import { gather } from "../../app/read/gather.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type StaticPod, parseManifest } from "../../core/kubeconfig/manifest.ts";
 import {

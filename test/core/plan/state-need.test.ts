@@ -1,6 +1,6 @@
 // The upper bound of what a run takes where its state lies.
 import { describe, expect, it } from "vitest";
-import { gather } from "../../../src/app/gather.ts";
+import { gather } from "../../../src/app/read/gather.ts";
 import type { Plan } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import { stateNeedOf } from "../../../src/core/plan/state-need.ts";

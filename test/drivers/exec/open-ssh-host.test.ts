@@ -17,7 +17,7 @@ import { build } from "esbuild";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { openSshHost, type OpenSshHostOptions } from "../../../src/drivers/exec/open-ssh-host.ts";
 import type { SshReach } from "../../../src/drivers/exec/ssh-arguments.ts";
-import type { Host } from "../../../src/drivers/shared/host.ts";
+import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import { describeHost } from "../../contract/host-contract.ts";
 import { codeOf, failureOf } from "../../support/failures.ts";
 import { needs } from "../../support/prerequisites.ts";

@@ -1,6 +1,6 @@
 // The first page of etcd's database, in the byte order of whatever machine wrote it.
 import { describe, expect, it } from "vitest";
-import { boltHeadBytes, readBoltHead } from "../../../src/drivers/shared/etcd-data/bolt-meta.ts";
+import { boltHeadBytes, readBoltHead } from "../../../src/drivers/shared/etcd/bolt-meta.ts";
 
 /** Page header and meta as bbolt writes them (db.go, meta.write): 4 pages of 4 KiB. */
 function page(order: "BE" | "LE", changes: { readonly version?: number } = {}): Buffer {

@@ -17,7 +17,7 @@ import {
   openEtcd,
 } from "../../../src/drivers/health/etcd.ts";
 import { createSnapshotFile } from "../../../src/drivers/health/snapshot-file.ts";
-import { encodeMessage, type ProtoField } from "../../../src/drivers/shared/protobuf.ts";
+import { encodeMessage, type ProtoField } from "../../../src/drivers/shared/network/protobuf.ts";
 import { etcdctl, startEtcd } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { framed, reply, replyHeadersOnly, startFakeServer } from "../../support/h2-server.ts";

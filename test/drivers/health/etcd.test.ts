@@ -10,7 +10,7 @@ import { coldCopy } from "../../../src/drivers/health/etcd-cold-copy.ts";
 import { askGateway } from "../../../src/drivers/health/etcd-gateway.ts";
 import { snapshotTo, type Etcd, openEtcd } from "../../../src/drivers/health/etcd.ts";
 import { createSnapshotFile } from "../../../src/drivers/health/snapshot-file.ts";
-import type { GrpcTarget } from "../../../src/drivers/shared/grpc.ts";
+import type { GrpcTarget } from "../../../src/drivers/shared/network/grpc.ts";
 import { certificatePem, type LabPair } from "../../../src/lab/lab-issuer.ts";
 import {
   clientPair,

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { followJob } from "../../../src/app/follow-job.ts";
+import { followJob } from "../../../src/app/job/follow-job.ts";
 import { localHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";

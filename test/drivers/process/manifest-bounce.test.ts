@@ -25,7 +25,7 @@ import {
   manifestBounceScript,
 } from "../../../src/drivers/process/manifest-bounce.ts";
 import { idOf, livesOf } from "../../../src/drivers/process/plain-process.ts";
-import type { Host } from "../../../src/drivers/shared/host.ts";
+import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import type { PodRuntime } from "../../../src/drivers/process/pod-runtime.ts";
 import { describeShells } from "../../support/local-shell.ts";
 import { needs } from "../../support/prerequisites.ts";

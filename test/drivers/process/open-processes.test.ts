@@ -21,7 +21,7 @@ import { localHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses, type ProcessesOptions } from "../../../src/drivers/process/open-processes.ts";
 import { runOn } from "../../../src/drivers/process/commands.ts";
 import { systemdUnit } from "../../../src/drivers/process/systemd-unit.ts";
-import type { Host } from "../../../src/drivers/shared/host.ts";
+import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
 import { codeOf } from "../../support/failures.ts";
 

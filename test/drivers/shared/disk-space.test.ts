@@ -2,7 +2,7 @@
 import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { diskSpaceAt } from "../../../src/drivers/shared/disk-space.ts";
+import { diskSpaceAt } from "../../../src/drivers/shared/files/disk-space.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 
 describe("diskSpaceAt", () => {

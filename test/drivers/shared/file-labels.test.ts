@@ -4,7 +4,7 @@ import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { noLabels, parseGetfattr, systemLabels } from "../../../src/drivers/shared/file-labels.ts";
+import { noLabels, parseGetfattr, systemLabels } from "../../../src/drivers/shared/files/file-labels.ts";
 import { openFileStore } from "../../../src/drivers/store/files.ts";
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { bytesOf, sha256, staging } from "../../contract/store-contract.ts";

@@ -10,7 +10,7 @@ import {
   type GrpcConnection,
   type GrpcOptions,
   type GrpcTarget,
-} from "../../../src/drivers/shared/grpc.ts";
+} from "../../../src/drivers/shared/network/grpc.ts";
 import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { pairOf, serverPair } from "../../support/etcd-server.ts";
 import { faultOf } from "../../support/errors.ts";

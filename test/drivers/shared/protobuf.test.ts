@@ -2,7 +2,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { decodeMessage, encodeMessage, type ProtoField } from "../../../src/drivers/shared/protobuf.ts";
+import {
+  decodeMessage,
+  encodeMessage,
+  type ProtoField,
+} from "../../../src/drivers/shared/network/protobuf.ts";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 const fromHex = (text: string) => Buffer.from(text, "hex");

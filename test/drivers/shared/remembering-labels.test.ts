@@ -3,7 +3,7 @@ import { closeSync, mkdtempSync, openSync, readlinkSync, rmSync, utimesSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Labels, rememberingLabels } from "../../../src/drivers/shared/file-labels.ts";
+import { type Labels, rememberingLabels } from "../../../src/drivers/shared/files/file-labels.ts";
 
 describe("remembered labels", () => {
   const log: string[] = [];

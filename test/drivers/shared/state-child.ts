@@ -1,5 +1,5 @@
 // A process of its own for the state directory's tests: killed at failpoints. Arguments: DIRECTORY VERB.
-import { openStateDirectory } from "../../../src/drivers/shared/state-directory.ts";
+import { openStateDirectory } from "../../../src/drivers/shared/files/state-directory.ts";
 import { systemProcesses } from "../../../src/drivers/shared/processes.ts";
 import { failpointsFromEnvironment } from "../../../src/drivers/shared/world.ts";
 

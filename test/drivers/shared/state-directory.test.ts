@@ -14,7 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
-import { openStateDirectory } from "../../../src/drivers/shared/state-directory.ts";
+import { openStateDirectory } from "../../../src/drivers/shared/files/state-directory.ts";
 import type { StateDirectory } from "../../../src/engine/ports/state.ts";
 import { describeStateDirectory } from "../../contract/state-contract.ts";
 import { bytesOf, failure } from "../../contract/store-contract.ts";

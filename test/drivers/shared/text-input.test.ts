@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { textOf } from "../../../src/core/policy/text-form.ts";
-import { readText } from "../../../src/drivers/shared/text-input.ts";
+import { readText } from "../../../src/drivers/shared/files/text-input.ts";
 
 const line = "12月 18 10:22:10 m1 kubelet[846]: x509: certificate has expired，证书已过期\n";
 const text = `first line\n${line}`;

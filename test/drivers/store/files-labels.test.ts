@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fileAddress } from "../../../src/core/model/address.ts";
-import { type Labels, noLabels } from "../../../src/drivers/shared/file-labels.ts";
+import { type Labels, noLabels } from "../../../src/drivers/shared/files/file-labels.ts";
 import { openFileStore, type FileStore } from "../../../src/drivers/store/files.ts";
 import { makeTree } from "./files-support.ts";
 import { useDisk } from "../../support/use-disk.ts";

@@ -3,7 +3,7 @@ import { isAppError } from "../../../core/model/errors.ts";
 import type { TlsMode } from "../../../core/model/jdbc-url.ts";
 import { hostPort } from "../../../core/model/live.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../../core/model/reason.ts";
-import { dialFailure } from "../dial.ts";
+import { dialFailure } from "../network/dial.ts";
 import { type ConnectOptions, type Database, SqlError, textOfFirstValue } from "./database.ts";
 
 export interface DatabaseServer extends Pick<ConnectOptions, "target" | "allowsPublicKeyRetrieval"> {

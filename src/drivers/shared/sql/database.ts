@@ -1,6 +1,6 @@
 // A database server as the store of rows needs it: statements with exact bytes in them, and how the products differ.
-import type { Dial } from "../dial.ts";
-import type { StreamTarget } from "../host.ts";
+import type { Dial } from "../network/dial.ts";
+import type { StreamTarget } from "../ssh/host.ts";
 import { ReasonError, type ReasonOrText, mapReasonText } from "../../../core/model/reason.ts";
 
 /** A piece of a statement: its text, or a value, which is never part of the text that a server's log repeats. */

@@ -2,9 +2,9 @@
 import { readdirSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { gather } from "../../../../src/app/gather.ts";
-import { nodeKnowledge } from "../../../../src/app/node-knowledge.ts";
-import { placeHere } from "../../../../src/app/place.ts";
+import { gather } from "../../../../src/app/read/gather.ts";
+import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
+import { placeHere } from "../../../../src/app/session/place.ts";
 import { check } from "../../../../src/core/policy/check.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import type { NodeKnowledge } from "../../../../src/core/policy/diagnose/knowledge.ts";

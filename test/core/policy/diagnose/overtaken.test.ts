@@ -1,6 +1,6 @@
 // A running node's own logs keep failures that are over. They decide nothing, and the last error of a crashing process is shown.
 import { describe, expect, it } from "vitest";
-import { nodeKnowledge } from "../../../../src/app/node-knowledge.ts";
+import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import { type NodeKnowledge, changedAt, slotsNamed } from "../../../../src/core/policy/diagnose/knowledge.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";

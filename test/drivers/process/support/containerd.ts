@@ -2,8 +2,12 @@
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { openGrpc } from "../../../../src/drivers/shared/grpc.ts";
-import { encodeMessage, decodeMessage, type ProtoField } from "../../../../src/drivers/shared/protobuf.ts";
+import { openGrpc } from "../../../../src/drivers/shared/network/grpc.ts";
+import {
+  encodeMessage,
+  decodeMessage,
+  type ProtoField,
+} from "../../../../src/drivers/shared/network/protobuf.ts";
 import { programPath } from "../../../support/prerequisites.ts";
 import { newFolder, startDaemon, type Daemon } from "./daemon.ts";
 import { buildImage, command, imageName, politeLine } from "./image.ts";

@@ -1,0 +1,36 @@
+// Probes the API server of the node that this program runs on.
+import type { AnyFinding } from "../../core/model/finding.ts";
+import type { ApiOutage } from "../../core/model/outage.ts";
+import { mayExplainOutage } from "../../core/policy/api-outage.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import type { Place } from "../session/place.ts";
+import type { ReadPlaces } from "../read/read-places.ts";
+import type { Session } from "../session/session.ts";
+
+export interface CheckedNode {
+  readonly place: Place;
+  readonly facts: Facts;
+  readonly findings: readonly AnyFinding[];
+}
+
+/**
+ * Returns null if the API server is healthy. Also returns null, without connecting, for file trees, other machines, nodes without an API server,
+ * and nodes with a finding that explains an outage.
+ */
+export async function findApiOutage(session: Session, node: CheckedNode): Promise<ApiOutage | null> {
+  const { place, findings } = node;
+  const isRunningHere = place.isHere === true && place.root === "/" && place.isDialled;
+  if (!isRunningHere || !session.isMachineClock || mayExplainOutage(findings)) return null;
+  const { probeApiServer } = await import("./probe-api-server.ts");
+  return probeApiServer(node, session.choice);
+}
+
+/** Probes whichever of the nodes is this machine. `findings` are those about the stored files of all nodes. */
+export async function findLocalApiOutage(
+  session: Session,
+  { read }: ReadPlaces,
+  findings: readonly AnyFinding[],
+): Promise<ApiOutage | undefined> {
+  const outages = await Promise.all(read.map((node) => findApiOutage(session, { ...node, findings })));
+  return outages.find((outage) => outage !== null);
+}

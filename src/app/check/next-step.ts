@@ -1,0 +1,99 @@
+// Adds the planner's verdict to the result of a check: the next step, and the refusals that a renewal by name would meet.
+import type { CheckResult } from "../../core/model/check.ts";
+import type { AnyFinding } from "../../core/model/finding.ts";
+import type { NextStep, NodeAccess, NodeFile, Peers } from "../../core/model/next-step.ts";
+import { nextStep, type Situation } from "../../core/plan/next-step.ts";
+import { type ClusterScope, trialPlanner, withRefusals } from "../../core/plan/trial-renewal.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { isLikelyClusterWide, memberCountBeyondNode } from "../../core/policy/several-members.ts";
+import { wayByHand } from "../../drivers/exec/ssh-arguments.ts";
+import { type Session, theOnlyPlace } from "../session/session.ts";
+import { sharedApi } from "./shared-api.ts";
+import type { ReadableNode } from "../session/place.ts";
+import type { ProfileChoice } from "../read/gather.ts";
+
+export interface NextStepInput extends Pick<Situation, "outage" | "isVerified"> {
+  /** Null for collected facts. */
+  readonly session: Session | null;
+  /** Null if no node could be read. */
+  readonly facts: Facts | null;
+  readonly withinMs: number;
+  /** The node of collected facts, which has no session. */
+  readonly collected?: { readonly node: ReadableNode; readonly choice: ProfileChoice };
+}
+
+export async function decideNextStep(
+  found: readonly AnyFinding[],
+  { session, facts, withinMs, collected, outage, isVerified }: NextStepInput,
+): Promise<Required<Pick<CheckResult, "findings" | "next">>> {
+  const cluster = clusterScope(session, found);
+  const plan = facts === null ? () => null : trialPlanner(facts, cluster);
+  const findings = facts === null ? found : withRefusals(found, facts, plan);
+  const peers =
+    cluster === null && facts !== null
+      ? await findPeers(
+          session ? { node: theOnlyPlace(session), choice: session.choice } : collected,
+          facts,
+          findings,
+        )
+      : null;
+  const step = nextStep({
+    facts,
+    findings,
+    withinSeconds: withinMs / 1000,
+    hasClusterFile: cluster !== null,
+    peers,
+    plan,
+    outage,
+    isVerified,
+  });
+  return { findings, next: withAccess(step, session) };
+}
+
+function clusterScope(session: Session | null, findings: readonly AnyFinding[]): ClusterScope | null {
+  if (!session?.cluster) return null;
+  return {
+    workers: session.cluster.nodes.flatMap(({ name, roles }) =>
+      roles.every((role) => role === "worker") ? name : [],
+    ),
+    unreachable: findings.flatMap(({ code, node, params }) =>
+      code === "node-unreachable" ? { node, reason: "", error: params.error } : [],
+    ),
+  };
+}
+
+async function findPeers(
+  source: NextStepInput["collected"],
+  facts: Facts,
+  findings: readonly AnyFinding[],
+): Promise<Peers | null> {
+  if (facts.inventory.profile.isInApi === true || !isLikelyClusterWide(findings)) return null;
+  const members = memberCountBeyondNode(facts);
+  if (members !== null) return { members };
+  const endpoint = source === undefined ? null : await sharedApi(source.node, source.choice, facts);
+  return endpoint === null ? null : { endpoint };
+}
+
+/** Adds to each file of a repair how commands reach its node. */
+function withAccess(step: NextStep, session: Session | null): NextStep {
+  if (step.code !== "repair-files" || !session?.cluster) return step;
+  const { nodes } = session.cluster;
+  const reachable = (file: NodeFile): NodeFile => {
+    const reach = nodes.find(({ name }) => name === file.node)?.reach;
+    if (reach === undefined || reach.kind === "local") return file;
+    const access: NodeAccess =
+      reach.kind === "root"
+        ? { root: reach.root }
+        : {
+            ssh: wayByHand({ reach, sshConfig: reach.sshConfig ?? undefined }),
+            sudo: reach.sudo,
+          };
+    return { ...file, access };
+  };
+  const repairs = step.repairs.map((repair) => ({
+    ...repair,
+    file: reachable(repair.file),
+    ...("from" in repair && { from: reachable(repair.from) }),
+  }));
+  return { ...step, repairs };
+}

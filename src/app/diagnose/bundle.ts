@@ -1,0 +1,20 @@
+// Texts for somebody who helps from afar, as one archive that tar opens.
+import { gzipSync } from "node:zlib";
+import { tarEnd, tarHeader, tarPadding } from "../../drivers/archive/tar.ts";
+
+export interface BundledText {
+  /** With `/` between folders. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** `at`: ms since the epoch, the time of every file in it. */
+export function packTexts(texts: readonly BundledText[], at: number): Uint8Array {
+  const parts = texts.flatMap(({ path, text }) => {
+    const bytes = Buffer.from(text, "utf8");
+    const mtimeNs = BigInt(Math.floor(at / 1000)) * 1_000_000_000n;
+    const head = tarHeader({ path, mode: 0o600, uid: 0, gid: 0, mtimeNs, sizeBytes: bytes.length });
+    return [head, bytes, tarPadding(bytes.length)];
+  });
+  return gzipSync(Buffer.concat([...parts, tarEnd]));
+}

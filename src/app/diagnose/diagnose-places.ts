@@ -1,0 +1,130 @@
+// The use case `diagnose` over the places of a session, node by node; and what they show without any log.
+import type { CheckResult } from "../../core/model/check.ts";
+import type { DiagnoseResult, Diagnosis } from "../../core/model/diagnosis.ts";
+import { isAppError, attempt } from "../../core/model/errors.ts";
+import type { AnyFinding } from "../../core/model/finding.ts";
+import { diagnose } from "../../core/policy/diagnose/diagnose.ts";
+import type { NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { nodeDifferences } from "../../core/policy/node-differences.ts";
+import {
+  type CheckRequest,
+  checkStored,
+  readStored,
+  type StoredPlace,
+  unreachable,
+} from "../check/check-places.ts";
+import { askForTime, witnessOf } from "../read/clock-witnesses.ts";
+import { type DiagnoseRequest, type LogInputs, diagnoseNode } from "./diagnose.ts";
+import { findApiOutage } from "../check/find-api-outage.ts";
+import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { type Keeping, keptRuns } from "../read/kept-runs.ts";
+import { nodeKnowledge } from "./node-knowledge.ts";
+import type { Place } from "../session/place.ts";
+import { type ReadPlaces, factsOf } from "../read/read-places.ts";
+import { runFindings } from "../check/run-findings.ts";
+import { type Session, theOnlyPlace } from "../session/session.ts";
+import { withUnseenTime } from "../read/unseen-time.ts";
+import type { NextStep } from "../../core/model/next-step.ts";
+import { decideNextStep } from "../check/next-step.ts";
+
+export interface Diagnoses {
+  /** The instant of the answer, ms. */
+  readonly at: number;
+  /** null for a lone node. */
+  readonly cluster: string | null;
+  readonly nodes: readonly DiagnoseResult[];
+  readonly failed: readonly AnyFinding[];
+}
+
+/** Logs are read where they are on this machine. A node of a cluster that cannot be reached is a finding among `failed`. */
+export async function diagnosePlaces(
+  session: Session,
+  request: Omit<DiagnoseRequest, "choice">,
+  inputs: LogInputs,
+): Promise<Diagnoses> {
+  const { cluster, places, choice } = session;
+  const { withinMs } = request;
+  // The next step of a cluster depends on all of its nodes, so they are read first.
+  const stored = cluster && (await readStored(session, request.at));
+  const whole = stored && (await compareNodes(session, stored, request));
+  const decide = async (facts: Facts, findings: readonly AnyFinding[]): Promise<NextStep> =>
+    whole?.next ?? (await decideNextStep(findings, { session, facts, withinMs })).next;
+  const runs = await knownRuns(session, stored?.read ?? (await readOwnRuns(session)));
+  const diagnoseOne = async (place: Place): Promise<DiagnoseResult | AnyFinding> => {
+    const askTime = async (facts: Facts): ReturnType<typeof askForTime> => {
+      const clock = await askForTime(session, [witnessOf(place, facts)]);
+      return clock && withUnseenTime(session, place, { ...facts, clock }).clock;
+    };
+    const findOutage = (facts: Facts, findings: readonly AnyFinding[]) =>
+      findApiOutage(session, { place, facts, findings });
+    const read = [...(stored?.read ?? []), ...(stored?.unread ?? [])].find((one) => one.place === place);
+    const known = { runs, differences: whole?.differences ?? [], ...(read && { read }) };
+    try {
+      const result = await diagnoseNode(
+        place,
+        { choice, askTime, findOutage, decide, ...known, ...request },
+        inputs,
+      );
+      const { node } = place;
+      if (node === null) return result;
+      const { reach } = node;
+      return { ...result, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
+    } catch (error) {
+      if (cluster === null || !isAppError(error)) throw error;
+      return unreachable({ place, name: place.nodeName ?? "", error });
+    }
+  };
+  const results = await inParallel(places, nodesAtOnce, diagnoseOne);
+  return {
+    at: request.at,
+    cluster: cluster?.name ?? null,
+    nodes: results.flatMap((result) => ("diagnoses" in result ? [result] : [])),
+    failed: results.flatMap((result) => ("diagnoses" in result ? [] : [result])),
+  };
+}
+
+interface ClusterKnowledge {
+  readonly next: NextStep | undefined;
+  readonly differences: readonly AnyFinding[];
+}
+
+/** Returns null if the nodes cannot be planned together. They are still diagnosed one by one. */
+async function compareNodes(
+  session: Session,
+  places: ReadPlaces<StoredPlace>,
+  { at, withinMs }: CheckRequest,
+): Promise<ClusterKnowledge | null> {
+  const facts = attempt(() => factsOf(session, places));
+  if (facts === null || isAppError(facts)) return null;
+  // An outage is diagnosed on its node.
+  const { next } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
+  return { next, differences: nodeDifferences(facts) };
+}
+
+/** Reads the run records of a single node, which need not have any certificates. */
+async function readOwnRuns(session: Session): Promise<readonly Keeping[]> {
+  const place = theOnlyPlace(session);
+  return [{ place, name: place.nodeName ?? "", runs: await keptRuns(place, null) }];
+}
+
+/** A cluster's run is known on the machine that began it and on every node, a node's own on that one. */
+async function knownRuns(
+  session: Session,
+  kept: readonly Keeping[],
+): Promise<Pick<NodeKnowledge, "isBusy" | "proved">> {
+  const { findings, proved } = await runFindings(session, kept);
+  const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
+  return { ...(isBusy ? { isBusy } : {}), ...(proved === null ? {} : { proved }) };
+}
+
+/** What bare `perennial` says of nodes that were read, without any log. */
+export function diagnosesOf(
+  { read }: ReadPlaces,
+  { findings }: Pick<CheckResult, "findings">,
+): readonly Diagnosis[] {
+  return read.flatMap(({ place, name, facts }) => {
+    const own = findings.filter(({ node }) => node === name);
+    return diagnose([], nodeKnowledge(place, facts, { findings: own }));
+  });
+}

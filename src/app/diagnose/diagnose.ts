@@ -1,0 +1,255 @@
+// The use case `diagnose`: log text from wherever it is, the node's facts where there is a node, and what both say together.
+import { isAppError } from "../../core/model/errors.ts";
+import type { ClockWitness } from "../../core/model/clock.ts";
+import type { DiagnoseResult, Symptom } from "../../core/model/diagnosis.ts";
+import type { AnyFinding } from "../../core/model/finding.ts";
+import type { ApiOutage } from "../../core/model/outage.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { check } from "../../core/policy/check.ts";
+import { componentOfFile } from "../../core/policy/diagnose/component-of-file.ts";
+import { diagnose } from "../../core/policy/diagnose/diagnose.ts";
+import { adminFile, type NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
+import type { LogSource } from "../../core/policy/diagnose/log-lines.ts";
+import { createLogReader } from "../../core/policy/diagnose/log-reader.ts";
+import type { LocalTime } from "../../core/policy/diagnose/log-times.ts";
+import { nextOf } from "../../core/policy/diagnose/steps.ts";
+import { recogniseLine } from "../../core/policy/diagnose/symptoms.ts";
+import { type Tally, createTally } from "../../core/policy/diagnose/tally.ts";
+import { readLogFile } from "../../drivers/discovery/logs-files.ts";
+import { componentStarts, listeningPorts, ownAddresses } from "../../drivers/discovery/logs-here.ts";
+import { readJournal } from "../../drivers/discovery/logs-journal.ts";
+import { nodeLogs } from "../../drivers/discovery/logs.ts";
+import { type TextEnd, readText } from "../../drivers/shared/files/text-input.ts";
+import { type CollectedNode, isCollected } from "../session/collected-node.ts";
+import { type ProfileChoice, gather } from "../read/gather.ts";
+import { nodeKnowledge } from "./node-knowledge.ts";
+import type { ReadableNode } from "../session/place.ts";
+import type { ReadPlace, UnreadPlace } from "../read/read-places.ts";
+import type { NextStep } from "../../core/model/next-step.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
+import { decideNextStep } from "../check/next-step.ts";
+
+export interface DiagnoseRequest {
+  /** Paths of this machine, `-` for standard input; none means the node's own logs. */
+  readonly files: readonly string[];
+  readonly choice: ProfileChoice;
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly withinMs: number;
+  /** Asks who else says what time it is; undefined where no machine can be asked. */
+  readonly askTime?: (facts: Facts) => Promise<readonly ClockWitness[] | undefined>;
+  /** Probes the API server; undefined where no node runs. */
+  readonly findOutage?: (facts: Facts, findings: readonly AnyFinding[]) => Promise<ApiOutage | null>;
+  /** Decides the next step for the stored certificates. By default it is decided from the facts of this node alone. */
+  readonly decide?: (facts: Facts, findings: readonly AnyFinding[]) => Promise<NextStep>;
+  /** What runs of this tool say; undefined where none are kept. */
+  readonly runs?: Pick<NodeKnowledge, "isBusy" | "proved">;
+  /** The result of reading the node, if the caller has already done that. */
+  readonly read?: ReadPlace | UnreadPlace;
+  /** What comparing the nodes of the cluster has found, for all nodes. */
+  readonly differences?: readonly AnyFinding[];
+}
+
+export interface LogInputs {
+  /** Standard input, piece by piece. */
+  input(): AsyncIterable<Uint8Array>;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Without a node at the root the log text alone is judged; without both it is `not-a-node`. Throws `input-unreadable` for a
+ * named file; of a node of another machine no log is read; logs found by itself that cannot be read are listed in `unread`.
+ */
+export async function diagnoseNode(
+  local: ReadableNode,
+  request: DiagnoseRequest,
+  inputs: LogInputs,
+): Promise<DiagnoseResult> {
+  const known = await knowledgeOf(local, request);
+  const collected = collector(isRunning(local) ? localTimeBefore(request.at) : undefined);
+  if (request.files.length > 0) await readNamed(request.files, inputs, collected);
+  else if (isCollected(local)) readCollected(local, collected);
+  else if (local.isHere) await readFound(local, { ...inputs, units: unitsOf(known.node) }, collected);
+  else if (local.logs && known.node !== null) {
+    const nodes = known.node.facts.inventory.nodes.flatMap(({ consumers }) => consumers);
+    const manifests = nodes.flatMap(({ manifest }) => manifest?.path ?? []);
+    for await (const { text, ...source } of local.logs(manifests)) addText(text, source, collected);
+  }
+  const { tally, sources, unread, unreadable } = collected;
+  if (known.node === null && sources.length === 0) throw known.error;
+  const node = known.node && { ...known.node, lastErrors: tally.lastErrors() };
+  const diagnoses = diagnose([...unreadable, ...tally.symptoms()], node, tally.newest);
+  return {
+    at: request.at,
+    node: known.node?.facts.inventory.nodes[0]?.node ?? null,
+    root: local.root,
+    ...(known.node && adminFile(known.node)),
+    sources,
+    unread,
+    lines: tally.lines,
+    diagnoses,
+    next: nextOf(diagnoses, known.node),
+  };
+}
+
+type Known = { readonly node: NodeKnowledge } | { readonly node: null; readonly error: unknown };
+
+async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promise<Known> {
+  const { choice, withinMs, runs } = request;
+  try {
+    const read = await readFacts(local, request);
+    // Where all dates are well the clock has done no harm, and no other machine is waited for.
+    const clock = check(read, { withinMs }).some(isOfTime) ? await request.askTime?.(read) : undefined;
+    const facts = clock === undefined ? read : { ...read, clock };
+    const differences = (request.differences ?? []).filter(
+      ({ node }) => node === facts.inventory.nodes[0]?.node,
+    );
+    const findings = [...check(facts, { withinMs }), ...differences];
+    const known = nodeKnowledge(local, facts, { findings });
+    const outage = runs?.isBusy === true ? null : await request.findOutage?.(facts, findings);
+    const next = request.decide
+      ? await request.decide(facts, findings)
+      : (
+          await decideNextStep(findings, {
+            session: null,
+            facts,
+            withinMs,
+            collected: { node: local, choice },
+          })
+        ).next;
+    return {
+      node: {
+        ...known,
+        next,
+        ...liveKnowledge(local, request),
+        ...runs,
+        ...(outage && { outage }),
+      },
+    };
+  } catch (error) {
+    if (isAppError(error, "not-a-node") || isAppError(error, "not-kubeadm")) return { node: null, error };
+    throw error;
+  }
+}
+
+async function readFacts(local: ReadableNode, { read, choice, at }: DiagnoseRequest): Promise<Facts> {
+  if (read !== undefined && "error" in read) throw read.error;
+  return (read ?? (await gather(local, choice, at, { remainsIfLost: true }))).facts;
+}
+
+function isOfTime({ code }: AnyFinding): boolean {
+  return /^(?:certificate|authority)-(?:expired|not-yet-valid)$/.test(code);
+}
+
+/** This machine is the node. */
+function isRunning({ isHere, root }: ReadableNode): boolean {
+  return isHere === true && root === "/";
+}
+
+function liveKnowledge(
+  local: ReadableNode,
+  { files }: DiagnoseRequest,
+): Partial<Pick<NodeKnowledge, "areLogsRead" | "startedAt" | "here" | "isAskable">> {
+  const areLogsRead = files.length === 0;
+  if (!isRunning(local)) return { areLogsRead, ...(local.logs ? { isAskable: true } : {}) };
+  const here = { listening: listeningPorts(), addresses: ownAddresses() };
+  return { areLogsRead, startedAt: componentStarts(), here };
+}
+
+/** Lines without a year are of the last such day; a few hours ahead are another time zone's, not last year's. */
+function localTimeBefore(now: number): LocalTime {
+  const day = 86_400_000;
+  return ({ month, day: date, clock }) => {
+    const [hours = 0, minutes = 0, seconds = 0] = clock.split(":").map(Number);
+    const year = new Date(now).getFullYear();
+    const inYear = (one: number): number => new Date(one, month - 1, date, hours, minutes, seconds).getTime();
+    return inYear(year) > now + day ? inYear(year - 1) : inYear(year);
+  };
+}
+
+interface Collector {
+  readonly tally: Tally;
+  readonly sources: string[];
+  readonly unread: { source: string; reason: ReasonOrText }[];
+  /** Named logs that are no text. */
+  readonly unreadable: Symptom[];
+  readonly localTime: LocalTime | undefined;
+}
+
+function collector(localTime: LocalTime | undefined): Collector {
+  return { tally: createTally(recogniseLine), sources: [], unread: [], unreadable: [], localTime };
+}
+
+async function readNamed(files: readonly string[], inputs: LogInputs, found: Collector): Promise<void> {
+  for (const file of files) {
+    found.sources.push(file);
+    const lines = readerFor({ source: file, component: componentOfFile(file) }, found);
+    const chunks = file === "-" ? inputs.input() : readLogFile(file, inputs.signal);
+    const end = await readText(chunks, (text) => {
+      inputs.signal.throwIfAborted();
+      lines.push(text);
+    });
+    lines.end();
+    if (end.state !== "read") found.unreadable.push(unreadableLog(file, end));
+  }
+}
+
+function unreadableLog(source: string, end: Exclude<TextEnd, { readonly state: "read" }>): Symptom {
+  const unread =
+    end.state === "damaged"
+      ? ({ form: "damaged", isPacked: false } as const)
+      : { form: end.form, isPacked: end.isPacked };
+  return {
+    code: "unreadable",
+    component: null,
+    params: { unread },
+    count: 1,
+    lastAt: null,
+    source,
+    line: 0,
+    text: "",
+  };
+}
+
+function readCollected({ collected }: CollectedNode, found: Collector): void {
+  for (const { source, component, text } of collected.logs) addText(text, { source, component }, found);
+}
+
+function unitsOf(node: NodeKnowledge | null): readonly string[] {
+  const processes = node?.facts.inventory.nodes.flatMap((one) => one.processes ?? []) ?? [];
+  return [
+    ...processes
+      .filter(({ runBy, component }) => runBy === "unit" && component !== null)
+      .map(({ name }) => name),
+    ...(node?.facts.inventory.nodes.flatMap(({ owner }) => owner?.unit ?? []) ?? []),
+  ];
+}
+
+async function readFound(
+  local: ReadableNode,
+  { signal, units }: LogInputs & { readonly units: readonly string[] },
+  found: Collector,
+): Promise<void> {
+  for (const piece of nodeLogs(local.root)) {
+    signal.throwIfAborted();
+    if (piece.state === "unread") found.unread.push({ source: piece.source, reason: piece.reason });
+    else addText(piece.text, piece, found);
+  }
+  if (local.root !== "/") return;
+  const journal = await readJournal({ signal, units });
+  signal.throwIfAborted();
+  if (journal.state === "read") addText(journal.text, { source: "journal", component: null }, found);
+  // A machine without systemd has no journal to miss.
+  else if (journal.reason !== "ENOENT") found.unread.push({ source: "journal", reason: journal.reason });
+}
+
+function addText(text: string, { source, component }: LogSource, found: Collector): void {
+  found.sources.push(source);
+  const lines = readerFor({ source, component }, found);
+  lines.push(text);
+  lines.end();
+}
+
+function readerFor(source: LogSource, { tally, localTime }: Collector): ReturnType<typeof createLogReader> {
+  return createLogReader({ ...source, ...(localTime === undefined ? {} : { localTime }) }, tally);
+}

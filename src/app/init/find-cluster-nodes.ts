@@ -1,0 +1,128 @@
+// Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are down.
+import { parseAddress } from "../../core/model/address.ts";
+import type { ClusterDraft, ClusterSign, ClusterSource } from "../../core/model/cluster-draft.ts";
+import type { RegisteredNode } from "../../core/model/registered-node.ts";
+import type { Looked } from "../../core/model/verification.ts";
+import { etcdAccess } from "../../core/plan/etcd-access.ts";
+import { apisOf } from "../../core/plan/readiness.ts";
+import { type ClusterSigns, hostIn } from "../../drivers/discovery/cluster-signs.ts";
+import { listRegisteredNodes } from "../../drivers/health/api-nodes.ts";
+import { type ListedMember, etcdMembers } from "../../drivers/health/etcd-members.ts";
+import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
+import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
+import { withEtcdTarget } from "../../engine/etcd-target.ts";
+import { storeOfNodes } from "../session/node-ports.ts";
+import { readRunning } from "../read/read-running.ts";
+import { type Session, theOnlyPlace } from "../session/session.ts";
+import { withStores, worldPorts } from "../session/session-ports.ts";
+
+export interface ClusterNodes extends Pick<ClusterDraft, "noMemberList"> {
+  /** etcd's members, this node's included. */
+  readonly members: readonly { readonly name: string; readonly address: ClusterSign | null }[];
+  /** The cluster's Node objects; null if none could be read. */
+  readonly registered: { readonly nodes: readonly RegisteredNode[]; readonly source: ClusterSource } | null;
+}
+
+interface Request {
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly signal: AbortSignal;
+}
+
+interface LiveAnswers {
+  readonly members: Looked<readonly ListedMember[]>;
+  readonly nodes: readonly RegisteredNode[] | null;
+}
+
+const notAsked: LiveAnswers = { members: { state: "skipped" }, nodes: null };
+
+export async function findClusterNodes(
+  session: Session,
+  signs: ClusterSigns,
+  request: Request,
+): Promise<ClusterNodes> {
+  const isServer = signs.hasEtcd || signs.hasApiServer;
+  const live =
+    isServer && theOnlyPlace(session).isDialled ? await askServers(session, signs, request) : notAsked;
+  return { ...(await findMembers(signs, live)), registered: await findRegistered(signs, live) };
+}
+
+async function findMembers(
+  { hasEtcd, database, members: inManifest }: ClusterSigns,
+  { members: listed }: LiveAnswers,
+): Promise<Omit<ClusterNodes, "registered">> {
+  if (!hasEtcd) return { members: [], noMemberList: "no-etcd" };
+  if (listed.state === "seen") {
+    // A member without a name was added and has never started.
+    const members = listed.value.flatMap(({ name, peerUrls: [peerUrl = ""] }) =>
+      name === "" ? [] : [{ name, peerUrl }],
+    );
+    return { members: withAddresses(members, { kind: "member-list" }), noMemberList: null };
+  }
+  const stored = database && (await readStoredMembers(database.read));
+  if (database && stored) {
+    const members = withAddresses(stored, { kind: "etcd-data", path: database.path }).map(
+      ({ name, address }) => {
+        const named = inManifest.find((member) => member.address.value === address?.value);
+        return { name: name === "" ? (named?.name ?? address?.value ?? "") : name, address };
+      },
+    );
+    return { members, noMemberList: null };
+  }
+  const noMemberList = listed.state === "failed" ? { reason: listed.reason } : "files-only";
+  return { members: inManifest, noMemberList };
+}
+
+function withAddresses(
+  members: readonly { readonly name: string; readonly peerUrl: string }[],
+  source: ClusterSource,
+): ClusterNodes["members"] {
+  return members.map(({ name, peerUrl }) => {
+    const value = hostIn(peerUrl);
+    return { name, address: value === null ? null : { value, source } };
+  });
+}
+
+async function findRegistered(
+  { database }: ClusterSigns,
+  live: LiveAnswers,
+): Promise<ClusterNodes["registered"]> {
+  if (live.nodes !== null) return { nodes: live.nodes, source: { kind: "api" } };
+  if (database === null) return null;
+  const nodes = await readStoredNodes(database.read);
+  // No node at all means that they are encrypted at rest or kept elsewhere.
+  return nodes === null || nodes.length === 0
+    ? null
+    : { nodes, source: { kind: "etcd-data", path: database.path } };
+}
+
+async function askServers(
+  session: Session,
+  { hasEtcd }: ClusterSigns,
+  { at, signal }: Request,
+): Promise<LiveAnswers> {
+  const { read } = await readRunning(session, { at, commands: {} });
+  const [node] = read;
+  if (!node?.live) return notAsked;
+  const etcd = hasEtcd ? etcdAccess(node.facts, node.live.facts) : null;
+  const [api] = apisOf(node.facts, [node.live.facts], new Set()).apis;
+  return withStores(read, async (stores) => {
+    const store = storeOfNodes(stores);
+    const listNodes = async (): Promise<LiveAnswers["nodes"]> => {
+      const found = api && (await store.read(parseAddress(api.kubeconfig)));
+      if (!api || found?.state !== "present") return null;
+      try {
+        return await listRegisteredNodes({ ...api, kubeconfig: found.bytes }, signal);
+      } finally {
+        found.bytes.fill(0);
+      }
+    };
+    const [members, nodes] = await Promise.all([
+      etcd === null
+        ? notAsked.members
+        : withEtcdTarget({ ...worldPorts(), store }, etcd, (target) => etcdMembers(target, signal)),
+      listNodes(),
+    ]);
+    return { members, nodes };
+  });
+}

@@ -1,0 +1,161 @@
+// The use case `init`: what one node knows of its cluster, as a draft of its cluster file.
+import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { NodeRole } from "../../core/model/cluster.ts";
+import { type ClusterSigns, discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
+import { type ClusterNodes, findClusterNodes } from "./find-cluster-nodes.ts";
+import { gatherClusterSigns } from "../read/gather.ts";
+import type { Place } from "../session/place.ts";
+import { type Session, theOnlyPlace } from "../session/session.ts";
+
+export interface NamedNode {
+  readonly name: string;
+  readonly address: string;
+  readonly isWorker: boolean;
+}
+
+export interface InitRequest {
+  /** `--node`, `--worker`: they win over what files say. */
+  readonly named: readonly NamedNode[];
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Reads the node and, where it is live, asks its etcd; changes nothing. Where no node is, as on an operator's own machine, the named nodes are the cluster.
+ * @throws AppError `not-a-node`, `value-invalid`
+ */
+export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {
+  const { named } = request;
+  const { choice } = session;
+  const place = theOnlyPlace(session);
+  const signs = await gatherClusterSigns(place, choice, discoverClusterSigns).catch((error: unknown) => {
+    if (isNoNode(error) && named.some((node) => !node.isWorker)) return null;
+    throw error;
+  });
+  if (signs === null) return draftOfNamed(named, choice);
+  const { members, registered, noMemberList } = await findClusterNodes(session, signs, request);
+  const own = ownNode(place, signs);
+  assertOthers(own, named);
+  const memberNodes = members.map((member) => memberNode(member, signs, registered));
+  const others = withoutRepeats([own, ...memberNodes, ...registeredNodes(registered)])
+    .slice(1)
+    .toSorted(
+      (one, other) =>
+        Number(isWorker(one)) - Number(isWorker(other)) ||
+        one.name.localeCompare(other.name, "en", { numeric: true }),
+    );
+  const given = named.map((one) => namedNode(one, signs));
+  // A node that the operator names replaces the one that was found under that name or address.
+  const found = others.filter(
+    (node) => !given.some((one) => one.name !== node.name && isSameNode(one, node)),
+  );
+  return {
+    name: signs.cluster ?? { value: "kubernetes", source: { kind: "default" } },
+    profile: choice.id,
+    params: choice.params,
+    servers: signs.servers,
+    nodes: [...new Map([own, ...found, ...given].map((node) => [node.name, node])).values()],
+    hasNodeList: registered !== null,
+    noMemberList,
+  };
+}
+
+function isWorker({ roles }: DraftNode): boolean {
+  return roles.includes("worker");
+}
+
+function isSameNode(one: DraftNode, other: DraftNode): boolean {
+  return one.name === other.name || (one.address !== null && one.address.value === other.address?.value);
+}
+
+/** Keeps the first entry for each node. */
+function withoutRepeats(nodes: readonly DraftNode[]): readonly DraftNode[] {
+  return nodes.filter((node, index) => nodes.findIndex((other) => isSameNode(node, other)) === index);
+}
+
+/** A root that cannot be looked into is another matter. */
+function isNoNode(error: unknown): boolean {
+  return isAppError(error) && error.code === "not-a-node" && !("cause" in error.params);
+}
+
+function draftOfNamed(named: readonly NamedNode[], { id, params }: Session["choice"]): ClusterDraft {
+  const signs = { hasEtcd: true, hasApiServer: true };
+  return {
+    name: { value: "kubernetes", source: { kind: "default" } },
+    profile: id,
+    params,
+    servers: [],
+    nodes: named.map((node) => namedNode(node, signs)),
+    hasNodeList: false,
+    noMemberList: "no-etcd",
+  };
+}
+
+function assertOthers(own: DraftNode, named: readonly NamedNode[]): void {
+  if (named.some(({ name }) => name === own.name))
+    throw new AppError("value-invalid", { what: "--node", value: own.name, expected: "every name once" });
+}
+
+function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: ClusterSigns): DraftNode {
+  return {
+    name: node,
+    address,
+    roles: hasApiServer || hasEtcd ? rolesOf({ hasApiServer, hasEtcd }) : ["worker"],
+    source: { kind: "default" },
+    reach: root === "/" ? { kind: "local" } : { kind: "root", root },
+  };
+}
+
+function rolesOf({
+  hasApiServer,
+  hasEtcd,
+}: Pick<ClusterSigns, "hasApiServer" | "hasEtcd">): readonly NodeRole[] {
+  return [...(hasApiServer ? (["control-plane"] as const) : []), ...(hasEtcd ? (["etcd"] as const) : [])];
+}
+
+/** The other control planes are taken to be like this one. */
+function namedNode(
+  { name, address, ...node }: NamedNode,
+  { hasEtcd, hasApiServer }: Pick<ClusterSigns, "hasApiServer" | "hasEtcd">,
+): DraftNode {
+  const source: ClusterSource = { kind: "option", option: node.isWorker ? "--worker" : "--node" };
+  const isStacked = hasEtcd || !hasApiServer;
+  return {
+    name,
+    address: { value: address, source },
+    roles: node.isWorker ? ["worker"] : rolesOf({ hasApiServer: true, hasEtcd: isStacked }),
+    source,
+    reach: null,
+  };
+}
+
+/** A member that has the address of a registered node takes that node's name, which is the one that its kubelet reports. */
+function memberNode(
+  { name, address }: ClusterNodes["members"][number],
+  { hasApiServer }: ClusterSigns,
+  registered: ClusterNodes["registered"],
+): DraftNode {
+  return {
+    name: registered?.nodes.find((node) => node.address === address?.value)?.name ?? name,
+    address,
+    roles: rolesOf({ hasApiServer, hasEtcd: true }),
+    source: address?.source ?? { kind: "member-list" },
+    reach: null,
+  };
+}
+
+function registeredNodes(registered: ClusterNodes["registered"]): readonly DraftNode[] {
+  if (registered === null) return [];
+  const { nodes, source } = registered;
+  return nodes
+    .filter(({ isLinuxHost }) => isLinuxHost)
+    .map(({ name, address, isControlPlane }) => ({
+      name,
+      address: { value: address ?? name, source },
+      roles: [isControlPlane ? "control-plane" : "worker"],
+      source,
+      reach: null,
+    }));
+}

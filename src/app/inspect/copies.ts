@@ -1,0 +1,153 @@
+// The use case `copies`: where a certificate, its key and its CA lie, on nodes and in the API of a cluster.
+import { existsSync } from "node:fs";
+import { formatAddress, type Address } from "../../core/model/address.ts";
+import type { CopiesResult, Holding } from "../../core/model/copies.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { InspectedItem } from "../../core/model/inspect.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { inspect } from "../../core/policy/inspect.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
+import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
+import { type PemValues, pemValues } from "../../drivers/shared/kubernetes/pem-values.ts";
+import { gather } from "../read/gather.ts";
+import { inspectFile } from "./inspect.ts";
+import { type ReadPlace, readPlaces } from "../read/read-places.ts";
+import type { Session } from "../session/session.ts";
+
+/** A key that is looked for, and the certificate where one was named. */
+interface Wanted {
+  readonly name: string;
+  readonly spkiSha256: string;
+  readonly sha256: string | null;
+}
+
+export interface CopiesRequest {
+  /** Names of certificates or CAs as `check` shows them, files, SHA-256 fingerprints of a certificate or a public key. */
+  readonly names: readonly string[];
+  /** ms since the epoch. */
+  readonly at: number;
+  /** Whose API is looked through as well; null for none. */
+  readonly cluster: Pick<KubeClientOptions, "kubeconfig" | "context"> | null;
+}
+
+/** @throws AppError `name-unknown` for what is no certificate of the places, no file and no fingerprint */
+export async function findCopies(session: Session, request: CopiesRequest): Promise<CopiesResult> {
+  const { at, cluster, names } = request;
+  const places = await readPlaces(session, async (place): Promise<ReadPlace> => {
+    const { facts } = await gather(place, session.choice, at);
+    return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
+  });
+  const wanted = (await Promise.all(names.map((name) => wantedBy(name, places.read, at)))).flat();
+  const found: Holding[] = [];
+  for (const read of places.read) found.push(...(await holdingsOn(read, wanted)));
+  const inApi = cluster === null ? nowhere : await valuesOf({ ...cluster, environment: session.environment });
+  for (const { where, bytes, isKept } of inApi.values)
+    found.push(...holdingsIn(bytes, wanted, { place: inApi.place, where, ...(isKept ? { isKept } : {}) }));
+  return {
+    at,
+    holdings: found,
+    unread: [
+      ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: wordsOf(error) })),
+      ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
+    ],
+  };
+}
+
+const nowhere = { place: "", values: [], unread: [] } as const;
+
+async function valuesOf(options: KubeClientOptions): Promise<PemValues & { readonly place: string }> {
+  const client = await openKubeClient(options);
+  try {
+    return { place: client.context ?? client.server, ...(await pemValues(client)) };
+  } finally {
+    client.close();
+  }
+}
+
+async function wantedBy(name: string, read: readonly ReadPlace[], at: number): Promise<readonly Wanted[]> {
+  const known = read.flatMap(({ facts }) => certificatesOf(facts));
+  const named = known.filter((one) => one.name === name || one.id === name);
+  if (named.length > 0)
+    return [...new Map(named.map(({ leaf }) => [sha256Hex(leaf.der), leaf])).values()].map((leaf) => ({
+      name,
+      spkiSha256: publicKeyFingerprint(leaf.spkiDer),
+      sha256: sha256Hex(leaf.der),
+    }));
+  const digits = name
+    .replace(/^SHA256:/, "")
+    .replaceAll(":", "")
+    .toLowerCase();
+  if (/^[0-9a-f]{64}$/.test(digits)) {
+    const leaf = known.find((one) => sha256Hex(one.leaf.der) === digits)?.leaf;
+    const key = leaf ? publicKeyFingerprint(leaf.spkiDer) : `SHA256:${digits}`;
+    return [{ name, spkiSha256: key, sha256: digits }];
+  }
+  if (!existsSync(name)) throw new AppError("name-unknown", { name, known: known.map((one) => one.name) });
+  const { items } = await inspectFile(name, at);
+  return items.flatMap((item) =>
+    item.kind === "certificate" ? [{ name, spkiSha256: item.spkiSha256, sha256: item.sha256 }] : [],
+  );
+}
+
+function certificatesOf({ slots, authorities }: Facts) {
+  const leafs = [...slots.values()].flatMap(({ slot, certificate }) =>
+    certificate.state === "present" ? [{ id: slot.id, name: slot.name, leaf: certificate.value.leaf }] : [],
+  );
+  const signers = [...authorities.values()].flatMap(({ slot, signing }) =>
+    signing === null ? [] : [{ id: slot.id, name: slot.name, leaf: signing }],
+  );
+  return [...signers, ...leafs];
+}
+
+/** Every file that the node's facts speak of, read once. */
+async function holdingsOn(
+  { place, name, facts }: ReadPlace,
+  wanted: readonly Wanted[],
+): Promise<readonly Holding[]> {
+  const objects = [...facts.slots.values()].flatMap((one) => one.objects.map(({ address }) => address));
+  const ofAuthorities = [...facts.authorities.values()].flatMap(({ slot }) => [slot.certificate, slot.key]);
+  const addresses = new Map<string, Address>(
+    [...ofAuthorities, ...objects].map((address) => [formatAddress(address), address]),
+  );
+  const store = place.openStore(name);
+  try {
+    const held: Holding[] = [];
+    for (const address of addresses.values()) {
+      const observation = await store.read(address);
+      if (observation.state === "present")
+        held.push(...holdingsIn(observation.bytes, wanted, { place: name, where: address.path }));
+    }
+    return held;
+  } finally {
+    store.close();
+  }
+}
+
+function holdingsIn(
+  bytes: Uint8Array,
+  wanted: readonly Wanted[],
+  at: Pick<Holding, "place" | "where" | "isKept">,
+): readonly Holding[] {
+  const { items, form } = inspect(bytes);
+  return items.flatMap((item) => {
+    const holding = holdingOf(item, wanted);
+    if (holding === null) return [];
+    const inside = form === "kubeconfig" ? ` ${item.where}` : "";
+    return [{ ...at, ...holding, where: `${at.where}${inside}` }];
+  });
+}
+
+function holdingOf(item: InspectedItem, wanted: readonly Wanted[]): Omit<Holding, "place" | "where"> | null {
+  if (item.kind !== "certificate" && item.kind !== "private-key") return null;
+  const sought = wanted.find(
+    ({ spkiSha256, sha256 }) =>
+      item.spkiSha256 === spkiSha256 || (item.kind === "certificate" && item.sha256 === sha256),
+  );
+  if (sought === undefined) return null;
+  if (item.kind === "private-key")
+    return { of: sought.name, holds: "private-key", subject: "", notAfter: null };
+  const isSame = sought.sha256 === null || wanted.some(({ sha256 }) => sha256 === item.sha256);
+  const { subject, notAfter } = item;
+  return { of: sought.name, holds: isSame ? "certificate" : "other-certificate", subject, notAfter };
+}

@@ -1,0 +1,83 @@
+// What a Job that renews a control plane has to be allowed: read off the plan that renews everything, so that nothing is listed by hand.
+import { parseAddress } from "../../core/model/address.ts";
+import type { Json } from "../../core/model/foreign-json.ts";
+import type { LiveFacts } from "../../core/model/live.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { allSteps } from "../../core/plan/steps.ts";
+import { holders, objectAt, type ObjectPath, workloads } from "../../drivers/shared/kubernetes/paths.ts";
+
+/** Names by kind: what is read, written and started anew. */
+export interface JobTargets {
+  readonly read: ReadonlyMap<ObjectPath["kind"], readonly string[]>;
+  readonly written: ReadonlyMap<ObjectPath["kind"], readonly string[]>;
+  /** Verbs on pods, for workloads that a rollout cannot restart. */
+  readonly podVerbs: readonly string[];
+}
+
+export function targetsOf(plan: Plan, live: readonly LiveFacts[]): JobTargets {
+  const processes = live.flatMap(({ inventory }) => inventory.processes);
+  const pathsFor = (use: "read" | "written"): readonly string[] =>
+    plan.guards.filter((guard) => guard.use === use).map(({ address }) => parseAddress(address).path);
+  const restarted = allSteps(plan).flatMap((step) =>
+    step.kind === "bounce"
+      ? processes.flatMap(({ consumer, manifest }) => (consumer === step.consumer ? [manifest ?? ""] : []))
+      : [],
+  );
+  const written = byKind([...pathsFor("written"), ...restarted]);
+  return { read: byKind(pathsFor("read")), written, podVerbs: findPodVerbs(live, written) };
+}
+
+/**
+ * The Job can need more than the caller does today. It may not list nodes, so it restarts an etcd with a hostPath in place, and it deletes a
+ * StatefulSet's pod that is not Ready.
+ */
+function findPodVerbs(live: readonly LiveFacts[], written: JobTargets["written"]): readonly string[] {
+  const found = live.flatMap(({ processes }) => [...processes.values()]);
+  const uses = (method: string): boolean =>
+    found.some(({ startability }) => startability?.state === "can" && startability.method === method);
+  return [
+    ...(uses("in-place") || found.some(({ consumer }) => consumer === "etcd") ? ["patch"] : []),
+    ...(uses("delete-pods") || written.has("statefulsets") ? ["delete"] : []),
+  ];
+}
+
+function byKind(paths: readonly string[]): ReadonlyMap<ObjectPath["kind"], readonly string[]> {
+  const names = new Map<ObjectPath["kind"], Set<string>>();
+  for (const path of paths) {
+    const at = objectAt(path);
+    if (at === null) continue;
+    names.set(at.kind, (names.get(at.kind) ?? new Set()).add(at.name));
+  }
+  return new Map([...names].map(([kind, found]) => [kind, [...found].toSorted()]));
+}
+
+/** Rules of a Role. `own` are the Secrets in which runs are kept. Listing Secrets shows them all: copies are looked for in each. */
+export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly string[]): readonly Json[] {
+  const writes = (kind: ObjectPath["kind"]): readonly string[] => [
+    ...new Set([...(written.get(kind) ?? []), ...(kind === "secrets" ? own : [])]),
+  ];
+  const onNamed = (kind: ObjectPath["kind"], verbs: readonly string[], names: readonly string[]): Json[] =>
+    names.length === 0
+      ? []
+      : [{ apiGroups: [groupOf(kind)], resources: [kind], verbs, resourceNames: names.toSorted() }];
+  return [
+    ...holders.flatMap((kind) => [
+      ...onNamed(kind, ["get", "patch"], writes(kind)),
+      ...onNamed(
+        kind,
+        ["get"],
+        (read.get(kind) ?? []).filter((name) => !writes(kind).includes(name)),
+      ),
+    ]),
+    ...workloads.flatMap((kind) => onNamed(kind, ["patch"], writes(kind))),
+    { apiGroups: [""], resources: [...holders], verbs: ["list"] },
+    { apiGroups: ["apps"], resources: [...workloads], verbs: ["get", "list"] },
+    { apiGroups: [""], resources: ["pods"], verbs: ["get", "list", ...podVerbs] },
+    // A connection is a GET, for which later versions ask for the right to create, too.
+    { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
+  ];
+}
+
+function groupOf(kind: ObjectPath["kind"]): string {
+  return (holders as readonly string[]).includes(kind) ? "" : "apps";
+}

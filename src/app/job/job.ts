@@ -1,0 +1,67 @@
+// The use case `job`: the objects with which a cluster renews a control plane of its own by itself; applied and followed where that is wanted.
+import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import type { RenewRequest } from "../../core/model/plan.ts";
+import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
+import { ownNameOf, ownSecretsOf, type ReachedApi } from "../session/api-place.ts";
+import { type JobManifests, jobManifests, type JobWanted } from "./job-manifests.ts";
+import { rulesFor, targetsOf } from "./job-rights.ts";
+import { planFrom, readForPlan } from "../plan/plan.ts";
+
+export interface JobRequest extends Pick<
+  JobWanted,
+  "image" | "words" | "serviceAccount" | "schedule" | "at"
+> {
+  /** That renews everything: the Job may do what this would. */
+  readonly request: RenewRequest;
+}
+
+/** Changes nothing. @throws AppError as a plan does */
+export async function planJob(
+  { session, client, chosen }: ReachedApi,
+  asked: JobRequest,
+): Promise<JobManifests> {
+  const { request, at } = asked;
+  const [{ places, facts }, cronVersion] = await Promise.all([
+    readForPlan(session, { at, commands: {} }),
+    cronVersionOf(client),
+  ]);
+  const plan = await planFrom(session, { request, at }, { places, facts });
+  const running = places.read.flatMap(({ live }) => live?.facts ?? []);
+  const secrets = ownSecretsOf(chosen.name);
+  return jobManifests({
+    ...asked,
+    namespace: chosen.namespace,
+    name: ownNameOf(chosen.name),
+    secrets,
+    rules: rulesFor(targetsOf(plan, running), secrets),
+    cronVersion,
+  });
+}
+
+async function cronVersionOf(client: KubeClient): Promise<string> {
+  const known = arrayOf((await client.get("/apis/batch/v1"))?.["resources"]).map(objectOf);
+  return known.some(({ name }) => name === "cronjobs") ? "batch/v1" : "batch/v1beta1";
+}
+
+/** In the order given. What holds data, an account and a Job that are there already stay as they are. */
+export async function applyObjects(client: KubeClient, objects: readonly Json[]): Promise<void> {
+  for (const object of objects) {
+    const collection = collectionFor(object);
+    const path = `${collection}/${nameIn(object)}`;
+    if ((await client.get(path)) === null) await client.create(collection, object);
+    else if (!["Secret", "ServiceAccount", "Job"].includes(textOf(object["kind"])))
+      await client.patch(path, object);
+  }
+}
+
+/** Every kind that is made here has a regular plural. */
+export function collectionFor({ apiVersion, kind, metadata }: Json): string {
+  const version = textOf(apiVersion);
+  const root = version.includes("/") ? "/apis" : "/api";
+  const namespace = textOf(objectOf(metadata)["namespace"]);
+  return `${root}/${version}/namespaces/${namespace}/${textOf(kind).toLowerCase()}s`;
+}
+
+export function nameIn({ metadata }: Json): string {
+  return textOf(objectOf(metadata)["name"]);
+}

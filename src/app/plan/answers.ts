@@ -1,0 +1,126 @@
+// What a CA team handed back, and what here waits for it: read once, for a plan.
+import { resolve } from "node:path";
+import {
+  fileAddress,
+  formatAddress,
+  parseAddress,
+  type Address,
+  type NodeName,
+} from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
+import { answerCertificates } from "../../core/plan/answer-certificates.ts";
+import type { AnswerFile, Answers, PendingFacts } from "../../core/plan/pair-answers.ts";
+import { openFileStore } from "../../drivers/store/files.ts";
+import { readPending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
+import type { Observation } from "../../engine/ports/store.ts";
+import { factsOf, unreadableReason } from "../read/node-view.ts";
+import { readAnswerFile } from "../session/routed-store.ts";
+
+/** A folder with more is not a folder of answers. */
+const maxFiles = 1000;
+
+/** Where keys wait: a state directory, and how the objects in it are read for the guards of a plan. */
+export interface PendingPlace {
+  readonly state: PendingState;
+  readonly read: (address: Address) => Promise<Observation>;
+}
+
+export interface AnswersQuestion {
+  /** The operator's folder. */
+  readonly directory: string;
+  /** The node of the answers' addresses; empty for the operator's machine beside several nodes. */
+  readonly answersNode: NodeName;
+  /** What the plan is about: keys of other nodes are `elsewhere`. */
+  readonly nodes: readonly NodeName[];
+  readonly places: readonly PendingPlace[];
+}
+
+/** @throws AppError `input-unreadable` for a folder that is none or has too many files, what the state directories throw */
+export async function readAnswers({
+  directory,
+  answersNode: node,
+  nodes,
+  places,
+}: AnswersQuestion): Promise<Answers> {
+  const folder = resolve(directory);
+  const names = await namesIn(folder, node);
+  const read = await Promise.all(
+    names.map((name) => readAnswer({ store: "answer", node, path: `${folder.replace(/\/$/, "")}/${name}` })),
+  );
+  const files = read.flatMap(({ file }) => (file ? [file] : []));
+  if (files.every(({ certificates }) => certificates.length === 0)) throw noCertificate(folder, read);
+  const all = (await Promise.all(places.map(pendingIn))).flat();
+  const isOwn = ({ pending: { record } }: Waiting): boolean => nodes.includes(record.node);
+  return {
+    files,
+    unreadable: read.flatMap(({ unreadable }) => unreadable),
+    pending: await Promise.all(all.filter(isOwn).map(withKeyFacts)),
+    elsewhere: all
+      .filter((each) => !isOwn(each))
+      .map(({ pending: { record } }) => ({ node: record.node, spkiSha256: record.spkiSha256 })),
+  };
+}
+
+/** Where a file says why, that file is named. */
+function noCertificate(folder: string, read: readonly ReadAnswer[]): AppError<"input-unreadable"> {
+  const [first] = read.flatMap(({ unreadable }) => unreadable);
+  return first === undefined
+    ? new AppError("input-unreadable", { path: folder, reason: "there is no certificate in it" })
+    : new AppError("input-unreadable", { path: parseAddress(first.address).path, reason: first.reason });
+}
+
+interface Waiting {
+  readonly pending: PendingKey;
+  readonly place: PendingPlace;
+}
+
+async function pendingIn(place: PendingPlace): Promise<readonly Waiting[]> {
+  return (await readPending(place.state)).map((pending) => ({ pending, place }));
+}
+
+async function namesIn(folder: string, node: string): Promise<readonly string[]> {
+  const store = openFileStore({ root: "/", node });
+  try {
+    const names = await store.list(fileAddress(node, folder));
+    if (names === null) throw new AppError("input-unreadable", { path: folder, reason: "not a directory" });
+    if (names.length > maxFiles)
+      throw new AppError("input-unreadable", {
+        path: folder,
+        reason: makeReason("more than {} files", maxFiles),
+      });
+    return names;
+  } finally {
+    store.close();
+  }
+}
+
+interface ReadAnswer {
+  readonly file: AnswerFile | null;
+  readonly unreadable: Answers["unreadable"];
+}
+
+/** A pipe, a folder, something huge or half a certificate is named, and the other files count. */
+async function readAnswer(address: Address): Promise<ReadAnswer> {
+  const told = (reason: ReasonOrText): Answers["unreadable"] => [{ address: formatAddress(address), reason }];
+  try {
+    const observation = await readAnswerFile(address);
+    if (observation.state === "absent") return { file: null, unreadable: told("there is no such file") };
+    const { certificates, faults } = answerCertificates(observation.bytes);
+    return { file: { facts: factsOf(observation), certificates }, unreadable: faults.flatMap(told) };
+  } catch (error) {
+    const reason = unreadableReason(error);
+    if (reason === null) throw error;
+    return { file: null, unreadable: told(reason) };
+  }
+}
+
+async function withKeyFacts({ pending, place }: Waiting): Promise<PendingFacts> {
+  const { record, request, address } = pending;
+  const observation = await place.read(address);
+  if (observation.state === "absent")
+    throw new AppError("input-unreadable", { path: address.path, reason: "there is no such file" });
+  const key = factsOf(observation);
+  observation.bytes.fill(0);
+  return { record, request, key };
+}

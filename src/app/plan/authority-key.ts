@@ -1,0 +1,54 @@
+// The key of an authority that the operator named a file for: on this machine, or on a node of the cluster. It is looked at, and only its public half is kept.
+import { formatAddress, parseAddress } from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import type { Facts, GivenKey, ObjectReading } from "../../core/policy/facts.ts";
+import { readKeyAt } from "../../core/policy/observe.ts";
+import type { Observation } from "../../engine/ports/store.ts";
+import { factsOf, unreadableReason } from "../read/node-view.ts";
+import { readAnswerFile } from "../session/routed-store.ts";
+import type { Stores } from "../session/session-ports.ts";
+
+/** `given` is the formatAddress in a request; without one the facts stay as they are. @throws AppError `input-unreadable` for another node */
+export async function withAuthorityKey(
+  facts: Facts,
+  given: string | undefined,
+  stores: Stores,
+): Promise<Facts> {
+  return given === undefined ? facts : { ...facts, authorityKey: await givenKey(given, stores) };
+}
+
+async function givenKey(given: string, stores: Stores): Promise<GivenKey> {
+  const address = parseAddress(given);
+  const reading = await readingOf(given, stores);
+  const key = readKeyAt(address, new Map([[formatAddress(address), reading]]));
+  if (reading.state !== "present") return { key, object: null };
+  reading.bytes.fill(0);
+  return { key, object: reading.facts };
+}
+
+async function readingOf(given: string, stores: Stores): Promise<ObjectReading> {
+  const address = parseAddress(given);
+  try {
+    const observation = await read(given, stores);
+    return observation.state === "absent"
+      ? observation
+      : { state: "present", bytes: observation.bytes, facts: factsOf(observation) };
+  } catch (error) {
+    const reason = unreadableReason(error);
+    if (reason === null) throw error;
+    return { state: "unreadable", address, reason };
+  }
+}
+
+async function read(given: string, stores: Stores): Promise<Observation> {
+  const address = parseAddress(given);
+  if (address.store === "answer") return readAnswerFile(address);
+  const store = stores.get(address.node);
+  if (store === undefined)
+    throw new AppError("input-unreadable", {
+      path: address.path,
+      reason: makeReason("there is no node {} in the cluster", address.node),
+    });
+  return store.read(address);
+}

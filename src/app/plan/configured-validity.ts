@@ -1,0 +1,58 @@
+// Decides the lifetime of new certificates if `--validity` is not given: the cluster file, then kubeadm's configuration, then the default.
+import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
+import type { ConfiguredValidity, RenewRequest } from "../../core/model/plan.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { isAtLeast } from "../../core/policy/reloads.ts";
+import { fetchClusterConfiguration } from "../../drivers/health/api-kubeadm-config.ts";
+import type { Store } from "../../engine/ports/store.ts";
+import type { RunningPlace } from "../read/read-running.ts";
+import type { Session } from "../session/session.ts";
+import { openApi } from "../verify/verify-api.ts";
+
+interface Nodes {
+  readonly facts: Facts;
+  readonly places: readonly RunningPlace[];
+  readonly store: Pick<Store, "read">;
+}
+
+/** Returns the request with the configured lifetime. Unlike `--validity`, it is shortened to the CA's expiry date and never refused. */
+export async function withConfiguredValidity(
+  request: RenewRequest,
+  { cluster }: Pick<Session, "cluster">,
+  nodes: Nodes,
+): Promise<RenewRequest> {
+  if (request.validityIsExplicit) return request;
+  const configured: ConfiguredValidity | null =
+    cluster?.validitySeconds === undefined
+      ? await findKubeadmValidity(nodes)
+      : { seconds: cluster.validitySeconds, source: { kind: "cluster-file" } };
+  if (configured === null) return request;
+  return { ...request, validitySeconds: configured.seconds, validitySource: configured.source };
+}
+
+async function findKubeadmValidity(nodes: Nodes): Promise<ConfiguredValidity | null> {
+  const kubeadm = nodes.facts.remains?.kubeadm;
+  if (kubeadm === undefined) return null;
+  const seconds = readValidityPeriod((await readConfigMap(nodes)) ?? "");
+  return seconds === null ? kubeadm.validity : { seconds, source: { kind: "kubeadm-config-map" } };
+}
+
+async function readConfigMap({ facts, places, store }: Nodes): Promise<string | null> {
+  const { live, place } = places.find(hasSuitableApiServer) ?? {};
+  const api = live && place && (await openApi({ facts, live: live.facts }, { store, dial: place.dial }));
+  if (!api) return null;
+  try {
+    return await fetchClusterConfiguration({ ...api.proof, dial: api.dial });
+  } finally {
+    api.forget();
+  }
+}
+
+/** kubeadm has the setting since 1.31. An unhealthy API server is not asked, so that it cannot delay a recovery. */
+function hasSuitableApiServer({ live }: RunningPlace): boolean {
+  const server = live?.facts.inventory.processes.find(({ consumer }) => consumer === "kube-apiserver");
+  const running = live?.facts.processes.get("kube-apiserver");
+  return (
+    isAtLeast(server?.version ?? null, 1, 31) && running?.state === "running" && running.ailment === null
+  );
+}

@@ -1,0 +1,64 @@
+// Keys for expired certificates, made while a dead node is still being asked and while a person reads the plan. They stay in memory; one that
+// no step asks for is never used.
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import type { RenewRequest } from "../../core/model/plan.ts";
+import { formatKeySpec, type KeySpec, keySpecOfSpki, type PrivateKey } from "../../core/pki/keys.ts";
+import { keepsKey } from "../../core/plan/as-before.ts";
+import { type Facts, isSlotExpired } from "../../core/policy/facts.ts";
+import { threadPoolKeyGenerator } from "../../drivers/shared/world.ts";
+import type { KeyGenerator } from "../../engine/ports/world.ts";
+import { isIssued } from "../../core/model/inventory.ts";
+
+export interface KeysAhead extends KeyGenerator {
+  /** Begins the keys that a renewal of this node will probably need. */
+  expect(facts: Facts, request: RenewRequest): void;
+  /** Begins no more of them, so that a command without a run ends at once. */
+  close(): void;
+}
+
+const atOnce = 2;
+
+export function keysAhead(maker: KeyGenerator = threadPoolKeyGenerator()): KeysAhead {
+  const wanted: KeySpec[] = [];
+  const begun = new Map<string, Promise<PrivateKey>[]>();
+  let lanes = 0;
+  async function lane(): Promise<void> {
+    lanes += 1;
+    for (let spec = wanted.shift(); spec; spec = wanted.shift()) {
+      const [name, key] = [formatKeySpec(spec), maker.generate(spec)];
+      begun.set(name, [...(begun.get(name) ?? []), key]);
+      // The step that takes the key meets its failure.
+      await Promise.allSettled([key]);
+    }
+    lanes -= 1;
+  }
+  const close = (): void => void wanted.splice(0);
+  return {
+    expect(facts, request) {
+      wanted.push(...likelyKeys(facts, request));
+      for (let free = atOnce - lanes; free > 0; free -= 1) void lane();
+    },
+    generate(spec) {
+      close();
+      return begun.get(formatKeySpec(spec))?.shift() ?? maker.generate(spec);
+    },
+    close,
+  };
+}
+
+/** Curves take no time, and a larger RSA key that is not needed would delay the end of the command by seconds. */
+function likelyKeys(facts: Facts, request: RenewRequest): readonly KeySpec[] {
+  if (request.names.length > 0 || request.keyAlgorithm !== null) return [];
+  return [...facts.slots.values()].flatMap(({ slot, certificate }) => {
+    const isOurs = isIssued(slot);
+    if (
+      !isOurs ||
+      certificate.state !== "present" ||
+      keepsKey(slot, request) ||
+      !isSlotExpired(facts, slot.id)
+    )
+      return [];
+    const spec = attempt(() => keySpecOfSpki(certificate.value.leaf.spkiDer));
+    return !isAppError(spec) && formatKeySpec(spec) === "RSA-2048" ? [spec] : [];
+  });
+}

@@ -1,0 +1,44 @@
+// Members of etcd on nodes that a plan does not include: whether they can contribute to a quorum decides if the plan can succeed.
+import type { Endpoint } from "../../core/model/live.ts";
+import type { MemberReading, OutsideMember, StoredMember } from "../../core/model/quorum.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { votersIn } from "../../core/policy/quorum.ts";
+import type { RunningPlace } from "../read/read-running.ts";
+
+/**
+ * Probes the peer port of each voter that etcd's database lists and no node of the plan runs. Returns nothing, and contacts nobody, while a
+ * member of the plan has a quorum.
+ */
+export async function probeOutsideMembers(
+  facts: Facts,
+  places: readonly RunningPlace[],
+  readMembers: () => Promise<readonly MemberReading[]>,
+): Promise<readonly OutsideMember[]> {
+  const stored = facts.inventory.nodes.flatMap(({ consumers }) =>
+    consumers.flatMap(({ storedMembers = [] }) => storedMembers),
+  );
+  const own = new Set(stored.filter(({ isOwn }) => isOwn).map(({ peerUrl }) => peerUrl));
+  const others = stored.filter(({ peerUrl }) => !own.has(peerUrl));
+  const probes = places.find(({ live }) => live?.facts.inventory.etcd != null)?.live?.port.probes;
+  if (others.length === 0 || probes === undefined || votersIn(await readMembers()).healthy > 0) return [];
+  return Promise.all(
+    [...new Map(others.map((member) => [member.peerUrl, member])).values()].map(async (member) => {
+      const endpoint = peerEndpoint(member);
+      // Peers without TLS have no certificate that could keep them out of the quorum.
+      const served = endpoint.scheme === "https" ? await probes.served(endpoint) : null;
+      const isAvailable = served === null || (served.state === "served" && !isExpired(served, facts.at));
+      return { name: member.name === "" ? endpoint.host : member.name, host: endpoint.host, isAvailable };
+    }),
+  );
+}
+
+function peerEndpoint({ peerUrl }: StoredMember): Endpoint {
+  const { protocol, hostname, port } = new URL(peerUrl);
+  return {
+    scheme: protocol === "https:" ? "https" : "http",
+    host: hostname.replace(/^\[|\]$/g, ""),
+    port: Number(port || 2380),
+    serverName: null,
+  };
+}

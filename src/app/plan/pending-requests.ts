@@ -1,0 +1,202 @@
+// Requests for what a CA elsewhere has to sign: a key that waits, or the present one, and the file that is handed out.
+import { AppError } from "../../core/model/errors.ts";
+import type { NodeName } from "../../core/model/address.ts";
+import type { PendingRequest } from "../../core/model/pending.ts";
+import type { Wanted } from "../../core/plan/requests.ts";
+import { asksTheSame, createRequest } from "../../core/pki/csr.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import {
+  encodePrivateKey,
+  formatFor,
+  parseKeySpec,
+  readPrivateKey,
+  type KeyFormat,
+  type PrivateKey,
+} from "../../core/pki/keys.ts";
+import { isSamePublicKey } from "../../core/pki/public-keys.ts";
+import { encodePem } from "../../core/pki/pem.ts";
+import { writeRequest } from "../../drivers/shared/files/request-folder.ts";
+import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
+import type { Lock } from "../../engine/lock.ts";
+import { refuseIfUnfinished } from "../../engine/run-plan.ts";
+import { withLock } from "../../engine/with-lock.ts";
+import { readPending, writePending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
+import { embeddedKey } from "../../core/codec/kubeconfig.ts";
+
+/** One request that was handed out; public facts only. */
+export interface SigningRequest {
+  readonly node: NodeName;
+  readonly slot: string;
+  readonly name: string;
+  readonly authority: string;
+  /** Absolute path on this machine. */
+  readonly file: string;
+  readonly algorithm: string;
+  readonly spkiSha256: string;
+  /** `new`: a key was made. `reused`: the request of before, for its key. `replaced`: the request of before is void. `kept`: over the present key. */
+  readonly key: "new" | "reused" | "replaced" | "kept";
+}
+
+export interface Asking {
+  readonly wanted: readonly Wanted[];
+  readonly keepKey: boolean;
+  /** Where keys may wait already. */
+  readonly waiting: readonly PendingState[];
+  readonly breakLock: boolean;
+  /** Where the requests are written. */
+  readonly directory: string;
+  /** Of a request's file in it. */
+  readonly fileName: (asked: Pick<SigningRequest, "node" | "name">) => string;
+}
+
+/**
+ * Under the lock; every key waits durably before the first request is handed out.
+ * @throws AppError `locked`, `run-unfinished`, `run-unfinished-elsewhere`, `store-write-failed`, `lock-lost`, `step-failed`
+ */
+export async function handOut(ports: EnginePorts, asking: Asking): Promise<readonly SigningRequest[]> {
+  const lock = { what: "renew --csr-dir", breakLock: asking.breakLock, tell: () => {} };
+  return withLock(ports, lock, async ({ fence }) => {
+    await refuseIfUnfinished(ports);
+    const asked = asking.keepKey
+      ? await Promise.all(asking.wanted.map(async (each) => overPresentKey(ports, each)))
+      : await overPendingKeys(ports, asking, fence);
+    return written(ports, asking, asked);
+  });
+}
+
+async function written(
+  ports: EnginePorts,
+  asking: Asking,
+  asked: readonly Asked[],
+): Promise<readonly SigningRequest[]> {
+  const made: SigningRequest[] = [];
+  for (const { csrPem, ...told } of asked) {
+    const bytes = new TextEncoder().encode(csrPem);
+    made.push({ ...told, file: writeRequest(asking.directory, asking.fileName(told), bytes) });
+    await ports.failpoints.hit("pending.after-request");
+  }
+  return made;
+}
+
+type Asked = Omit<SigningRequest, "file"> & { readonly csrPem: string };
+
+async function overPendingKeys(
+  ports: EnginePorts,
+  { wanted, waiting }: Asking,
+  fence: Lock["fence"],
+): Promise<readonly Asked[]> {
+  const known = (await Promise.all(waiting.map(readPending))).flat();
+  // All keys at once, in the thread pool.
+  const courses = wanted.map((each): Course => {
+    const before = known.find(({ record }) => record.slot === each.slot.slot.id);
+    const isRight = before !== undefined && stillRight(before, each);
+    return { each, before, key: isRight ? null : ports.keys.generate(parseKeySpec(each.algorithm)) };
+  });
+  for (const { key } of courses) key?.catch(() => {});
+  // Nodes side by side, each one key after the other.
+  const nodes = [...new Set(wanted.map(({ slot }) => slot.slot.node))];
+  const asked = await Promise.all(
+    nodes.map(async (node) => {
+      const own = courses.filter(({ each }) => each.slot.slot.node === node);
+      const made: Asked[] = [];
+      for (const course of own) made.push(await askFor(ports, course, fence));
+      return made;
+    }),
+  );
+  return asked.flat();
+}
+
+interface Course {
+  readonly each: Wanted;
+  readonly before: PendingKey | undefined;
+  /** null when what waits already is right. */
+  readonly key: Promise<PrivateKey> | null;
+}
+
+async function askFor(
+  ports: EnginePorts,
+  { each, before, key }: Course,
+  fence: Lock["fence"],
+): Promise<Asked> {
+  if (before && key === null) return askedWith(each, before.record, "reused");
+  if (key === null) throw new TypeError(`${each.slot.slot.id} is asked for without a key`);
+  const made = await key;
+  await fence(each.slot.slot.node);
+  const record = recordFor(ports, each, made);
+  const keyPem = encodePrivateKey(made.keyObject, await formatLike(ports, each, made));
+  await writePending(ports, record, keyPem);
+  keyPem.fill(0);
+  return askedWith(each, record, before ? "replaced" : "new");
+}
+
+/** The same is asked for, with a key of the kind that is wanted now, and its certificate is not yet in place. */
+function stillRight({ record, request }: PendingKey, wanted: Wanted): boolean {
+  return (
+    record.algorithm === wanted.algorithm &&
+    asksTheSame(request, wanted) &&
+    !isSamePublicKey(request.spkiDer, wanted.leaf.spkiDer)
+  );
+}
+
+function recordFor(ports: EnginePorts, wanted: Wanted, key: PrivateKey): PendingRequest {
+  const { slot, leaf, algorithm } = wanted;
+  return {
+    format: "perennial/pending/v1",
+    node: slot.slot.node,
+    slot: slot.slot.id,
+    name: slot.slot.name,
+    algorithm,
+    spkiSha256: sha256Hex(key.spkiDer),
+    createdAt: new Date(ports.clock.now()).toISOString(),
+    from: { serialHex: leaf.serialHex, sha256: sha256Hex(leaf.der) },
+    csrPem: requestPem(wanted, key),
+  };
+}
+
+function requestPem({ subjectDer, extensionsDer }: Wanted, key: PrivateKey): string {
+  const der = createRequest({ subjectDer, extensionsDer, key });
+  return new TextDecoder().decode(encodePem("CERTIFICATE REQUEST", der));
+}
+
+function askedWith(
+  { slot, authority, algorithm }: Wanted,
+  { spkiSha256, csrPem }: Pick<PendingRequest, "spkiSha256" | "csrPem">,
+  key: SigningRequest["key"],
+): Asked {
+  return {
+    node: slot.slot.node,
+    slot: slot.slot.id,
+    name: slot.slot.name,
+    authority,
+    algorithm,
+    spkiSha256,
+    csrPem,
+    key,
+  };
+}
+
+/** Nothing waits: the key is in its place already. */
+async function overPresentKey(ports: EnginePorts, wanted: Wanted): Promise<Asked> {
+  const key = await presentKey(ports, wanted);
+  if (key === null || !isSamePublicKey(key.spkiDer, wanted.leaf.spkiDer))
+    throw new AppError("step-failed", { step: wanted.slot.slot.id, reason: "there is no key to keep" });
+  return askedWith(wanted, { spkiSha256: sha256Hex(key.spkiDer), csrPem: requestPem(wanted, key) }, "kept");
+}
+
+/** The new key is stored as the old one is: PKCS#1 stays PKCS#1. */
+async function formatLike(ports: EnginePorts, wanted: Wanted, made: PrivateKey): Promise<KeyFormat> {
+  if (wanted.slot.key.state !== "present") return made.format;
+  return formatFor(made.spec, (await presentKey(ports, wanted))?.format ?? made.format);
+}
+
+async function presentKey(ports: EnginePorts, { slot }: Wanted): Promise<PrivateKey | null> {
+  const { holder } = slot.slot;
+  const at = holder.form === "kubeconfig" ? holder.file : holder.key;
+  const observation = at && (await ports.store.read(at));
+  if (observation?.state !== "present") return null;
+  const pem = holder.form === "kubeconfig" ? embeddedKey(observation.bytes, holder.user) : observation.bytes;
+  const key = pem && readPrivateKey(pem);
+  observation.bytes.fill(0);
+  pem?.fill(0);
+  return key;
+}

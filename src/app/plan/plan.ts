@@ -1,0 +1,211 @@
+// The use case `plan`: what is stored, what runs, what the clocks say -> the plan of a renewal, or of answers that came back from a CA elsewhere.
+import type { NodeName } from "../../core/model/address.ts";
+import { AppError, codedError } from "../../core/model/errors.ts";
+import type { Plan, RenewRequest } from "../../core/model/plan.ts";
+import type { MemberReading } from "../../core/model/quorum.ts";
+import type { BatchSize, MinReady } from "../../core/model/readiness.ts";
+import { type PlanFrame, buildPlan } from "../../core/plan/build.ts";
+import { type Pairing, pairAnswers } from "../../core/plan/pair-answers.ts";
+import { unreachable } from "../../core/plan/plan-many.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { readAnswers } from "./answers.ts";
+import { withAuthorityKey } from "./authority-key.ts";
+import { askForTime, witnessOf } from "../read/clock-witnesses.ts";
+import { withConfiguredValidity } from "./configured-validity.ts";
+import { storeOfNodes } from "../session/node-ports.ts";
+import { probeOutsideMembers } from "./outside-members.ts";
+import { factsOf, type ReadPlaces, type UnreadPlace } from "../read/read-places.ts";
+import { readEtcd, readRunning, type RunningPlace, type RunningRequest } from "../read/read-running.ts";
+import { pendingStates, type Session, theOnlyPlace } from "../session/session.ts";
+import { readersOf, type Stores, withStores, worldPorts } from "../session/session-ports.ts";
+import { withUnseenTime } from "../read/unseen-time.ts";
+import { toolVersion } from "../version.ts";
+import type { KeysAhead } from "./keys-ahead.ts";
+import type { NextStep } from "../../core/model/next-step.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { planWithoutUnwritable } from "./unwritable-leaves.ts";
+import { checkStored, withKeptRuns } from "../check/check-places.ts";
+
+export interface PlanRequest {
+  readonly request: RenewRequest;
+  /** ms since the epoch. */
+  readonly at: number;
+  /** What only several nodes have; all defaults for a lone one. */
+  readonly acceptOutage?: boolean;
+  readonly skipsUnreachable?: boolean;
+  /** How many nodes have to report before controller-managers are started; null for none, absent for the plan's own default. */
+  readonly minReady?: MinReady | null;
+  /** How many workers are repaired side by side. */
+  readonly batch?: BatchSize;
+  /** Folder of the operator's with answers of a CA elsewhere: these are installed, and nothing is issued. */
+  readonly signed?: string;
+  /** Hears which process has said nothing for a second. */
+  readonly onWait?: (process: string) => void;
+  /** Given when a run follows the plan. */
+  readonly keys?: KeysAhead;
+  /** If given, receives the next step for the facts of the plan. */
+  readonly onNextStep?: (step: NextStep) => void;
+  /** Receives the reasons why certificates that no profile lists cannot be written, if the plan leaves them out. */
+  readonly onUnwritable?: (errors: readonly AppError[]) => void;
+}
+
+/** Changes nothing. @throws AppError `refused` when no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid` */
+export async function planFor(session: Session, asked: PlanRequest): Promise<Plan> {
+  const { request, at } = asked;
+  const how = {
+    at,
+    commands: request.processes ?? {},
+    onStored: (facts: Facts) => asked.keys?.expect(facts, request),
+  };
+  const found = await readForPlan(session, how, async (places, facts) =>
+    session.cluster === null ? [] : readMembers({ asked, places, facts }),
+  );
+  asked.onNextStep?.(await nextStepOfPlan(session, found, asked));
+  return planFrom(session, asked, found);
+}
+
+async function nextStepOfPlan(
+  session: Session,
+  { places }: Found,
+  { at, request }: PlanRequest,
+): Promise<NextStep> {
+  const withinMs = request.withinSeconds * 1000;
+  const { next } = await checkStored(session, await withKeptRuns(session, places), { at, withinMs });
+  return next ?? { code: "none" };
+}
+
+interface Found {
+  readonly places: ReadPlaces<RunningPlace>;
+  readonly facts: Facts;
+  /** etcd's members on several nodes. */
+  readonly beside?: readonly MemberReading[];
+}
+
+/** The same from what has been read. */
+export async function planFrom(
+  session: Session,
+  asked: PlanRequest,
+  { places, facts: found, beside: members = [] }: Found,
+): Promise<Plan> {
+  const { request, signed } = asked;
+  return withStores(places.read, async (stores) => {
+    const facts = await withAuthorityKey(found, request.authorityKey, stores);
+    const frame = await frameOf(session, { asked, places, facts, members });
+    const pairing =
+      signed === undefined ? undefined : await pairingOf(session, signed, { facts, places, request, stores });
+    const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
+    const configured = await withConfiguredValidity(request, session, nodes);
+    const build = (from: Facts): Plan => buildPlan(from, configured, frame, pairing);
+    return session.cluster === null
+      ? build(facts)
+      : planWithoutUnwritable(facts, stores, build, asked.onUnwritable);
+  });
+}
+
+/** What a plan is made from. @throws AppError `refused` when no node could be read; `profiles-differ` */
+export async function readForPlan<T>(
+  session: Session,
+  how: RunningRequest,
+  ask?: (places: ReadPlaces<RunningPlace>, facts: Facts) => Promise<T>,
+): Promise<{ readonly places: ReadPlaces<RunningPlace>; readonly facts: Facts; readonly beside?: T }> {
+  const places = await readRunning(session, how);
+  const facts = factsOf(session, places);
+  if (facts === null) throw new AppError("refused", { refusals: unreachableNodes(places) });
+  const nodes = places.read.map(({ place, facts: own }) => witnessOf(place, own));
+  // Who says nothing is waited for: all of them at once.
+  const [clock, beside] = await Promise.all([askForTime(session, nodes), ask?.(places, facts)]);
+  const asked = clock === undefined ? facts : { ...facts, clock };
+  const [first] = places.read;
+  const seen = first === undefined ? asked : withUnseenTime(session, first.place, asked);
+  return { places, facts: seen, ...(beside === undefined ? {} : { beside }) };
+}
+
+/** Queries the etcd member of every node. */
+async function readMembers({
+  asked,
+  places,
+  facts,
+}: Omit<Framed, "members">): Promise<readonly MemberReading[]> {
+  return withStores(places.read, async (stores) => {
+    const ports = { ...worldPorts(), store: storeOfNodes(stores) };
+    const whole = await withAuthorityKey(facts, asked.request.authorityKey, stores);
+    return readEtcd(ports, whole, places, asked.onWait);
+  });
+}
+
+/** The same words as in a plan. */
+export function unreachableNodes({ unread }: ReadPlaces): readonly ReturnType<typeof unreachable>[] {
+  return unread.map((place) => unreachable(asData(place)));
+}
+
+function asData({ name, error }: UnreadPlace): Parameters<typeof unreachable>[0] {
+  return { node: name, reason: wordsOf(error), error: codedError(error) };
+}
+
+interface Framed {
+  readonly asked: PlanRequest;
+  readonly places: ReadPlaces<RunningPlace>;
+  readonly facts: Facts;
+  readonly members: readonly MemberReading[];
+}
+
+async function frameOf(session: Session, framed: Framed): Promise<PlanFrame> {
+  const { asked, places, facts, members } = framed;
+  const readings = async (): Promise<readonly MemberReading[]> =>
+    session.cluster === null ? readMembers(framed) : members;
+  const outsideMembers =
+    asked.acceptOutage === true ? [] : await probeOutsideMembers(facts, places.read, readings);
+  // A state directory in an API takes no file of that size.
+  const takesSnapshot =
+    asked.request.noSnapshot !== true && places.read.every(({ place }) => place.keepsRuns !== true);
+  const live = places.read.flatMap((each) => each.live?.facts ?? []);
+  if (session.cluster === null) {
+    const [own] = live;
+    const { root } = theOnlyPlace(session);
+    return { toolVersion, root, ...(own ? { live: { facts: own, takesSnapshot, outsideMembers } } : {}) };
+  }
+  const { acceptOutage = false, skipsUnreachable = false, minReady, batch } = asked;
+  const many = {
+    live,
+    takesSnapshot,
+    members,
+    outsideMembers,
+    acceptOutage,
+    unreachable: places.unread.map(asData),
+    skipsUnreachable,
+    workers: workersOf(session),
+    ...(minReady === undefined ? {} : { minReady }),
+    ...(batch === undefined ? {} : { batch }),
+  };
+  return { toolVersion, root: "/", many };
+}
+
+function workersOf({ cluster }: Session): readonly NodeName[] {
+  return (cluster?.nodes ?? [])
+    .filter(({ roles }) => roles.every((role) => role === "worker"))
+    .map(({ name }) => name);
+}
+
+/** The operator has the answers; every key waits where the node's runs keep it. */
+async function pairingOf(
+  session: Session,
+  directory: string,
+  {
+    facts,
+    places,
+    request,
+    stores,
+  }: Pick<Framed, "places" | "facts"> & { readonly request: RenewRequest; readonly stores: Stores },
+): Promise<Pairing> {
+  const nodes = [...stores.keys()];
+  const answers = await readAnswers({
+    directory,
+    answersNode: session.cluster === null ? (nodes[0] ?? "") : "",
+    nodes,
+    places: pendingStates(session, places.read).map((state) => ({
+      state,
+      read: readersOf(session, stores).pending,
+    })),
+  });
+  return pairAnswers(facts, answers, request);
+}

@@ -1,0 +1,35 @@
+// The use case `collect`: the script that hosts without Node.js run, run here: one place knows what may leave a node.
+import { existsSync } from "node:fs";
+import { hostname } from "node:os";
+import { resolve } from "node:path";
+import { AppError } from "../../core/model/errors.ts";
+import { localHost } from "../../drivers/exec/local-host.ts";
+import { runOn } from "../../drivers/process/commands.ts";
+import type { Host } from "../../drivers/shared/ssh/host.ts";
+import { quote } from "../../drivers/shared/ssh/quote.ts";
+import { collectScript } from "../../core/shell/shell.gen.ts";
+
+export { collectScript };
+
+export interface CollectRequest {
+  /** `--root`; `/` is the live node, whose processes are asked too. */
+  readonly root: string;
+  readonly logLines: number;
+  readonly signal: AbortSignal;
+}
+
+/** The text. Throws `not-a-node`, `command-failed`. */
+export async function collectFacts(request: CollectRequest): Promise<string> {
+  const { root } = request;
+  // The script would find nothing there, and say so of a node.
+  if (!existsSync(root)) throw new AppError("not-a-node", { root, cause: "ENOENT" });
+  return collectOn(localHost({ name: hostname(), shells: 1 }), request);
+}
+
+/** The same of another machine; what its way there throws goes on. */
+export async function collectOn(host: Host, { root, logLines, signal }: CollectRequest): Promise<string> {
+  const settings = `ROOT=${quote(root === "/" ? "" : resolve(root))}\nLOG_LINES=${logLines}\n`;
+  const result = await runOn(host)("sh", ["-c", settings + collectScript], { timeoutMs: 300_000, signal });
+  if (result.code === 0) return result.stdout;
+  throw new AppError("command-failed", { command: "sh perennial-collect", reason: result.stderr.trim() });
+}

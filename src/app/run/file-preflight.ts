@@ -1,0 +1,44 @@
+// Finds what would stop a write before anything is changed: read-only file systems, immutable files, mount points, full disks.
+import { parseAddress } from "../../core/model/address.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { PreflightStore } from "../../engine/ports/store.ts";
+
+/** Throws the error of the first node on which a file of the plan cannot be replaced. */
+export async function preflightFiles(
+  { guards }: Pick<Plan, "guards">,
+  stores: ReadonlyMap<string, PreflightStore>,
+): Promise<void> {
+  const results = await Promise.all(
+    guards
+      .filter(({ use }) => use === "written")
+      .map(async (guard) => {
+        const address = parseAddress(guard.address);
+        const error = await stores.get(address.node)?.preflight(address);
+        return error ? [{ node: address.node, error }] : [];
+      }),
+  );
+  const [first] = mergeByNode(results.flat());
+  if (first !== undefined) throw first;
+}
+
+export interface PreflightFailure {
+  readonly node: string;
+  readonly error: AppError;
+}
+
+/** Returns the first error of each node, extended with all unsafe directories of that node so that one repair is enough. */
+export function mergeByNode(failures: readonly PreflightFailure[]): readonly AppError[] {
+  const firsts = failures.filter((one) => one === failures.find(({ node }) => node === one.node));
+  return firsts.map(({ node, error }) => {
+    if (!isAppError(error, "store-write-failed")) return error;
+    const directories = failures.flatMap((one) =>
+      one.node === node && isAppError(one.error, "store-write-failed")
+        ? (one.error.params.unsafeDirectories ?? [])
+        : [],
+    );
+    const distinct = [...new Map(directories.map((one) => [one.path, one])).values()];
+    const all = error.params.unsafeDirectories && { unsafeDirectories: distinct };
+    return new AppError(error.code, { ...error.params, ...all, isBefore: true }, { cause: error.cause });
+  });
+}

@@ -1,0 +1,14 @@
+// Finds out whether a node has a run that was planned with a given profile file.
+import { basename } from "node:path";
+import { listRuns, showRun } from "../../engine/runs.ts";
+import { mainState, type Session } from "../session/session.ts";
+
+/** Compares file names only: the operator may have changed directory since the run. */
+export async function hasRunOfProfile(session: Session, path: string): Promise<boolean> {
+  const state = mainState(session);
+  for (const { run, view } of await listRuns(state)) {
+    const file = view === null ? undefined : (await showRun(state, run)).plan.profile.file;
+    if (file !== undefined && basename(file) === basename(path)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,176 @@
+// The use cases about runs that exist: resume, rollback, close, list, show, prune.
+import { join } from "node:path";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { Outlook } from "../../core/model/outlook.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import type { RunId, RunSummary } from "../../core/model/run.ts";
+import type { RunRecord } from "../../core/model/run-record.ts";
+import { systemClock } from "../../drivers/shared/world.ts";
+import { closeRun } from "../../engine/close-run.ts";
+import { lockFolder } from "../../engine/lock.ts";
+import { outlookOf } from "../../engine/outlook.ts";
+import { resumeRun } from "../../engine/resume-run.ts";
+import { rollbackRun } from "../../engine/rollback-run.ts";
+import type { RunOptions } from "../../engine/run-context.ts";
+import type { RunResult } from "../../engine/run-result.ts";
+import { lastUndoable, listRuns, prunable, pruneRuns, showRun, unfinishedRun } from "../../engine/runs.ts";
+import { endStaleCopies } from "../../engine/runs-elsewhere.ts";
+import { overruledDoubts, refuseOther } from "./apply.ts";
+import { findRuns, openAmong, runPlaces, whereKnown } from "./run-copies.ts";
+import { summaryOf } from "./run-summary.ts";
+import { mainState, placeOfNode, type Session } from "../session/session.ts";
+import { nodesOf, portsOf, statePorts, withFilesOf, withPlan, withStores } from "../session/session-ports.ts";
+import { refuseStrandedRun } from "./stranded-run.ts";
+import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+
+export interface Resumed {
+  readonly result: RunResult;
+  /** What the run was begun with: it says what to restart, and what was left out. */
+  readonly plan: Plan;
+}
+
+/** Goes on with `run`, or with the unfinished one; begun elsewhere, it is taken over from the copies on the nodes. null when there is none. */
+export async function resume(
+  session: Session,
+  run: string | null,
+  options: RunOptions,
+): Promise<Resumed | null> {
+  const id = run === null ? await unfinishedId(session) : await idOf(session, run);
+  if (id === null) {
+    await bringCopiesUpToDate(session);
+    return null;
+  }
+  const { plan, view } = await showRunOf(session, id);
+  refuseOther(session, plan);
+  await refuseStrandedRun(session, { run: id, plan, view });
+  // Taking back needs no clock.
+  const overruled = view.state === "rolling-back" ? [] : await overruledDoubts(session, plan, options);
+  try {
+    const result = await withPlan(session, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
+    return { result, plan };
+  } catch (error) {
+    // A colleague has ended it meanwhile, and this machine has just learned of it.
+    if (run === null && isAppError(error, "run-not-open")) return null;
+    throw error;
+  }
+}
+
+async function unfinishedId(session: Session): Promise<RunId | null> {
+  const found = openAmong(await findRuns(runPlaces(session)));
+  return found?.run ?? (await unfinishedRun(mainState(session)))?.run ?? null;
+}
+
+/** `last` is the newest one, wherever it was begun. @throws AppError `run-unknown` */
+async function idOf(session: Session, run: RunId): Promise<RunId> {
+  if (run !== "last") return run;
+  const [newest] = await findRuns(runPlaces(session));
+  if (!newest) throw new AppError("run-unknown", { run });
+  return newest.run;
+}
+
+/** A node that was away when a run ended still has it open, and would refuse runs of its own. */
+async function bringCopiesUpToDate(session: Session): Promise<void> {
+  if (session.cluster === null || (await listRuns(mainState(session))).length === 0) return;
+  await endStaleCopies(statePorts(session));
+}
+
+/** From here or from whichever node has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
+function showRunOf(session: Session, run: RunId): ReturnType<typeof showRun> {
+  return whereKnown(runPlaces(session), run, (state) => showRun(state, run));
+}
+
+/** The id behind the `last` of a rollback, the newest run that may have changed something, wherever it was begun; or the id itself. @throws AppError `run-unknown` */
+export async function undoableRun(session: Session, run: string): Promise<RunId> {
+  if (run !== "last") return run;
+  const newest = (await findRuns(runPlaces(session))).find(({ view }) => view.state !== "abandoned");
+  // Of the operator's own runs only the newest was looked at.
+  return newest?.run ?? lastUndoable(mainState(session));
+}
+
+/** What {@link rollback} would bring back; changes nothing. @throws AppError `run-unknown`, `store-mismatch` for a damaged before-image */
+export async function rollbackOutlook(session: Session, run: RunId): Promise<Outlook> {
+  const { plan, view } = await showRunOf(session, run);
+  refuseOther(session, plan);
+  return withFilesOf(session, plan, (ports) => outlookOf({ ports, plan, run }, view));
+}
+
+/** @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
+export async function rollback(
+  session: Session,
+  run: string,
+  options: RunOptions & { readonly acceptExpired: boolean },
+): Promise<RunResult> {
+  const id = await undoableRun(session, run);
+  const { plan } = await showRunOf(session, id);
+  refuseOther(session, plan);
+  return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
+}
+
+/** Does without nodes that give no answer or have left the cluster file, and names them. @throws AppError `run-not-open`, `locked` */
+export async function close(session: Session, run: RunId, options: RunOptions): Promise<readonly string[]> {
+  const { plan } = await showRunOf(session, run);
+  const names = [...new Set(nodesOf(plan))].toSorted();
+  const asked = await inParallel(names, nodesAtOnce, async (name) => {
+    try {
+      const place = placeOfNode(session, name);
+      await place.state("").list(lockFolder);
+      return [{ name, place }];
+    } catch (error) {
+      if (isAppError(error) && session.cluster !== null) return [];
+      throw error;
+    }
+  });
+  const nodes = asked.flat();
+  const swept = await withStores(nodes, (stores) =>
+    closeRun(portsOf(session, { nodes, stores, live: null }), run, {
+      ...options,
+      nodes: nodes.map(({ name }) => name),
+    }),
+  );
+  return names.filter((name) => !swept.includes(name));
+}
+
+/** In the operator's state directory, newest first. A damaged journal is an error: it may hide the run that waits for a decision. */
+export async function runs(session: Session): Promise<readonly RunSummary[]> {
+  const state = mainState(session);
+  const listings = await listRuns(state);
+  return Promise.all(
+    listings.map(async ({ run, error }) => {
+      if (error) throw error;
+      return summaryOf(await showRun(state, run));
+    }),
+  );
+}
+
+/** A run that was begun on another machine as its copies on the nodes show it. */
+export async function show(session: Session, run: string): Promise<RunSummary> {
+  return summaryOf(await showRunOf(session, await idOf(session, run)));
+}
+
+/** Everything the run left behind; `last` is the newest one. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid` */
+export async function record(session: Session, run: string): Promise<RunRecord> {
+  const details = await showRunOf(session, await idOf(session, run));
+  const summary = summaryOf(details);
+  const { plan, entries } = details;
+  return { summary, plan, entries, folder: join(session.stateDirectory, "runs", summary.run) };
+}
+
+export interface PruneChoice {
+  /** The newest so many runs stay. */
+  readonly keep: number;
+  readonly olderThanMs: number;
+  /** What was agreed to; default all. */
+  readonly only?: ReadonlySet<string>;
+}
+
+export type PrunableRun = Pick<RunSummary, "run" | "startedAt" | "state" | "actor">;
+
+/** What {@link prune} would forget now. */
+export function prunableRuns(session: Session, options: PruneChoice): Promise<readonly PrunableRun[]> {
+  return prunable(mainState(session), options, systemClock.now());
+}
+
+/** Every node loses its part of a run, before-images and copies, or none: the locks of all are taken first. */
+export function prune(session: Session, options: PruneChoice): Promise<readonly string[]> {
+  return pruneRuns(statePorts(session), options);
+}

@@ -1,0 +1,72 @@
+// Whether the disk of the state directory has room for a run: asked before anything is written, since a journal that cannot
+// be continued stops a run half-way.
+import { parseAddress } from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { lockNeed, stateNeedOf, type StateNeed } from "../../core/plan/state-need.ts";
+import { diskSpaceAt, type DiskSpace } from "../../drivers/shared/files/disk-space.ts";
+import { nodesOfSteps, snapshotSteps } from "../../core/plan/steps.ts";
+import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
+import type { Store } from "../../engine/ports/store.ts";
+import type { Session } from "../session/session.ts";
+
+/**
+ * Of a cluster's run the operator keeps plan and journal, each node its own before-images. Cannot promise: others may fill the disk later, and
+ * then the run stops and can be taken back.
+ * @throws AppError `state-full`
+ */
+export async function preflightState(
+  session: Session,
+  plan: Plan,
+  { store, live }: Pick<EnginePorts, "store" | "live">,
+): Promise<void> {
+  const { cluster, places, stateDirectory: path } = session;
+  const space = diskSpaceAt(path);
+  const sizes = cluster === null ? await sizesOf(plan, store) : new Map<string, number>();
+  refuseFull(space, stateNeedOf(plan, sizes, space.blockBytes, await savedBytes(plan, live)), {
+    path,
+    keeps: "run",
+  });
+  for (const place of places.filter(({ isHere }) => isHere)) {
+    const lock = place.state("").path;
+    const lockSpace = diskSpaceAt(lock);
+    if (lockSpace.device !== space.device) refuseFull(lockSpace, lockNeed, { path: lock, keeps: "lock" });
+  }
+}
+
+/** A member that runs gives a snapshot, which is as large as its database; of one that is stopped all files are copied, where they lie. */
+async function savedBytes(plan: Plan, live: EnginePorts["live"]): Promise<number> {
+  const [step] = snapshotSteps(plan);
+  const directory = step?.dataDirectory ?? null;
+  const node = step && nodesOfSteps(plan).get(step.id);
+  if (live === undefined || node === undefined || directory === null) return 0;
+  const { etcd, processes } = live(node);
+  const size = await etcd.size?.(directory);
+  if (size === undefined) return 0;
+  const { instances } = await processes.look("etcd");
+  const isRunning = instances.some(({ state }) => state === "running");
+  return isRunning || plan.nodes !== undefined ? size.database : size.all;
+}
+
+/** Bytes of the objects that the plan writes, by formatAddress; absent ones have none. */
+export async function sizesOf(plan: Plan, store: Store): Promise<ReadonlyMap<string, number>> {
+  const sizes = new Map<string, number>();
+  for (const { address } of plan.guards.filter(({ use }) => use === "written")) {
+    const observation = await store.read(parseAddress(address));
+    if (observation.state === "absent") continue;
+    sizes.set(address, observation.bytes.length);
+    observation.bytes.fill(0);
+  }
+  return sizes;
+}
+
+function refuseFull(
+  { path: on, freeBytes, freeFiles }: DiskSpace,
+  need: StateNeed,
+  about: { readonly path: string; readonly keeps: "run" | "lock" },
+): void {
+  if (freeBytes !== null && freeBytes < need.bytes)
+    throw new AppError("state-full", { ...about, on, lacks: "bytes", needed: need.bytes, free: freeBytes });
+  if (freeFiles !== null && freeFiles < need.files)
+    throw new AppError("state-full", { ...about, on, lacks: "inodes", needed: need.files, free: freeFiles });
+}

@@ -1,0 +1,47 @@
+// Reads a node's client certificates, for health checks of servers that reject anonymous requests.
+import type { Address } from "../../core/model/address.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { Holder } from "../../core/model/inventory.ts";
+import type { LiveInventory } from "../../core/model/live.ts";
+import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
+import type { ClientPair, ClientPairs } from "../../drivers/health/probes.ts";
+import type { Store } from "../../engine/ports/store.ts";
+
+/** Each pair is read only when it is needed, and every time: a renewal replaces the files between two health checks. */
+export function readApiClients(
+  { node, apiClients = [] }: LiveInventory,
+  openStore: (node: string) => Store & { close(): void },
+): ClientPairs {
+  return async function* () {
+    const store = openStore(node);
+    try {
+      for (const holder of apiClients) {
+        const pair = await readPair(store, holder);
+        if (pair !== null) yield pair;
+      }
+    } finally {
+      store.close();
+    }
+  };
+}
+
+/** Returns null for a missing or malformed pair. `check` reports those, and the next pair may work. */
+async function readPair(store: Store, holder: Holder): Promise<ClientPair | null> {
+  const read = async (address: Address | null): Promise<Uint8Array | null> => {
+    const found = address && (await store.read(address));
+    return found?.state === "present" ? found.bytes : null;
+  };
+  try {
+    if (holder.form === "pem") {
+      const [certificatePem, keyPem] = await Promise.all([read(holder.certificate), read(holder.key)]);
+      return certificatePem && keyPem && { certificatePem, keyPem };
+    }
+    const bytes = await read(holder.file);
+    const user = bytes && parseKubeconfig(bytes).users.find(({ name }) => name === holder.user);
+    if (user?.certificate?.form !== "embedded" || user.key?.form !== "embedded") return null;
+    return { certificatePem: user.certificate.pem, keyPem: user.key.pem };
+  } catch (error) {
+    if (isAppError(error)) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,178 @@
+// A control plane that a cluster runs in pods, as a place: its files are keys of Secrets, its processes workloads, and its runs are kept beside them.
+import { hostname } from "node:os";
+import { AppError } from "../../core/model/errors.ts";
+import { objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
+import { openApiServer } from "../../drivers/health/api-server.ts";
+import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
+import { openProbes } from "../../drivers/health/probes.ts";
+import { openWorkloads } from "../../drivers/process/workloads.ts";
+import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
+import { dialPods } from "../../drivers/shared/kubernetes/dial-pods.ts";
+import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
+import { openKubeStateDirectory, stateSecrets } from "../../drivers/shared/kubernetes/state-directory.ts";
+import { podLogs } from "../../drivers/shared/kubernetes/pod-logs.ts";
+import { systemProcesses } from "../../drivers/shared/processes.ts";
+import { systemClock } from "../../drivers/shared/world.ts";
+import { openClusterStore } from "../../drivers/store/cluster.ts";
+import type { Processes } from "../../engine/ports/state.ts";
+import { systemTimer } from "./live.ts";
+import type { Place, PlaceOptions } from "./place.ts";
+import { openPlace, type Session, type SessionOptions } from "./session.ts";
+
+/** ms, for what is restarted whatever it answers. */
+const hurriedMs = 1500;
+
+export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
+  readonly client: KubeClient;
+  readonly namespace: string;
+  /** What it is called there: its own Secrets are called after it. */
+  readonly name: string;
+}
+
+/** What the tool's own objects for a control plane are called, or begin with. */
+export function ownNameOf(name: string): string {
+  return `perennial-${name}`;
+}
+
+function stagedIn(name: string): string {
+  return `${ownNameOf(name)}-staged`;
+}
+
+/** Secrets that runs over a control plane are kept in. */
+export function ownSecretsOf(name: string): readonly string[] {
+  return [...stateSecrets(ownNameOf(name)), stagedIn(name)];
+}
+
+export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions): Place {
+  const dial = dialPods(client, namespace);
+  const staging = { namespace, kind: "secrets", name: stagedIn(name) } as const;
+  return {
+    root: "/",
+    node: null,
+    nodeName: name,
+    cluster: client.context ?? client.server,
+    isFar: true,
+    isDialled: live !== null,
+    dial,
+    openStore: (node) => openClusterStore({ client, node, staging }),
+    state: (folder) => openKubeStateDirectory({ client, namespace, name: ownNameOf(name), folder }),
+    keepsRuns: true,
+    processes: processesOf(client, namespace),
+    live: async ({ processes }) => {
+      if (live === null) return null;
+      const consumers = processes.map(({ consumer, manifest }) => ({
+        name: consumer,
+        manifest: manifest ?? "",
+      }));
+      return {
+        processes: openWorkloads({ client, consumers, timer: systemTimer, now: () => systemClock.now() }),
+        probes: openProbes({ dial }),
+        hurriedProbes: openProbes({ dial, deadlineMs: hurriedMs }),
+        etcd: openEtcdMember("/", { dial }),
+        api: openApiServer(dial),
+        timer: systemTimer,
+      };
+    },
+    logs: (manifests) => podLogs(client, manifests),
+    clock: async () => null,
+    close: async () => client.close(),
+  };
+}
+
+/** A run in a pod is known by the pod's name: where the pod is gone, its process is. */
+function processesOf(client: KubeClient, namespace: string): Processes {
+  const system = systemProcesses();
+  const isInPod = client.context === null;
+  return {
+    self: () => (isInPod ? { ...system.self(), host: `pod/${hostname()}` } : system.self()),
+    isAlive: async (actor) => {
+      const [, pod] = /^pod\/(.+)$/.exec(actor.host) ?? [];
+      if (pod === undefined) return system.isAlive(actor);
+      // Of this very pod an earlier container.
+      if (isInPod && pod === hostname()) return system.isAlive({ ...actor, host: hostname() });
+      const found = await client.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
+      const phase = textOf(objectOf(found?.["status"])["phase"]);
+      return found === null || phase === "Succeeded" || phase === "Failed" ? "dead" : "alive";
+    },
+  };
+}
+
+export interface ApiOptions extends SessionOptions, Pick<KubeClientOptions, "kubeconfig" | "context"> {}
+
+/** The control plane that the profile's parameters name; the caller closes it. @throws AppError as {@link choosePlace} does, and the client */
+export async function openApi(profile: Profile, options: ApiOptions): Promise<Session> {
+  return (await reachApi(profile, options)).session;
+}
+
+export interface ReachedApi {
+  /** Closes the client with it. */
+  readonly session: Session;
+  readonly client: KubeClient;
+  readonly chosen: Chosen;
+}
+
+/** The same, with the way there for what concerns the cluster itself. */
+export async function reachApi(profile: Profile, options: ApiOptions): Promise<ReachedApi> {
+  const { environment, kubeconfig, context, choice, live } = options;
+  const client = await openKubeClient({ environment, kubeconfig, context });
+  try {
+    const chosen = await choosePlace(client, profile, choice);
+    const { params, ...named } = chosen;
+    const place = openApiPlace({ client, live, ...named });
+    return { client, chosen, session: openPlace(place, { ...options, choice: { ...choice, params } }) };
+  } catch (error) {
+    client.close();
+    throw error;
+  }
+}
+
+export interface Chosen {
+  readonly namespace: string;
+  readonly name: string;
+  /** With the name among them. */
+  readonly params: Readonly<Record<string, string>>;
+}
+
+/**
+ * Which control plane is meant: the one that a parameter names, or the only one there.
+ * @throws AppError `place-unknown` with those that are there; none of them may mean another cluster
+ */
+async function choosePlace(
+  client: KubeClient,
+  profile: Profile,
+  { id, params: given }: SessionOptions["choice"],
+): Promise<Chosen> {
+  const { place } = profile;
+  if (place === undefined) throw new TypeError(`${profile.id} is no profile of an API`);
+  const paramsWith = (name: string): Record<string, string> =>
+    resolveParams(profile, { ...given, [place.name]: name });
+  const asked = given[place.name] ?? null;
+  const namespace = substitute(place.namespace, paramsWith("*"), profile.id);
+  const [, , kind = "", object = "", key] = substitute(place.found, paramsWith("*"), profile.id).split("/");
+  const [before = "", after = ""] = object.split("*");
+  const path = `/api/v1/namespaces/${namespace}/${kind}`;
+  const isThere = async (name: string): Promise<boolean> =>
+    (await client.get(`${path}/${before}${name}${after}`)) !== null;
+  if (asked !== null && (await isThere(asked))) return { namespace, name: asked, params: given };
+  const { items } = await client.list(path);
+  const known = items.flatMap((item) => {
+    const name = textOf(objectOf(item["metadata"])["name"]);
+    const own = name.slice(before.length, name.length - after.length);
+    const hasKey = key === undefined || key in objectOf(item["data"]);
+    return hasKey && own !== "" && name === `${before}${own}${after}` ? [own] : [];
+  });
+  const [only] = known;
+  if (asked === null && only !== undefined && known.length === 1)
+    return { namespace, name: only, params: { ...given, [place.name]: only } };
+  throw new AppError("place-unknown", {
+    profile: id ?? profile.id,
+    title: profile.title,
+    param: place.name,
+    name: asked,
+    namespace,
+    server: client.server,
+    context: client.context,
+    known,
+  });
+}

@@ -1,0 +1,174 @@
+// Cluster files on this machine: one, or every *.yaml of a folder.
+import { readFile, readdir, stat } from "node:fs/promises";
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+import { isProfilePath } from "../../core/profile/is-profile-path.ts";
+import { apiProfileIds, isReadOnly, loadProfile, renewableIds } from "./profile-registry.ts";
+import type { Cluster, Reach } from "../../core/model/cluster.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { textOf } from "../../core/policy/text-form.ts";
+import { parseClusterFile } from "../../core/profile/cluster-file.ts";
+
+export { readSecretFile } from "../../drivers/shared/files/secret-file.ts";
+
+/** As in the YAML reader: what is longer is no file of ours. */
+const limitBytes = 1024 * 1024;
+
+export interface ClusterFiles {
+  /** As the operator wrote them: the file itself, or the folder's files by name. */
+  readonly paths: readonly string[];
+  readonly isFolder: boolean;
+}
+
+/** Throws `input-unreadable`, also for a folder without a *.yaml in it. */
+export async function findClusterFiles(path: string): Promise<ClusterFiles> {
+  const isFolder = await orUnreadable(path, async () => (await stat(path)).isDirectory());
+  if (!isFolder) return { paths: [path], isFolder };
+  const listed = await listClusterFiles(path);
+  const areProfiles = await Promise.all(listed.map(isProfileFile));
+  const paths = listed.filter((_, index) => areProfiles[index] !== true);
+  if (paths.length === 0)
+    throw new AppError("input-unreadable", { path, reason: "there is no *.yaml in this folder" });
+  return { paths, isFolder };
+}
+
+/** Those of a folder by name; none is an answer. */
+export async function listClusterFiles(path: string): Promise<readonly string[]> {
+  const names = await orUnreadable(path, () => readdir(path));
+  const meant = await Promise.all(names.map((name) => isClusterFile(join(path, name), name)));
+  return names
+    .filter((_, index) => meant[index] === true)
+    .sort()
+    .map((name) => join(path, name));
+}
+
+/** Every `*.yaml`; under the names that other editors and systems give it only what says that it is one. */
+async function isClusterFile(path: string, name: string): Promise<boolean> {
+  // What macOS puts beside files on foreign disks.
+  if (name.startsWith("._")) return false;
+  if (name.endsWith(".yaml")) return true;
+  if (!/\.ya?ml(?:\.txt)?$/i.test(name)) return false;
+  const text = await orUnreadable(path, async () => {
+    const found = await stat(path);
+    return found.isFile() && found.size <= limitBytes ? textOf(await readFile(path)) : null;
+  });
+  return text !== null && /^apiVersion:\s*["']?perennial\//m.test(text);
+}
+
+/** A profile file may be stored next to the cluster files that name it. A file that cannot be read is reported later, as a cluster file. */
+export async function isProfileFile(path: string): Promise<boolean> {
+  const text = await readOwnFile(path).then(textOf, () => null);
+  return text !== null && /^id:/m.test(text) && !/^(?:apiVersion|kind|nodes):/m.test(text);
+}
+
+/**
+ * Reads no profile file. `isInApi` says which kind of profile that file has; without it, the presence of `nodes` decides.
+ * @throws AppError `cluster-invalid`
+ */
+export function parseCluster(text: string, path: string, isInApi?: boolean): Cluster {
+  return parseClusterFile(text, path, {
+    ids: renewableIds(),
+    isInApi: (name) => (isProfilePath(name) ? isInApi : apiProfileIds().includes(name)),
+  });
+}
+
+/** Returns undefined if the file cannot be loaded. That is reported when a session needs it; a rollback does not. */
+async function isApiProfileFile(path: string): Promise<boolean | undefined> {
+  try {
+    const found = await loadProfile(path);
+    return !isReadOnly(found) && found.profile.place !== undefined;
+  } catch (error) {
+    if (isAppError(error)) return undefined;
+    throw error;
+  }
+}
+
+/** @throws AppError `input-unreadable`, `cluster-invalid` */
+export async function readClusterFile(path: string): Promise<Cluster> {
+  const text = savedText(await readOwnFile(path), path);
+  const first = parseCluster(text, resolve(path));
+  const file = first.profile !== null && isProfilePath(first.profile) ? atHome(first.profile) : null;
+  const cluster =
+    file === null
+      ? first
+      : { ...parseCluster(text, resolve(path), await isApiProfileFile(file)), profile: file };
+  const { api, nodes } = cluster;
+  return {
+    ...cluster,
+    nodes: nodes.map((node) => ({ ...node, reach: fromHome(node.reach) })),
+    ...(api?.kubeconfig ? { api: { ...api, kubeconfig: atHome(api.kubeconfig) } } : {}),
+  };
+}
+
+/** The options that a file without nodes stands for, each by the name of its flag. */
+export function optionsOf({ profile, params, api }: Cluster) {
+  return {
+    ...(profile === null ? {} : { profile }),
+    set: Object.entries(params).map(([name, value]) => `${name}=${value}`),
+    ...(api?.kubeconfig ? { kubeconfig: api.kubeconfig } : {}),
+    ...(api?.context ? { context: api.context } : {}),
+  };
+}
+
+/** What to type to act on the cluster of this file: the file, or what it stands for where it has no nodes. */
+export function argumentsOf(cluster: Cluster, path: string): readonly string[] {
+  if (cluster.api === undefined || cluster.profile === null) return ["-f", path];
+  return Object.entries(optionsOf(cluster)).flatMap(([name, values]) =>
+    [values].flat().flatMap((value) => [`--${name}`, value]),
+  );
+}
+
+/**
+ * A file that an operator wrote for us.
+ * @throws AppError `input-unreadable`
+ */
+export function readOwnFile(path: string): Promise<Buffer> {
+  return orUnreadable(path, async () => {
+    const { size } = await stat(path);
+    if (size > limitBytes)
+      throw new AppError("input-unreadable", {
+        path,
+        reason: makeReason("larger than {} bytes", limitBytes),
+      });
+    return readFile(path);
+  });
+}
+
+/** In whatever encoding it was saved. */
+function savedText(bytes: Uint8Array, path: string): string {
+  const text = textOf(bytes);
+  if (text !== null) return text;
+  const fault = { line: 1, at: "", fault: "not-yaml", value: "", detail: "not-utf-8" } as const;
+  throw new AppError("cluster-invalid", { path, faults: [fault] });
+}
+
+function fromHome(reach: Reach): Reach {
+  switch (reach.kind) {
+    case "local":
+      return reach;
+    case "root":
+      return { ...reach, root: atHome(reach.root) };
+    case "ssh":
+      return {
+        ...reach,
+        identityFile: reach.identityFile === null ? null : atHome(reach.identityFile),
+        sshConfig: reach.sshConfig === null ? null : atHome(reach.sshConfig),
+        ...(reach.sudoPasswordFile === undefined ? {} : { sudoPasswordFile: atHome(reach.sudoPasswordFile) }),
+      };
+  }
+}
+
+function atHome(path: string): string {
+  return path === "~" || path.startsWith("~/") ? join(homedir(), path.slice(1)) : path;
+}
+
+async function orUnreadable<T>(path: string, action: () => Promise<T>): Promise<T> {
+  try {
+    return await action();
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (isAppError(error) || code === undefined) throw error;
+    throw new AppError("input-unreadable", { path, reason: code }, { cause: error });
+  }
+}

@@ -1,0 +1,97 @@
+// Turns the login in a node's properties file into a connection request: the servers, the credentials and the CA.
+import { readFile } from "node:fs/promises";
+import { posix } from "node:path";
+import { fileAddress } from "../../core/model/address.ts";
+import { type DatabaseLogin, socketIn } from "../../core/model/database-access.ts";
+import { withVerification } from "../../core/model/jdbc-url.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { encodePem, parsePem } from "../../core/pki/pem.ts";
+import type { DatabaseRequest, DatabaseServer } from "../../drivers/shared/sql/connect.ts";
+import { SqlError } from "../../drivers/shared/sql/database.ts";
+import { errnoOf } from "../../drivers/shared/files/directory-handles.ts";
+import type { Store } from "../../engine/ports/store.ts";
+
+export interface LoginSource {
+  readonly files: Store;
+  readonly node: string;
+  /** Path of the properties file on the node. */
+  readonly path: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+}
+
+export async function buildDatabaseRequest(
+  login: DatabaseLogin,
+  source: LoginSource,
+): Promise<Omit<DatabaseRequest, "dial" | "database">> {
+  const { environment } = source;
+  const caFile = environment["PERENNIAL_DATABASE_CA"] ?? "";
+  return {
+    product: login.product,
+    servers: await listServers(login, source),
+    user: environment["PERENNIAL_DATABASE_USER"] ?? login.user,
+    password: environment["PERENNIAL_DATABASE_PASSWORD"] ?? login.password,
+    tlsMode: caFile === "" ? login.tlsMode : withVerification(login.tlsMode),
+    readCa: () => (caFile === "" ? readCaOfUrl(login, source) : readLocalCa(caFile)),
+  };
+}
+
+const loopback = new Set(["localhost", "127.0.0.1", "::1"]);
+
+/** The `my.cnf` next to the properties file describes one server: the first one on the node itself. */
+async function listServers(login: DatabaseLogin, source: LoginSource): Promise<readonly DatabaseServer[]> {
+  const local = login.product === "mysql" ? login.hosts.find(({ host }) => loopback.has(host)) : undefined;
+  const options = local && (await readOnNode(source, "my.cnf"));
+  const socket = options ? socketIn(options) : null;
+  return login.hosts.map((each) => {
+    const { host, port } = each;
+    return {
+      host,
+      target:
+        each === local && socket !== null
+          ? { kind: "unix", path: socket }
+          : { kind: "tcp", host: host === "localhost" ? "127.0.0.1" : host, port },
+      // The key cannot be substituted on the node's loopback interface.
+      allowsPublicKeyRetrieval: login.allowsPublicKeyRetrieval || loopback.has(host),
+    };
+  });
+}
+
+async function readOnNode({ files, node, path }: LoginSource, name: string): Promise<Uint8Array | null> {
+  const found = await files.read(fileAddress(node, posix.resolve(posix.dirname(path), name)));
+  return found.state === "present" ? found.bytes : null;
+}
+
+/** Without the host name, the public CAs would prove nothing: anybody can get a certificate from them. */
+async function readCaOfUrl({ ca, tlsMode }: DatabaseLogin, source: LoginSource): Promise<string | null> {
+  if (ca === null && tlsMode === "verify-full") return null;
+  if (ca === null || ca.form === "trust-store")
+    throw new SqlError(
+      "refused",
+      "",
+      "the JDBC URL requires a verified server but names no CA file in PEM format; set PERENNIAL_DATABASE_CA",
+    );
+  if (ca.form === "inline") return ca.pem;
+  const bytes = await readOnNode(source, ca.path);
+  if (bytes === null) throw unreadableCa(ca.path, "ENOENT");
+  return toPem(bytes);
+}
+
+async function readLocalCa(path: string): Promise<string> {
+  const bytes = await readFile(path).catch((error: unknown) => {
+    throw unreadableCa(path, errnoOf(error) ?? "EIO");
+  });
+  return toPem(bytes);
+}
+
+function unreadableCa(path: string, code: string): SqlError {
+  return new SqlError(
+    "refused",
+    code,
+    makeReason("failed to read the database's CA file {}: {}", path, code),
+  );
+}
+
+/** Java also accepts DER. The result is never empty, which TLS libraries would take for "use the public CAs". */
+function toPem(bytes: Uint8Array): string {
+  return Buffer.from(parsePem(bytes).blocks.length > 0 ? bytes : encodePem("CERTIFICATE", bytes)).toString();
+}

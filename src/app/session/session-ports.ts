@@ -1,0 +1,193 @@
+// The composition root of a run: the engine's ports over the places of a session, with the real world behind them.
+import { profileOfPlan } from "./profile-registry.ts";
+import { parseAddress, type NodeName } from "../../core/model/address.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { LiveInventory } from "../../core/model/live.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { partOf } from "../../core/model/state-places.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import { withPlanned } from "../../core/plan/planned-processes.ts";
+import { commandsInPlan, hasLiveSteps } from "../../core/plan/steps.ts";
+import { systemProcesses } from "../../drivers/shared/processes.ts";
+import {
+  failpointsFromEnvironment,
+  systemClock,
+  systemRandomness,
+  threadPoolKeyGenerator,
+} from "../../drivers/shared/world.ts";
+import type { EtcdPorts } from "../../engine/etcd-target.ts";
+import { membersOf } from "../../engine/members.ts";
+import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
+import type { Live } from "../../engine/ports/live.ts";
+import { archivesOfPlan } from "../run/archive-of-plan.ts";
+import { type ProfileChoice, gatherLiveInventory } from "../read/gather.ts";
+import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { stateOfNodes, storeOfNodes } from "./node-ports.ts";
+import type { Place, PlaceStore } from "./place.ts";
+import { type Readers, readersHere, readersOfNodes, routedStore } from "./routed-store.ts";
+import { runCopies } from "../run/run-copies.ts";
+import { mainState, placeOfNode, type Session, theOnlyPlace } from "./session.ts";
+import { toolVersion } from "../version.ts";
+
+/** A place under its node's name. */
+export interface NamedPlace {
+  readonly place: Place;
+  readonly name: NodeName;
+}
+
+export type Stores = ReadonlyMap<NodeName, PlaceStore>;
+
+/** The files of some nodes, open for `action`. */
+export async function withStores<T>(
+  nodes: readonly NamedPlace[],
+  action: (stores: Stores) => Promise<T>,
+): Promise<T> {
+  const stores = new Map(nodes.map(({ place, name }) => [name, place.openStore(name)]));
+  try {
+    return await action(stores);
+  } finally {
+    for (const store of stores.values()) store.close();
+  }
+}
+
+/** Every node that the plan speaks of, open for the engine; those that have nothing but a member of etcd to be asked are neither locked nor written to. */
+export async function withPlan<T>(
+  session: Session,
+  plan: Plan,
+  action: (ports: EnginePorts, stores: Stores) => Promise<T>,
+): Promise<T> {
+  const own = nodesOf(plan);
+  const all = placesOf(session, [...own, ...membersOf({ plan }).map(({ node }) => node)]);
+  const live = hasLiveSteps(plan) ? await livePorts(all, plan, session.choice) : null;
+  const nodes = placesOf(session, own);
+  // A member is asked with a certificate that its own node's authority signs, whether the plan has steps there or not.
+  return withStores(all, async (stores) => {
+    const ports = portsOf(session, { nodes, stores, live });
+    const archives = await archivesOfPlan(plan, ports.failpoints);
+    return action({ ...ports, ...archives }, stores);
+  });
+}
+
+/** The same for who only looks: nothing is dialled, and nothing that runs is asked. */
+export async function withFilesOf<T>(
+  session: Session,
+  plan: Plan,
+  action: (ports: EnginePorts) => Promise<T>,
+): Promise<T> {
+  const nodes = placesOf(session, nodesOf(plan));
+  return withStores(nodes, (stores) => action(portsOf(session, { nodes, stores, live: null })));
+}
+
+/** Nodes that the plan reads or writes files of, or has steps for; answers are the operator's. */
+export function nodesOf(plan: Plan): readonly NodeName[] {
+  return [
+    ...plan.guards
+      .map(({ address }) => parseAddress(address))
+      .flatMap(({ store, node }) => (store === "answer" ? [] : [node])),
+    ...plan.phases.flatMap(({ nodes }) => nodes.map(({ node }) => node)),
+  ];
+}
+
+/** @throws AppError `plan-invalid` */
+export function placesOf(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
+  return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(session, name) }));
+}
+
+interface Opened {
+  readonly nodes: readonly NamedPlace[];
+  readonly stores: Stores;
+  readonly live: ReadonlyMap<NodeName, Live> | null;
+}
+
+/** What needs no file of any node: journals, locks, copies; of all nodes where none are named. */
+export function statePorts(
+  session: Session,
+  names: readonly NodeName[] = session.places.map(({ nodeName = "" }) => nodeName),
+): EnginePorts {
+  return portsOf(session, { nodes: placesOf(session, names), stores: new Map(), live: null });
+}
+
+export function portsOf(session: Session, { nodes, stores, live }: Opened): EnginePorts {
+  return {
+    ...worldPorts(),
+    store: routedStore(storeOfNodes(stores), readersOf(session, stores)),
+    ...(session.cluster === null ? alone(session) : together(session, session.cluster.name, nodes)),
+    failpoints: failpointsFromEnvironment(session.environment),
+    audience: { tell: () => {} },
+    profileOf: (plan) => profileOfPlan(plan)?.profile ?? null,
+    toolVersion,
+    ...(live === null ? {} : { live: (node: NodeName) => liveOn(live, node) }),
+  };
+}
+
+export function worldPorts(): Omit<EtcdPorts, "store"> {
+  return { clock: systemClock, randomness: systemRandomness, keys: threadPoolKeyGenerator() };
+}
+
+/** Pending keys wait on the node that will use them: with a lone node's runs, else in each node's own state directory. */
+export function readersOf({ cluster, stateDirectory }: Session, stores: Stores): Readers {
+  return cluster === null ? readersHere(stateDirectory) : readersOfNodes(stores);
+}
+
+type RunPorts = Pick<EnginePorts, "state" | "locks" | "copies" | "processes">;
+
+/** The lock is the node's own, wherever its runs are kept. */
+function alone(session: Session): RunPorts {
+  return {
+    processes: theOnlyPlace(session).processes ?? systemProcesses(),
+    state: mainState(session),
+    locks: session.places.map((place) => ({ node: null, state: place.state("") })),
+  };
+}
+
+/** The operator has plans and journals; each node its before-images, its pending keys, a lock, and copies for a colleague. */
+function together(session: Session, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
+  const main = mainState(session);
+  const part = partOf(cluster);
+  const runs = new Map(nodes.map(({ place, name }) => [name, place.state(part)]));
+  const own = new Map(nodes.map(({ place, name }) => [name, place.state("")]));
+  // The same path on another machine is another folder.
+  const isHere = (name: NodeName): boolean => placeOfNode(session, name).isFar !== true;
+  // Who works on one of the nodes has his own part there: it is no copy.
+  const copied = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
+  return {
+    processes: systemProcesses(),
+    state: stateOfNodes(main, { runs, own }),
+    locks: [
+      { node: null, state: main },
+      ...[...own].map(([node, state]) => ({ node, state, isHere: isHere(node) })),
+    ],
+    copies: runCopies({ main, nodes: runs, copied, self: () => systemProcesses().self() }),
+  };
+}
+
+function liveOn(live: ReadonlyMap<NodeName, Live>, node: NodeName): Live {
+  const found = live.get(node);
+  if (found) return found;
+  throw new AppError("plan-invalid", {
+    path: node,
+    reason: makeReason("the processes of {} cannot be reached", node),
+  });
+}
+
+/** null where nothing may be dialled. Manifests that a killed restart took away are put back first, or discovery would not find their processes. */
+async function livePorts(
+  nodes: readonly NamedPlace[],
+  plan: Plan,
+  { params }: ProfileChoice,
+): Promise<ReadonlyMap<NodeName, Live> | null> {
+  const { discoverLive } = await import("../../drivers/discovery/live.ts");
+  const commands = commandsInPlan(plan);
+  const loaded = profileOfPlan(plan);
+  const choice = { id: plan.profile.id, params, ...(loaded && { loaded }) };
+  const dialled = nodes.filter(({ place }) => place.isDialled);
+  const found = await inParallel(dialled, nodesAtOnce, async ({ place, name }) => {
+    const inventory = async (): Promise<LiveInventory> =>
+      withPlanned(await gatherLiveInventory(place, choice, discoverLive), plan, name);
+    const port = await place.live(await inventory(), commands);
+    const isComplete = port === null || (await port.processes.restore()).length === 0;
+    const whole = isComplete ? port : await place.live(await inventory(), commands);
+    return whole === null ? [] : [[name, whole] as const];
+  });
+  return dialled.length === 0 ? null : new Map(found.flat());
+}

@@ -1,0 +1,93 @@
+// A node of a cluster that is reached through SSH: its files, its own state directory, what runs there.
+import { posix } from "node:path";
+import type { ClusterNode } from "../../core/model/cluster.ts";
+import { openSshHost, type OpenSshHostOptions } from "../../drivers/exec/open-ssh-host.ts";
+import { runningCommandsOn } from "../../drivers/process/running-commands.ts";
+import { dialThrough } from "../../drivers/shared/network/dial.ts";
+import { remoteFileRanges } from "../../drivers/shared/files/file-range.ts";
+import type { Host } from "../../drivers/shared/ssh/host.ts";
+import { lockFolder } from "../../engine/lock.ts";
+import { remoteFacts } from "../../drivers/shared/ssh/facts.ts";
+import { remoteLife } from "../../drivers/shared/ssh/process-life.ts";
+import { openRemoteStateDirectory } from "../../drivers/shared/ssh/state-directory.ts";
+import { openRemoteFileStore } from "../../drivers/store/remote-files.ts";
+import { readApiClients } from "./api-clients.ts";
+import { lifeHere } from "../read/kept-runs.ts";
+import { stateOnNode } from "../../core/model/state-places.ts";
+import type { Place, PlaceOptions, PlaceStore } from "./place.ts";
+import { openRemoteLive } from "./remote-live.ts";
+import { withDatabases } from "./with-databases.ts";
+
+export interface SshPlaceOptions extends PlaceOptions {
+  /** How ssh is called and who is asked for passwords. */
+  readonly ssh?: Omit<OpenSshHostOptions, "name" | "reach">;
+}
+
+/**
+ * Nothing is dialled before the first use, whose errors are those of the host (open-ssh-host.ts). `close` ends the connection.
+ * @throws TypeError for a node that is reached in another way
+ */
+export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place {
+  const { name, reach } = node;
+  if (reach.kind !== "ssh") throw new TypeError(`${name} is not reached through SSH`);
+  const { sshConfig } = reach;
+  const config = sshConfig === null ? {} : { sshConfig };
+  return placeThrough(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
+}
+
+/** The same over a host that is open; `close` closes it. */
+export function placeThrough(
+  host: Host,
+  node: ClusterNode,
+  { allowLinksTo, environment, live, runsIn = "" }: PlaceOptions,
+): Place {
+  const stateDirectory = posix.join("/", stateOnNode);
+  const dial = dialThrough(host);
+  const lock = posix.join(stateDirectory, lockFolder);
+  const openStore = (name: string): PlaceStore => {
+    // Nothing is held open there; the host is closed with the access.
+    const files = { ...openRemoteFileStore({ host, node: name, allowLinksTo, lock }), close: () => {} };
+    const store = withDatabases(files, {
+      node: name,
+      environment,
+      dial,
+      isDialled: live !== null,
+      isOneOfMany: true,
+    });
+    // Each range is a round trip, which only commands that work on the running node need to spend.
+    return live === null ? store : { ...store, readRange: remoteFileRanges(host) };
+  };
+  return {
+    root: "/",
+    node,
+    nodeName: node.name,
+    isFar: true,
+    isDialled: live !== null,
+    dial,
+    openStore,
+    running: () => runningCommandsOn(host),
+    state: (path) => openRemoteStateDirectory({ host, path: posix.join(stateDirectory, path) }),
+    lifeOf: async (actor) => {
+      const life = await lifeHere(actor);
+      return life === "unknown" ? remoteLife(host, actor) : life;
+    },
+    live: async (inventory, commands) =>
+      Promise.resolve(
+        live === null
+          ? null
+          : openRemoteLive(host, { ...live, commands }, inventory, {
+              stateDirectory,
+              runs: posix.join(stateDirectory, runsIn),
+              clients: readApiClients(inventory, openStore),
+            }),
+      ),
+    collect: async (request) =>
+      (await import("../read/collect.ts")).collectOn(host, { ...request, root: "/" }),
+    clock: async () => {
+      const { clock } = await remoteFacts(host);
+      const offsetMs = Math.round((clock.aheadAtLeastMs + clock.aheadAtMostMs) / 2);
+      return { offsetMs, uncertaintyMs: Math.ceil((clock.aheadAtMostMs - clock.aheadAtLeastMs) / 2) };
+    },
+    close: () => host.close(),
+  };
+}

@@ -1,0 +1,152 @@
+// A node's files, and what is in the databases that some of them lead to: `FILE!/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN` is a value in the database that
+// FILE says how to reach.
+import { type Address, fileAddress, parseAddress } from "../../core/model/address.ts";
+import { loginIn } from "../../core/model/database-access.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { Staged } from "../../core/model/run.ts";
+import { type Dial, dialThrough } from "../../drivers/shared/network/dial.ts";
+import type { RowStore } from "../../drivers/store/rows.ts";
+import { commitGroups } from "../../engine/commit-groups.ts";
+import type { CommitReport } from "../../engine/ports/store.ts";
+import type { PlaceStore } from "./place.ts";
+
+export interface DatabasesOf {
+  readonly node: string;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /** The way to the node's listeners; undefined: from this machine. */
+  readonly dial: Dial | undefined;
+  /** False where nothing may be dialled. */
+  readonly isDialled: boolean;
+  /** False for a lone node, whose objects the engine makes live one by one. */
+  readonly isOneOfMany: boolean;
+}
+
+const border = "!/";
+
+/** The file that leads there; null for a file of the node itself. */
+function leaderOf({ path }: Address): string | null {
+  const at = path.indexOf(border);
+  return at < 0 ? null : path.slice(0, at);
+}
+
+/** Nothing is loaded or dialled before the first such value is asked for. */
+export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceStore {
+  const { isOneOfMany } = options;
+  const opened = new Map<string, Promise<RowStore | null>>();
+  /** null where the file is not there: then there is no database either. */
+  const rowsOf = (leader: string): Promise<RowStore | null> => {
+    const known = opened.get(leader);
+    if (known) return known;
+    const rows = openRows(files, leader, options);
+    opened.set(leader, rows);
+    rows.catch(() => opened.delete(leader));
+    return rows;
+  };
+  const storeOf = async (address: Address): Promise<PlaceStore | RowStore> => {
+    const leader = leaderOf(address);
+    if (leader === null) return files;
+    const rows = await rowsOf(leader);
+    if (rows !== null) return rows;
+    throw new AppError("store-write-failed", {
+      address: leader,
+      operation: "open-database",
+      cause: "ENOENT",
+    });
+  };
+  const of = ({ object }: Pick<Staged, "object">): Promise<PlaceStore | RowStore> =>
+    storeOf(parseAddress(object));
+  // What the node has in files first; each database's values are one transaction.
+  const commitAll: NonNullable<PlaceStore["commitAll"]> = async (groups, wanted) => {
+    const leaders = new Set(groups.flat().map(({ object }) => leaderOf(parseAddress(object))));
+    const committed: Staged[] = [];
+    for (const leader of [...leaders].toSorted((one, other) => (one ?? "").localeCompare(other ?? ""))) {
+      const own = groups
+        .map((group) => group.filter(({ object }) => leaderOf(parseAddress(object)) === leader))
+        .filter((group) => group.length > 0);
+      const report = await commitTo(
+        () => (leader === null ? Promise.resolve(files) : rowsOf(leader)),
+        own,
+        wanted,
+      );
+      committed.push(...report.committed);
+      if (report.failure !== null) return { committed, failure: report.failure };
+    }
+    return { committed, failure: null };
+  };
+  return {
+    ...files,
+    read: async (address, wanted) => {
+      const leader = leaderOf(address);
+      if (leader === null) return files.read(address, wanted);
+      const rows = await rowsOf(leader);
+      return rows === null ? { state: "absent", address, danglingLink: null } : rows.read(address, wanted);
+    },
+    list: async (directory) => (leaderOf(directory) === null ? files.list(directory) : null),
+    stage: async (address, ...more) => (await storeOf(address)).stage(address, ...more),
+    commit: async (staged, wanted) => (await of(staged)).commit(staged, wanted),
+    ...(isOneOfMany || files.commitAll !== undefined ? { commitAll } : {}),
+    adopt: async (staged, token) => (await of(staged)).adopt(staged, token),
+    discard: async (staged) => (await of(staged)).discard(staged),
+    remove: async (address, wanted) => (await storeOf(address)).remove(address, wanted),
+    sweep: async (addresses, token) => {
+      const swept = [
+        await files.sweep(
+          addresses.filter((address) => leaderOf(address) === null),
+          token,
+        ),
+      ];
+      for (const leader of new Set(addresses.flatMap((address) => leaderOf(address) ?? []))) {
+        const own = addresses.filter((address) => leaderOf(address) === leader);
+        swept.push((await (await rowsOf(leader))?.sweep(own, token)) ?? []);
+      }
+      return swept.flat();
+    },
+    preflight: async (address, wanted) => (await storeOf(address)).preflight(address, wanted),
+    close: () => {
+      for (const rows of opened.values())
+        rows.then(
+          (store) => store?.close(),
+          () => {},
+        );
+      files.close();
+    },
+  };
+}
+
+async function commitTo(
+  open: () => Promise<PlaceStore | RowStore | null>,
+  groups: readonly (readonly Staged[])[],
+  wanted: Parameters<NonNullable<PlaceStore["commitAll"]>>[1],
+): Promise<CommitReport> {
+  try {
+    const store = await open();
+    if (store !== null) return await commitGroups(store, groups, wanted);
+    throw new TypeError("values were staged in a database that there is not");
+  } catch (error) {
+    return { committed: [], failure: { error } };
+  }
+}
+
+async function openRows(files: PlaceStore, leader: string, options: DatabasesOf): Promise<RowStore | null> {
+  const { node, isDialled, environment } = options;
+  const address = fileAddress(node, leader);
+  const found = await files.read(address);
+  if (found.state === "absent") return null;
+  if (!isDialled) {
+    const reason = "a database is asked only on a node that may be dialled";
+    throw new AppError("store-unreadable", { address: `${leader}!`, reason, cause: reason });
+  }
+  const login = loginIn(found.bytes, leader);
+  found.bytes.fill(0);
+  const { buildDatabaseRequest } = await import("./database-request.ts");
+  const request = await buildDatabaseRequest(login, { files, node, path: leader, environment });
+  const { connectDatabase } = await import("../../drivers/shared/sql/connect.ts");
+  const { openRowStore } = await import("../../drivers/store/rows.ts");
+  const dial =
+    options.dial ?? dialThrough((await import("../../drivers/exec/local-host.ts")).localHost({ name: node }));
+  return openRowStore({
+    node,
+    prefix: `${leader}!`,
+    connect: (database) => connectDatabase({ ...request, dial, database }),
+  });
+}

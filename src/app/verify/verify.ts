@@ -1,0 +1,215 @@
+// The use case `verify`: what `check` says, and what running nodes prove of it now; what etcd's members say together, and one sweep for all.
+import { AppError } from "../../core/model/errors.ts";
+import type { CheckResult } from "../../core/model/check.ts";
+import type { LiveFacts } from "../../core/model/live.ts";
+import type { MemberReading } from "../../core/model/quorum.ts";
+import type { Looked, Proof, RunningState, Sweep } from "../../core/model/verification.ts";
+import { etcdAccess, etcdClient } from "../../core/plan/etcd-access.ts";
+import { decideRestarts } from "../../core/plan/restarts.ts";
+import { worstFirst, worstOf } from "../../core/policy/check.ts";
+import type { Facts } from "../../core/policy/facts.ts";
+import { etcdClusterFindings, etcdClusterProofs, etcdReportOf } from "../../core/policy/verify/cluster.ts";
+import { nodeProofs, sweepProofs } from "../../core/policy/verify/proofs.ts";
+import { sweepFindings } from "../../core/policy/verify/sweep-findings.ts";
+import { verify } from "../../core/policy/verify/verify.ts";
+import { openProbes, type ProbesOptions } from "../../drivers/health/probes.ts";
+import type { Live } from "../../engine/ports/live.ts";
+import { judgeStored, withKeptRuns } from "../check/check-places.ts";
+import { findLocalApiOutage } from "../check/find-api-outage.ts";
+import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { storeOfNodes } from "../session/node-ports.ts";
+import { ownedState } from "./owned-state.ts";
+import type { Place } from "../session/place.ts";
+import { factsOf, type ReadPlaces } from "../read/read-places.ts";
+import { absentMembers, readEtcd, readRunning, type RunningPlace } from "../read/read-running.ts";
+import type { Session } from "../session/session.ts";
+import { type NamedPlace, type Stores, withStores, worldPorts } from "../session/session-ports.ts";
+import { type ApiAccess, openApi, swept, written } from "./verify-api.ts";
+import { withNextStep } from "../check/with-next-step.ts";
+
+export interface VerifyRequest {
+  /** ms since the epoch. */
+  readonly at: number;
+  readonly withinMs: number;
+  /** Creates and deletes no object. */
+  readonly isReadOnly: boolean;
+  readonly signal: AbortSignal;
+}
+
+export interface VerifyResult {
+  /** Findings of what is stored and of what runs. */
+  readonly check: CheckResult;
+  readonly proofs: readonly Proof[];
+}
+
+/** A node that runs, everything looked at. */
+interface Running extends NamedPlace {
+  readonly live: LiveFacts;
+  readonly port: Live;
+}
+
+/**
+ * A node that cannot be read is a finding and hinders none of the others.
+ * @throws AppError `needs-probe` for trees of files that are not dialled; `profiles-differ`; of a lone node whatever it cannot be read for
+ */
+export async function verifyPlaces(session: Session, request: VerifyRequest): Promise<VerifyResult> {
+  refuseTrees(session);
+  const { at, signal } = request;
+  const places = await readRunning(session, { at, commands: {}, isLookOnly: true });
+  signal.throwIfAborted();
+  const check = await judgeStored(session, await withKeptRuns(session, places), request);
+  const facts = factsOf(session, places);
+  const input = { session, facts, withinMs: request.withinMs, isVerified: true };
+  if (facts === null) return { check: await withNextStep(check, input), proofs: [] };
+  const nodes = places.read.flatMap(({ place, name, live }): readonly Running[] =>
+    live === null ? [] : [{ place, name, live: live.facts, port: live.port }],
+  );
+  return withStores(places.read, async (stores) => {
+    const read = await readMembers(places, facts, stores);
+    const api = await askApis(nodes, { facts, stores, request });
+    const states = nodes.map(stateOf(facts, read, api));
+    // One of several members that is asked alone cannot speak for the others.
+    const together = session.cluster === null ? [] : read;
+    const owned = await inParallel(places.read, nodesAtOnce, async ({ place, name, live }) =>
+      live === null ? [{ state: await ownedState(facts, name, openProbes(dialOf(place))), name }] : [],
+    );
+    const members = states.filter(({ client }) => client !== undefined);
+    const member = members.find(({ etcd }) => etcd.state === "seen") ?? members[0];
+    const findings = worstFirst([
+      ...states.flatMap((state) => verify(facts, state)),
+      ...owned.flat().flatMap((one) => verify(facts, one.state)),
+      ...etcdClusterFindings(together, member?.client),
+      ...sweepFindings(api.sweep.answer, {
+        node: api.sweep.node,
+        path: api.admins.get(api.sweep.node)?.path,
+        at: facts.at,
+        ca: facts.authorities.get(`${api.sweep.node}/ca`),
+      }),
+      ...check.findings,
+    ]);
+    const proofs = [
+      ...states.flatMap((state) => proofsOf(facts, state, session)),
+      ...owned.flat().flatMap((one) => proofsOf(facts, one.state, session)),
+      ...etcdClusterProofs(together),
+      // Without a node that can be asked as somebody there is nothing to tell of.
+      ...(nodes.length === 0 ? [] : sweepProofs(api.sweep.answer, facts.at)),
+    ];
+    const worst = worstOf(findings);
+    const outage =
+      worst === "critical" ? await findLocalApiOutage(session, places, check.findings) : undefined;
+    return { check: await withNextStep({ ...check, findings, worst }, { ...input, outage }), proofs };
+  });
+}
+
+/** A proof is taken from what runs, or there is none. */
+function refuseTrees({ places }: Session): void {
+  const trees = places.filter(({ isDialled }) => !isDialled);
+  if (trees.length === 0) return;
+  throw new AppError("needs-probe", { nodes: trees.flatMap(({ nodeName }) => nodeName ?? []) });
+}
+
+function dialOf({ dial }: Place): ProbesOptions {
+  return dial === undefined ? {} : { dial };
+}
+
+/** Members on nodes that could not be read count as absent. */
+async function readMembers(
+  places: ReadPlaces<RunningPlace>,
+  facts: Facts,
+  stores: Stores,
+): Promise<readonly MemberReading[]> {
+  const read = await readEtcd({ ...worldPorts(), store: storeOfNodes(stores) }, facts, places);
+  return read.length === 0 ? [] : [...read, ...absentMembers(places)];
+}
+interface Asked {
+  readonly isReadOnly: boolean;
+  readonly writes: ReadonlyMap<string, Looked<true>>;
+  readonly admins: ReadonlyMap<string, ApiAccess["admin"]>;
+  readonly sweep: { readonly node: string; readonly answer: Looked<Sweep> };
+}
+
+/** Each API server is written through; the sweep asks the first that answers. */
+async function askApis(
+  nodes: readonly Running[],
+  {
+    facts,
+    stores,
+    request,
+  }: { readonly facts: Facts; readonly stores: Stores; readonly request: VerifyRequest },
+): Promise<Asked> {
+  const opened = await Promise.all(
+    nodes.map(async (node): Promise<readonly (Running & { readonly api: ApiAccess })[]> => {
+      const { live, place, name } = node;
+      const store = stores.get(name);
+      const api = store && (await openApi({ facts, live }, { store, dial: place.dial }));
+      return api ? [{ ...node, api }] : [];
+    }),
+  );
+  const servers = opened.flat();
+  try {
+    const writes = request.isReadOnly
+      ? []
+      : await Promise.all(
+          servers.map(async ({ name, port, api }): Promise<readonly [string, Looked<true>]> => [
+            name,
+            await written(port.api, api, request.signal),
+          ]),
+        );
+    return {
+      isReadOnly: request.isReadOnly,
+      writes: new Map(writes),
+      admins: new Map(servers.map(({ name, api }) => [name, api.admin])),
+      sweep: await sweepThroughAny(servers, request),
+    };
+  } finally {
+    for (const { api } of servers) api.forget();
+  }
+}
+
+async function sweepThroughAny(
+  servers: readonly (Running & { readonly api: ApiAccess })[],
+  { at, signal }: VerifyRequest,
+): Promise<Asked["sweep"]> {
+  const starts = servers.flatMap(({ live }) =>
+    [...live.processes.values()].flatMap((one) => one.startedAt ?? []),
+  );
+  const startedAt = starts.length === 0 ? null : Math.max(...starts);
+  let last: Asked["sweep"] = {
+    node: servers[0]?.name ?? "",
+    answer: { state: "skipped", because: "no-identity" },
+  };
+  for (const { name, api } of servers) {
+    last = { node: name, answer: await swept(api, { at, startedAt, signal }) };
+    if (last.answer.state === "seen" && last.answer.value.nodes.state === "seen") return last;
+  }
+  return last;
+}
+
+function stateOf(
+  facts: Facts,
+  read: readonly MemberReading[],
+  { writes, admins, isReadOnly }: Asked,
+): (node: Running) => RunningState {
+  return ({ live, name }) => ({
+    live,
+    restarts: decideRestarts({ facts, live, changed: new Set() }),
+    etcd: etcdReportOf(read, name),
+    write: writes.get(name) ?? {
+      state: "skipped",
+      because: isReadOnly ? "read-only" : "no-identity",
+    },
+    admin: admins.get(name),
+    ...etcdClient(name, etcdAccess(facts, live), live.processes.get("etcd")?.container),
+    // Told once, for all.
+    sweep: { state: "skipped" },
+  });
+}
+
+/** Without lines about what a node does not have. */
+function proofsOf(facts: Facts, state: RunningState, { cluster }: Session): readonly Proof[] {
+  const { node, processes } = state.live.inventory;
+  const has = (consumer: string): boolean => processes.some((each) => each.consumer === consumer);
+  return nodeProofs(facts, state)
+    .filter(({ kind }) => (kind !== "etcd" || has("etcd")) && (kind !== "write" || has("kube-apiserver")))
+    .map((proof) => (cluster === null ? proof : { ...proof, node }));
+}

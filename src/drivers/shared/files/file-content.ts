@@ -1,0 +1,87 @@
+// One regular file at a checked place: its bytes and attributes, read at once and never more than a limit.
+import { closeSync, fstatSync, readdirSync, type Stats } from "node:fs";
+import { join } from "node:path";
+import { AppError } from "../../../core/model/errors.ts";
+import { sha256Hex } from "../../../core/pki/fingerprints.ts";
+import { childPath, fileType, openForReading, orNull, readUpTo } from "./directory-handles.ts";
+import type { RememberingLabels } from "./file-labels.ts";
+import type { Place } from "./node-walk.ts";
+import type { Attributes, HardLinks } from "../../../core/model/file-record.ts";
+
+const defaultLimitBytes = 1024 * 1024;
+
+/** What a file held at one moment. */
+export interface FileContent {
+  readonly bytes: Uint8Array;
+  readonly sha256: string;
+  readonly stats: Stats;
+}
+
+/** Throws `store-not-regular`, `store-too-large` and system errors. */
+export function readAt(
+  place: Place,
+  stats: Stats,
+  object: string,
+  limitBytes = defaultLimitBytes,
+  labels?: RememberingLabels,
+): FileContent & { readonly attributes: Attributes; readonly hardLinks: HardLinks | null } {
+  // The type is looked at before opening: opening a device may do something, a watchdog for instance starts.
+  refuseIrregular(stats, object);
+  const file = openForReading(childPath(place.directory, place.name));
+  try {
+    const opened = fstatSync(file);
+    refuseIrregular(opened, object);
+    refuseLarge(opened.size, limitBytes, object);
+    const bytes = readUpTo(file, opened.size, limitBytes);
+    refuseLarge(bytes.length, limitBytes, object);
+    const attributes = attributesOf(opened, labels?.read(file, () => openNeighbours(place)) ?? {});
+    const hardLinks =
+      opened.nlink > 1 ? { count: opened.nlink, inode: String(fstatSync(file, { bigint: true }).ino) } : null;
+    return { bytes, sha256: sha256Hex(bytes), stats: opened, attributes, hardLinks };
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** A writer of one file of a folder usually writes its neighbours next, and those below it (`pki/etcd`). */
+const mostNeighbours = 64;
+const mostLookedAt = 512;
+const levelsDown = 2;
+
+/** Regular files beside the place and below, the nearest first, opened for reading; what cannot be opened is not missed here. */
+function openNeighbours(place: Place): readonly number[] {
+  const opened: number[] = [];
+  const folders = [{ path: childPath(place.directory, "."), level: 0 }];
+  let looked = 0;
+  for (const { path: folder, level } of folders) {
+    const entries = orNull(() => readdirSync(folder, { withFileTypes: true })) ?? [];
+    for (const entry of entries) {
+      if (++looked > mostLookedAt || opened.length === mostNeighbours) return opened;
+      const path = join(folder, entry.name);
+      if (entry.isDirectory() && level < levelsDown) folders.push({ path, level: level + 1 });
+      if (!entry.isFile() || (level === 0 && entry.name === place.name)) continue;
+      const file = orNull(() => openForReading(path));
+      if (file !== null) opened.push(file);
+    }
+  }
+  return opened;
+}
+
+function refuseIrregular(stats: Stats, object: string): void {
+  if (!stats.isFile()) throw new AppError("store-not-regular", { address: object, type: fileType(stats) });
+}
+
+function refuseLarge(bytes: number, limitBytes: number, object: string): void {
+  if (bytes > limitBytes) throw new AppError("store-too-large", { address: object, bytes, limitBytes });
+}
+
+/** Times to the microsecond, cut off: that is what every Node.js can set again. */
+export function attributesOf(stats: Stats, xattrs: Readonly<Record<string, string>> = {}): Attributes {
+  return {
+    mode: stats.mode & 0o7777,
+    uid: stats.uid,
+    gid: stats.gid,
+    mtimeMs: Math.floor(stats.mtimeMs * 1000) / 1000,
+    xattrs,
+  };
+}

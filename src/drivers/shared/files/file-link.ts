@@ -1,0 +1,50 @@
+// A file that becomes a link to itself under another name in its folder, and the way back.
+import { posix } from "node:path";
+import { linkSync, lstatSync, renameSync, symlinkSync } from "node:fs";
+import type { Address } from "../../../core/model/address.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import type { LinkOptions } from "../../../engine/ports/store.ts";
+import { childPath, syncDirectory } from "./directory-handles.ts";
+import { failForMissingDirectory, type Replacing, unlinkIfThere } from "./file-replacing.ts";
+import { statsOf, type Target, withTarget } from "./file-target.ts";
+import { attempt } from "./temporary-file.ts";
+
+/** See WritableStore.link. */
+export async function linkFile(store: Replacing, address: Address, options: LinkOptions): Promise<void> {
+  const own = posix.basename(address.path);
+  const { file, isUndone, fence, signal } = options;
+  signal?.throwIfAborted();
+  await withTarget(store.files, address, async (target, object) => {
+    if (!target?.content) return failForMissingDirectory(object);
+    const isLinked = target.place.name === file;
+    if (isLinked !== isUndone) return;
+    if (!isLinked && target.place.name !== own)
+      throw new AppError("store-conflict", { address: object, expected: file, found: target.place.name });
+    await fence();
+    if (isUndone) putBack(target, { own, file });
+    else putLink(target, file);
+    attempt(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+  });
+}
+
+function putBack(
+  { object, place }: Target,
+  { own, file }: { readonly own: string; readonly file: string },
+): void {
+  attempt(object, "rename", () =>
+    renameSync(childPath(place.directory, file), childPath(place.directory, own)),
+  );
+}
+
+/** A crash may have left the other name, and the link under its temporary one. */
+function putLink({ object, place }: Target, file: string): void {
+  const at = (name: string): string => childPath(place.directory, name);
+  const temporary = `.${place.name}.link`;
+  const there = statsOf(at(file));
+  if (there === null) attempt(object, "link", () => linkSync(at(place.name), at(file)));
+  else if (there.ino !== lstatSync(at(place.name)).ino)
+    throw new AppError("store-conflict", { address: object, expected: "absent", found: "present" });
+  unlinkIfThere(place, temporary, object);
+  attempt(object, "link", () => symlinkSync(file, at(temporary)));
+  attempt(object, "rename", () => renameSync(at(temporary), at(place.name)));
+}

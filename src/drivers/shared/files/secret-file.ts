@@ -1,0 +1,26 @@
+// A password that the operator keeps in a file: taken only from one that others cannot read.
+import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { AppError } from "../../../core/model/errors.ts";
+
+/** Without the end of its line. A group is no other where it is this process's own: so Kubernetes gives Secrets to a pod. @throws AppError `input-unreadable`, `secret-open` */
+export function readSecretFile(path: string): string {
+  try {
+    const file = openSync(path, "r");
+    try {
+      const { mode, gid } = fstatSync(file);
+      // systemd gives a credential of root's to the service's user by an ACL, whose mask stands in the group's bits (acl(5)).
+      const isCredential = gid === 0 && dirname(resolve(path)) === process.env["CREDENTIALS_DIRECTORY"];
+      const others = isCredential || gid === process.getgid?.() ? 0o007 : 0o077;
+      if ((mode & others) !== 0)
+        throw new AppError("secret-open", { path, mode: (mode & 0o7777).toString(8).padStart(4, "0") });
+      return readFileSync(file, "utf8").replace(/\r?\n$/, "");
+    } finally {
+      closeSync(file);
+    }
+  } catch (error) {
+    if (error instanceof AppError) throw error;
+    const reason = error instanceof Error && "code" in error ? String(error.code) : "";
+    throw new AppError("input-unreadable", { path, reason }, { cause: error });
+  }
+}

@@ -1,0 +1,100 @@
+// Bytes from wherever they come -> text, a piece at a time: encodings told apart, gzip unpacked, everything else named.
+import { Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import type { ForeignForm } from "../../../core/model/unread-form.ts";
+import {
+  type TextPieces,
+  createTextDecoder,
+  formHeadBytes,
+  textFormOf,
+} from "../../../core/policy/text-form.ts";
+
+export type TextEnd =
+  | { readonly state: "read" }
+  /** Nothing of it was given to `onText`. `isPacked`: it lies inside gzip. */
+  | { readonly state: "foreign"; readonly form: ForeignForm; readonly isPacked: boolean }
+  /** What came before the damage was given. */
+  | { readonly state: "damaged" };
+
+/** gzip in gzip happens when two people pack the same file. */
+const mostLayers = 3;
+
+/** Errors of the source pass through as they are. */
+export async function readText(
+  source: AsyncIterable<Uint8Array>,
+  onText: (text: string) => void,
+  layer = 0,
+): Promise<TextEnd> {
+  let head = Buffer.alloc(0);
+  let decoder: TextPieces | null = null;
+  const chunks = source[Symbol.asyncIterator]();
+  for (let next = await chunks.next(); ; next = await chunks.next()) {
+    if (decoder !== null) {
+      if (next.done === true) break;
+      onText(decoder.write(next.value));
+      continue;
+    }
+    // A log that was emptied while it was written to begins with zeros.
+    if (next.done !== true) head = withoutZeros(Buffer.concat([head, next.value]));
+    if (next.done !== true && head.length < formHeadBytes) continue;
+    const form = textFormOf(head.subarray(0, formHeadBytes));
+    if (form.kind === "gzip" && layer < mostLayers)
+      return unpacked(restOf(head, next.done === true ? null : chunks), onText, layer);
+    if (form.kind !== "text") {
+      await chunks.return?.();
+      return { state: "foreign", form: form.kind === "gzip" ? "binary" : form.form, isPacked: layer > 0 };
+    }
+    decoder = createTextDecoder(form.encoding);
+    onText(decoder.write(head.subarray(form.markBytes)));
+    if (next.done === true) break;
+  }
+  onText(decoder.end());
+  return { state: "read" };
+}
+
+function withoutZeros(bytes: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> {
+  // Fewer zeros belong to a mark or to UTF-16.
+  const zeros = 4;
+  if (bytes.length <= zeros || bytes.subarray(0, zeros).some((byte) => byte !== 0)) return bytes;
+  const first = bytes.findIndex((byte) => byte !== 0);
+  return first < 0 ? bytes.subarray(0, zeros) : bytes.subarray(first);
+}
+
+async function* restOf(
+  head: Uint8Array,
+  chunks: AsyncIterator<Uint8Array> | null,
+): AsyncGenerator<Uint8Array> {
+  yield head;
+  if (chunks === null) return;
+  for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) yield next.value;
+}
+
+async function unpacked(
+  packed: AsyncGenerator<Uint8Array>,
+  onText: (text: string) => void,
+  layer: number,
+): Promise<TextEnd> {
+  const source = Readable.from(packed);
+  const gunzip = createGunzip();
+  source.once("error", (error) => gunzip.destroy(error));
+  const damage = { isThere: false };
+  try {
+    const end = await readText(untilDamage(source.pipe(gunzip), damage), onText, layer + 1);
+    return damage.isThere && end.state === "read" ? { state: "damaged" } : end;
+  } finally {
+    source.destroy();
+  }
+}
+
+/** A packed file that was cut short is read as far as it goes. */
+async function* untilDamage(
+  unzipped: AsyncIterable<Uint8Array>,
+  damage: { isThere: boolean },
+): AsyncGenerator<Uint8Array> {
+  try {
+    yield* unzipped;
+  } catch (error) {
+    if (!(error instanceof Error && "code" in error && String(error.code).startsWith("Z_"))) throw error;
+    damage.isThere = true;
+  }
+}

@@ -1,0 +1,157 @@
+// Questions to an API server: deadlines, what is asked again, and refusals as coded errors.
+import type { IncomingMessage } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { bodyOf } from "../network/body-of.ts";
+import { startCallTimer } from "../network/call-timer.ts";
+import { unreachable } from "../network/grpc-connect.ts";
+import type { ApiRequest, ApiWay, Papers } from "./api-way.ts";
+import type { Asking } from "./client.ts";
+import { isUpgraded, pauseAskedFor, saidBy, type Upgraded } from "./http-answers.ts";
+
+export interface ApiAsking extends Asking {
+  readonly limitBytes?: number;
+}
+
+export interface ApiAnswer {
+  readonly status: number;
+  readonly body: Buffer;
+}
+
+/** All reject with `endpoint-unreachable`, `kubeconfig-unusable`, the signal's reason. */
+export interface ApiConnection {
+  readonly server: string;
+  /** The whole answer, whatever its status; also @throws `api-answer-too-large` */
+  ask(asked: ApiRequest, options?: ApiAsking): Promise<ApiAnswer>;
+  /** An answer that has no end; the deadline is for its beginning. Also @throws `api-refused` */
+  open(asked: ApiRequest, asking: Asking): Promise<IncomingMessage>;
+  /** Another protocol on the connection. Also @throws `api-refused` */
+  upgrade(asked: ApiRequest, asking: Asking): Promise<Upgraded>;
+  refusal(asked: ApiRequest, answer: ApiAnswer): AppError<"api-refused">;
+  close(): void;
+}
+
+/** What a refusal says of who asked. */
+export type Asker = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
+
+const usualDeadlineMs = 10_000;
+/** A page of 250 objects of 250 KB each. */
+const usualLimitBytes = 64 * 2 ** 20;
+const refusalLimitBytes = 2 ** 20;
+
+export function connectApi(way: ApiWay, asker: Asker): ApiConnection {
+  const { server } = way;
+  const refusal = (asked: ApiRequest, { status, body }: ApiAnswer): AppError<"api-refused"> => {
+    const [path = ""] = asked.path.split("?");
+    return new AppError("api-refused", { server, verb: asked.verb, path, status, ...saidBy(body), ...asker });
+  };
+  const refused = async (asked: ApiRequest, answer: IncomingMessage): Promise<AppError<"api-refused">> => {
+    const body = await bodyOf(answer, refusalLimitBytes);
+    return refusal(asked, { status: answer.statusCode ?? 0, body: body ?? Buffer.alloc(0) });
+  };
+  return {
+    server,
+    refusal,
+    ask: (asked, { limitBytes = usualLimitBytes, ...asking } = {}) =>
+      inTime(way, asking, async (attempt) => {
+        const answer = plain(await settled(way, asked, attempt));
+        const body = await bodyOf(answer, limitBytes);
+        if (body !== null) return { status: answer.statusCode ?? 0, body };
+        throw new AppError("api-answer-too-large", {
+          server,
+          path: asked.path,
+          limitBytes,
+          kubectl: asker.kubectl,
+        });
+      }),
+    open: (asked, asking) =>
+      inTime(way, asking, async (attempt) => {
+        const answer = plain(await settled(way, asked, attempt));
+        if (answer.statusCode !== 200) throw await refused(asked, answer);
+        return answer;
+      }),
+    upgrade: (asked, asking) =>
+      inTime(way, asking, async (attempt) => {
+        const answer = await settled(way, asked, attempt);
+        if (!isUpgraded(answer)) throw await refused(asked, answer);
+        return answer;
+      }),
+    close: () => way.close(),
+  };
+}
+
+interface Attempt {
+  readonly papers: Papers;
+  readonly signal: AbortSignal;
+  /** By `performance.now()`. */
+  readonly endsAt: number;
+}
+
+/**
+ * Runs what has to be done by a deadline; the caller's signal stays with an answer that goes on after it. A credential plugin has a deadline of
+ * its own before that.
+ */
+async function inTime<T>(
+  way: ApiWay,
+  { signal, deadlineMs = usualDeadlineMs }: Asking,
+  work: (attempt: Attempt) => Promise<T>,
+): Promise<T> {
+  const papers = await untilAborted(way.papers(), signal);
+  const late = Object.assign(new Error("no answer in time"), { code: "ETIMEDOUT" });
+  const timer = startCallTimer({ deadlineMs, idleMs: deadlineMs }, () => late);
+  const either = signal ? AbortSignal.any([timer.signal, signal]) : timer.signal;
+  try {
+    const attempt = { papers, signal: either, endsAt: performance.now() + deadlineMs };
+    return await untilAborted(work(attempt), either);
+  } catch (error) {
+    if (signal?.aborted === true) throw signal.reason;
+    throw codedFault(way.target, timer.signal.aborted ? late : error);
+  } finally {
+    timer.stop();
+  }
+}
+
+/** The first answer that does not ask to come again within the deadline. */
+async function settled(
+  way: ApiWay,
+  asked: ApiRequest,
+  { papers, signal, endsAt }: Attempt,
+): Promise<IncomingMessage | Upgraded> {
+  for (;;) {
+    const answer = await way.send(asked, papers, signal);
+    const pauseMs = isUpgraded(answer) ? null : pauseAskedFor(answer);
+    if (isUpgraded(answer) || pauseMs === null || performance.now() + pauseMs >= endsAt) return answer;
+    answer.resume();
+    await sleep(pauseMs, undefined, { signal });
+  }
+}
+
+function plain(answer: IncomingMessage | Upgraded): IncomingMessage {
+  if (!isUpgraded(answer)) return answer;
+  answer.socket.destroy();
+  throw new Error("the server changed the protocol unasked");
+}
+
+/** The system's error as one of ours; a caller's mistake stays what it is. */
+function codedFault(target: Parameters<typeof unreachable>[0], error: unknown): unknown {
+  if (isAppError(error) || error instanceof TypeError) return error;
+  const fault = unreachable(target, error);
+  if (fault.params.reason !== "not-http2") return fault;
+  return new AppError(fault.code, { ...fault.params, reason: "not-tls" }, { cause: error });
+}
+
+/** What the promise gives; the signal's reason as soon as that comes first. */
+async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (!signal) return promise;
+  let stop = (): void => {};
+  const aborted = new Promise<never>((_, reject) => {
+    stop = () => reject(signal.reason as Error);
+    if (signal.aborted) stop();
+    else signal.addEventListener("abort", stop, { once: true });
+  });
+  try {
+    return await Promise.race([aborted, promise]);
+  } finally {
+    signal.removeEventListener("abort", stop);
+  }
+}

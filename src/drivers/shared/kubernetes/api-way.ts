@@ -1,0 +1,180 @@
+// The way to one API server: its address and certificate, who asks, and connections that stay open.
+import type { IncomingMessage } from "node:http";
+import { Agent, type RequestOptions } from "node:https";
+import { isIP } from "node:net";
+import { checkServerIdentity, type ConnectionOptions } from "node:tls";
+import { type ClusterAccess, type Impersonation, unusable } from "../../../core/kubeconfig/cluster-access.ts";
+import { type Dial, tlsOver } from "../network/dial.ts";
+import { type Identity, openCredentials } from "./credentials.ts";
+import { answered, isUpgraded, type Upgraded } from "./http-answers.ts";
+import type { Environment } from "./kube-source.ts";
+import { readPem } from "./named-bytes.ts";
+import { dialThroughProxy, proxyFor, withoutPassword } from "./proxy.ts";
+
+export interface ApiRequest {
+  /** Kubernetes' word: `get`, `list`, `update`. */
+  readonly verb: string;
+  readonly method?: "POST" | "PUT" | "PATCH" | "DELETE";
+  /** May have a query of its own. */
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: unknown;
+  readonly contentType?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** Headers of who does not ask for JSON. */
+export const anything = { accept: "*/*" } as const;
+
+/** What the server has to show, and what it is shown. */
+export interface Papers {
+  readonly tls: ConnectionOptions;
+  readonly identity: Identity;
+}
+
+export interface ApiWay {
+  /** `https://10.0.0.1:6443` */
+  readonly server: string;
+  readonly target: { readonly kind: "tls"; readonly host: string; readonly port: number };
+  /** As the files have them at the moment. @throws AppError `kubeconfig-unusable` */
+  papers(): Promise<Papers>;
+  /** Rejects with the system's errors and those of `papers`. */
+  send(asked: ApiRequest, papers: Papers, signal: AbortSignal): Promise<IncomingMessage | Upgraded>;
+  close(): void;
+}
+
+export interface WaySettings {
+  readonly access: ClusterAccess;
+  readonly environment: Environment;
+  /** Default: from this machine, through the proxy that is set. */
+  readonly dial?: Dial | undefined;
+}
+
+/** Nothing is dialled yet. @throws AppError `kubeconfig-unusable` */
+export function openWay({ access, environment, dial }: WaySettings): ApiWay {
+  const url = serverUrl(access);
+  const target = { kind: "tls", host: bareHost(url), port: Number(url.port || 443) } as const;
+  const proxy = dial ? null : proxyFor(access.cluster, url, environment);
+  const agent = agentOver(proxy ? dialThroughProxy(proxy) : dial);
+  const credentials = openCredentials(access, environment);
+  const prefix = url.pathname.replace(/\/$/, "");
+
+  async function papers(): Promise<Papers> {
+    const [tls, identity] = await Promise.all([tlsOf(access), credentials.current()]);
+    return { tls, identity };
+  }
+
+  function sendOnce(
+    asked: ApiRequest,
+    shown: Papers,
+    signal: AbortSignal,
+  ): Promise<IncomingMessage | Upgraded> {
+    const { authorization, ...pair } = shown.identity;
+    const body = asked.body === undefined ? undefined : JSON.stringify(asked.body);
+    const path = `${prefix}${withQuery(asked)}`;
+    const headers = {
+      ...headersOf(asked, body),
+      ...impersonationHeaders(access.user.impersonation),
+      ...(authorization === undefined ? {} : { authorization }),
+    };
+    const { host, port } = target;
+    const request = { agent, host, port, signal, method: asked.method ?? "GET", path, headers };
+    return answered({ ...shown.tls, ...pair, ...request }, body);
+  }
+
+  return {
+    server: url.href.replace(/\/$/, ""),
+    target,
+    papers,
+    async send(asked, shown, signal) {
+      const first = await sendOnce(asked, shown, signal);
+      // Once more with other credentials when the server does not take those that a plugin gave before.
+      if (isUpgraded(first) || first.statusCode !== 401 || !credentials.refuse()) return first;
+      first.resume();
+      return sendOnce(asked, await papers(), signal);
+    },
+    close() {
+      agent.destroy();
+    },
+  };
+}
+
+/** As client-go reads it: without a scheme it is https, since a certificate or a token belongs to it. @throws AppError `kubeconfig-unusable` */
+function serverUrl({ cluster: { server, place } }: ClusterAccess): URL {
+  const text = server.includes("://") ? server : `https://${server}`;
+  const url = URL.canParse(text) ? new URL(text) : null;
+  if (url?.protocol !== "https:" || url.hostname === "")
+    throw unusable(place, "server-not-https", withoutPassword(server));
+  return new URL(`https://${url.host}${url.pathname}`);
+}
+
+function bareHost({ hostname }: URL): string {
+  return hostname.replace(/^\[|\]$/g, "");
+}
+
+async function tlsOf({ cluster }: ClusterAccess): Promise<ConnectionOptions> {
+  if (cluster.isUnverified === true) return { rejectUnauthorized: false };
+  const ca = await readPem(cluster.authority, cluster.place);
+  return { ...(ca ? { ca } : {}), ...(cluster.serverName === undefined ? {} : named(cluster.serverName)) };
+}
+
+/** RFC 6066 section 3: an address is no server name. */
+function named(name: string): ConnectionOptions {
+  return isIP(name) === 0
+    ? { servername: name }
+    : { checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate) };
+}
+
+const dialDeadlineMs = 15_000;
+
+/** Ways between forget connections that say nothing; a write must not meet such a one. */
+const idleMs = 30_000;
+
+/** Keeps connections for what is asked next. */
+function agentOver(dial: Dial | undefined): Agent {
+  const agent = new Agent({ keepAlive: true, timeout: idleMs });
+  if (!dial) return agent;
+  type Done = (error: unknown, socket?: unknown) => void;
+  const createConnection = (options: RequestOptions, done: Done): void => {
+    const place = { kind: "tcp", host: options.host ?? "", port: Number(options.port) } as const;
+    dial(place, AbortSignal.timeout(dialDeadlineMs)).then(
+      (stream) => done(null, tlsOver(stream, options as ConnectionOptions)),
+      done,
+    );
+  };
+  return Object.assign(agent, { createConnection });
+}
+
+function withQuery({ path, query }: ApiRequest): string {
+  const text = new URLSearchParams(query).toString();
+  return text === "" ? path : `${path}${path.includes("?") ? "&" : "?"}${text}`;
+}
+
+/** Returns the headers that client-go sends (transport/round_trippers.go). */
+function impersonationHeaders(as: Impersonation | undefined): Readonly<Record<string, string[]>> {
+  if (as === undefined) return {};
+  const headers: readonly (readonly [string, readonly string[]])[] = [
+    ["user", [as.user]],
+    ["uid", as.uid === undefined ? [] : [as.uid]],
+    ["group", as.groups],
+    ...[...as.extra].map(([key, values]) => [`extra-${escapeHeaderName(key)}`, values] as const),
+  ];
+  // Node.js writes header values as Latin-1, and the server reads UTF-8.
+  const encode = (value: string): string => Buffer.from(value).toString("latin1");
+  return Object.fromEntries(
+    headers.flatMap(([name, values]) =>
+      values.length === 0 ? [] : [[`impersonate-${name}`, values.map(encode)]],
+    ),
+  );
+}
+
+function escapeHeaderName(name: string): string {
+  return encodeURIComponent(name).replaceAll("(", "%28").replaceAll(")", "%29");
+}
+
+function headersOf(asked: ApiRequest, body: string | undefined): Readonly<Record<string, string>> {
+  const common = { accept: "application/json", "user-agent": "perennial", ...asked.headers };
+  if (body === undefined) return common;
+  const type = asked.contentType ?? "application/json";
+  return { ...common, "content-type": type, "content-length": String(Buffer.byteLength(body)) };
+}

@@ -1,0 +1,139 @@
+// Credentials that a program of the kubeconfig gives (client.authentication.k8s.io, ExecCredential). It is never asked to talk with people.
+// INPUTS: the program. OUTPUTS: its own; what it gave is kept in memory until it expires.
+import { execFile } from "node:child_process";
+import { dirname, resolve } from "node:path";
+import {
+  type ClusterSettings,
+  type CredentialPlugin,
+  type EntryPlace,
+  unusable,
+} from "../../../core/kubeconfig/cluster-access.ts";
+import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { errnoOf } from "../files/directory-handles.ts";
+import type { Environment } from "./kube-source.ts";
+import { readPem } from "./named-bytes.ts";
+
+export interface PluginCredential {
+  readonly token?: string;
+  readonly certificate?: string;
+  readonly key?: string;
+  /** ms; Infinity when the program names no end. */
+  readonly expiresAt: number;
+}
+
+export interface PluginCredentials {
+  /** Who asks while the program runs gets the same answer. @throws AppError `kubeconfig-unusable` */
+  current(): Promise<PluginCredential>;
+  /** Forgets what the server refused. False when there was nothing. */
+  refuse(): boolean;
+}
+
+export interface PluginOptions {
+  readonly plugin: CredentialPlugin;
+  readonly place: EntryPlace;
+  readonly cluster: ClusterSettings;
+  readonly environment: Environment;
+}
+
+const deadlineMs = 60_000;
+
+export function pluginCredentials(options: PluginOptions): PluginCredentials {
+  let kept: Promise<PluginCredential> | null = null;
+  const ask = (): Promise<PluginCredential> => {
+    const asked = askPlugin(options);
+    asked.catch(() => {
+      if (kept === asked) kept = null;
+    });
+    return asked;
+  };
+  return {
+    async current() {
+      const previous = kept;
+      const known = await previous;
+      if (known && known.expiresAt > Date.now()) return known;
+      if (kept === previous) kept = null;
+      return (kept ??= ask());
+    },
+    refuse() {
+      const isKnown = kept !== null;
+      kept = null;
+      return isKnown;
+    },
+  };
+}
+
+async function askPlugin(options: PluginOptions): Promise<PluginCredential> {
+  const { plugin, place } = options;
+  const answer = objectOf(jsonOf(await run(options)));
+  const status = objectOf(answer["status"]);
+  const credential = {
+    ...given("token", status["token"]),
+    ...given("certificate", status["clientCertificateData"]),
+    ...given("key", status["clientKeyData"]),
+  };
+  const isWhole = "certificate" in credential === "key" in credential && Object.keys(credential).length > 0;
+  if (answer["apiVersion"] !== plugin.apiVersion || !isWhole)
+    throw unusable(place, "plugin-answer", plugin.command);
+  const expiresAt = Date.parse(textOf(status["expirationTimestamp"]));
+  return { ...credential, expiresAt: Number.isNaN(expiresAt) ? Infinity : expiresAt };
+}
+
+function given<K extends string>(key: K, value: unknown): { readonly [P in K]?: string } {
+  const text = textOf(value);
+  return (text === "" ? {} : { [key]: text }) as { readonly [P in K]?: string };
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+/** Standard output. Neither it nor the arguments, which may be secret, are in any error. */
+async function run({ plugin, place, cluster, environment }: PluginOptions): Promise<string> {
+  const { command, args, installHint } = plugin;
+  // A name is looked for in PATH, a path is relative to the kubeconfig's folder.
+  const program = command.includes("/") ? resolve(dirname(place.path), command) : command;
+  const info = { apiVersion: plugin.apiVersion, kind: "ExecCredential", spec: await specOf(plugin, cluster) };
+  const env = { ...environment, ...plugin.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };
+  return new Promise((done, fail) => {
+    const child = execFile(
+      program,
+      args,
+      { env, timeout: deadlineMs, killSignal: "SIGKILL", maxBuffer: 2 ** 20 },
+      (error, stdout, stderr) => {
+        if (!error) {
+          done(stdout);
+          return;
+        }
+        const reason = errnoOf(error) === "ENOENT" ? installHint || "ENOENT" : complaintOf(error, stderr);
+        fail(unusable(place, "plugin-failed", `${command}: ${reason}`));
+      },
+    );
+    child.stdin?.on("error", () => {});
+    child.stdin?.end();
+  });
+}
+
+function complaintOf(error: { readonly killed?: boolean; readonly code?: unknown }, stderr: string): string {
+  if (error.killed === true) return "no answer in time";
+  const line = stderr.split("\n").findLast((text) => text.trim() !== "");
+  return line?.trim().slice(0, 300) ?? `exit code ${String(error.code)}`;
+}
+
+async function specOf({ wantsCluster }: CredentialPlugin, cluster: ClusterSettings): Promise<Json> {
+  if (!wantsCluster) return { interactive: false };
+  const { server, serverName, isUnverified, proxyUrl, authority, place } = cluster;
+  return {
+    interactive: false,
+    cluster: {
+      server,
+      "tls-server-name": serverName,
+      "insecure-skip-tls-verify": isUnverified,
+      "proxy-url": proxyUrl,
+      "certificate-authority-data": (await readPem(authority, place))?.toString("base64"),
+    },
+  };
+}

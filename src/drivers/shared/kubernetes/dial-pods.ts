@@ -1,0 +1,33 @@
+// The way to what listens inside a pod: a target's host is the name of the workload that runs there.
+import { AppError, isAppError } from "../../../core/model/errors.ts";
+import { objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { wordsOf } from "../../../core/model/error-reason.ts";
+import type { ReasonOrText } from "../../../core/model/reason.ts";
+import type { Dial } from "../network/dial.ts";
+import type { KubeClient } from "./client.ts";
+import { workloads } from "./paths.ts";
+import { isRunning, podsOf } from "./pods.ts";
+
+/** The newest pod answers, also before it is ready: whether it is well is what the caller wants to know. */
+export function dialPods(client: KubeClient, namespace: string): Dial {
+  return async (target, signal) => {
+    if (target.kind !== "tcp") throw new TypeError("a pod has no sockets of files");
+    const { host, port } = target;
+    try {
+      const found = workloads.map((kind) =>
+        podsOf(client, { namespace, kind, name: host, key: null }, { signal }),
+      );
+      const pods = (await Promise.all(found)).flat();
+      const pod = pods.find(isRunning) ?? pods[0];
+      if (pod === undefined) throw unreachable(`${host}:${port}`, "there is no pod");
+      const name = textOf(objectOf(pod["metadata"])["name"]);
+      return await client.connect({ namespace, name, port }, signal);
+    } catch (error) {
+      throw isAppError(error, "api-refused") ? unreachable(`${host}:${port}`, wordsOf(error)) : error;
+    }
+  };
+}
+
+function unreachable(endpoint: string, detail: ReasonOrText): AppError<"endpoint-unreachable"> {
+  return new AppError("endpoint-unreachable", { endpoint, reason: "not-forwarded", detail });
+}

@@ -1,0 +1,84 @@
+// Where the way to a cluster comes from: kubeconfigs or the account of the pod that this runs in.
+// INPUTS: files named by the caller, KUBECONFIG, ~/.kube/config, /var/run/secrets/kubernetes.io/serviceaccount.
+import { existsSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { delimiter, join } from "node:path";
+import { type ClusterAccess, readClusterAccess, unusable } from "../../../core/kubeconfig/cluster-access.ts";
+import { AppError } from "../../../core/model/errors.ts";
+import { errnoOf } from "../files/directory-handles.ts";
+import { urlHost } from "../../../core/model/live.ts";
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+export interface KubeSourceOptions {
+  readonly environment: Environment;
+  /** null: what kubectl would take. */
+  readonly kubeconfig: string | null;
+  /** The folder of a pod's account; default Kubernetes' own. */
+  readonly accountFolder?: string;
+}
+
+/** `paths` that exist, the first wins; `pod`: its account; `none`: nothing of `tried` is there. */
+export type KubeSource =
+  | { readonly kind: "files"; readonly paths: readonly string[] }
+  | { readonly kind: "pod"; readonly folder: string }
+  | { readonly kind: "none"; readonly tried: readonly string[] };
+
+const usualFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
+
+/** Which source would be taken; nothing is read. A file that the caller names is taken whether it is there or not. */
+export function kubeSource({ environment, kubeconfig, accountFolder }: KubeSourceOptions): KubeSource {
+  if (kubeconfig !== null) return { kind: "files", paths: [kubeconfig] };
+  const named = (environment["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
+  const candidates = named.length > 0 ? named : [join(environment["HOME"] ?? homedir(), ".kube/config")];
+  const paths = [...new Set(candidates)].filter((path) => existsSync(path));
+  if (paths.length > 0) return { kind: "files", paths };
+  const folder = accountFolder ?? usualFolder;
+  const isPod = (environment["KUBERNETES_SERVICE_HOST"] ?? "") !== "" && existsSync(join(folder, "token"));
+  return isPod ? { kind: "pod", folder } : { kind: "none", tried: candidates };
+}
+
+/** @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
+export async function openKubeSource(
+  source: KubeSource,
+  { environment, context }: { readonly environment: Environment; readonly context: string | null },
+): Promise<ClusterAccess> {
+  switch (source.kind) {
+    case "none":
+      throw new AppError("kubeconfig-missing", { tried: source.tried });
+    case "files":
+      return readClusterAccess(await Promise.all(source.paths.map(readInput)), context);
+    case "pod":
+      // A service account has no contexts, and must not stand in for the one that was requested.
+      if (context !== null)
+        throw unusable({ path: source.folder, entry: `contexts/${context}` }, "context-unknown", "");
+      return podAccess(source.folder, environment);
+  }
+}
+
+async function readInput(path: string): Promise<{ readonly path: string; readonly bytes: Uint8Array }> {
+  try {
+    return { path, bytes: await readFile(path) };
+  } catch (cause) {
+    throw new AppError("input-unreadable", { path, reason: errnoOf(cause) ?? "unknown" }, { cause });
+  }
+}
+
+/** client-go, rest.InClusterConfig */
+async function podAccess(folder: string, environment: Environment): Promise<ClusterAccess> {
+  const host = environment["KUBERNETES_SERVICE_HOST"] ?? "";
+  const port = environment["KUBERNETES_SERVICE_PORT"] ?? "443";
+  const namespace = new TextDecoder().decode((await readInput(join(folder, "namespace"))).bytes).trim();
+  const place = { path: folder, entry: "" };
+  return {
+    context: null,
+    namespace: namespace === "" ? "default" : namespace,
+    cluster: {
+      place,
+      server: `https://${urlHost(host)}:${port}`,
+      authority: { form: "file", path: join(folder, "ca.crt") },
+    },
+    user: { place, tokenFile: join(folder, "token") },
+  };
+}

@@ -1,0 +1,25 @@
+// Files that a kubeconfig names. INPUTS: those files.
+import { readFile } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import { type EntryPlace, unusable } from "../../../core/kubeconfig/cluster-access.ts";
+import type { KubeconfigSource } from "../../../core/kubeconfig/kubeconfig.ts";
+import { errnoOf } from "../files/directory-handles.ts";
+
+/** @throws AppError `kubeconfig-unusable` for a file that cannot be read */
+export async function readPem(
+  source: KubeconfigSource | undefined,
+  place: EntryPlace,
+): Promise<Buffer | undefined> {
+  if (source === undefined) return undefined;
+  return source.form === "embedded" ? Buffer.from(source.pem) : readNamed(source.path, place);
+}
+
+/** Paths are relative to the folder of the file that names them. @throws AppError `kubeconfig-unusable` */
+export async function readNamed(path: string, place: EntryPlace): Promise<Buffer> {
+  const file = resolve(dirname(place.path), path);
+  try {
+    return await readFile(file);
+  } catch (cause) {
+    throw unusable(place, "file-unreadable", `${file}: ${errnoOf(cause) ?? "unknown"}`);
+  }
+}

@@ -1,0 +1,115 @@
+// Opens a client of a cluster's API from a kubeconfig or from within a pod.
+import type { Duplex } from "node:stream";
+import { type Json, jsonIn, isObject, objectOf } from "../../../core/model/foreign-json.ts";
+import type { Dial } from "../network/dial.ts";
+import { type ApiAnswer, type ApiConnection, connectApi } from "./api-connection.ts";
+import { listObjects } from "./api-list.ts";
+import { anything, type ApiRequest, openWay } from "./api-way.ts";
+import type { Access, Asking, KubeClient, Listing, ObjectList, Writing } from "./client.ts";
+import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
+
+export interface KubeClientOptions extends KubeSourceOptions {
+  /** null: the kubeconfig's current one. */
+  readonly context: string | null;
+  /** The way to the server; default from this machine. */
+  readonly dial?: Dial;
+}
+
+/** Reads files, dials nothing. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
+export async function openKubeClient(options: KubeClientOptions): Promise<KubeClient> {
+  const { environment, kubeconfig, context, dial } = options;
+  const access = await openKubeSource(kubeSource(options), options);
+  const kubectl = [
+    ...(kubeconfig === null ? [] : ["--kubeconfig", kubeconfig]),
+    ...(context === null ? [] : ["--context", context]),
+  ];
+  const credentials = access.context === null ? null : access.user.place.path;
+  const way = openWay({ access, environment, dial });
+  return clientOver(connectApi(way, { kubectl, credentials }), access);
+}
+
+type Named = Pick<KubeClient, "context" | "namespace">;
+
+function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClient {
+  const list = (path: string, options: Listing = {}): Promise<ObjectList> =>
+    listObjects((asked, asking) => json(api, asked, asking), path, options);
+  return {
+    server: api.server,
+    context,
+    namespace,
+    list,
+    get: (path, options) => orMissing(api, { verb: "get", path }, options),
+    text: async (path, options) => {
+      const asked = { verb: "get", path, headers: anything };
+      const answer = await api.ask(asked, options);
+      if (!isDone(answer)) throw api.refusal(asked, answer);
+      return answer.body.toString("utf8");
+    },
+    create: (path, body, options) => write(api, { verb: "create", method: "POST", path, body }, options),
+    replace: (path, body, options) => write(api, { verb: "update", method: "PUT", path, body }, options),
+    patch(path, body, options) {
+      const contentType = `application/${Array.isArray(body) ? "json-patch" : "merge-patch"}+json`;
+      return write(api, { verb: "patch", method: "PATCH", path, body, contentType }, options);
+    },
+    async remove(path, { resourceVersion, graceSeconds, ...asking } = {}) {
+      const preconditions = resourceVersion === undefined ? {} : { preconditions: { resourceVersion } };
+      // As kubectl does: some old kinds leave behind what belongs to them otherwise.
+      const body = {
+        kind: "DeleteOptions",
+        apiVersion: "v1",
+        propagationPolicy: "Background",
+        ...preconditions,
+        ...(graceSeconds === undefined ? {} : { gracePeriodSeconds: graceSeconds }),
+      };
+      return (await orMissing(api, { verb: "delete", method: "DELETE", path, body }, asking)) !== null;
+    },
+    async *watch(path, options) {
+      const { watchObjects } = await import("./api-watch.ts");
+      yield* watchObjects({ api, path, options, list: () => list(path, options) });
+    },
+    may: (access, options) => isAllowed(api, access, options),
+    async connect(pod, signal): Promise<Duplex> {
+      const { connectToPod } = await import("./port-forward.ts");
+      return connectToPod(api, pod, signal);
+    },
+    close: () => api.close(),
+  };
+}
+
+function isDone({ status }: ApiAnswer): boolean {
+  return status >= 200 && status <= 299;
+}
+
+/** What is no object, as the page of a portal, is no answer of an API either. */
+function objectIn(api: ApiConnection, asked: ApiRequest, answer: ApiAnswer): Json {
+  const value = isDone(answer) ? jsonIn(answer.body) : null;
+  if (!isObject(value)) throw api.refusal(asked, answer);
+  return value;
+}
+
+async function json(api: ApiConnection, asked: ApiRequest, options?: Asking): Promise<Json> {
+  return objectIn(api, asked, await api.ask(asked, options));
+}
+
+async function orMissing(api: ApiConnection, asked: ApiRequest, options?: Asking): Promise<Json | null> {
+  const answer = await api.ask(asked, options);
+  return answer.status === 404 ? null : objectIn(api, asked, answer);
+}
+
+function write(api: ApiConnection, asked: ApiRequest, { dryRun, ...asking }: Writing = {}): Promise<Json> {
+  return json(api, dryRun === true ? { ...asked, query: { dryRun: "All" } } : asked, asking);
+}
+
+async function isAllowed(api: ApiConnection, access: Access, options?: Asking): Promise<boolean> {
+  const [resource, subresource = ""] = access.resource.split("/");
+  const { verb, group, namespace, name = "" } = access;
+  const resourceAttributes = { verb, group, resource, subresource, namespace, name };
+  const body = {
+    apiVersion: "authorization.k8s.io/v1",
+    kind: "SelfSubjectAccessReview",
+    spec: { resourceAttributes },
+  };
+  const path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
+  const review = await json(api, { verb: "create", method: "POST", path, body }, options);
+  return objectOf(review["status"])["allowed"] === true;
+}

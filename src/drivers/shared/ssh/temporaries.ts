@@ -1,0 +1,106 @@
+// Staged files of a node behind a shell, after the fact: handed to a newer lock, given up, or swept.
+import { posix } from "node:path";
+import type { Address } from "../../../core/model/address.ts";
+import type { Staged } from "../../../core/model/run.ts";
+import { nameOfTemporary } from "../files/file-target.ts";
+import { joinNodePath } from "../files/node-walk.ts";
+import { runOfTemporary, tokenOfTemporary, withToken } from "../files/temporary-file.ts";
+import { walkable, type RemoteFiles } from "./remote-files.ts";
+import { textOf } from "./parse-answers.ts";
+
+/** Folder and name of a staged file; throws `value-invalid` for a name that this store cannot have made. */
+export function temporaryOf(staged: Staged): { readonly folder: string; readonly name: string } {
+  return { folder: posix.dirname(staged.temporary), name: nameOfTemporary(staged) };
+}
+
+/** See WritableStore.adopt. */
+export async function adoptRemote(files: RemoteFiles, staged: Staged, token: number): Promise<Staged> {
+  if (staged.unchanged) return staged;
+  const { folder, name } = temporaryOf(staged);
+  const newName = withToken(name, token);
+  const first = tokenOfTemporary(name) ?? token;
+  const prefix = `.perennial-${runOfTemporary(name) ?? ""}-`;
+  await files.ask({
+    object: staged.object,
+    call: "adopt",
+    changes: `${walkable(folder)}/.`,
+    values: {
+      folder: walkable(folder),
+      prefix,
+      suffix: name.slice(prefix.length + String(first).length),
+      first,
+      token,
+      sha: staged.sha256,
+    },
+    results: ["adopted"],
+  });
+  return { ...staged, temporary: joinNodePath(folder, newName) };
+}
+
+/** See WritableStore.discard. */
+export async function discardRemote(files: RemoteFiles, staged: Staged): Promise<void> {
+  if (staged.unchanged) return;
+  const { folder, name } = temporaryOf(staged);
+  const values = { folder: walkable(folder), temporary: name };
+  const changes = `${values.folder}/.`;
+  await files.ask({ object: staged.object, call: "discard", changes, values, results: ["discarded"] });
+}
+
+/** See WritableStore.sweep. Two scripts: what lies there, and the removal of what is old. */
+export async function sweepRemote(
+  files: RemoteFiles,
+  addresses: readonly Address[],
+  token: number,
+): Promise<readonly string[]> {
+  // In the folders that are named, and in those that links lead to.
+  const named = new Map(addresses.map((address) => [posix.dirname(address.path), address]));
+  const found = await Promise.all([
+    ...[...named].map(([folder, address]) => {
+      const path = `${walkable(folder)}/.`.replace(/^\//, "");
+      return temporariesBeside(files, address, { path, linked_only: 0 });
+    }),
+    ...addresses.map((address) =>
+      temporariesBeside(files, address, { path: walkable(address.path), linked_only: 1 }),
+    ),
+  ]);
+  const old = new Map<string, { readonly object: string; readonly names: readonly string[] }>();
+  for (const { object, folder, names } of found.flatMap((one) => one ?? [])) {
+    const older = names.filter((name) => (tokenOfTemporary(name) ?? token) < token);
+    if (older.length > 0) old.set(folder, { object, names: older });
+  }
+  await Promise.all(
+    [...old].map(([folder, { object, names }]) =>
+      files.ask({
+        object,
+        call: "sweep",
+        args: names,
+        changes: `${walkable(folder)}/.`,
+        values: { folder: walkable(folder) },
+        results: ["swept"],
+      }),
+    ),
+  );
+  return [...old].flatMap(([folder, { names }]) => names.map((name) => joinNodePath(folder, name))).sort();
+}
+
+interface Beside {
+  readonly object: string;
+  readonly folder: string;
+  readonly names: readonly string[];
+}
+
+async function temporariesBeside(
+  files: RemoteFiles,
+  address: Address,
+  values: { readonly path: string; readonly linked_only: number },
+): Promise<Beside | null> {
+  const object = files.object(address);
+  const [kind, folder, ...names] = await files.ask({
+    object,
+    call: "temporaries",
+    values,
+    results: ["temporaries", "none"],
+    answerBytes: 1024 * 1024,
+  });
+  return kind === "none" ? null : { object, folder: textOf(folder) || "/", names: names.map(textOf) };
+}

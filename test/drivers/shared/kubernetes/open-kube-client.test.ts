@@ -1,0 +1,446 @@
+// The rules of the client against small servers that answer as API servers do.
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { once } from "node:events";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { Duplex } from "node:stream";
+import type { TLSSocket } from "node:tls";
+import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { AppError } from "../../../../src/core/model/errors.ts";
+import type { Dial } from "../../../../src/drivers/shared/network/dial.ts";
+import { type AskJson, listObjects } from "../../../../src/drivers/shared/kubernetes/api-list.ts";
+import type { KubeClient } from "../../../../src/drivers/shared/kubernetes/client.ts";
+import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { certificatePem, type LabPair, makeAuthority, makeLeaf } from "../../../../src/lab/lab-issuer.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { freePorts } from "../../../support/etcd-server.ts";
+import { freshFolder } from "../../../support/fixtures.ts";
+import { kubeconfigText } from "../../../support/kubeconfig-text.ts";
+import { expired, valid, years } from "../../../support/machine-time.ts";
+import { closeServers, https, servingPair, silent } from "../../../support/tls-server.ts";
+
+const made = {} as { authority: LabPair; server: LabPair; admin: LabPair };
+const open: KubeClient[] = [];
+const things = "/api/v1/things";
+
+beforeAll(async () => {
+  made.authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
+  made.server = await servingPair(made.authority, valid);
+  made.admin = await makeLeaf(made.authority, "ECDSA-P256", {
+    ...valid,
+    commonName: "admin",
+    usages: ["clientAuth"],
+  });
+});
+
+afterEach(async () => {
+  for (const kube of open.splice(0)) kube.close();
+  await closeServers();
+});
+
+afterAll(closeServers);
+
+interface Entries {
+  readonly user?: object;
+  readonly cluster?: object;
+}
+
+/** The kubeconfig stands in a folder of its own, which is where its paths begin. */
+async function clientFor(port: number, entries: Entries = {}, folder = freshFolder()): Promise<KubeClient> {
+  const kubeconfig = join(folder, "config");
+  writeFileSync(
+    kubeconfig,
+    kubeconfigText({ authority: made.authority, port, pair: made.admin, ...entries }),
+  );
+  const environment = { PATH: process.env["PATH"] };
+  const kube = await openKubeClient({ environment, kubeconfig, context: null });
+  open.push(kube);
+  return kube;
+}
+
+async function clientOf(
+  answer: RequestListener,
+  entries: Entries = {},
+  folder?: string,
+): Promise<KubeClient> {
+  const options = {
+    requestCert: true,
+    rejectUnauthorized: false,
+    ca: [Buffer.from(certificatePem(made.authority))],
+  };
+  const { port } = await https(made.server, answer, options);
+  return clientFor(port, entries, folder);
+}
+
+function say(
+  response: ServerResponse,
+  object: object,
+  status = 200,
+  headers: Record<string, string> = {},
+): void {
+  response.writeHead(status, { "content-type": "application/json", ...headers }).end(JSON.stringify(object));
+}
+
+const status = (code: number, reason: string, message = "") => ({ kind: "Status", code, reason, message });
+const queryOf = ({ url = "" }: IncomingMessage): URLSearchParams => new URL(url, "https://x").searchParams;
+
+describe("who asks", () => {
+  it("shows the certificate of the kubeconfig, on one connection for all requests", async () => {
+    const seen = new Set<string>();
+    const kube = await clientOf((request, response) => {
+      const socket = request.socket as TLSSocket;
+      seen.add(`${socket.getPeerCertificate().subject.CN} ${socket.remotePort}`);
+      say(response, {});
+    });
+    for (let round = 0; round < 3; round++) await kube.get(things);
+    expect([...seen]).toEqual([expect.stringMatching(/^admin \d+$/)]);
+  });
+
+  it("shows the token that its file has at the moment", async () => {
+    const tokens: string[] = [];
+    const folder = freshFolder();
+    writeFileSync(join(folder, "token"), "one\n");
+    const user = { tokenFile: "token", token: "other" };
+    const kube = await clientOf(
+      (request, response) => {
+        tokens.push(request.headers.authorization ?? "");
+        say(response, {});
+      },
+      { user },
+      folder,
+    );
+    await kube.get(things);
+    writeFileSync(join(folder, "token"), "two\n");
+    await kube.get(things);
+    expect(tokens).toEqual(["Bearer one", "Bearer two"]);
+  });
+
+  it("shows a name and a password", async () => {
+    const kube = await clientOf(
+      (request, response) => say(response, { login: request.headers.authorization }),
+      {
+        user: { username: "me", password: "päss" },
+      },
+    );
+    expect(await kube.get(things)).toEqual({ login: `Basic ${Buffer.from("me:päss").toString("base64")}` });
+  });
+
+  it("is told by file and entry when a file of it is not there", async () => {
+    const folder = freshFolder();
+    const kube = await clientFor(1, { user: { tokenFile: "none/token" } }, folder);
+    expect(await errorOf(kube.get(things))).toMatchObject({
+      code: "kubeconfig-unusable",
+      params: {
+        path: join(folder, "config"),
+        entry: "users/admin",
+        fault: "file-unreadable",
+        detail: `${join(folder, "none/token")}: ENOENT`,
+      },
+    });
+  });
+});
+
+describe("a credential plugin", () => {
+  const apiVersion = "client.authentication.k8s.io/v1";
+
+  /** Gives the tokens t1, t2, … and keeps what it was told. */
+  async function withPlugin(lines: string, answer: RequestListener): Promise<readonly [KubeClient, string]> {
+    const folder = freshFolder();
+    const script = `#!/bin/sh
+cd "$(dirname "$0")"; echo "$KUBERNETES_EXEC_INFO" >> told; n=$(wc -l < told)
+${lines}
+`;
+    writeFileSync(join(folder, "plugin"), script);
+    chmodSync(join(folder, "plugin"), 0o755);
+    const exec = { apiVersion, command: "./plugin", args: ["SECRET-ARG"], env: [{ name: "END", value: "" }] };
+    return [
+      await clientOf(answer, { user: { exec: { ...exec, provideClusterInfo: true } } }, folder),
+      folder,
+    ];
+  }
+
+  const print = (more = ""): string =>
+    `printf '{"apiVersion":"${apiVersion}","kind":"ExecCredential","status":{"token":"t%s"${more}}}' "$n"`;
+  const echo: RequestListener = (request, response) =>
+    say(response, { login: request.headers.authorization });
+
+  it("is asked once, without a person, for all who ask at the same time", async () => {
+    const [kube, folder] = await withPlugin(print(), echo);
+    const answers = await Promise.all([kube.get(things), kube.get(things)]);
+    const logins = [...answers, await kube.get(things)].map((answer) => answer?.["login"]);
+    expect(logins).toEqual(["Bearer t1", "Bearer t1", "Bearer t1"]);
+    const [told, ...more] = readFileSync(join(folder, "told"), "utf8").trim().split("\n");
+    expect(JSON.parse(told ?? "")).toMatchObject({
+      kind: "ExecCredential",
+      apiVersion,
+      spec: { interactive: false, cluster: { server: expect.stringMatching(/^https:/) as string } },
+    });
+    expect(more).toEqual([]);
+  });
+
+  it("is asked again when what it gave has expired, or is refused", async () => {
+    const past = new Date(expired.notAfter).toISOString();
+    const [expiring] = await withPlugin(print(`,"expirationTimestamp":"${past}"`), echo);
+    expect([await expiring.get(things), await expiring.get(things)]).toEqual([
+      { login: "Bearer t1" },
+      { login: "Bearer t2" },
+    ]);
+    const [refused] = await withPlugin(print(), (request, response) => {
+      const login = request.headers.authorization;
+      say(response, { login }, login === "Bearer t1" ? 401 : 200);
+    });
+    expect(await refused.get(things)).toEqual({ login: "Bearer t2" });
+  });
+
+  it.each([
+    ["fails", "echo 'log in first' >&2; exit 1", "plugin-failed", "./plugin: log in first"],
+    ["gives nothing", "echo '{}'", "plugin-answer", "./plugin"],
+  ])("that %s is named, without its arguments", async (_, lines, fault, detail) => {
+    const [kube] = await withPlugin(lines, echo);
+    const error = await errorOf(kube.get(things));
+    expect(error).toMatchObject({
+      code: "kubeconfig-unusable",
+      params: { entry: "users/admin", fault, detail },
+    });
+    expect(error.message).not.toContain("SECRET-ARG");
+  });
+});
+
+describe("an answer", () => {
+  it.each([429, 503])("of %i with Retry-After is asked for again", async (code) => {
+    let asked = 0;
+    const kube = await clientOf((_, response) => {
+      if (++asked === 1) say(response, status(code, "TooManyRequests"), code, { "retry-after": "0" });
+      else say(response, { asked });
+    });
+    expect(await kube.get(things)).toEqual({ asked: 2 });
+  });
+
+  it("that would come after the deadline is not waited for", async () => {
+    const kube = await clientOf((_, response) =>
+      say(response, status(503, "ServiceUnavailable", "starting"), 503, { "retry-after": "60" }),
+    );
+    expect(await errorOf(kube.get(things))).toMatchObject({
+      code: "api-refused",
+      params: { verb: "get", path: things, status: 503, reason: "ServiceUnavailable", message: "starting" },
+    });
+  });
+
+  it("that does not come is a timeout, and the caller's own end is the caller's", async () => {
+    const { port } = await silent();
+    const kube = await clientFor(port);
+    expect(await errorOf(kube.get(things, { deadlineMs: 50 }))).toMatchObject({
+      code: "endpoint-unreachable",
+      params: { endpoint: `https://127.0.0.1:${port}`, reason: "timeout" },
+    });
+    const end = new AbortController();
+    const asked = kube.get(things, { signal: end.signal });
+    end.abort(new Error("enough"));
+    await expect(asked).rejects.toThrow("enough");
+  });
+
+  it("that is too long is given up", async () => {
+    const kube = await clientOf((_, response) => void response.end("x".repeat(100)));
+    expect(await errorOf(kube.text(things, { limitBytes: 99 }))).toMatchObject({
+      code: "api-answer-too-large",
+      params: { path: things, limitBytes: 99 },
+    });
+    expect(await kube.text(things, { limitBytes: 100 })).toHaveLength(100);
+  });
+
+  it("of something that is no API is a refusal", async () => {
+    const kube = await clientOf((_, response) => void response.end("<html>Log in, please</html>"));
+    expect(await errorOf(kube.get(things))).toMatchObject({
+      code: "api-refused",
+      params: { status: 200, message: "" },
+    });
+  });
+
+  it("of a server with an expired certificate, or of none, says so", async () => {
+    const old = await servingPair(made.authority, expired);
+    const { port } = await https(old, (_, response) => void response.end());
+    const [free = 0] = await freePorts(1);
+    const reasons = [port, free].map(
+      async (each) => (await errorOf((await clientFor(each)).get(things))).params,
+    );
+    expect(await Promise.all(reasons)).toMatchObject([{ reason: "server-expired" }, { reason: "refused" }]);
+  });
+});
+
+describe("a path with a query", () => {
+  it("keeps it beside the client's own, and is named without it", async () => {
+    const urls: string[] = [];
+    const kube = await clientOf((request, response) => {
+      urls.push(request.url ?? "");
+      if (urls.length < 3) say(response, { items: [] });
+      else say(response, status(500, "InternalError"), 500);
+    });
+    await kube.text(`${things}/a/log?tailLines=5`);
+    await kube.list(`${things}?a=b`);
+    expect(await errorOf(kube.text(`${things}/a/log?tailLines=5`))).toMatchObject({
+      params: { path: `${things}/a/log` },
+    });
+    expect(urls.slice(0, 2)).toEqual([`${things}/a/log?tailLines=5`, `${things}?a=b&limit=250`]);
+  });
+});
+
+describe("another way to the server", () => {
+  it("carries all requests on one stream, which need not be a socket", async () => {
+    const { port } = await https(made.server, (_, response) => say(response, { port }));
+    const dialled: unknown[] = [];
+    const dial: Dial = async (target) => {
+      dialled.push(target);
+      const socket = connect(port, "127.0.0.1");
+      return Duplex.from({ readable: socket, writable: socket });
+    };
+    const kubeconfig = join(freshFolder(), "config");
+    writeFileSync(kubeconfig, kubeconfigText({ authority: made.authority, port: 6443 }));
+    const kube = await openKubeClient({ environment: {}, kubeconfig, context: null, dial });
+    open.push(kube);
+    expect([await kube.get(things), await kube.get(things)]).toEqual([{ port }, { port }]);
+    expect(dialled).toEqual([{ kind: "tcp", host: "127.0.0.1", port: 6443 }]);
+  });
+});
+
+describe("the server's name", () => {
+  it("is the kubeconfig's tls-server-name, and counts unless the kubeconfig says otherwise", async () => {
+    const answer: RequestListener = (_, response) => say(response, {});
+    const named = await clientOf(answer, { cluster: { "tls-server-name": "kubernetes" } });
+    expect(await errorOf(named.get(things))).toMatchObject({ params: { reason: "server-name" } });
+    const unverified = { "insecure-skip-tls-verify": true, "certificate-authority-data": "" };
+    expect(await (await clientOf(answer, { cluster: unverified })).get(things)).toEqual({});
+  });
+});
+
+describe("a list", () => {
+  /** Three things, one a page; the second page is expired the first time. */
+  function pages(asked: string[], isExpiring: boolean): RequestListener {
+    return (request, response) => {
+      const query = queryOf(request);
+      const [limit, next] = [query.get("limit"), Number(query.get("continue") ?? 0)];
+      asked.push(`${limit} ${next}`);
+      const names = limit === null ? ["a", "b", "c"] : [["a", "b", "c"][next]];
+      if (isExpiring && next === 1) say(response, status(410, "Expired"), 410);
+      else {
+        const more = limit === null || next === 2 ? {} : { continue: String(next + 1) };
+        say(response, {
+          kind: "ThingList",
+          metadata: { resourceVersion: "7", ...more },
+          items: names.map((name) => ({ name })),
+        });
+      }
+    };
+  }
+
+  it.each([
+    ["has every page", false, ["1 0", "1 1", "1 2"]],
+    ["is asked for in one piece when a page has expired", true, ["1 0", "1 1", "null 0"]],
+  ])("%s", async (_, isExpiring, expected) => {
+    const asked: string[] = [];
+    const kube = await clientOf(pages(asked, isExpiring));
+    const { items, resourceVersion } = await kube.list(things, { pageSize: 1 });
+    expect([items.map((item) => item["name"]), resourceVersion, asked]).toEqual([
+      ["a", "b", "c"],
+      "7",
+      expected,
+    ]);
+  });
+
+  it("comes in smaller pages when one is too large", async () => {
+    const limits: unknown[] = [];
+    const ask: AskJson = async ({ query }) => {
+      limits.push(query?.["limit"]);
+      if (Number(query?.["limit"]) > 10)
+        throw new AppError("api-answer-too-large", { server: "", path: things, limitBytes: 1, kubectl: [] });
+      return { kind: "ThingList", items: [{ name: "a" }] };
+    };
+    expect((await listObjects(ask, things, {})).items).toMatchObject([{ kind: "Thing", name: "a" }]);
+    expect(limits).toEqual(["250", "32", "4"]);
+  });
+});
+
+describe("a watch", () => {
+  const event = (type: string, resourceVersion: string): string =>
+    `${JSON.stringify({ type, object: { metadata: { resourceVersion } } })}\n`;
+
+  it("goes on where it was when a connection ends, and lists anew what is too old", async () => {
+    const versions: string[] = [];
+    const kube = await clientOf((request, response) => {
+      const query = queryOf(request);
+      if (query.get("watch") === null) {
+        say(response, {
+          kind: "ThingList",
+          metadata: { resourceVersion: "20" },
+          items: [{ metadata: { resourceVersion: "19" } }],
+        });
+        return;
+      }
+      versions.push(query.get("resourceVersion") ?? "");
+      if (versions.length === 1) {
+        const text = event("ADDED", "2") + event("BOOKMARK", "5");
+        response.write(text.slice(0, 30));
+        setImmediate(() => response.end(text.slice(30)));
+      } else if (versions.length === 2)
+        response.end(`${JSON.stringify({ type: "ERROR", object: status(410, "Expired") })}\n`);
+      else response.write(event("DELETED", "21"));
+    });
+    const end = new AbortController();
+    const seen: string[] = [];
+    for await (const { type, object } of kube.watch(things, { resourceVersion: "1", signal: end.signal })) {
+      seen.push(`${type} ${(object["metadata"] as { readonly resourceVersion: string }).resourceVersion}`);
+      if (type === "DELETED") end.abort();
+    }
+    expect(versions).toEqual(["1", "5", "20"]);
+    expect(seen).toEqual(["ADDED 2", "BOOKMARK 5", "ADDED 19", "DELETED 21"]);
+  });
+
+  it("waits for a server that restarts", async () => {
+    const asked: string[] = [];
+    const start = async (version: string): Promise<number> => {
+      const answer: RequestListener = (request, response) => {
+        asked.push(queryOf(request).get("resourceVersion") ?? "");
+        response.write(event("ADDED", version));
+      };
+      return (await https(made.server, answer)).port;
+    };
+    const ports = [await start("2")];
+    const dialled: number[] = [];
+    const dial: Dial = async () => {
+      const port = ports.at(-1) ?? 0;
+      dialled.push(port);
+      const socket = connect(port, "127.0.0.1");
+      await once(socket, "connect");
+      return socket;
+    };
+    const kubeconfig = join(freshFolder(), "config");
+    writeFileSync(kubeconfig, kubeconfigText({ authority: made.authority, port: 6443 }));
+    const kube = await openKubeClient({ environment: {}, kubeconfig, context: null, dial });
+    open.push(kube);
+    const end = new AbortController();
+    for await (const { object } of kube.watch(things, { resourceVersion: "1", signal: end.signal })) {
+      const { resourceVersion } = object["metadata"] as { readonly resourceVersion: string };
+      if (resourceVersion === "3") end.abort();
+      else {
+        await closeServers();
+        // Where nothing listens, once.
+        void expect
+          .poll(() => dialled.length)
+          .toBe(2)
+          .then(async () => ports.push(await start("3")));
+      }
+    }
+    expect(asked).toEqual(["1", "2"]);
+    expect(dialled.length).toBeGreaterThan(2);
+  });
+
+  it("of what the caller may not see fails", async () => {
+    const kube = await clientOf((_, response) => say(response, status(403, "Forbidden"), 403));
+    const options = { resourceVersion: "1", signal: AbortSignal.timeout(60_000) };
+    const events = kube.watch(things, options)[Symbol.asyncIterator]();
+    expect(await errorOf(events.next())).toMatchObject({
+      code: "api-refused",
+      params: { verb: "watch", status: 403 },
+    });
+  });
+});

@@ -1,0 +1,168 @@
+// Ports inside pods, against a stand-in for the kubelet; real-api-server.test.ts has a real API server between the two.
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer, type Socket } from "node:net";
+import { join } from "node:path";
+import type { Duplex } from "node:stream";
+import fc from "fast-check";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import type { KubeClient } from "../../../../src/drivers/shared/kubernetes/client.ts";
+import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-kube-client.ts";
+import { messageReader } from "../../../../src/drivers/shared/kubernetes/websocket.ts";
+import { makeAuthority } from "../../../../src/lab/lab-issuer.ts";
+import { errorOf } from "../../../support/errors.ts";
+import { freePorts } from "../../../support/etcd-server.ts";
+import { freshFolder } from "../../../support/fixtures.ts";
+import { kubeconfigText } from "../../../support/kubeconfig-text.ts";
+import { forwardPort } from "../../../support/kubelet-stand-in.ts";
+import { valid, years } from "../../../support/machine-time.ts";
+import { closeServers, https, servingPair } from "../../../support/tls-server.ts";
+
+const made = {} as { kube: KubeClient; port: number; inner: ReturnType<typeof createServer> };
+const sockets: Socket[] = [];
+
+/** Of a server that answers `status` to what it does not forward. */
+async function clientOf(status: number, onUpgrade?: typeof forwardPort): Promise<KubeClient> {
+  const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
+  const answer = { kind: "Status", reason: "NotFound", message: 'pods "web" not found' };
+  const { port } = await https(
+    await servingPair(authority, valid),
+    (_, response) => void response.writeHead(status).end(JSON.stringify(answer)),
+    onUpgrade ? { onUpgrade } : {},
+  );
+  const kubeconfig = join(freshFolder(), "config");
+  writeFileSync(kubeconfig, kubeconfigText({ authority, port }));
+  return openKubeClient({ environment: {}, kubeconfig, context: null });
+}
+
+beforeAll(async () => {
+  made.kube = await clientOf(500, forwardPort);
+  made.inner = createServer((socket) => {
+    sockets.push(socket);
+    socket.on("error", () => {});
+    socket.pipe(socket);
+  });
+  [made.port] = (await freePorts(1)) as readonly [number];
+  made.inner.listen(made.port, "127.0.0.1");
+  await once(made.inner, "listening");
+});
+
+afterAll(async () => {
+  made.kube.close();
+  for (const socket of sockets) socket.destroy();
+  made.inner.close();
+  await closeServers();
+});
+
+const connect = (port: number, signal = AbortSignal.timeout(60_000)): Promise<Duplex> =>
+  made.kube.connect({ namespace: "shop", name: "web", port }, signal);
+
+describe("a port inside a pod", () => {
+  it("carries bytes of any size both ways", async () => {
+    const stream = await connect(made.port);
+    const sent = Buffer.alloc(300_000, "0123456789abcdef-");
+    stream.write(sent.subarray(0, 1));
+    stream.write(sent.subarray(1));
+    const chunks: Buffer[] = [];
+    let size = 0;
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      chunks.push(chunk);
+      size += chunk.length;
+      if (size >= sent.length) break;
+    }
+    expect(Buffer.concat(chunks).equals(sent)).toBe(true);
+  });
+
+  it("ends when the process in the pod ends the connection", async () => {
+    const stream = await connect(made.port);
+    stream.write("x");
+    await once(stream, "data");
+    sockets.at(-1)?.end();
+    stream.resume();
+    await once(stream, "end");
+  });
+
+  it("fails when the way to it breaks off", async () => {
+    const ways: Duplex[] = [];
+    const kube = await clientOf(500, (request, socket) => {
+      ways.push(socket);
+      forwardPort(request, socket);
+    });
+    const pod = { namespace: "shop", name: "web", port: made.port };
+    const stream = await kube.connect(pod, AbortSignal.timeout(60_000));
+    stream.write("x");
+    await once(stream, "data");
+    ways[0]?.destroy();
+    expect(await errorOf(once(stream, "end"))).toMatchObject({
+      code: "endpoint-unreachable",
+      params: { reason: "closed" },
+    });
+    kube.close();
+  });
+
+  it("on which nothing listens fails the stream", async () => {
+    const [port = 0] = await freePorts(1);
+    const stream = await connect(port);
+    stream.resume();
+    expect(await errorOf(once(stream, "data"))).toMatchObject({
+      code: "endpoint-unreachable",
+      params: { endpoint: `pod shop/web:${port}`, reason: "refused" },
+    });
+  });
+
+  it("of a pod that is not there is refused", async () => {
+    const kube = await clientOf(404);
+    const pod = { namespace: "shop", name: "web", port: 1 };
+    expect(await errorOf(kube.connect(pod, AbortSignal.timeout(60_000)))).toMatchObject({
+      code: "api-refused",
+      params: { verb: "get", path: "/api/v1/namespaces/shop/pods/web/portforward", status: 404 },
+    });
+    kube.close();
+  });
+
+  it("is closed by the caller's signal", async () => {
+    const end = new AbortController();
+    const stream = await connect(made.port, end.signal);
+    const closed = once(stream, "close");
+    end.abort(new Error("enough"));
+    await expect(closed).rejects.toThrow("enough");
+  });
+});
+
+describe("messages of a WebSocket", () => {
+  /** Unmasked, with any of the three forms of a length that holds it. */
+  const frame = (opcode: number, isLast: boolean, payload: Uint8Array): Buffer => {
+    const length = Buffer.alloc(9, 127);
+    length.writeBigUInt64BE(BigInt(payload.length), 1);
+    return Buffer.concat([Buffer.of((isLast ? 0x80 : 0) | opcode), length, payload]);
+  };
+
+  it("are whole, however their frames and bytes come in", () => {
+    const parts = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(fc.array(parts, { maxLength: 5 }), fc.integer({ min: 1, max: 30 }), (messages, step) => {
+        const bytes = Buffer.concat(
+          messages.flatMap((each) =>
+            each.flatMap((part, index) => [
+              frame(index === 0 ? 2 : 0, index === each.length - 1, part),
+              frame(9, true, Buffer.of(index)),
+            ]),
+          ),
+        );
+        const read = messageReader();
+        const found: string[] = [];
+        for (let at = 0; at < bytes.length; at += step)
+          for (const { opcode, payload } of read(bytes.subarray(at, at + step)))
+            if (opcode === 2) found.push(payload.toString("hex"));
+        expect(found).toEqual(messages.map((each) => Buffer.concat(each).toString("hex")));
+      }),
+    );
+  });
+
+  it.each([
+    ["a masked frame", [0x82, 0x80]],
+    ["a continuation of nothing", [0x80, 0]],
+  ])("are refused for %s", (_, bytes) => {
+    expect(() => messageReader()(Buffer.from(bytes))).toThrow(/WebSocket/);
+  });
+});

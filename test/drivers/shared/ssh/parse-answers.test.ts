@@ -1,0 +1,32 @@
+// The answers of a script: bytes of many files come as one, and whose they are is never guessed.
+import { describe, expect, it } from "vitest";
+import { parseAnswers, textOf } from "../../../../src/drivers/shared/ssh/parse-answers.ts";
+
+function answersOf(...fields: readonly string[]): readonly (readonly [number, readonly string[]])[] {
+  const answers = parseAnswers(Buffer.from(fields.map((field) => `${field}\0`).join("")));
+  return [...answers].map(([task, [kind, ...rest]]) => [task, [kind, ...rest.map(textOf)]]);
+}
+
+const base64 = (text: string): string => Buffer.from(text).toString("base64");
+
+describe("answers of a script", () => {
+  it("are values by the number of their task", () => {
+    expect(answersOf("=0", "+one", "+1", ".", "=3", "+three", ".")).toEqual([
+      [0, ["one", "1"]],
+      [3, ["three"]],
+    ]);
+  });
+
+  it("take their bytes one after the other from what came before them", () => {
+    expect(answersOf(`#5 ${base64("abcde")}`, "=1", "+a", "&2", ".", "=2", "+b", "&3", "+0", ".")).toEqual([
+      [1, ["a", "ab"]],
+      [2, ["b", "cde", "0"]],
+    ]);
+    expect(answersOf("=1", "+a", `#- ${base64("all")}`, "&", "+0", ".")).toEqual([[1, ["a", "all", "0"]]]);
+  });
+
+  it("are none when more or fewer bytes came than should have", () => {
+    for (const bytes of ["abcd", "abcdef"])
+      expect(answersOf(`#5 ${base64(bytes)}`, "=1", "+a", "&2", ".", "=2", "+b", ".")).toEqual([[2, ["b"]]]);
+  });
+});
