@@ -1,0 +1,79 @@
+// Objects of a Kubernetes API, and their fields.
+import { AppError } from "./errors.ts";
+
+export interface Resource {
+  /** Empty for the core group. */
+  readonly group: string;
+  /** The plural name, such as `secrets`. */
+  readonly resource: string;
+}
+
+export interface ObjectName extends Resource {
+  /** null for a cluster-scoped object. */
+  readonly namespace: string | null;
+  readonly name: string;
+}
+
+/** An object, and the API version in which its fields are addressed. */
+export interface ObjectRef extends ObjectName {
+  readonly version: string;
+}
+
+/** A string in an object. */
+export interface FieldRef {
+  /** A JSON pointer (RFC 6901), such as `/data/tls.crt`. */
+  readonly pointer: string;
+  readonly encoding: "text" | "base64";
+}
+
+/** Returns `secrets` or `clustercredentials.platform.tkestack.io`, as kubectl accepts them. */
+export function formatResource({ group, resource }: Resource): string {
+  return group === "" ? resource : `${resource}.${group}`;
+}
+
+/** Returns `RESOURCE[.GROUP]/[NAMESPACE/]NAME`. */
+export function formatObjectName(object: ObjectName): string {
+  return [formatResource(object), object.namespace ?? [], object.name].flat().join("/");
+}
+
+export function isSameObject(a: ObjectName, b: ObjectName): boolean {
+  return formatObjectName(a) === formatObjectName(b);
+}
+
+/** Short forms of the resources that can hold certificates or run pods. */
+const aliases: ReadonlyMap<string, string> = new Map(
+  [
+    "secrets secret",
+    "configmaps configmap cm",
+    "pods pod",
+    "deployments.apps deployments deployment deploy",
+    "daemonsets.apps daemonsets daemonset ds",
+    "statefulsets.apps statefulsets statefulset sts",
+    "jobs.batch jobs job",
+    "apiservices.apiregistration.k8s.io apiservices apiservice",
+    "customresourcedefinitions.apiextensions.k8s.io customresourcedefinitions customresourcedefinition crd",
+    "validatingwebhookconfigurations.admissionregistration.k8s.io validatingwebhookconfigurations validatingwebhookconfiguration",
+    "mutatingwebhookconfigurations.admissionregistration.k8s.io mutatingwebhookconfigurations mutatingwebhookconfiguration",
+  ].flatMap((line) => {
+    const [full = "", ...short] = line.split(" ");
+    return [full, ...short].map((name) => [name, full] as const);
+  }),
+);
+
+const objectName = /^([a-z][a-z0-9.-]*)\/(?:([a-z0-9][a-z0-9-]*)\/)?((?!\.\.?$)[\w.:@-]+)$/;
+
+/** The inverse of {@link formatObjectName}. Returns null for any other text, and for a core object without a namespace. */
+export function tryParseObjectName(text: string): ObjectName | null {
+  const [, given = "", namespace = null, name] = objectName.exec(text) ?? [];
+  const full = aliases.get(given) ?? (given.includes(".") ? given : null);
+  if (name === undefined || full === null) return null;
+  const [resource = "", ...group] = full.split(".");
+  return group.length === 0 && namespace === null ? null : { group: group.join("."), resource, namespace, name };
+}
+
+/** @throws AppError `value-invalid` */
+export function parseObjectName(what: string, text: string, example: string): ObjectName {
+  const object = tryParseObjectName(text);
+  if (object === null) throw new AppError("value-invalid", { what, value: text, expected: example });
+  return object;
+}
