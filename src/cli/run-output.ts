@@ -7,10 +7,10 @@ import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { nodeDirectoryOf } from "../core/model/state-places.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
-import { adviseNotice } from "../report/advice/notices.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderError, errorLines, renderClosedError } from "../report/error-text.ts";
 import { createProgress, formatProgressLine } from "../report/events-text.ts";
+import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
 import { replacesExpired } from "../report/plan-head.ts";
@@ -24,7 +24,7 @@ import type { Io } from "./io.ts";
 import { openLiveLine } from "./live-line.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "./options.ts";
 import { adviseError } from "../report/advice/errors.ts";
-import { actionLines, wordActions } from "../report/action-text.ts";
+import { wordActions } from "../report/action-text.ts";
 
 export interface RunCommandOptions {
   /** `apply --window`, `resume --window`, as typed. */
@@ -138,10 +138,7 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
       const nodes = skipped.nodes.map(safeText).join(messagesFor(io.lang).check.comma);
       say(words.skipped(nodes, commandLine(["renew"], again)));
     }
-    const failedUnits = plan.notices
-      .filter(({ code }) => code === "unit-failed")
-      .flatMap((notice) => adviseNotice(notice, plan.root, toolCommand(again)));
-    for (const line of actionLines(failedUnits, io.lang)) say(line);
+    for (const line of leftBehindLines(plan, again, io.lang)) say(line);
     tellManual(plan, { options, io, report: commandLine(["runs", "report", result.run], again) });
     reportOldCaCopies(plan, options, io);
     return exitCodes.ok;

@@ -14,6 +14,10 @@ export interface Situation {
   readonly next: NextStep;
   /** True for a worker that was read without a cluster file. */
   readonly isWorker: boolean;
+  /** True if the CAs are not on this machine's own node, but on those of a cluster file or in a cluster's API. */
+  readonly isCluster: boolean;
+  /** The slots that a control-plane component reads. */
+  readonly controlPlaneSlots: ReadonlySet<string>;
 }
 
 /** Where a renewal would be refused or would leave it alone, its own lines say what helps. */
@@ -34,13 +38,13 @@ const maxNamed = 3;
 
 interface Recovery {
   readonly sentences: readonly string[];
-  /** Processes have to be restarted afterwards. */
+  /** Control-plane components have to be restarted afterwards. */
   readonly restarts: boolean;
 }
 
 /** The step that has to come first; null when nothing is to be recovered from. */
 export function recoveryOf(
-  { findings, diagnoses, next, isWorker }: Situation,
+  { findings, diagnoses, next, isWorker, isCluster, controlPlaneSlots }: Situation,
   { recovery }: DiagnoseMessages,
 ): Recovery | null {
   const has = (cause: Diagnosis["cause"]): boolean => diagnoses.some((one) => one.cause === cause);
@@ -80,13 +84,16 @@ export function recoveryOf(
             ? recovery.together(peers.members)
             : recovery.perhapsTogether(safeText(peers.endpoint)),
         ]),
-    ...(renewed > 0 ? [recovery.renew(renewed)] : []),
+    ...(renewed > 0 ? [recovery.renew(renewed, isCluster)] : []),
     ...(renewed > 0 && leftOut.length > 0
       ? [recovery.leftOut(leftOut.slice(0, maxNamed), leftOut.length)]
       : []),
     ...(requested > 0 ? [recovery.elsewhere(requested)] : []),
   ];
-  if (sentences.length > 0) return { sentences, restarts: renewed + requested > 0 };
+  const restarts = [...here, ...(isWorker ? [] : elsewhere)].some(
+    ({ slot }) => slot === null || controlPlaneSlots.has(slot),
+  );
+  if (sentences.length > 0) return { sentences, restarts };
   return has("wrong-kubelet-client") ? { sentences: [recovery.kubelet], restarts: false } : null;
 }
 

@@ -30,6 +30,8 @@ export interface OverviewOptions {
   readonly isWorker?: boolean;
   /** True if one of several control-plane nodes was read. */
   readonly hasPeers?: boolean;
+  /** See {@link Situation}. */
+  readonly controlPlaneSlots?: ReadonlySet<string>;
 }
 
 /** Worst findings first, as many as fit; what that stops and spares; the recovery, the next command, and that nothing was changed. */
@@ -69,6 +71,8 @@ export function renderOverview(
     diagnoses,
     next: result.next ?? ({ code: "none" } as const),
     isWorker: options.isWorker ?? false,
+    isCluster: tool.isCluster || result.isInApi === true,
+    controlPlaneSlots: options.controlPlaneSlots ?? new Set<string>(),
   };
   const isAsked = clock.every(({ step }) => step.code === "compare-clock");
   return [

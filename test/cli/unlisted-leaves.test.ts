@@ -335,4 +335,23 @@ describe("a hard link in an unknown place", () => {
     const renew = () => on(root, "renew", "apiserver-etcd-client", "--yes");
     expect(await typeAdvice("notice hard-links-left: find", renew)).toBe(`${other}\n`);
   });
+
+  it("is repeated after the last step of the run", async () => {
+    const root = await controlPlane();
+    linkSync(pki(root, "apiserver-etcd-client.crt"), join(root, "etc/monitoring.crt"));
+    const { out } = await on(root, "renew", "apiserver-etcd-client", "--yes");
+    expect(out).toMatch(
+      /^Done: [^]*apiserver-etcd-client.crt on m1 has another hard link.*\n.*find .* -inum \d+/m,
+    );
+  });
+});
+
+describe("the first screen", () => {
+  it("names the cluster's CAs with -f, and has no restart order for a certificate of another program", async () => {
+    const master = await controlPlane({ kubelet: "embedded" });
+    await addKonnectivity(master);
+    const { out } = await runCli(clusterWith(master, await workerOf(master)).slice(0, 2));
+    expect(out).toContain("Recovery: renew 1 certificate with the cluster's CAs;");
+    expect(out).not.toContain("Order:");
+  });
 });

@@ -18,6 +18,7 @@ export interface OverviewCommandOptions extends NodeOptions {
 }
 
 interface Overview {
+  readonly controlPlaneSlots: ReadonlySet<string>;
   readonly result: CheckResult;
   readonly diagnoses: readonly Diagnosis[];
   readonly isWorker: boolean;
@@ -39,7 +40,12 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     const isClockWrong = diagnoses.some(({ cause }) => cause === "clock-wrong");
     const exitCode =
       isClockWrong || result.outage !== undefined ? exitCodes.attention : exitCodeOfFindings(result.worst);
-    return { answer: { result, diagnoses, isWorker, hasPeers }, exitCode };
+    const controlPlaneSlots = new Set(
+      (facts?.inventory.nodes ?? [])
+        .flatMap(({ consumers }) => consumers)
+        .flatMap(({ name, isOther, slots }) => (isOther === true || name === "kubelet" ? [] : slots)),
+    );
+    return { answer: { result, diagnoses, isWorker, hasPeers, controlPlaneSlots }, exitCode };
   });
   const { lang, hasColor, width } = io;
   const forms = {

@@ -68,7 +68,9 @@ export function tryParseObjectName(text: string): ObjectName | null {
   const full = aliases.get(given) ?? (given.includes(".") ? given : null);
   if (name === undefined || full === null) return null;
   const [resource = "", ...group] = full.split(".");
-  return group.length === 0 && namespace === null ? null : { group: group.join("."), resource, namespace, name };
+  return group.length === 0 && namespace === null
+    ? null
+    : { group: group.join("."), resource, namespace, name };
 }
 
 /** @throws AppError `value-invalid` */

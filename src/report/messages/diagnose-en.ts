@@ -309,8 +309,8 @@ export const diagnoseEn = {
   harmed: (list: string) => `Dead or dying: ${list}`,
   unharmed: (list: string) => `Not harmed: ${list}`,
   recovery: {
-    renew: (count: number) =>
-      `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} from the CAs on this node; needs no API server`,
+    renew: (count: number, isCluster: boolean) =>
+      `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} ${isCluster ? "with the cluster's CAs" : "from the CAs on this node"}; needs no API server`,
     leftOut: (names: readonly string[], count: number) =>
       `Not covered by that renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
     together: (members: number) =>

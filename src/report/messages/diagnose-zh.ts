@@ -259,7 +259,8 @@ export const diagnoseZh: typeof diagnoseEn = {
   harmed: (list) => `已经或即将造成的影响：${list}`,
   unharmed: (list) => `不受影响：${list}`,
   recovery: {
-    renew: (count) => `恢复办法：用节点上现有的 CA 续期 ${count} 个证书，不需要 apiserver`,
+    renew: (count, isCluster) =>
+      `恢复办法：用${isCluster ? "集群" : "节点上"}现有的 CA 续期 ${count} 个证书，不需要 apiserver`,
     leftOut: (names, count) =>
       `此次续期不包括：${names.join("、")}${count > names.length ? ` 等 ${count} 个证书` : ""}`,
     together: (members) => `续期范围：所有 master 一起；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,

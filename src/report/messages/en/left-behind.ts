@@ -6,8 +6,8 @@ export const leftBehind: MessagesOf<
   Extract<Notice, { readonly code: "hard-links-left" | "readers-unknown" | "unit-failed" }>
 > = {
   "hard-links-left": (n) =>
-    `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. After the run, copy the new file over each name that is in use`,
+    `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. Copy the renewed file over each name that is in use`,
   "unit-failed": (n) => `${n.unit} on ${n.node} has failed, and the run does not start it`,
   "readers-unknown": (n) =>
-    `no process was found that reads ${n.slots.join(", ")}. After the run, restart the pods or services that use ${n.slots.length === 1 ? "it" : "them"}, such as the network plugin`,
+    `no process was found that reads ${n.slots.join(", ")}. Any pod or service that uses ${n.slots.length === 1 ? "it" : "them"} needs a restart after the renewal`,
 };

@@ -1,0 +1,22 @@
+// The closing lines of a run that name the files and programs which still have an old certificate.
+import type { Notice } from "../core/model/notice.ts";
+import type { Plan } from "../core/model/plan.ts";
+import { actionLines } from "./action-text.ts";
+import { adviseNotice } from "./advice/notices.ts";
+import { safeData } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { messagesFor } from "./messages.ts";
+import { toolCommand } from "./tool-command.ts";
+
+/** `again` are the arguments that select the nodes. */
+export function leftBehindLines(plan: Plan, again: readonly string[], lang: Language): readonly string[] {
+  const { notices: text } = messagesFor(lang).plan;
+  const advice = (notice: Notice): readonly string[] =>
+    actionLines(adviseNotice(notice, plan.root, toolCommand(again)), lang);
+  return plan.notices.flatMap((notice) => {
+    if (notice.code === "hard-links-left")
+      return [text[notice.code](safeData(notice)), ...advice(notice).map((line) => `  ${line}`)];
+    if (notice.code === "readers-unknown") return [text[notice.code](safeData(notice))];
+    return notice.code === "unit-failed" ? advice(notice) : [];
+  });
+}
