@@ -3,7 +3,6 @@ import type { IncomingMessage } from "node:http";
 import { request, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
 import { jsonIn, objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import { errnoOf } from "../files/directory-handles.ts";
 
 /** The server speaks another protocol on the connection from here on. */
 export interface Upgraded {
@@ -29,7 +28,9 @@ export async function answered(options: RequestOptions, body?: string): Promise<
         asked.end(body === undefined ? undefined : Buffer.from(body));
       });
     } catch (error) {
-      const isStale = asked.reusedSocket && ["ECONNRESET", "EPIPE"].includes(errnoOf(error) ?? "");
+      // Not `errnoOf`: "socket hang up" has a code but no system call.
+      const code = error instanceof Error && "code" in error ? error.code : null;
+      const isStale = asked.reusedSocket && (code === "ECONNRESET" || code === "EPIPE");
       if (!isStale || options.method !== "GET") throw error;
     }
   }
