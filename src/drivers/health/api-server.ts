@@ -62,26 +62,13 @@ async function writeFailure(proof: Proof, signal?: AbortSignal): Promise<ReasonO
   const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
   try {
     const ask = apiClient(proof, either);
-    const created = await repeatIfReset(() => ask("POST", collection, configMap(proof.name)));
-    // 409: an earlier attempt created it. Deleting it is the other half of the verification.
+    const created = await ask("POST", collection, configMap(proof.name));
+    // 409: an interrupted run left it behind. Deleting it is the other half of the verification.
     if (created.status !== 201 && created.status !== 409) return complaint("creating an object", created);
-    const deleted = await repeatIfReset(() => ask("DELETE", `${collection}/${proof.name}`));
-    const isGone = deleted.status === 200 || (deleted.status === 404 && deleted.isRepeated);
-    return isGone ? null : complaint("deleting an object", deleted);
+    const deleted = await ask("DELETE", `${collection}/${proof.name}`);
+    return deleted.status === 200 ? null : complaint("deleting an object", deleted);
   } catch (error) {
     return failureText(error, deadline);
-  }
-}
-
-/** Sends a request once more if its connection was reset, because one lost response does not show that a server rejects writes. */
-async function repeatIfReset(
-  send: () => Promise<Answer>,
-): Promise<Answer & { readonly isRepeated: boolean }> {
-  try {
-    return { ...(await send()), isRepeated: false };
-  } catch (error) {
-    if (!(error instanceof Error && "code" in error && error.code === "ECONNRESET")) throw error;
-    return { ...(await send()), isRepeated: true };
   }
 }
 

@@ -192,7 +192,7 @@ interface HealthResult {
   readonly isDropped?: boolean;
 }
 
-/** Repeats the request if the connection is dropped. That also happens to healthy servers behind an SSH forward, and must not get them restarted. */
+/** Repeats the request if the connection is dropped, because one lost connection must not get a healthy server restarted. */
 async function checkHealth(
   request: HealthRequest,
   way: Way,

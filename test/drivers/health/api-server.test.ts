@@ -58,7 +58,6 @@ users:
 async function serve(
   statuses: Readonly<Record<string, number>>,
   pair = made.server,
-  resets: Record<string, number | undefined> = {},
 ): Promise<{ readonly endpoint: Endpoint; readonly asked: string[]; readonly bodies: string[] }> {
   const asked: string[] = [];
   const bodies: string[] = [];
@@ -70,11 +69,6 @@ async function serve(
     request.on("data", (chunk: Buffer) => (body += chunk.toString()));
     request.once("end", () => {
       if (body !== "") bodies.push(body);
-      if ((resets[method] ?? 0) > 0) {
-        resets[method] = (resets[method] ?? 0) - 1;
-        request.socket.destroy();
-        return;
-      }
       const status = statuses[method] ?? 500;
       response.writeHead(status, { "content-type": "application/json" });
       response.end(JSON.stringify({ kind: "Status", message: `configmaps "x": ${status}` }));
@@ -111,17 +105,6 @@ describe("a write to the API", () => {
     const { endpoint, asked } = await serve({ POST: 409, DELETE: 200 });
     expect(await write(endpoint)).toBeNull();
     expect(asked).toHaveLength(2);
-  });
-
-  it.each([
-    { resets: { POST: 1 }, statuses: { POST: 409, DELETE: 200 }, requests: 3, isFailure: false },
-    { resets: { DELETE: 1 }, statuses: { POST: 201, DELETE: 404 }, requests: 3, isFailure: false },
-    { resets: { POST: 2 }, statuses: { POST: 201, DELETE: 200 }, requests: 2, isFailure: true },
-    { resets: {}, statuses: { POST: 201, DELETE: 404 }, requests: 2, isFailure: true },
-  ])("repeats a request once after a reset: $resets, $statuses", async (expected) => {
-    const { endpoint, asked } = await serve(expected.statuses, made.server, { ...expected.resets });
-    expect((await write(endpoint)) !== null).toBe(expected.isFailure);
-    expect(asked).toHaveLength(expected.requests);
   });
 
   it.each([401, 403, 500, 503])("that is answered with %i fails with the server's words", async (status) => {

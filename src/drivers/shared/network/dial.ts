@@ -1,4 +1,5 @@
 // The way to a listener, when it is not the network of this machine: through a host that is reached by SSH.
+import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { isAppError } from "../../../core/model/errors.ts";
@@ -29,12 +30,27 @@ export function dialThrough(host: Host): Dial {
 
 /** TLS on a stream that is connected; the two end together. Throws OpenSSL's error for a pair or bundle that cannot be loaded. */
 export function tlsOver(stream: Duplex, options: ConnectionOptions): TLSSocket {
+  if (stream instanceof Socket) deferHandshake(stream);
   const secure = connect({ ...options, socket: stream });
   stream.on("error", (error) => secure.destroy(error));
   // The stream may fail when the caller has its answer and listens no more.
   secure.on("error", () => {});
   secure.once("close", () => stream.destroy());
   return secure;
+}
+
+/**
+ * Makes the socket appear to be connecting until the next turn of the event loop, so that TLS starts then, as on a direct connection.
+ * An HTTP request takes its socket one tick after creating it. Node.js 24 fails the request with "socket hang up" if the socket has
+ * unread bytes at that moment (`hasPendingRead` in lib/_http_agent.js), and a fast server's ServerHello counts as such.
+ */
+function deferHandshake(socket: Socket): void {
+  if (socket.connecting) return;
+  Object.assign(socket, { connecting: true });
+  setImmediate(() => {
+    Object.assign(socket, { connecting: false });
+    if (!socket.destroyed) socket.emit("connect");
+  });
 }
 
 /** The system's codes, as a direct connection would have shown them. */
