@@ -4,7 +4,7 @@ import type { CollectedNode } from "../app/session/collected-node.ts";
 import { type LiveChoice, runtimeNames } from "../app/session/place.ts";
 import type { ProfileChoice } from "../app/read/gather.ts";
 import { cliMessages } from "../report/cli-messages.ts";
-import { type Address, fileAddress, formatAddress } from "../core/model/address.ts";
+import { fileAddress, formatAddress, type StoredAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import { makeReason } from "../core/model/reason.ts";
 import { type ArchiveChoice, type RenewRequest, defaultValiditySeconds } from "../core/model/plan.ts";
@@ -138,7 +138,7 @@ function authoritiesOf({
 }
 
 /** `m2:/etc/kubernetes/pki/etcd/ca.key` lies on a node, anything else on this machine. */
-function keyAddress(text: string): Address {
+function keyAddress(text: string): StoredAddress {
   const [, node = "", path = ""] = /^([A-Za-z0-9][A-Za-z0-9.-]*):(\/.*)$/s.exec(text) ?? [];
   return node === "" ? { store: "answer", node: "", path: resolve(text) } : fileAddress(node, path);
 }

@@ -1,6 +1,7 @@
 // What the daemon remembers of a cluster's last look: the answer of `verify -o json` without what can be told again, strings shared.
-import { apiFlag } from "../core/model/profile-ref.ts";
-import type { AnyFinding, Severity } from "../core/model/finding.ts";
+import { type Capabilities, decodeCapabilities, type StoredCapabilities } from "../core/model/capabilities.ts";
+import { resolveAddress, type StoredAddress } from "../core/model/address.ts";
+import type { AnyFinding, Finding, Severity } from "../core/model/finding.ts";
 import type { Management } from "../core/model/inventory.ts";
 import type { FindingContext } from "../report/finding-text.ts";
 import { isEmbedded } from "../report/prometheus.ts";
@@ -58,12 +59,11 @@ export interface KnownLoaded {
   readonly old: readonly string[];
 }
 
-export interface Known {
+export interface Known extends Capabilities {
   /** When it was read. */
   readonly at: number;
   readonly cluster: string;
   readonly profile: string;
-  readonly isInApi?: true;
   readonly nodes: readonly string[];
   readonly worst: Severity | null;
   readonly certificates: readonly KnownCertificate[];
@@ -78,16 +78,15 @@ export interface Known {
 
 /** The parts of `verify -o json` that are read; docs/json.md describes them. */
 export interface LookDocument {
-  readonly perennial: {
+  readonly perennial: StoredCapabilities & {
     readonly at: string;
     readonly cluster: string;
     readonly profile: string;
-    readonly isInApi?: true;
     readonly nodes: readonly string[];
     readonly worst: Severity | null;
   };
   readonly details: readonly LookDetail[];
-  readonly findings: readonly AnyFinding[];
+  readonly findings: readonly (Omit<Finding, "address"> & { readonly address: StoredAddress })[];
   readonly nextStep?: NextStepJson;
   /** Absent for trees of files, which `check` looks at. */
   readonly proofs?: readonly LookProof[];
@@ -167,13 +166,14 @@ function instantOf(text: string | null): number | null {
 export function readLook(document: LookDocument, pool: Pool): Known {
   const { perennial, details, findings, proofs = [] } = document;
   const { text, list } = pool;
+  const capabilities = decodeCapabilities(perennial);
   const count = (outcome: Proof["outcome"]): number =>
     proofs.filter((proof) => proof.outcome === outcome).length;
   return {
     at: instantOf(perennial.at) ?? 0,
     cluster: text(perennial.cluster),
     profile: text(perennial.profile),
-    ...apiFlag(perennial),
+    ...capabilities,
     nodes: list(perennial.nodes),
     worst: perennial.worst,
     ...(document.nextStep && { nextStep: document.nextStep }),
@@ -227,7 +227,7 @@ export function readLook(document: LookDocument, pool: Pool): Known {
           node: text(node),
           slot: slot === null ? null : text(slot),
           name: text(name),
-          address,
+          address: resolveAddress(address, capabilities),
           params: decodeReasons(params),
           ...(unwritten === undefined ? {} : { unwritten }),
         }) as AnyFinding,
@@ -237,6 +237,6 @@ export function readLook(document: LookDocument, pool: Pool): Known {
 }
 
 /** What sentences about its findings need besides them. */
-export function contextOf({ at, nodes, isInApi }: Known, again: readonly string[]): FindingContext {
-  return { at, nodes, root: "/", ...apiFlag({ isInApi }), again };
+export function contextOf({ at, nodes, runsWorkloads }: Known, again: readonly string[]): FindingContext {
+  return { at, nodes, root: "/", ...(runsWorkloads && { runsWorkloads }), again };
 }

@@ -1,5 +1,5 @@
 // A plan as the daemon remembers it: what people decide by, and which step is whose for those who watch it run.
-import { isPlanInApi } from "../core/model/profile-ref.ts";
+import { planCapabilities } from "../core/model/profile-ref.ts";
 import { parseAddress } from "../core/model/address.ts";
 import type { PhaseId, Plan, Step } from "../core/model/plan.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../core/plan/steps.ts";
@@ -94,7 +94,7 @@ export function planFacts(plan: Plan): KnownPlan {
   const text = (lang: Language): readonly string[] => {
     const context = {
       before: `${nodeDirectoryOf(plan.cluster)}/runs/RUN/before`,
-      isInApi: isPlanInApi(plan),
+      ...planCapabilities(plan),
     };
     return plan.phases.map((phase) => describePhase(phase, messagesFor(lang), context));
   };

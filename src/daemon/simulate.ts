@@ -1,6 +1,7 @@
 // Invents clusters in every state for `perennial serve --simulate`, for tests and measurements. Equal seeds give equal clusters.
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import { fileAddress } from "../core/model/address.ts";
 import { defaultUpkeep } from "../core/model/upkeep.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -455,7 +456,7 @@ function secondsOf(at: number): number {
 
 function cutOff({ id, openRun = null }: Invented): readonly AnyFinding[] {
   if (openRun === null) return [];
-  const address = { store: "file", node: "", path: "/var/lib/perennial" } as const;
+  const address = fileAddress("", "/var/lib/perennial");
   return [
     {
       code: "run-unfinished",
@@ -472,7 +473,7 @@ function cutOff({ id, openRun = null }: Invented): readonly AnyFinding[] {
 function endings(stored: readonly KnownCertificate[], at: number): readonly AnyFinding[] {
   return stored.flatMap((one): readonly AnyFinding[] => {
     const { slot, node, name, path, notAfter, kind } = one;
-    const envelope = { node, slot, name, address: { store: "file", node, path } as const };
+    const envelope = { node, slot, name, address: fileAddress(node, path) };
     if (notAfter === null || kind === "authority" || notAfter > at + 30 * dayMs) return [];
     if (notAfter <= at)
       return [{ code: "certificate-expired", severity: "critical", ...envelope, params: { notAfter } }];
@@ -499,7 +500,7 @@ function drift(served: readonly KnownServed[], stored: readonly KnownCertificate
         node: one.node,
         slot: own.slot,
         name: own.name,
-        address: { store: "file", node: one.node, path: own.path },
+        address: fileAddress(one.node, own.path),
         params: {
           endpoint,
           consumer,

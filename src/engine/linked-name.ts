@@ -1,6 +1,6 @@
 // The name that a file gets which becomes a link: `kubelet-client-2026-11-22-16-00-00.pem` for `kubelet-client-current.pem`, from the start of the run.
 import { baseName } from "../core/kubeconfig/program.ts";
-import { type Address, parseAddress } from "../core/model/address.ts";
+import { parseAddress, type StoredAddress } from "../core/model/address.ts";
 import type { SwapStep } from "../core/model/plan.ts";
 import type { RunId } from "../core/model/run.ts";
 import { datedName } from "../core/policy/kubeconfig-checks.ts";
@@ -14,7 +14,7 @@ function startOfRun(run: RunId): number {
   return Date.UTC(year ?? 0, month - 1, ...rest);
 }
 
-function linkedPath({ path }: Address, run: RunId): string {
+function linkedPath({ path }: StoredAddress, run: RunId): string {
   return datedName(path, startOfRun(run));
 }
 

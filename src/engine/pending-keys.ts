@@ -2,7 +2,7 @@
 //
 //   pending/NODE/NAME.key   the private key, PEM
 //   pending/NODE/NAME.json  the request made with it; written after the key and removed before it, so that it vouches for one
-import { parseAddress, type Address } from "../core/model/address.ts";
+import { type Address, parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { PendingRequest } from "../core/model/pending.ts";
 import { parsePending, type ParsedPending } from "../core/plan/parse-pending.ts";
@@ -58,7 +58,7 @@ async function readOne(state: PendingState, file: string): Promise<PendingKey | 
   const { spkiDer } = readPublicHalf(key);
   key.fill(0);
   if (sha256Hex(spkiDer) !== record.spkiSha256) return null;
-  return { ...parsed, address: { store: "pending", node: record.node, path: `/${keyFile}` } };
+  return { ...parsed, address: { kind: "file", store: "pending", node: record.node, path: `/${keyFile}` } };
 }
 
 /** Takes the place of an earlier request of the same name. Durable when it resolves: only then may the request be handed out. */

@@ -1,6 +1,7 @@
 // `check` for programs: kubeadm's CertificateExpirationInfo (v1alpha3) with everything more under keys of our own.
+import { encodeCapabilities } from "../core/model/capabilities.ts";
+import { encodeAddress } from "../core/model/address.ts";
 import { encodeRefusal } from "../core/model/encode-refusal.ts";
-import { apiFlag } from "../core/model/profile-ref.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
 import { originalOf } from "./check-tables.ts";
 import { renderFinding } from "./finding-text.ts";
@@ -44,7 +45,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, again }: C
       at: formatInstant(at),
       cluster,
       profile,
-      ...apiFlag(result),
+      ...encodeCapabilities(result),
       nodes,
       root,
       worst,
@@ -70,7 +71,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, again }: C
         node,
         slot,
         name,
-        address,
+        address: encodeAddress(address),
         params,
         ...whose,
         message: sentence,

@@ -20,7 +20,7 @@ export interface FindingText {
 }
 
 /** What was checked. It decides how commands name a certificate and which options they repeat. */
-export type FindingContext = Pick<CheckResult, "at" | "nodes" | "root" | "isInApi" | "next"> & {
+export type FindingContext = Pick<CheckResult, "at" | "nodes" | "root" | "runsWorkloads" | "next"> & {
   /** The arguments of this call that select the nodes. Defaults to those for `root`. */
   readonly again?: readonly string[];
 };
@@ -78,7 +78,7 @@ export function scopeOf(context: FindingContext): Scope {
   return {
     nodes: context.nodes,
     root: context.root,
-    isHosted: context.isInApi === true,
+    runsWorkloads: context.runsWorkloads === true,
     tool: toolOf(context),
     ...(next?.code === "renew" && next.peers !== undefined && { clusterRenewal: next }),
   };

@@ -71,7 +71,7 @@ export function renderOverview(
     diagnoses,
     next: result.next ?? ({ code: "none" } as const),
     isWorker: options.isWorker ?? false,
-    isCluster: tool.isCluster || result.isInApi === true,
+    isCluster: tool.isCluster || result.runsWorkloads === true,
     controlPlaneSlots: options.controlPlaneSlots ?? new Set<string>(),
   };
   const isAsked = clock.every(({ step }) => step.code === "compare-clock");
@@ -85,7 +85,9 @@ export function renderOverview(
       (isAsked ? [] : evidence).map((one) => wrapText(`  ${evidenceText(one, meaning, at)}`, width, "    ")),
     ),
     ...shown,
-    ...meaningOf(situation, meaning, result.isInApi === true).map((line) => wrapText(line, width, "  ")),
+    ...meaningOf(situation, meaning, result.runsWorkloads === true).map((line) =>
+      wrapText(line, width, "  "),
+    ),
     "",
     ...(situation.isWorker ? [wrapText(words.bare.worker, width, "  ")] : []),
     ...nextStepLines(situation.next, context, options.lang),

@@ -1,5 +1,5 @@
 // The first lines of a plan: what decides, for somebody who reads no further.
-import { isPlanInApi } from "../core/model/profile-ref.ts";
+import { planCapabilities } from "../core/model/profile-ref.ts";
 import type { BounceStep } from "../core/model/live-step.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
 import { isExpired } from "../core/model/validity.ts";
@@ -94,7 +94,7 @@ function togetherIn({ nodes, notices, profile }: Plan): Together {
     if (notice.code === "nodes-skipped") return { away: notice.nodes };
   }
   if (notices.some(({ code }) => code === "authority-elsewhere")) return "same-authority";
-  if (isPlanInApi({ profile })) return "own";
+  if (planCapabilities({ profile }).runsWorkloads) return "own";
   if (nodes === undefined) return "alone";
   return nodes.order === "outage" ? "all" : "one-by-one";
 }

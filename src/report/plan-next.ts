@@ -1,5 +1,5 @@
 // The last lines of a plan: the command that runs it, or the next step if something else has to come first.
-import { apiFlag } from "../core/model/profile-ref.ts";
+import { planCapabilities } from "../core/model/profile-ref.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
@@ -32,7 +32,7 @@ export function planNextLines(plan: Plan, { lang, again, next, step }: Options):
     at: Date.parse(plan.createdAt),
     nodes: nodesOf(plan),
     root: plan.root,
-    ...apiFlag(plan.profile),
+    ...planCapabilities(plan),
     again,
   };
   const actions = adviseNextStep(step, scopeOf(context));

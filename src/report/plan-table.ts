@@ -1,5 +1,5 @@
 // What a plan replaces, once: a row per certificate in the order in which the engine renames the files.
-import { parseAddress } from "../core/model/address.ts";
+import { localPart, parseAddress } from "../core/model/address.ts";
 import type { Decision, RenewReason } from "../core/model/decision.ts";
 import type { MakingStep } from "../core/model/making-step.ts";
 import type { Plan, StageStep, Step } from "../core/model/plan.ts";
@@ -83,7 +83,7 @@ export function shortSlot(slot: string, plan: Plan): string {
 
 /** The path alone where there is only one node. */
 export function shortAddress(address: string, plan: Plan): string {
-  return nodesOf(plan).length === 1 ? address.replace(/^file:[^:]*:/, "") : withoutStore(address);
+  return nodesOf(plan).length === 1 ? localPart(address) : withoutStore(address);
 }
 
 interface Row {

@@ -1,5 +1,5 @@
 // A plan for people: what changes, where and why, in which order, on what conditions, and the way back.
-import { isPlanInApi } from "../core/model/profile-ref.ts";
+import { planCapabilities } from "../core/model/profile-ref.ts";
 import { say } from "./say.ts";
 import type { Decision } from "../core/model/decision.ts";
 import type { IssueStep } from "../core/model/making-step.ts";
@@ -233,10 +233,10 @@ function stepLines(context: Context): readonly string[] {
   const { plan, text, messages, before } = context;
   const phases = plan.phases.filter((phase) => phase.nodes.some((node) => node.steps.length > 0));
   if (phases.length === 0) return [];
-  const isInApi = isPlanInApi(plan);
+  const place = { before, ...planCapabilities(plan) };
   return [
     text.stepsHeading,
-    ...phases.map((phase, index) => `  ${index + 1}. ${phaseLine(phase, messages, { before, isInApi })}`),
+    ...phases.map((phase, index) => `  ${index + 1}. ${phaseLine(phase, messages, place)}`),
   ];
 }
 

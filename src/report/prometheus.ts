@@ -1,5 +1,6 @@
 // `check` as metrics, for node_exporter's textfile folder: the names and labels of enix/x509-certificate-exporter (docs/metrics.md), so that its
 // dashboard and rules work unchanged, with `cluster` and `node` added; `perennial_*` for what it does not have.
+import { type Address, resolveAddress } from "../core/model/address.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
 import { isExpired } from "../core/model/validity.ts";
 
@@ -142,32 +143,36 @@ export function isEmbedded({ path, keyPath }: Pick<CertificateRow, "path" | "key
 
 export function certificateLabels(
   { node, path, serialHex, subject, issuer, name, isEmbedded: inKubeconfig }: Labelled,
-  { cluster, isInApi }: Pick<CheckResult, "cluster" | "isInApi">,
+  place: Pick<CheckResult, "cluster" | "storesObjects">,
 ): Labels {
   return {
-    cluster,
+    cluster: place.cluster,
     node,
     serial_number: serialHex === "" ? "" : BigInt(`0x${serialHex}`).toString(),
     ...partsOf("subject", subject),
     ...partsOf("issuer", issuer),
-    ...placeOf(path, isInApi === true),
+    ...addressLabels(resolveAddress({ store: "file", node, path }, place)),
     embedded_kind: inKubeconfig ? "user" : "",
     embedded_key: inKubeconfig ? name : "",
   };
 }
 
-function placeOf(path: string, isInApi: boolean): Labels {
-  const [, namespace = "", kind = "", object = "", key = ""] = isInApi ? path.split("/") : [];
-  const at = (wanted: string, value: string): string => (kind === wanted ? value : "");
+function addressLabels(address: Address): Labels {
+  const { object, field } = address.kind === "object" ? address : { object: null, field: null };
+  const path = address.kind === "object" ? "" : address.path;
+  const objectLabels = (prefix: string, resource: string): Labels => {
+    const isOwn = object?.resource === resource;
+    return {
+      [`${prefix}_namespace`]: isOwn ? (object.namespace ?? "") : "",
+      [`${prefix}_name`]: isOwn ? object.name : "",
+      [`${prefix}_key`]: isOwn ? (field ?? "") : "",
+    };
+  };
   return {
-    filename: isInApi ? "" : path.slice(path.lastIndexOf("/") + 1),
-    filepath: isInApi ? "" : path,
-    secret_namespace: at("secrets", namespace),
-    secret_name: at("secrets", object),
-    secret_key: at("secrets", key),
-    configmap_namespace: at("configmaps", namespace),
-    configmap_name: at("configmaps", object),
-    configmap_key: at("configmaps", key),
+    filename: path.slice(path.lastIndexOf("/") + 1),
+    filepath: path,
+    ...objectLabels("secret", "secrets"),
+    ...objectLabels("configmap", "configmaps"),
   };
 }
 

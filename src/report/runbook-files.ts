@@ -1,6 +1,6 @@
 // Shell commands of the steps over whole files: kept, staged beside their place, moved into it.
 import { allSteps, issueSteps, nodesOfSteps } from "../core/plan/steps.ts";
-import { parseAddress } from "../core/model/address.ts";
+import { decodeAddress, parseAddress } from "../core/model/address.ts";
 import type { ArchiveStep, BackUpStep, Content, Plan, StageStep, SwapStep } from "../core/model/plan.ts";
 import { archiveFile } from "../core/plan/archive-file.ts";
 import { type StepCommands, realPath, guardOf, at, work } from "./runbook-paths.ts";
@@ -21,8 +21,8 @@ function folderOf(object: string): string {
 
 /** null for a file. Who goes by hand is told before anything is changed. */
 function inDatabase(object: string): StepCommands | null {
-  const { path } = parseAddress(object);
-  if (!path.includes("!/")) return null;
+  const { kind, path } = decodeAddress(object);
+  if (kind !== "row") return null;
   return {
     run: [`stop ${shellQuote(`${path} is a value in a database, which only perennial renew writes`)}`],
     undo: [":"],

@@ -1,10 +1,11 @@
 // What `report` knows of each kind of step, a row each: its line, how people do it by hand, its call in the script. A new kind is a row here.
+import type { Capabilities } from "../core/model/capabilities.ts";
 import { parseAddress } from "../core/model/address.ts";
 import type { ArchiveStep, Content, Phase, PhaseId, Plan, ProveStep, Step } from "../core/model/plan.ts";
 import { archiveFile } from "../core/plan/archive-file.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { Messages } from "./messages.ts";
-import type { ArchiveWords, PhaseFacts } from "./messages/types.ts";
+import type { ArchiveWords } from "./messages/types.ts";
 import { bouncesOf, restartedIn } from "./plan-head.ts";
 import { archiveCommands, backUpCommands, stageCommands, swapCommands } from "./runbook-files.ts";
 import { forgetCommands, installCommands, issueCommands, takeCommands } from "./runbook-issue.ts";
@@ -165,7 +166,7 @@ export function phaseLabel(id: PhaseId, { plan: text, phases }: Words): string {
   return text.phaseLabel(phases[id].name, id === "prove-live" ? "prove" : id);
 }
 
-type PhaseContext = { readonly before: string } & Pick<PhaseFacts, "isInApi">;
+type PhaseContext = { readonly before: string } & Pick<Capabilities, "storesObjects">;
 
 /** Returns the line of a phase in a plan: its label and its description. */
 export function phaseLine(phase: Phase, words: Words, context: PhaseContext): string {
@@ -180,7 +181,7 @@ export function phaseLine(phase: Phase, words: Words, context: PhaseContext): st
 export function describePhase(
   { id, nodes }: Phase,
   { plan: text, phases }: Words,
-  { before, isInApi }: PhaseContext,
+  { before, storesObjects }: PhaseContext,
 ): string {
   const all = nodes.flatMap((node) => node.steps);
   const steps = all.filter(({ kind }) => kind !== "forget");
@@ -192,7 +193,7 @@ export function describePhase(
   const archives = steps.flatMap((step) => (step.kind === "archive" ? [archiveWords(step, text)] : []));
   const line = phases[id].line({
     count,
-    isInApi,
+    writesObjects: storesObjects === true,
     folder: before,
     processes: restartedIn(bouncesOf(steps), text).join(text.comma),
     needed: steps.flatMap((step) => (step.kind === "ready" && step.need !== null ? [step.need] : []))[0],

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Duplex, PassThrough } from "node:stream";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withDatabases } from "../../src/app/session/with-databases.ts";
-import { fileAddress } from "../../src/core/model/address.ts";
+import { addressAt } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { localHost } from "../../src/drivers/exec/local-host.ts";
 import { type Dial, dialThrough } from "../../src/drivers/shared/network/dial.ts";
@@ -18,7 +18,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { years } from "../support/machine-time.ts";
 import { needs } from "../support/prerequisites.ts";
 
-const address = fileAddress("manager", "/db.properties!/shop/info/name=a/value");
+const address = addressAt({ node: "manager" }, "/db.properties!/shop/info/name=a/value");
 
 interface Setup {
   /** More files of the node, by name. */

@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { checkPlaces } from "../../src/app/check/check-places.ts";
 import { openPlace } from "../../src/app/session/session.ts";
+import { checkToJson } from "../../src/report/check-json.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 
 it("tells the administrator's key in a ConfigMap, and none in a Secret", async () => {
@@ -10,8 +11,17 @@ it("tells the administrator's key in a ConfigMap, and none in a Secret", async (
   const place = openApiPlace({ client: cluster.client, namespace: "istio-system", name: "toy", live: null });
   const choice = { id: "hosted-mesh", params: { mesh: "toy" } };
   const options = { environment: {}, choice, isMachineClock: false, allowLinksTo: [], stateDirectory: null };
-  const { findings } = await checkPlaces(openPlace(place, options), { at: Date.now(), withinMs: 0 });
+  const result = await checkPlaces(openPlace(place, options), { at: Date.now(), withinMs: 0 });
+  const { findings } = result;
   expect(findings.filter(({ code }) => code === "key-in-clear").map(({ params }) => params)).toEqual([
     { path: "/istio-system/configmaps/remote/toy", store: "configmap" },
   ]);
+
+  const json = checkToJson(result, { version: "0" });
+  expect(json.perennial.isInApi).toBe(true);
+  expect(json.findings.find(({ code }) => code === "key-in-clear")?.address).toStrictEqual({
+    store: "file",
+    node: "toy",
+    path: "/istio-system/configmaps/remote/toy",
+  });
 });

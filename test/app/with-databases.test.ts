@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withDatabases } from "../../src/app/session/with-databases.ts";
-import { fileAddress } from "../../src/core/model/address.ts";
+import { addressAt, fileAddress } from "../../src/core/model/address.ts";
 import type { Database } from "../../src/drivers/shared/sql/database.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";
 import { bytesOf, failure, sha256, staging } from "../contract/store-contract.ts";
@@ -12,7 +12,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 
 const fence = async (): Promise<void> => {};
-const at = (key: string) => fileAddress("manager", `/etc/db.properties!/shop/info/key=${key}/value`);
+const at = (key: string) => addressAt({ node: "manager" }, `/etc/db.properties!/shop/info/key=${key}/value`);
 
 it("cannot read a value of a database that is down, and does not blame the node", async () => {
   const root = freshFolder();
@@ -79,7 +79,7 @@ describe("a node with a database", needs("mariadbd"), () => {
 
   it("has no values where the file is missing, and says why it asks none where nothing may be dialled", async () => {
     const store = open({ isDialled: false });
-    const other = fileAddress("manager", "/etc/none!/shop/info/key=a/value");
+    const other = addressAt({ node: "manager" }, "/etc/none!/shop/info/key=a/value");
     expect((await store.read(other)).state).toBe("absent");
     expect(await failure(store.read(at("a")))).toMatchObject({ code: "store-unreadable" });
     store.close();

@@ -2,6 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { fileAddress } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
@@ -129,7 +130,7 @@ describe("what is kept of runs and cannot be read", () => {
       node: "m3",
       slot: null,
       name: "runs",
-      address: { store: "file", node: "m3", path: "/var/lib/perennial" },
+      address: fileAddress("m3", "/var/lib/perennial"),
       params: { error },
     };
     const context = { at: 0, nodes: ["m3"], root: "/" };

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { Address } from "../../src/core/model/address.ts";
+import { type Address, fileAddress } from "../../src/core/model/address.ts";
 import { check } from "../../src/core/policy/check.ts";
 import type { Facts } from "../../src/core/policy/facts.ts";
 import { diagnose } from "../../src/core/policy/diagnose/diagnose.ts";
@@ -68,7 +68,7 @@ describe("the first line", () => {
     const facts = await factsOf(fixture("kubeadm-valid/m1"), now);
     const stored = checkResult(facts, { withinMs: 0, root: "/" });
     const run = "20261122T160000Z-aabbcc";
-    const address = { store: "file", node: "m1", path: `/var/lib/perennial/runs/${run}` };
+    const address = fileAddress("m1", `/var/lib/perennial/runs/${run}`);
     const cutOff = {
       code: "run-unfinished",
       severity: "critical",

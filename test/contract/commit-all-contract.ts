@@ -1,6 +1,6 @@
 // The contract of `commitAll` (engine/ports/store.ts) as a suite: groups in order, back to back, ended by the first failure.
 import { beforeEach, describe, expect, it } from "vitest";
-import { type Address, formatAddress } from "../../src/core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import type { Staged } from "../../src/core/model/run.ts";
 import type { CommitReport } from "../../src/engine/ports/store.ts";
@@ -17,7 +17,7 @@ export function describeCommitAll(
 ): void {
   describe(`commitAll: ${name}`, () => {
     let harness: StoreHarness;
-    let addresses: readonly Address[];
+    let addresses: readonly StoredAddress[];
     let staged: readonly Staged[];
     beforeEach(async () => {
       harness = await makeHarness();

@@ -1,24 +1,24 @@
 // The store contract (architecture, section 4) as a suite: every writable store runs it through a small harness.
 import { createHash } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Address } from "../../src/core/model/address.ts";
+import type { StoredAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
 import type { Present, StageOptions, WritableStore } from "../../src/engine/ports/store.ts";
 
 export interface StoreHarness {
   readonly store: WritableStore;
   /** An object inside the store that does not exist yet; different for different names. */
-  address(name: string): Address;
+  address(name: string): StoredAddress;
   /** Puts bytes there, past the store. */
-  seed(address: Address, bytes: Uint8Array, mode: number): Promise<void>;
+  seed(address: StoredAddress, bytes: Uint8Array, mode: number): Promise<void>;
   /** What anyone else sees: null when absent. */
-  peek(address: Address): Promise<Uint8Array | null>;
+  peek(address: StoredAddress): Promise<Uint8Array | null>;
   /** Everything beside the object that must survive, as one comparable value (names, bytes, attributes). */
-  neighbours(address: Address): Promise<unknown>;
+  neighbours(address: StoredAddress): Promise<unknown>;
   /** Makes the object something that cannot be looked at (a directory, a denied request). */
-  spoil(address: Address): Promise<void>;
+  spoil(address: StoredAddress): Promise<void>;
   /** A reader elsewhere (another process, another connection) that reads in a loop until it is stopped. */
-  startReader(address: Address): Promise<{ stop(): Promise<readonly Uint8Array[]> }>;
+  startReader(address: StoredAddress): Promise<{ stop(): Promise<readonly Uint8Array[]> }>;
   close(): Promise<void>;
 }
 
@@ -76,13 +76,13 @@ export function describeStore(
     });
     afterEach(() => harness.close());
 
-    async function seeded(text = "old\n", mode = 0o600): Promise<Address> {
+    async function seeded(text = "old\n", mode = 0o600): Promise<StoredAddress> {
       const address = harness.address("a");
       await harness.seed(address, bytesOf(text), mode);
       return address;
     }
 
-    async function present(address: Address): Promise<Present> {
+    async function present(address: StoredAddress): Promise<Present> {
       const found = await harness.store.read(address);
       if (found.state !== "present") throw new Error("absent");
       return found;

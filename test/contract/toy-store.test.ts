@@ -1,5 +1,10 @@
 // The smallest store that keeps the contract: objects in a map. It shows what a new store needs, and that the suite asks for no files.
-import { fileAddress, formatAddress, parseAddress, type Address } from "../../src/core/model/address.ts";
+import {
+  fileAddress,
+  formatAddress,
+  parseAddress,
+  type StoredAddress,
+} from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Staged } from "../../src/core/model/run.ts";
 import type { Observation, WritableStore } from "../../src/engine/ports/store.ts";
@@ -13,7 +18,7 @@ interface Toy {
 
 const tokenPattern = /-(\d+)$/;
 
-function look({ live, spoiled }: Toy, address: Address): Observation {
+function look({ live, spoiled }: Toy, address: StoredAddress): Observation {
   const object = formatAddress(address);
   if (spoiled.has(object))
     throw new AppError("store-unreadable", { address: object, reason: "spoiled", cause: "spoiled" });
@@ -30,7 +35,7 @@ function look({ live, spoiled }: Toy, address: Address): Observation {
   };
 }
 
-function expectRevision(toy: Toy, address: Address, expected: string): void {
+function expectRevision(toy: Toy, address: StoredAddress, expected: string): void {
   const seen = look(toy, address);
   const found = seen.state === "present" ? seen.sha256 : "absent";
   if (found !== expected)

@@ -1,4 +1,5 @@
 // Hand-made results of a check: a valid single node as kubeadm 1.20.2 made it, and ways to vary it.
+import { fileAddress } from "../../src/core/model/address.ts";
 import type { AuthorityRow, CertificateRow, CheckResult } from "../../src/core/model/check.ts";
 import type { Finding, FindingCode, FindingParams, Severity } from "../../src/core/model/finding.ts";
 
@@ -76,7 +77,7 @@ export function finding<C extends FindingCode>(
     node: "m1",
     slot: more.slot === undefined ? `m1/${name}` : more.slot,
     name,
-    address: { store: "file", node: "m1", path: more.path ?? `/etc/kubernetes/pki/${name}.crt` },
+    address: fileAddress("m1", more.path ?? `/etc/kubernetes/pki/${name}.crt`),
     params,
   };
 }

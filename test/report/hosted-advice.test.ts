@@ -1,5 +1,6 @@
 // Advice for a control plane that lives in an API: nothing of it is to be typed on a node.
 import { describe, expect, it } from "vitest";
+import { addressAt } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
@@ -9,10 +10,10 @@ import { finding, validAt } from "./check-samples.ts";
 import { findingSamples } from "./samples.ts";
 
 const again = ["--profile", "hosted-mesh", "--set", "mesh=toy"];
-const context = { at: validAt, nodes: ["toy"], root: "/", isInApi: true, again } as const;
+const context = { at: validAt, nodes: ["toy"], root: "/", runsWorkloads: true, again } as const;
 
 function inSecret(one: AnyFinding, path = "/mesh/secrets/toy-kube-certs/apiserver.crt"): AnyFinding {
-  return { ...one, address: { ...one.address, path } };
+  return { ...one, address: addressAt({ node: "toy", storesObjects: true }, path) };
 }
 
 const samples = Object.entries(findingSamples("text")).map(([code, params]) =>

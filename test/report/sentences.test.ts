@@ -2,6 +2,7 @@
 // Codes come back from Object.entries as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { describe, expect, it } from "vitest";
+import { fileAddress } from "../../src/core/model/address.ts";
 import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 import { AppError, type ErrorCode } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
@@ -21,7 +22,7 @@ function findingsWith(text: string): readonly AnyFinding[] {
     ...(finding(code as FindingCode, params as never) as AnyFinding),
     name: text,
     node: text,
-    address: { store: "file", node: text, path: text, entry: text },
+    address: { ...fileAddress(text, text), entry: text },
   }));
 }
 

@@ -1,6 +1,7 @@
 // What every code advises, with sample parameters: the compiler asks for a sample of each new code.
 // Codes come back from Object.entries as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
+import { addressAt } from "../../src/core/model/address.ts";
 import type { OtherFault, Step } from "../../src/core/model/diagnosis.ts";
 import { AppError, type ErrorCode, type ErrorParams } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
@@ -131,8 +132,10 @@ const context = { at: validAt, nodes: ["m1"], root: "/" };
 
 /** The lines of a finding about a control plane in an API, where it has words of its own for that. */
 function inApi(one: AnyFinding, lang: Language): readonly string[] {
-  const inSecret = { ...one, address: { ...one.address, path: "/x/secrets/x/x" } };
-  return hasHostedAdvice(one.code) ? renderFinding(inSecret, { ...context, isInApi: true }, lang).next : [];
+  const inSecret = { ...one, address: addressAt({ node: "m1", storesObjects: true }, "/x/secrets/x/x") };
+  return hasHostedAdvice(one.code)
+    ? renderFinding(inSecret, { ...context, runsWorkloads: true }, lang).next
+    : [];
 }
 
 type Line = readonly [adviser: string, line: string];

@@ -1,7 +1,7 @@
 // A node in memory: files, a state directory and processes that can be killed at every failpoint.
 import { createHash } from "node:crypto";
 import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
-import { formatAddress, type Address } from "../../src/core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Actor, Staged } from "../../src/core/model/run.ts";
 import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
@@ -153,7 +153,7 @@ export class MemoryWorld {
 
   /** The node's files for one process: `live` throws once that is dead. */
   store(live: () => void, hit: (point: Failpoint) => Promise<void>): WritableStore {
-    const look = (address: Address, labels: boolean): Observation => {
+    const look = (address: StoredAddress, labels: boolean): Observation => {
       const file = this.files.get(address.path);
       if (!file) return { state: "absent", address, danglingLink: null };
       const { bytes, link, ...all } = file;
@@ -172,7 +172,7 @@ export class MemoryWorld {
       const file = this.files.get(path);
       return file ? sha256(file.bytes) : "absent";
     };
-    const expectLive = (address: Address, expected: string): void => {
+    const expectLive = (address: StoredAddress, expected: string): void => {
       const found = revision(address.path);
       if (found !== expected)
         throw new AppError("store-conflict", { address: formatAddress(address), expected, found });

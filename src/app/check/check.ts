@@ -1,5 +1,5 @@
 // The use case `check`: facts -> rows and findings.
-import { apiFlag } from "../../core/model/profile-ref.ts";
+import { sharedCapabilities } from "../../core/model/capabilities.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../../core/model/check.ts";
 import { worstOf, check as checkFacts } from "../../core/policy/check.ts";
 import {
@@ -28,7 +28,7 @@ export function checkResult(
     at: facts.at,
     cluster: facts.inventory.cluster,
     profile: facts.inventory.profile.id,
-    ...apiFlag(facts.inventory.profile),
+    ...sharedCapabilities(facts.inventory.nodes),
     nodes: facts.inventory.nodes.map((node) => node.node),
     root: options.root,
     certificates: shown.map((slot) => certificateRow(facts, slot)).sort(byName),

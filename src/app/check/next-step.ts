@@ -1,4 +1,5 @@
 // Adds the planner's verdict to the result of a check: the next step, and the refusals that a renewal by name would meet.
+import { sharedCapabilities } from "../../core/model/capabilities.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
 import type { NextStep, NodeAccess, NodeFile, Peers } from "../../core/model/next-step.ts";
@@ -67,7 +68,7 @@ async function findPeers(
   facts: Facts,
   findings: readonly AnyFinding[],
 ): Promise<Peers | null> {
-  if (facts.inventory.profile.isInApi === true || !isLikelyClusterWide(findings)) return null;
+  if (sharedCapabilities(facts.inventory.nodes).runsWorkloads || !isLikelyClusterWide(findings)) return null;
   const members = memberCountBeyondNode(facts);
   if (members !== null) return { members };
   const endpoint = source === undefined ? null : await sharedApi(source.node, source.choice, facts);

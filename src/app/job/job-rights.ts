@@ -1,10 +1,10 @@
 // What a Job that renews a control plane has to be allowed: read off the plan that renews everything, so that nothing is listed by hand.
-import { parseAddress } from "../../core/model/address.ts";
+import { dataResources, parseAddress, workloadResources } from "../../core/model/address.ts";
 import type { Json } from "../../core/model/foreign-json.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import { allSteps } from "../../core/plan/steps.ts";
-import { holders, objectAt, type ObjectPath, workloads } from "../../drivers/shared/kubernetes/paths.ts";
+import { objectAt, type ObjectPath } from "../../drivers/shared/kubernetes/paths.ts";
 
 /** Names by kind: what is read, written and started anew. */
 export interface JobTargets {
@@ -61,7 +61,7 @@ export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly 
       ? []
       : [{ apiGroups: [groupOf(kind)], resources: [kind], verbs, resourceNames: names.toSorted() }];
   return [
-    ...holders.flatMap((kind) => [
+    ...dataResources.flatMap((kind) => [
       ...onNamed(kind, ["get", "patch"], writes(kind)),
       ...onNamed(
         kind,
@@ -69,9 +69,9 @@ export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly 
         (read.get(kind) ?? []).filter((name) => !writes(kind).includes(name)),
       ),
     ]),
-    ...workloads.flatMap((kind) => onNamed(kind, ["patch"], writes(kind))),
-    { apiGroups: [""], resources: [...holders], verbs: ["list"] },
-    { apiGroups: ["apps"], resources: [...workloads], verbs: ["get", "list"] },
+    ...workloadResources.flatMap((kind) => onNamed(kind, ["patch"], writes(kind))),
+    { apiGroups: [""], resources: [...dataResources], verbs: ["list"] },
+    { apiGroups: ["apps"], resources: [...workloadResources], verbs: ["get", "list"] },
     { apiGroups: [""], resources: ["pods"], verbs: ["get", "list", ...podVerbs] },
     // A connection is a GET, for which later versions ask for the right to create, too.
     { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
@@ -79,5 +79,5 @@ export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly 
 }
 
 function groupOf(kind: ObjectPath["kind"]): string {
-  return (holders as readonly string[]).includes(kind) ? "" : "apps";
+  return (dataResources as readonly string[]).includes(kind) ? "" : "apps";
 }

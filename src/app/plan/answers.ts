@@ -1,12 +1,6 @@
 // What a CA team handed back, and what here waits for it: read once, for a plan.
 import { resolve } from "node:path";
-import {
-  fileAddress,
-  formatAddress,
-  parseAddress,
-  type Address,
-  type NodeName,
-} from "../../core/model/address.ts";
+import { fileAddress, formatAddress, type NodeName, parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { answerCertificates } from "../../core/plan/answer-certificates.ts";
@@ -23,7 +17,7 @@ const maxFiles = 1000;
 /** Where keys wait: a state directory, and how the objects in it are read for the guards of a plan. */
 export interface PendingPlace {
   readonly state: PendingState;
-  readonly read: (address: Address) => Promise<Observation>;
+  readonly read: (address: StoredAddress) => Promise<Observation>;
 }
 
 export interface AnswersQuestion {
@@ -101,7 +95,7 @@ interface ReadAnswer {
 }
 
 /** A pipe, a folder, something huge or half a certificate is named, and the other files count. */
-async function readAnswer(address: Address): Promise<ReadAnswer> {
+async function readAnswer(address: StoredAddress): Promise<ReadAnswer> {
   const told = (reason: ReasonOrText): Answers["unreadable"] => [{ address: formatAddress(address), reason }];
   try {
     const observation = await readAnswerFile(address);

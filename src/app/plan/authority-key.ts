@@ -1,5 +1,5 @@
 // The key of an authority that the operator named a file for: on this machine, or on a node of the cluster. It is looked at, and only its public half is kept.
-import { formatAddress, parseAddress } from "../../core/model/address.ts";
+import { type Address, formatAddress, parseAddress, resolveAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { Facts, GivenKey, ObjectReading } from "../../core/policy/facts.ts";
@@ -19,20 +19,19 @@ export async function withAuthorityKey(
 }
 
 async function givenKey(given: string, stores: Stores): Promise<GivenKey> {
-  const address = parseAddress(given);
-  const reading = await readingOf(given, stores);
+  const address = resolveAddress(parseAddress(given));
+  const reading = await readingOf(address, stores);
   const key = readKeyAt(address, new Map([[formatAddress(address), reading]]));
   if (reading.state !== "present") return { key, object: null };
   reading.bytes.fill(0);
   return { key, object: reading.facts };
 }
 
-async function readingOf(given: string, stores: Stores): Promise<ObjectReading> {
-  const address = parseAddress(given);
+async function readingOf(address: Address, stores: Stores): Promise<ObjectReading> {
   try {
-    const observation = await read(given, stores);
+    const observation = await read(address, stores);
     return observation.state === "absent"
-      ? observation
+      ? { ...observation, address }
       : { state: "present", bytes: observation.bytes, facts: factsOf(observation) };
   } catch (error) {
     const reason = unreadableReason(error);
@@ -41,8 +40,7 @@ async function readingOf(given: string, stores: Stores): Promise<ObjectReading> 
   }
 }
 
-async function read(given: string, stores: Stores): Promise<Observation> {
-  const address = parseAddress(given);
+async function read(address: Address, stores: Stores): Promise<Observation> {
   if (address.store === "answer") return readAnswerFile(address);
   const store = stores.get(address.node);
   if (store === undefined)

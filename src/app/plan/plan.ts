@@ -155,9 +155,8 @@ async function frameOf(session: Session, framed: Framed): Promise<PlanFrame> {
     session.cluster === null ? readMembers(framed) : members;
   const outsideMembers =
     asked.acceptOutage === true ? [] : await probeOutsideMembers(facts, places.read, readings);
-  // A state directory in an API takes no file of that size.
   const takesSnapshot =
-    asked.request.noSnapshot !== true && places.read.every(({ place }) => place.keepsRuns !== true);
+    asked.request.noSnapshot !== true && places.read.every(({ place }) => place.canKeepSnapshot !== false);
   const live = places.read.flatMap((each) => each.live?.facts ?? []);
   if (session.cluster === null) {
     const [own] = live;

@@ -1,5 +1,5 @@
 // Who is asked what time it is before anything is renewed: the nodes' files, journals, other machines.
-import { type Address, formatAddress, type NodeName, parseAddress } from "../../core/model/address.ts";
+import { formatAddress, type NodeName, parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import type { ClockWitness } from "../../core/model/clock.ts";
 import type { Refusal } from "../../core/model/refusal.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
@@ -31,7 +31,7 @@ const folders: readonly (readonly [folder: string, depth: number])[] = [
 
 /** A file of a node, and when it was changed where that is known. */
 export interface Dated {
-  readonly address: Address;
+  readonly address: StoredAddress;
   readonly mtimeMs?: number;
 }
 
@@ -157,7 +157,7 @@ const mostPeers = 4;
 /** None in a file that is not there, cannot be read or is no kubeconfig: the plan itself says so. */
 async function serversIn(
   store: ReturnType<Place["openStore"]>,
-  { store: kind, node, path }: Address,
+  { store: kind, node, path }: StoredAddress,
 ): Promise<readonly string[]> {
   try {
     const observation = await store.read({ store: kind, node, path });

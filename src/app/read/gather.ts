@@ -171,7 +171,7 @@ async function read<T>(
   look?: (view: RememberingView, found: FoundOwner) => Promise<T>,
 ): Promise<T> {
   const store = local.openStore(unnamed);
-  const view = openNodeView(store, unnamed, local.running);
+  const view = openNodeView(store, unnamed, local);
   try {
     const chosen = await chooseProfile(view, local, choice);
     if ("path" in chosen) {

@@ -1,11 +1,12 @@
 // The memory between a store and everything that looks at a node: one read per object, errors as readings.
-import { type Address, fileAddress, formatAddress } from "../../core/model/address.ts";
+import { type Address, addressAt, formatAddress, resolveAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ObjectReading, Readings } from "../../core/policy/facts.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { ListingStore, Present } from "../../engine/ports/store.ts";
+import type { ReadableNode } from "../session/place.ts";
 
 export interface RememberingView extends NodeView {
   /** Every reading so far, keyed by formatAddress. */
@@ -26,12 +27,20 @@ type LookForRunning = () => Promise<readonly RunningCommand[]>;
 export function openNodeView(
   store: ListingStore,
   node: string,
-  running: LookForRunning = async () => Promise.resolve([]),
+  place: Pick<ReadableNode, "running" | "storesObjects"> = {},
 ): RememberingView {
+  const { running = async () => Promise.resolve([]), storesObjects } = place;
   let known: ReturnType<LookForRunning> | undefined;
   const once: LookForRunning = () => (known ??= running());
   return viewAs(
-    { store, storeNode: node, running: once, memory: new Map(), expected: new Map(), listings: new Map() },
+    {
+      store,
+      opened: { node, ...(storesObjects && { storesObjects }) },
+      running: once,
+      memory: new Map(),
+      expected: new Map(),
+      listings: new Map(),
+    },
     node,
   );
 }
@@ -39,7 +48,8 @@ export function openNodeView(
 /** What has been read, by path: addresses differ with the name. */
 interface Remembered {
   readonly store: ListingStore;
-  readonly storeNode: string;
+  /** The place under the name that its store was opened with. */
+  readonly opened: Pick<NodeView, "node" | "storesObjects">;
   readonly running: LookForRunning;
   readonly memory: Map<string, ObjectReading>;
   /** Asked for ahead of time, and not read so far. */
@@ -50,42 +60,41 @@ interface Remembered {
 type Listing = Awaited<ReturnType<NodeView["list"]>>;
 
 function viewAs(remembered: Remembered, node: string): RememberingView {
-  const { store, storeNode, running, memory, expected, listings } = remembered;
+  const { store, opened, running, memory, expected, listings } = remembered;
+  const place = { ...opened, node };
   return {
-    node,
+    ...place,
     running,
     readRange: store.readRange,
     async read(path) {
       const known = memory.get(path);
-      if (known) return underName(known, node, path);
-      const reading = expected.get(path) ?? (await readOnce(store, fileAddress(storeNode, path)));
+      if (known) return withAddress(known, addressAt(place, path));
+      const reading = expected.get(path) ?? (await readOnce(store, addressAt(opened, path)));
       expected.delete(path);
       memory.set(path, reading);
-      return underName(reading, node, path);
+      return withAddress(reading, addressAt(place, path));
     },
     async list(path) {
       const known = listings.get(path);
       if (known !== undefined) return known;
-      const listing = await listOnce(store, fileAddress(storeNode, path));
+      const listing = await listOnce(store, addressAt(opened, path));
       listings.set(path, listing);
       return listing;
     },
     readings: () =>
       new Map(
-        [...memory].map(([path, reading]) => [
-          formatAddress(fileAddress(node, path)),
-          underName(reading, node, path),
-        ]),
+        [...memory].map(([path, reading]) => {
+          const address = addressAt(place, path);
+          return [formatAddress(address), withAddress(reading, address)];
+        }),
       ),
     named: (name) => viewAs(remembered, name),
     async expect(paths, folders) {
       const wanted = [...new Set(paths)].filter((path) => !memory.has(path) && !expected.has(path));
       await Promise.all([
-        ...wanted.map(async (path) =>
-          expected.set(path, await readOnce(store, fileAddress(storeNode, path))),
-        ),
+        ...wanted.map(async (path) => expected.set(path, await readOnce(store, addressAt(opened, path)))),
         ...[...new Set(folders)].map(async (path) =>
-          listings.set(path, await listOnce(store, fileAddress(storeNode, path))),
+          listings.set(path, await listOnce(store, addressAt(opened, path))),
         ),
       ]);
     },
@@ -106,8 +115,7 @@ async function listOnce(store: ListingStore, address: Address): Promise<Listing>
   }
 }
 
-function underName(reading: ObjectReading, node: string, path: string): ObjectReading {
-  const address = fileAddress(node, path);
+function withAddress(reading: ObjectReading, address: Address): ObjectReading {
   return reading.state === "present"
     ? { ...reading, facts: { ...reading.facts, address } }
     : { ...reading, address };
@@ -119,7 +127,12 @@ async function readOnce(store: ListingStore, address: Address): Promise<ObjectRe
     if (observation.state === "absent")
       return { state: "absent", address, danglingLink: observation.danglingLink };
     const { bytes, isKeyFree } = observation;
-    return { state: "present", bytes, facts: factsOf(observation), ...(isKeyFree ? { isKeyFree } : {}) };
+    return {
+      state: "present",
+      bytes,
+      facts: factsOf(observation, address),
+      ...(isKeyFree ? { isKeyFree } : {}),
+    };
   } catch (error) {
     const reason = unreadableReason(error);
     if (reason === null) throw error;
@@ -127,9 +140,12 @@ async function readOnce(store: ListingStore, address: Address): Promise<ObjectRe
   }
 }
 
-/** What is known of an object beside its bytes. */
-export function factsOf(found: Present): Extract<ObjectReading, { state: "present" }>["facts"] {
-  const { address, bytes, sha256, attributes, link, linkLeavesTree } = found;
+/** Returns the metadata of a stored value. Without `address`, the value is on a node. */
+export function factsOf(
+  found: Present,
+  address: Address = resolveAddress(found.address),
+): Extract<ObjectReading, { state: "present" }>["facts"] {
+  const { bytes, sha256, attributes, link, linkLeavesTree } = found;
   const mtimeMs = attributes?.mtimeMs ?? found.changedAt;
   return {
     address,

@@ -1,5 +1,6 @@
 // A control plane that a cluster runs in pods, as a place: its files are keys of Secrets, its processes workloads, and its runs are kept beside them.
 import { hostname } from "node:os";
+import { splitObjectPath } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
@@ -57,7 +58,9 @@ export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions)
     dial,
     openStore: (node) => openClusterStore({ client, node, staging }),
     state: (folder) => openKubeStateDirectory({ client, namespace, name: ownNameOf(name), folder }),
+    storesObjects: true,
     keepsRuns: true,
+    canKeepSnapshot: false,
     processes: processesOf(client, namespace),
     live: async ({ processes }) => {
       if (live === null) return null;
@@ -149,9 +152,10 @@ async function choosePlace(
     resolveParams(profile, { ...given, [place.name]: name });
   const asked = given[place.name] ?? null;
   const namespace = substitute(place.namespace, paramsWith("*"), profile.id);
-  const [, , kind = "", object = "", key] = substitute(place.found, paramsWith("*"), profile.id).split("/");
+  const pattern = splitObjectPath(substitute(place.found, paramsWith("*"), profile.id));
+  const { resource = "", name: object = "", field: key } = pattern ?? {};
   const [before = "", after = ""] = object.split("*");
-  const path = `/api/v1/namespaces/${namespace}/${kind}`;
+  const path = `/api/v1/namespaces/${namespace}/${resource}`;
   const isThere = async (name: string): Promise<boolean> =>
     (await client.get(`${path}/${before}${name}${after}`)) !== null;
   if (asked !== null && (await isThere(asked))) return { namespace, name: asked, params: given };

@@ -1,5 +1,6 @@
 // A node as the use cases need it, whatever the way to it: its files, what it keeps for runs, what runs there.
 import { join, resolve } from "node:path";
+import type { Capabilities } from "../../core/model/capabilities.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { ClusterNode } from "../../core/model/cluster.ts";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts";
@@ -24,7 +25,7 @@ import { withDatabases } from "./with-databases.ts";
 export { runtimeNames };
 
 /** A node whose files can be read: on this machine, on another one, or collected there. */
-export interface ReadableNode {
+export interface ReadableNode extends Pick<Capabilities, "storesObjects"> {
   /** `/` is the live node. */
   readonly root: string;
   /** Opens the files under the node's name; the caller closes it. */
@@ -59,6 +60,8 @@ export interface Place extends ReadableNode {
   state(path: string): StateDirectory;
   /** Runs over it alone are kept in its own state directory, wherever the operator is. */
   readonly keepsRuns?: true;
+  /** False if its state directory cannot hold a file as large as a snapshot of etcd. */
+  readonly canKeepSnapshot?: false;
   /** Who we are there, and who still runs; default: as this machine knows it. */
   readonly processes?: Processes;
   /** Whether the holder of a lock still runs; default: as far as this machine knows. */

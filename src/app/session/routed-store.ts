@@ -1,6 +1,6 @@
 // The node's files, and beside them what a plan only reads: pending keys in the state directory, answers wherever the operator has them.
 import { posix } from "node:path";
-import { fileAddress, type Address, type NodeName } from "../../core/model/address.ts";
+import { fileAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { Observation, ReadOptions, WritableStore } from "../../engine/ports/store.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
@@ -47,7 +47,7 @@ export function routedStore(main: WritableStore, readers: Readers): WritableStor
 }
 
 /** One read, nothing kept open: these are few. */
-async function readBelow(root: string, address: Address, options?: ReadOptions): Promise<Observation> {
+async function readBelow(root: string, address: StoredAddress, options?: ReadOptions): Promise<Observation> {
   try {
     const store = openFileStore({ root, node: address.node });
     try {

@@ -1,6 +1,5 @@
-// A node's files, and what is in the databases that some of them lead to: `FILE!/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN` is a value in the database that
-// FILE says how to reach.
-import { type Address, fileAddress, parseAddress } from "../../core/model/address.ts";
+// A node's store, extended to the rows of the databases whose connection settings are in its files.
+import { fileAddress, parseAddress, resolveAddress, type StoredAddress } from "../../core/model/address.ts";
 import { loginIn } from "../../core/model/database-access.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
@@ -21,12 +20,10 @@ export interface DatabasesOf {
   readonly isOneOfMany: boolean;
 }
 
-const border = "!/";
-
 /** The file that leads there; null for a file of the node itself. */
-function leaderOf({ path }: Address): string | null {
-  const at = path.indexOf(border);
-  return at < 0 ? null : path.slice(0, at);
+function leaderOf(stored: StoredAddress): string | null {
+  const address = resolveAddress(stored);
+  return address.kind === "row" ? address.file : null;
 }
 
 /** Nothing is loaded or dialled before the first such value is asked for. */
@@ -42,7 +39,7 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
     rows.catch(() => opened.delete(leader));
     return rows;
   };
-  const storeOf = async (address: Address): Promise<PlaceStore | RowStore> => {
+  const storeOf = async (address: StoredAddress): Promise<PlaceStore | RowStore> => {
     const leader = leaderOf(address);
     if (leader === null) return files;
     const rows = await rowsOf(leader);
@@ -146,7 +143,6 @@ async function openRows(files: PlaceStore, leader: string, options: DatabasesOf)
     options.dial ?? dialThrough((await import("../../drivers/exec/local-host.ts")).localHost({ name: node }));
   return openRowStore({
     node,
-    prefix: `${leader}!`,
     connect: (database) => connectDatabase({ ...request, dial, database }),
   });
 }

@@ -33,7 +33,7 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     const facts = factsOf(session, places);
     const result = await checkStored(session, places, request);
     const diagnoses = diagnosesOf(places, result);
-    const isSingleNode = session.cluster === null && facts !== null && result.isInApi !== true;
+    const isSingleNode = session.cluster === null && facts !== null && !result.runsWorkloads;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
     const hasPeers = isSingleNode && memberCountBeyondNode(facts) !== null;
     // A clock from the past makes dates look well.

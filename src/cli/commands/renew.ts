@@ -1,7 +1,7 @@
 // `perennial plan`, `renew` and `apply`.
 import { readFileSync } from "node:fs";
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
-import { isPlanInApi } from "../../core/model/profile-ref.ts";
+import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/run/apply.ts";
 import { checkPlaces } from "../../app/check/check-places.ts";
@@ -207,7 +207,7 @@ async function applySaved(path: string, given: ApplyOptions, io: Io): Promise<nu
   const options = { ...given, root, allowLinksTo: plan.request.allowLinksTo };
   // The plan has its own copy of the profile. A file is needed only to locate a control plane in an API.
   const { profile, ...withoutProfile } = options;
-  const isUnneeded = profile !== undefined && isProfilePath(profile) && !isPlanInApi(plan);
+  const isUnneeded = profile !== undefined && isProfilePath(profile) && !planCapabilities(plan).storesObjects;
   return withRunSession(isUnneeded ? withoutProfile : options, io, async (session) => {
     if (root !== given.root) io.err(`hint: ${cliMessages(io.lang).planRoot(safeText(root))}\n`);
     if (isDryRun(options)) {

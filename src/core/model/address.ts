@@ -1,52 +1,166 @@
-// Addresses: where bytes live, as a value and as one line of text.
+// Addresses of files, API objects and database rows, and their spelling in profiles, plans, journals and JSON (docs/adr/0031).
+import type { ObjectName } from "./api-object.ts";
+import type { Capabilities } from "./capabilities.ts";
 import { AppError } from "./errors.ts";
 
 /** Name of a node as the cluster knows it (kubelet's --hostname-override or the host name). */
 export type NodeName = string;
 
-/**
- * One addressable object or range of bytes.
- * `store` names the driver ("file", later "secret", "configmap", "sql"), `path` the object inside it
- * (for files: absolute, as seen on the node), `entry` a part of the object
- * ("users/kubernetes-admin" in a kubeconfig, "tls.crt" in a Secret).
- */
-export interface Address {
+/** The released form of an address. It is enough to route a read or a write, but it does not say what kind of thing is addressed. */
+export interface StoredAddress {
+  /** `file` for everything that a place stores, `answer` for a file of the operator, `pending` for a key in the state directory. */
   readonly store: string;
   readonly node: NodeName;
+  /** Identifies the value within its place, and is shown to the operator. */
   readonly path: string;
+  /** A part of the value, such as `users/kubernetes-admin` in a kubeconfig. */
   readonly entry?: string;
 }
 
+/** `path` is absolute, as seen on the node. */
+export interface FileAddress extends StoredAddress {
+  readonly kind: "file";
+}
+
+/** `path` is `/NAMESPACE/RESOURCE/NAME[/FIELD]`. */
+export interface ObjectAddress extends StoredAddress {
+  readonly kind: "object";
+  /** null if the path names no object, for example a file in a container's image. */
+  readonly object: ObjectName | null;
+  /** A key of a Secret or ConfigMap; null for the whole object. */
+  readonly field: string | null;
+}
+
+/** `path` is `FILE!/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN`. */
+export interface RowAddress extends StoredAddress {
+  readonly kind: "row";
+  /** The file on the node that holds the database's connection settings. */
+  readonly file: string;
+  /** null if the path names no single value. */
+  readonly row: RowName | null;
+}
+
+export type Address = FileAddress | ObjectAddress | RowAddress;
+
+/** One column of one row. */
+export interface RowName {
+  readonly database: string;
+  readonly table: string;
+  readonly keyColumn: string;
+  readonly key: string;
+  readonly column: string;
+}
+
+type PlaceKind = Pick<Capabilities, "storesObjects">;
+
+export function fileAddress(node: NodeName, path: string): FileAddress {
+  return { kind: "file", store: "file", node, path };
+}
+
+/** Returns the address of a path in a place. The place decides how the path is read. */
+export function addressAt(place: PlaceKind & { readonly node: NodeName }, path: string): Address {
+  return resolveAddress({ store: "file", node: place.node, path }, place);
+}
+
+/** Gives a stored address its kind. `place` is the place that it belongs to; the default is a node. */
+export function resolveAddress(stored: StoredAddress, place: PlaceKind = {}): Address {
+  const { store, path } = stored;
+  if (store !== "file") return { ...stored, kind: "file" };
+  if (place.storesObjects) return { ...stored, kind: "object", ...parseObjectPath(path) };
+  const border = path.indexOf("!/");
+  if (border < 0) return { ...stored, kind: "file" };
+  return { ...stored, kind: "row", file: path.slice(0, border), row: parseRowPath(path.slice(border + 1)) };
+}
+
+/** Returns the released form, for JSON output. */
+export function encodeAddress({ store, node, path, entry }: StoredAddress): StoredAddress {
+  return { store, node, path, ...(entry !== undefined && { entry }) };
+}
+
 /** `file:m1:/etc/kubernetes/admin.conf#users/kubernetes-admin`; control characters, `%`, `#` and `:` in names are percent-encoded. */
-export function formatAddress(address: Address): string {
+export function formatAddress(address: StoredAddress): string {
   const entry = address.entry === undefined ? "" : `#${encode(address.entry, /[%\u0000-\u001f\u007f]/g)}`;
   const node = encode(address.node, /[%:#\u0000-\u001f\u007f]/g);
   return `${address.store}:${node}:${encode(address.path, /[%#\u0000-\u001f\u007f]/g)}${entry}`;
 }
 
 /** The inverse of {@link formatAddress}; throws `value-invalid`. */
-export function parseAddress(text: string): Address {
+export function parseAddress(text: string): StoredAddress {
+  const address = tryParseAddress(text);
+  if (address !== null) return address;
+  throw new AppError("value-invalid", { what: "address", value: text, expected: "STORE:NODE:PATH[#ENTRY]" });
+}
+
+/** Reads the `address` of an error or a refusal, which may also be a bare path. `place` is as for {@link resolveAddress}. */
+export function decodeAddress(text: string, place?: PlaceKind): Address {
+  return resolveAddress(tryParseAddress(text) ?? { store: "file", node: "", path: text }, place);
+}
+
+export function tryParseAddress(text: string): StoredAddress | null {
   const match = /^([a-z][a-z0-9-]*):([^:#]*):([^#]*)(?:#(.*))?$/s.exec(text);
-  if (!match) {
-    throw new AppError("value-invalid", {
-      what: "address",
-      value: text,
-      expected: "STORE:NODE:PATH[#ENTRY]",
-    });
-  }
+  if (!match) return null;
   const [, store = "", node = "", path = "", entry] = match;
   const whole = { store, node: decode(node), path: decode(path) };
   return entry === undefined ? whole : { ...whole, entry: decode(entry) };
 }
 
-export function fileAddress(node: NodeName, path: string): Address {
-  return { store: "file", node, path };
+/** Returns `PATH[#ENTRY]` of a formatted address, for messages about a single node. */
+export function localPart(text: string): string {
+  return text.replace(/^file:[^:]*:/, "");
+}
+
+/** The resources whose keys are addressed as fields. */
+export const dataResources = ["secrets", "configmaps"] as const;
+/** The resources that start pods from a template. They are addressed as a whole. */
+export const workloadResources = ["deployments", "statefulsets", "daemonsets"] as const;
+
+/** Returns the segments of an object's path, or of a prefix or pattern of one, without validating them. null if there are too many. */
+export function splitObjectPath(
+  path: string,
+): Readonly<Record<"namespace" | "resource" | "name" | "field", string | undefined>> | null {
+  const [root, namespace, resource, name, field, ...more] = path.split("/");
+  return root === "" && more.length === 0 ? { namespace, resource, name, field } : null;
+}
+
+/** A name that the API accepts: no slash, and never `.` or `..`. */
+const segment = /^(?!\.{1,2}$)[-._a-zA-Z0-9]{1,253}$/;
+
+/** Reads a path that is known to belong to an API, such as that of a workload. */
+export function parseObjectPath(path: string): Pick<ObjectAddress, "object" | "field"> {
+  const { namespace = "", resource = "", name = "", field = null } = splitObjectPath(path) ?? {};
+  const isWorkload = field === null && workloadResources.some((one) => one === resource);
+  const isKnown = isWorkload || dataResources.some((one) => one === resource);
+  if (!isKnown || ![namespace, name, field ?? name].every((one) => segment.test(one)))
+    return { object: null, field: null };
+  return { object: { group: isWorkload ? "apps" : "", resource, namespace, name }, field };
+}
+
+export function formatObjectPath(
+  { namespace, resource, name }: Readonly<Record<"namespace" | "resource" | "name", string>>,
+  field?: string,
+): string {
+  return `/${namespace}/${resource}/${name}${field === undefined ? "" : `/${field}`}`;
+}
+
+function parseRowPath(path: string): RowName | null {
+  const match = /^\/([^/]+)\/([^/]+)\/([^/=]+)=([^/=]*)\/([^/]+)$/.exec(path);
+  if (!match) return null;
+  const [database = "", table = "", keyColumn = "", key = "", column = ""] = match
+    .slice(1)
+    .map((part) => decode(part, /%(25|2f|3d)/gi));
+  return { database, table, keyColumn, key, column };
+}
+
+/** Returns `/DATABASE/TABLE/KEYCOLUMN=KEY/COLUMN`, with `%`, `/` and `=` in its parts percent-encoded. */
+export function formatRowPath({ database, table, keyColumn, key, column }: RowName): string {
+  const part = (text: string): string => encode(text, /[%/=]/g);
+  return `/${part(database)}/${part(table)}/${part(keyColumn)}=${part(key)}/${part(column)}`;
 }
 
 function encode(text: string, unsafe: RegExp): string {
   return text.replace(unsafe, (char) => `%${char.charCodeAt(0).toString(16).padStart(2, "0")}`);
 }
 
-function decode(text: string): string {
-  return text.replace(/%([0-9a-f]{2})/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+function decode(text: string, escape = /%([0-9a-f]{2})/g): string {
+  return text.replace(escape, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
 }

@@ -1,4 +1,5 @@
 // The result of a check: rows as kubeadm shows them, further copies, findings. Everything `report` renders.
+import type { Capabilities } from "./capabilities.ts";
 import type { NodeName } from "./address.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
 import type { Management, Origin, SlotId } from "./inventory.ts";
@@ -56,13 +57,11 @@ export interface AuthorityRow {
   readonly keySha256: string;
 }
 
-export interface CheckResult {
+export interface CheckResult extends Capabilities {
   /** The instant the answer is for, ms since the epoch (`--at`, else now). */
   readonly at: number;
   readonly cluster: string;
   readonly profile: string;
-  /** Set if the control plane is stored in the API of another cluster and not on nodes. */
-  readonly isInApi?: true;
   readonly nodes: readonly NodeName[];
   readonly root: string;
   readonly certificates: readonly CertificateRow[];

@@ -1,5 +1,6 @@
 // Errors as an interface: a closed set of codes, each with typed parameters. The sentence a person reads
 // is made by `report`, in their language; nothing here is prose and nothing here may hold key bytes.
+import type { StoredCapabilities } from "./capabilities.ts";
 import type { ProfileFault } from "./profile-fault.ts";
 import type {
   ArchiveProblem,
@@ -102,23 +103,19 @@ export interface ErrorParams {
   };
 
   // --- stores (drivers/store). `address` is formatted by formatAddress.
-  "store-unreadable": {
+  "store-unreadable": StoredCapabilities & {
     readonly address: string;
     readonly reason: ReasonOrText;
     readonly cause: ReasonOrText;
-    /** Set for a value of a Secret or ConfigMap. */
-    readonly isInApi?: true;
   };
   "store-not-regular": { readonly address: string; readonly type: string };
   "store-too-large": { readonly address: string; readonly bytes: number; readonly limitBytes: number };
   "store-link-refused": { readonly address: string; readonly target: string };
   "store-conflict": { readonly address: string; readonly expected: string; readonly found: string };
-  "store-write-failed": {
+  "store-write-failed": StoredCapabilities & {
     readonly address: string;
     readonly operation: string;
     readonly cause: ReasonOrText;
-    /** Set for a value of a Secret or ConfigMap. */
-    readonly isInApi?: true;
     /** Set if the write was refused because another user can change these directories, outermost first. `mode` is octal. */
     readonly unsafeDirectories?: readonly {
       readonly path: string;

@@ -1,4 +1,5 @@
 // The inventory: every slot, authority, key pair and consumer of one cluster, and how we know of each.
+import type { Capabilities } from "./capabilities.ts";
 import type { ProfileRef } from "./profile-ref.ts";
 import type { Address, NodeName } from "./address.ts";
 import type { ApiCopy, PlatformFacts } from "./platform.ts";
@@ -200,7 +201,7 @@ export interface Setting {
   readonly to: string;
 }
 
-export interface NodeInventory {
+export interface NodeInventory extends Capabilities {
   readonly node: NodeName;
   /** Set if the node runs no API server, scheduler or controller-manager and is not a dedicated etcd host. No CA key belongs on it. */
   readonly isWorker?: true;

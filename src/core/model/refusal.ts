@@ -1,4 +1,5 @@
 // Why nothing was planned or done (exit 4). encode-refusal.ts has the form that plans, journals and JSON output use.
+import type { StoredCapabilities } from "./capabilities.ts";
 import type { NodeName } from "./address.ts";
 import type { CodedError } from "./errors.ts";
 import type { NotStartable, ProcessFacts } from "./live.ts";
@@ -149,11 +150,7 @@ export type RefusalCode = keyof RefusalFields;
 
 /** One reason why nothing was planned or done. */
 export type Refusal<C extends RefusalCode = RefusalCode> = {
-  readonly [K in C]: RefusalFields[K] & {
-    readonly code: K;
-    /** Set if the control plane is stored in an API, where kubeadm and other commands of a node do not apply. */
-    readonly isInApi?: true;
-  };
+  readonly [K in C]: RefusalFields[K] & StoredCapabilities & { readonly code: K };
 }[C];
 
 /** One function for each code. */

@@ -25,7 +25,7 @@ import { joined, type PreparedAuthorities, recreateAuthorities } from "./recreat
 import { isLost } from "./recreate/decide.ts";
 import { recreationNotices } from "./recreate/notices.ts";
 import { recreate } from "./recreate/recreate.ts";
-import { refusalsOf, withApiFlag } from "./refusals.ts";
+import { refusalsOf, withCapabilities } from "./refusals.ts";
 import { authorityNotices } from "./renew-authority/notices.ts";
 import { settingNotices, settingsWith } from "./renew-authority/settings.ts";
 import { linkedAnchors, withAnchors } from "./renew-authority/places.ts";
@@ -148,7 +148,7 @@ function draftPlan(
       ...whole.notices,
       ...noticesOfDraft(facts, { renewed, following, request, issues, live, signed }),
     ],
-    refusals: withNodesLacking(withApiFlag(refusals, facts), facts, part),
+    refusals: withNodesLacking(withCapabilities(refusals, facts), facts, part),
     guards: guardsOf(facts, {
       changed: [...renewed, ...following],
       written,

@@ -44,7 +44,7 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
     .filter(({ id, holder }) => holder.form === "pem" && !read.has(id) && !originals.has(id))
     .filter(
       (slot) =>
-        (slot.origin.kind === "scan" && facts.inventory.profile.isInApi !== true) ||
+        (slot.origin.kind === "scan" && !hasKnownReaders(slot)) ||
         (workers.has(slot.node) &&
           slot.origin.kind === "default" &&
           slot.management === "renew" &&
@@ -52,6 +52,11 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
     )
     .map(({ id }) => id);
   return slots.length === 0 ? [] : [{ code: "readers-unknown", slots }];
+}
+
+/** The readers of an API object are the workloads that mount it. */
+function hasKnownReaders({ holder }: SlotFacts["slot"]): boolean {
+  return holder.form === "pem" && holder.certificate.kind === "object";
 }
 
 /** Reports the failed units that no profile lists and that read a certificate which the plan renews. */

@@ -73,16 +73,14 @@ function outageStep({ outage, isVerified, findings }: Situation): NextStep | nul
 
 function recoveryStep(situation: Known): NextStep {
   const { facts, findings, hasClusterFile } = situation;
-  const isOnNodes = facts.inventory.profile.isInApi !== true;
-  const shared = isOnNodes ? repairSharedFiles(facts, findings) : [];
-  const repairs = [
-    ...shared.filter((one) => one.code !== "lost"),
-    ...(isOnNodes ? damagedLeaves(facts, findings) : []),
-  ];
+  // Repairs are commands on a node.
+  const onNodes = findings.filter(({ address }) => address.kind !== "object");
+  const shared = repairSharedFiles(facts, onNodes);
+  const repairs = [...shared.filter((one) => one.code !== "lost"), ...damagedLeaves(facts, onNodes)];
   if (repairs.length > 0) return repairStep(repairs, situation);
   const renewal = renewalStep(situation);
   if (renewal?.code === "renew") {
-    const replaced = isOnNodes ? replacedAuthorities(facts, findings) : [];
+    const replaced = replacedAuthorities(facts, onNodes);
     return replaced.length === 0 ? renewal : { code: "confirm-ca", files: replaced, renewal };
   }
   const lost = shared.flatMap(({ code, file }) => (code === "lost" ? file : []));

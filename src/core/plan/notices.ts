@@ -126,11 +126,11 @@ function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): re
 
 /** etcd >= 3.2 reads its pair at every handshake: between two renames it can read a key and a certificate that do not fit. */
 function windows(facts: Facts, { renewed, request }: Changed): readonly Notice[] {
-  // A pod has copies, all of one write.
-  if (facts.inventory.profile.isInApi === true) return [];
+  // The fields of an API object change in one write.
   const ids = new Set(
     renewed
-      .filter(({ slot }) => slot.holder.form === "pem" && !keepsKey(slot, request))
+      .filter(({ slot: { holder } }) => holder.form === "pem" && holder.certificate.kind !== "object")
+      .filter(({ slot }) => !keepsKey(slot, request))
       .map(({ slot }) => slot.id),
   );
   const consumers = consumersOf(facts).filter(

@@ -1,5 +1,5 @@
 // What a plan refuses (exit 4): each refusal names what, where and why; `report` adds the way on.
-import { apiFlag } from "../model/profile-ref.ts";
+import { encodeCapabilities, sharedCapabilities } from "../model/capabilities.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { formatAddress } from "../model/address.ts";
 import type { Refusal, SlotsAt } from "../model/refusal.ts";
@@ -155,9 +155,10 @@ function impossibleToMake(facts: Facts, slot: SlotFacts, request: RenewRequest):
   return [{ code: "missing-not-recreated", ...slotAt(slot.slot), path }];
 }
 
-/** Marks the refusals of a control plane in an API, so that their advice names no command of a node. */
-export function withApiFlag(refusals: readonly Refusal[], { inventory }: Facts): readonly Refusal[] {
-  return refusals.map((one) => ({ ...one, ...apiFlag(inventory.profile) }));
+/** Records the capabilities of the place, which are needed to decode the address of a refusal. */
+export function withCapabilities(refusals: readonly Refusal[], { inventory }: Facts): readonly Refusal[] {
+  const stored = encodeCapabilities(sharedCapabilities(inventory.nodes));
+  return refusals.map((one) => ({ ...one, ...stored }));
 }
 
 export function linkRefusals(

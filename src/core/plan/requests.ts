@@ -16,7 +16,7 @@ import {
   refusalsOf,
   sharedKeyRefusals,
   tokenKeyAddress,
-  withApiFlag,
+  withCapabilities,
 } from "./refusals.ts";
 import { isNamed } from "./named.ts";
 import { select } from "./select.ts";
@@ -49,7 +49,7 @@ export function wantedRequests(facts: Facts, request: RenewRequest): WantedReque
   const missing = slots.filter(({ certificate }) => certificate.state === "missing");
   return {
     wanted: slots.flatMap((slot) => wantedFor(facts, slot, request)),
-    refusals: withApiFlag(
+    refusals: withCapabilities(
       [
         ...refusalsOf(facts, [], request).filter(({ code }) => code !== "externally-managed"),
         ...namedWithKeyHere(facts, request),

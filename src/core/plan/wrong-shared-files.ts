@@ -11,7 +11,7 @@ import { repairNamed } from "./shared-file-repairs.ts";
  * a CA would be restarted without it, or stay down until its pods are evicted. In both cases another node has the right file, so copying it comes first.
  */
 export function wrongSharedFiles(facts: Facts, decisions: readonly Decision[]): readonly Refusal[] {
-  if (facts.inventory.nodes.length < 2 || facts.inventory.profile.isInApi === true) return [];
+  if (facts.inventory.nodes.length < 2) return [];
   const slotsWhere = (test: (decision: Decision) => boolean) =>
     decisions.filter(test).flatMap(({ slot }) => facts.slots.get(slot)?.slot ?? []);
   const withoutCa = slotsWhere(({ reasons }) => reasons.some(lacksAuthority));

@@ -136,16 +136,13 @@ function replicaDiffers({ facts, leaf, report, context }: Readable): readonly An
   ];
 }
 
-/** In an object of a cluster's API, `/NAMESPACE/configmaps/…`, or in a row, `FILE!/DATABASE/TABLE/COLUMN=VALUE/COLUMN`. */
-function keyInClear({ facts, report, context }: Readable): readonly AnyFinding[] {
+/** Reports a private key in a database row or a ConfigMap. */
+function keyInClear({ facts, report }: Readable): readonly AnyFinding[] {
   const { holder } = facts.slot;
-  const path = holder.form === "kubeconfig" ? holder.file.path : holder.key?.path;
-  if (path === undefined) return [];
-  if (/!\/[^/]+\/[^/]+\/[^/=]+=[^/]*\/[^/]+$/.test(path))
-    return [report("key-in-clear", "info", { path, store: "database" })];
-  const isInApi = context.facts.inventory.profile.isInApi === true;
-  return isInApi && /^\/[^/]+\/configmaps\//.test(path)
-    ? [report("key-in-clear", "info", { path, store: "configmap" })]
+  const key = holder.form === "kubeconfig" ? holder.file : holder.key;
+  if (key?.kind === "row") return [report("key-in-clear", "info", { path: key.path, store: "database" })];
+  return key?.kind === "object" && key.object?.resource === "configmaps"
+    ? [report("key-in-clear", "info", { path: key.path, store: "configmap" })]
     : [];
 }
 

@@ -1,5 +1,5 @@
 // A clock that is far ahead makes good certificates look expired: what this machine last knew of the time may say so. Pure.
-import { fileAddress } from "../model/address.ts";
+import { addressAt } from "../model/address.ts";
 import type { Unseen } from "../model/clock.ts";
 import type { AnyFinding, FindingParams } from "../model/finding.ts";
 import { isExpired } from "../model/validity.ts";
@@ -34,7 +34,8 @@ function hasEndedIn(certificate: Certificate, { at, until }: Unseen): boolean {
 export function clockFindings(facts: Facts): readonly AnyFinding[] {
   const ahead = clockAhead(facts);
   if (ahead === null) return [];
-  const node = facts.inventory.nodes[0]?.node ?? "";
-  const report = findingOf({ id: `${node}/clock`, node, name: "clock" }, fileAddress(node, ahead.path));
+  const [place = { node: "" }] = facts.inventory.nodes;
+  const { node } = place;
+  const report = findingOf({ id: `${node}/clock`, node, name: "clock" }, addressAt(place, ahead.path));
   return [report("clock-ahead", "critical", ahead)];
 }

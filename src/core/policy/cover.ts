@@ -1,6 +1,6 @@
 // What an answer does not cover, or what its reader would not think of: names that could not be read, pods beside the known ones, manifests that
 // are copied or gone, a kubelet that does not rotate, another owner. Pure.
-import { fileAddress } from "../model/address.ts";
+import { addressAt, fileAddress } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { NodeInventory } from "../model/inventory.ts";
 import { endsWithin, isExpired } from "../model/validity.ts";
@@ -34,13 +34,14 @@ function ownerOf({ node, owner }: NodeInventory): readonly AnyFinding[] {
 }
 
 /** Each path once, however many processes name it. */
-function unread({ node, processes = [] }: NodeInventory): readonly AnyFinding[] {
+function unread(place: NodeInventory): readonly AnyFinding[] {
+  const { node, processes = [] } = place;
   const all = processes.flatMap(({ name: process, unread: names }) =>
     names.map((name) => ({ process, ...name })),
   );
   const first = new Map(all.toReversed().map((one) => [one.path, one]));
   return [...first.values()].map(({ process, path, source, field, reason, isHidden }) => {
-    const report = findingOf(subject(node, path.replace(/^\//, "")), fileAddress(node, source));
+    const report = findingOf(subject(node, path.replace(/^\//, "")), addressAt(place, source));
     return field === "ExecStart"
       ? report("process-unclear", "warning", { process, path, reason })
       : report("named-unread", "warning", {

@@ -1,5 +1,5 @@
 // Across clusters: a CA key that signs for more than one of them. Pure.
-import { fileAddress } from "../model/address.ts";
+import { addressAt } from "../model/address.ts";
 import type { AuthorityRow, CheckResult } from "../model/check.ts";
 import { worstFirst, worstOf } from "./check.ts";
 import { findingOf } from "./finding-of.ts";
@@ -16,7 +16,13 @@ export function withSharedAuthorities(results: readonly CheckResult[]): readonly
       const subject = { id: row.slot, node: row.node, name: row.name };
       return clusters.length < 2
         ? []
-        : [findingOf(subject, fileAddress(row.node, row.path))("authority-shared", "warning", { clusters })];
+        : [
+            findingOf(subject, addressAt({ ...result, node: row.node }, row.path))(
+              "authority-shared",
+              "warning",
+              { clusters },
+            ),
+          ];
     });
     if (shared.length === 0) return result;
     const findings = worstFirst([...result.findings, ...shared]);

@@ -1,4 +1,5 @@
 // Turns validated profile data into the Profile that discovery uses. Needs neither the YAML nor the schema library.
+import { encodeCapabilities, hostedControlPlane } from "../model/capabilities.ts";
 import type { ProfileRef } from "../model/profile-ref.ts";
 import { componentOrder, type DeclaredConsumer, overridableKeys } from "./declared-consumer.ts";
 import type { ProfileSource } from "./extend.ts";
@@ -11,15 +12,15 @@ export interface ResolvedProfile extends Pick<ProfileRef, "digest" | "file" | "d
 /** `definition` is a whole profile: its parents are merged into it, and it has passed the schema. */
 export function resolveProfile(definition: ProfileSource): Profile {
   const raw = definition as unknown as Profile;
-  const isInApi = raw.place !== undefined;
+  const runsWorkloads = raw.place !== undefined;
   return {
-    ...resolveLists(raw, isInApi),
+    ...resolveLists(raw, runsWorkloads),
     kubelet: raw.kubelet ?? kubeadmKubelet,
-    ...(raw.layouts && { layouts: raw.layouts.map((layout) => resolveLists(layout, isInApi)) }),
+    ...(raw.layouts && { layouts: raw.layouts.map((layout) => resolveLists(layout, runsWorkloads)) }),
   };
 }
 
-function resolveLists<T extends Omit<Layout, "when">>(part: T, isInApi: boolean): T {
+function resolveLists<T extends Omit<Layout, "when">>(part: T, runsWorkloads: boolean): T {
   const { authorities, kubeconfigs, consumers } = part;
   return {
     ...part,
@@ -27,7 +28,7 @@ function resolveLists<T extends Omit<Layout, "when">>(part: T, isInApi: boolean)
     ...(kubeconfigs && {
       kubeconfigs: kubeconfigs.map((one) => ({ ...one, optional: one.optional ?? false })),
     }),
-    ...(consumers && !isInApi && splitConsumers(consumers)),
+    ...(consumers && !runsWorkloads && splitConsumers(consumers)),
   };
 }
 
@@ -53,7 +54,7 @@ export function referenceTo(
   return {
     id: profile.id,
     digest,
-    ...(profile.place && { isInApi: true }),
+    ...(profile.place && encodeCapabilities(hostedControlPlane)),
     ...(file !== undefined && { file }),
     ...(definition && { definition: { ...definition, params: { ...profile.params, ...overrides } } }),
   };

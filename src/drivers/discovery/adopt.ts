@@ -1,5 +1,5 @@
 // Makes leaf certificates renewable that a process uses, a CA of the cluster has signed, and no profile lists.
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { AuthoritySlot, CertificateSlot, Holder } from "../../core/model/inventory.ts";
 import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
@@ -128,5 +128,5 @@ async function withKey(view: NodeView, holder: Holder, leaf: Certificate): Promi
   const { path } = holder.certificate;
   const stem = path.replace(/\.(?:crt|cer|pem)$/, "");
   const key = await findKey(view, [path, `${stem}.key`, `${stem}-key.pem`], leaf.spkiDer);
-  return key === null ? null : { ...holder, key: fileAddress(view.node, key) };
+  return key === null ? null : { ...holder, key: addressAt(view, key) };
 }

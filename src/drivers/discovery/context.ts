@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { reasonOf } from "../../core/model/error-reason.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { DiscoveryNote, Origin } from "../../core/model/inventory.ts";
 import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
@@ -117,7 +117,7 @@ export async function readPods(
   }
   for (const [index, consumer] of profile.consumers.entries()) {
     const manifest = manifests[index] ?? "";
-    const address = fileAddress(view.node, manifest);
+    const address = addressAt(view, manifest);
     const reading = await view.read(manifest);
     if (reading.state === "unreadable")
       notes.push({ code: "manifest-unreadable", address, detail: reading.reason });
@@ -269,7 +269,7 @@ export async function discoverEtcdUnit(view: NodeView, unit: string): Promise<Fo
     return { started: await startedBy(view, { unit, path }), note: null };
   } catch (error) {
     if (!isAppError(error)) throw error;
-    const address = fileAddress(view.node, path);
+    const address = addressAt(view, path);
     return { started: null, note: { code: "etcd-unit-unclear", address, detail: reasonOf(error) } };
   }
 }

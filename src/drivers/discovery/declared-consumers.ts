@@ -1,6 +1,6 @@
 // Adds the consumers that a profile declares to what discovery has found on a node.
 import { parseManifest, type StaticPod } from "../../core/kubeconfig/manifest.ts";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, Consumer, Holder, NodeInventory } from "../../core/model/inventory.ts";
 import type {
@@ -61,7 +61,7 @@ export async function addDeclaredConsumers(
     added.push({
       node: inventory.node,
       name,
-      manifest: pod && fileAddress(inventory.node, pod.manifest),
+      manifest: pod && addressAt(inventory, pod.manifest),
       version: null,
       slots: [...new Set([...slots.map(({ id }) => id), ...(known?.slots ?? [])])],
       ...(trusts.length > 0 && { trusts: trusts.map((authority) => `${inventory.node}/${authority}`) }),

@@ -1,6 +1,6 @@
 // Slots for what a profile describes, at the paths that the processes' own flags name.
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot, KeyPairSlot } from "../../core/model/inventory.ts";
 import type { NamingProcess } from "../../core/model/processes.ts";
 import type { AuthorityDescription, CertificateDescription, Profile } from "../../core/profile/profile.ts";
@@ -36,8 +36,8 @@ export async function authoritySlot(
     id: `${node}/${description.name}`,
     node,
     name: description.name,
-    certificate: fileAddress(node, certificate),
-    key: fileAddress(node, key),
+    certificate: addressAt(discovery.view, certificate),
+    key: addressAt(discovery.view, key),
     origin,
     ...(isForeign ? { isOutsideKubeadm: true } : {}),
     ...(description.renewed === "when-due" ? { isRenewedWhenDue: true } : {}),
@@ -84,12 +84,12 @@ export function certificateSlot(
     name: description.name,
     holder: {
       form: "pem",
-      certificate: fileAddress(node, certificate.path),
+      certificate: addressAt(discovery.view, certificate.path),
       // Beside a path that only a flag gives, no default is one.
       key:
         discovery.profile.processes === "units" && key.origin.kind === "default"
           ? null
-          : fileAddress(node, key.path),
+          : addressAt(discovery.view, key.path),
     },
     authority: isSignedElsewhere ? null : (found.issuer ?? description.authority),
     expected: {
@@ -130,8 +130,8 @@ export function keyPairSlot(discovery: Discovery, pair: Profile["keyPairs"][numb
     id: `${node}/${pair.name}`,
     node,
     name: pair.name,
-    publicKey: fileAddress(node, publicKey.path),
-    privateKey: fileAddress(node, privateKey.path),
+    publicKey: addressAt(discovery.view, publicKey.path),
+    privateKey: addressAt(discovery.view, privateKey.path),
     origin: privateKey.origin,
   };
 }
@@ -160,7 +160,7 @@ export async function strangers(
       if (reading.state === "present" && !Buffer.from(reading.bytes).includes("-----BEGIN CERTIFICATE-----"))
         continue;
       found.push(
-        observedSlot(discovery.view.node, {
+        observedSlot(discovery.view, {
           name: path.slice(1),
           certificate: path,
           key: null,

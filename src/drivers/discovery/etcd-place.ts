@@ -1,5 +1,5 @@
 // Discovery of where etcd is: beside the API server, on other hosts, or alone on this one.
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { type Discovery, flagValue, pathIn } from "./context.ts";
 import { isWorker } from "./parts.ts";
 import { isWorkerByFiles } from "./worker-files.ts";
@@ -25,7 +25,7 @@ export async function etcdPlace(discovery: Discovery, runsElsewhere = false): Pr
   }
   const servers = apiserver ? flagValue(apiserver.pod, "etcd-servers") : undefined;
   if (!apiserver || servers === undefined || /127\.0\.0\.1|localhost|\[::1\]/.test(servers)) return "stacked";
-  const address = fileAddress(discovery.view.node, apiserver.manifest);
+  const address = addressAt(discovery.view, apiserver.manifest);
   discovery.notes.push({ code: "external-etcd", address, detail: servers });
   return "elsewhere";
 }

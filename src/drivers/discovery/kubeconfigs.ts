@@ -1,6 +1,6 @@
 // Discovery of kubeconfigs: the profile's own, the copies in people's homes, and strangers beside them.
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, Holder, Management, Origin } from "../../core/model/inventory.ts";
 import {
@@ -128,7 +128,7 @@ export async function readKubeconfig(
   whenBroken: "told by its slot" | "note",
 ): Promise<Kubeconfig | undefined> {
   const reading = await discovery.view.read(path);
-  const address = fileAddress(discovery.view.node, path);
+  const address = addressAt(discovery.view, path);
   // Facts that were collected have not every place where a copy may be.
   const isUnknown = reading.state === "unreadable" && hasReason(reading.reason, "it was not collected");
   if (reading.state === "unreadable" && whenBroken === "note" && !isUnknown) {
@@ -171,7 +171,7 @@ function ownSlot(
       (context) => context.user === user.name && (own.cluster === null || context.cluster === own.cluster),
     );
     const detail = leading?.name ?? "";
-    discovery.notes.push({ code: "context-missing", address: fileAddress(node, path), detail });
+    discovery.notes.push({ code: "context-missing", address: addressAt(discovery.view, path), detail });
   }
   if (kubeconfig && !user?.certificate) noteCredential(discovery, path, user ? [user] : []);
   return {
@@ -189,7 +189,9 @@ function ownSlot(
     management: managementOf(description, user),
     sharing: "per-node",
     optional: description.optional,
-    ...(holder.form === "pem" ? { namedBy: { file: fileAddress(node, path), cluster: own.cluster } } : {}),
+    ...(holder.form === "pem"
+      ? { namedBy: { file: addressAt(discovery.view, path), cluster: own.cluster } }
+      : {}),
     copyOf: [],
     origin,
   };
@@ -214,11 +216,10 @@ function holderOf(
     path,
     own: { user, cluster },
   } = found;
-  const { node } = discovery.view;
   const absolute = (file: string): string => posix.resolve(posix.dirname(path), file);
   if (user?.certificate?.form === "file") {
-    const certificate = fileAddress(node, absolute(user.certificate.path));
-    const key = user.key?.form === "file" ? fileAddress(node, absolute(user.key.path)) : null;
+    const certificate = addressAt(discovery.view, absolute(user.certificate.path));
+    const key = user.key?.form === "file" ? addressAt(discovery.view, absolute(user.key.path)) : null;
     return {
       holder: { form: "pem", certificate, key },
       origin: { kind: "kubeconfig", source: path, field: "client-certificate" },
@@ -226,7 +227,7 @@ function holderOf(
   }
   const holder: Holder = {
     form: "kubeconfig",
-    file: fileAddress(node, path),
+    file: addressAt(discovery.view, path),
     user: user?.name ?? "",
     cluster,
   };
@@ -235,7 +236,7 @@ function holderOf(
 
 function noteCredential(discovery: Discovery, path: string, users: readonly KubeconfigUser[]): void {
   const detail = users.flatMap((user) => user.other)[0] ?? "no credential";
-  const address = fileAddress(discovery.view.node, path);
+  const address = addressAt(discovery.view, path);
   discovery.notes.push({ code: "kubeconfig-without-certificate", address, detail });
 }
 

@@ -1,6 +1,6 @@
 // Discovery functions of the kubelet: what its configuration and flags say, where its own certificates are.
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, DiscoveryNote } from "../../core/model/inventory.ts";
 import { reasonOf } from "../../core/model/error-reason.ts";
@@ -99,7 +99,7 @@ async function configAt(
   path: string,
   notes: DiscoveryNote[],
 ): Promise<{ -readonly [K in keyof KubeletConfig]: KubeletConfig[K] }> {
-  const address = fileAddress(view.node, path);
+  const address = addressAt(view, path);
   const reading = await view.read(path);
   if (reading.state === "unreadable")
     notes.push({ code: "kubelet-config-unreadable", address, detail: reading.reason });
@@ -166,7 +166,7 @@ export async function kubeletClient(
   const isKnown = known.some(({ holder }) => holder.form === "pem" && holder.certificate.path === path);
   if (isKnown || (await isAbsent(view, path))) return [];
   const origin = { kind: "default" } as const;
-  const slot = observedSlot(view.node, { name: "kubelet-client", certificate: path, key: path, origin });
+  const slot = observedSlot(view, { name: "kubelet-client", certificate: path, key: path, origin });
   const role = known.find(({ name }) => name === kubeletRole(profile)?.name);
   if (!role) return [slot];
   // Left over from another CA it keeps the kubelet out, whatever kubelet.conf holds.

@@ -15,7 +15,7 @@ export async function kubeletServing(
 ): Promise<readonly CertificateSlot[]> {
   const { profile, view } = discovery;
   const atDefault = (certificate: string, key: string): CertificateSlot =>
-    observedSlot(view.node, { name: kubeletServerName, certificate, key, origin: { kind: "default" } });
+    observedSlot(view, { name: kubeletServerName, certificate, key, origin: { kind: "default" } });
   const rotated = pathIn(discovery, profile.kubelet.rotatedServing);
   const named = namedPair(view.node, kubelet);
   const requests = requestsCertificate(kubelet);
@@ -53,5 +53,8 @@ function namedPair(
     flag === undefined
       ? { kind: "kubelet-config", source: said.get("tlsCertFile") ?? source, field: "tlsCertFile" }
       : { kind: "flag", source: flagsSource, field: "--tls-cert-file" };
-  return { ...observedSlot(node, { name: kubeletServerName, certificate, key, origin }), optional: false };
+  return {
+    ...observedSlot({ node }, { name: kubeletServerName, certificate, key, origin }),
+    optional: false,
+  };
 }

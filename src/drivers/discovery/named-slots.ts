@@ -36,5 +36,5 @@ async function slotsOf(discovery: Looking, file: NamedFile): Promise<readonly Ce
   const { path, key, source, field } = file;
   const origin: Origin = { kind: "flag", source, field };
   if (file.role === "kubeconfig") return usersIn(discovery, path, origin);
-  return [observedSlot(discovery.view.node, { name: path.slice(1), certificate: path, key, origin })];
+  return [observedSlot(discovery.view, { name: path.slice(1), certificate: path, key, origin })];
 }

@@ -1,5 +1,5 @@
 // Finds the etcd client certificates of network plugins. kubespray creates them as hard links of other files, which a renewal would leave behind.
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot } from "../../core/model/inventory.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
 import { isAuthority } from "../../core/pki/verify.ts";
@@ -24,7 +24,7 @@ export async function withPluginAuthority(
     if (!(await namesIn(view, directory)).includes("ca_cert.crt")) continue;
     const path = `${directory}/ca_cert.crt`;
     const found = {
-      certificate: fileAddress(view.node, path),
+      certificate: addressAt(view, path),
       origin: { kind: "scan", source: path },
       isOutsideKubeadm: true,
     } as const;
@@ -60,10 +60,10 @@ export async function networkPluginSlots(
         const emptyKey = leaf === undefined || isAuthority(leaf) ? undefined : empty.find(isKeyFile);
         const isDamaged = emptyKey !== undefined || (empty.includes(path) && !isKeyFile(path));
         if (isDamaged && !listed.has(path))
-          slots.push({ ...observedSlot(view.node, { ...file, key: emptyKey ?? null }), optional: false });
+          slots.push({ ...observedSlot(view, { ...file, key: emptyKey ?? null }), optional: false });
         continue;
       }
-      const slot = observedSlot(view.node, { ...file, key });
+      const slot = observedSlot(view, { ...file, key });
       const sharing = await findWithKey(context, [...known, ...slots], leaf.spkiDer);
       // A symbolic link needs no slot.
       const realPath = await resolvePath(view, path);

@@ -1,6 +1,6 @@
 // Discovery of one node: profile + manifests + kubelet configuration + kubeconfigs -> NodeInventory.
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt, fileAddress } from "../../core/model/address.ts";
 import type {
   AuthoritySlot,
   CertificateSlot,
@@ -335,7 +335,7 @@ async function settingsOf(discovery: Discovery): Promise<Pick<NodeInventory, "se
   const settings = (profile.settings ?? []).map(async ({ file, to, ...setting }) =>
     (await expandPattern(discovery, file)).map((path) => ({
       ...setting,
-      file: fileAddress(view.node, path),
+      file: addressAt(view, path),
       to: pathIn({ profile, params }, to),
     })),
   );

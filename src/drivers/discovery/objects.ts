@@ -1,6 +1,7 @@
 // Discovery of a control plane that a cluster runs in pods: profile + pods of its workloads + Secrets -> the same inventory as a node's.
 import { posix } from "node:path";
-import { fileAddress } from "../../core/model/address.ts";
+import { hostedControlPlane } from "../../core/model/capabilities.ts";
+import { addressAt } from "../../core/model/address.ts";
 import type {
   AuthoritySlot,
   CertificateSlot,
@@ -66,6 +67,7 @@ export async function discoverObjects(
   const signers = findTokenSigners(discovery, slots, tokenKeys);
   return {
     node: view.node,
+    ...hostedControlPlane,
     authorities,
     certificates: [
       ...slots.map((slot) => (signers.has(slot.id) ? { ...slot, signsTokens: true as const } : slot)),
@@ -93,7 +95,7 @@ async function issuerInstead(
 
 /** The profile's in its order, then every other workload that has one of the certificates in a volume. */
 function consumersOf(
-  { profile, pods, others, view: { node } }: Discovery,
+  { profile, pods, others, view }: Discovery,
   slots: readonly CertificateSlot[],
 ): readonly Consumer[] {
   const consumer = (
@@ -115,9 +117,9 @@ function consumersOf(
     const version = pod.containers.map(({ image }) => imageVersion(image)).find((one) => one !== undefined);
     return [
       {
-        node,
+        node: view.node,
         name,
-        manifest: fileAddress(node, manifest),
+        manifest: addressAt(view, manifest),
         version: version ? `${version.major}.${version.minor}.${version.patch}` : null,
         slots: read,
       },

@@ -1,6 +1,7 @@
 // A slot that is looked at and never written.
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import type { CertificateSlot, ExpectedIdentity, Origin } from "../../core/model/inventory.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
 
 export const anything: ExpectedIdentity = { commonNames: null, organizations: null, usages: [], sans: [] };
 
@@ -12,13 +13,17 @@ export interface ObservedFile {
   readonly origin: Origin;
 }
 
-export function observedSlot(node: string, found: ObservedFile): CertificateSlot {
-  const key = found.key === null ? null : fileAddress(node, found.key);
+export function observedSlot(
+  place: Pick<NodeView, "node" | "storesObjects">,
+  found: ObservedFile,
+): CertificateSlot {
+  const { node } = place;
+  const key = found.key === null ? null : addressAt(place, found.key);
   return {
     id: `${node}/${found.name}`,
     node,
     name: found.name,
-    holder: { form: "pem", certificate: fileAddress(node, found.certificate), key },
+    holder: { form: "pem", certificate: addressAt(place, found.certificate), key },
     authority: null,
     expected: anything,
     management: "observe",

@@ -105,7 +105,7 @@ async function lookedAt(
 function requiredSlot(node: string, path: string, key: string | null = null): CertificateSlot {
   const origin = { kind: "scan", source: path } as const;
   return {
-    ...observedSlot(node, { name: path.slice(1), certificate: path, key, origin }),
+    ...observedSlot({ node }, { name: path.slice(1), certificate: path, key, origin }),
     optional: false,
   };
 }

@@ -1,6 +1,6 @@
 // Paths with a `*` in components, as profiles write them: `/home/*/.kube/config`, `/etc/kubernetes/*.conf`.
 import type { DiscoveryNote } from "../../core/model/inventory.ts";
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import { escapeForeignBytes, hasForeignBytes } from "../../core/model/foreign-bytes.ts";
 import { type Looking, pathIn } from "./context.ts";
 
@@ -30,7 +30,7 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
   if ("unreadable" in listed) {
     noteOnce(discovery, {
       code: "home-unreadable",
-      address: fileAddress(discovery.view.node, directory),
+      address: addressAt(discovery.view, directory),
       detail: listed.unreadable,
     });
     return [];
@@ -55,7 +55,7 @@ function noteName(discovery: Looking, path: string): void {
   const shown = escapeForeignBytes(path);
   noteOnce(discovery, {
     code: "name-not-utf8",
-    address: fileAddress(discovery.view.node, shown),
+    address: addressAt(discovery.view, shown),
     detail: shown,
   });
 }

@@ -1,5 +1,5 @@
 // Copies of a control plane's pairs in other objects of a cluster: found by their public key, whatever they are called.
-import { fileAddress } from "../../core/model/address.ts";
+import { addressAt } from "../../core/model/address.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import { readPrivateKey } from "../../core/pki/keys.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
@@ -45,8 +45,8 @@ export async function pemCopies(
       name,
       holder: {
         form: "pem",
-        certificate: fileAddress(view.node, path),
-        key: key === null ? null : fileAddress(view.node, key),
+        certificate: addressAt(view, path),
+        key: key === null ? null : addressAt(view, key),
       },
       authority: original.authority,
       expected: anything,

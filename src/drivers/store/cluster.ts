@@ -3,7 +3,8 @@
 //
 //   stage:  live value as expected? ─▶ the API goes through the write (dry run) ─▶ new bytes in `staging`
 //   commit: live value as expected? ─▶ fence ─▶ one patch per object, only for the version that was read ─▶ `staging` emptied
-import { type Address, formatAddress, parseAddress } from "../../core/model/address.ts";
+import { encodeCapabilities } from "../../core/model/capabilities.ts";
+import { dataResources, formatAddress, parseAddress, splitObjectPath, type StoredAddress, workloadResources } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Staged } from "../../core/model/run.ts";
@@ -24,14 +25,12 @@ import type {
 import { type Committed, commitsOf } from "../shared/commits.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import {
-  holders,
   isHolder,
   isWorkload,
   objectAt,
   type ObjectPath,
   pathOf,
   resourceOf,
-  workloads,
 } from "../shared/kubernetes/paths.ts";
 import { podOfWorkload } from "../shared/kubernetes/pod-of-workload.ts";
 import { type ObjectReader, openObjectReader } from "../shared/kubernetes/read-objects.ts";
@@ -57,6 +56,9 @@ export type ClusterStore = WritableStore & PreflightStore & ListingStore & { clo
 
 /** Bytes of one object that etcd takes (apimachinery pkg/apis/core/types.go, MaxSecretSize). */
 const mostBytes = 2 ** 20;
+
+/** Lets the reader of an error decode its address. */
+const inObject = encodeCapabilities({ storesObjects: true });
 
 export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
   const { client, node } = options;
@@ -96,7 +98,7 @@ export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
 
 async function read(
   reader: ObjectReader,
-  address: Address,
+  address: StoredAddress,
   { signal, limitBytes = mostBytes }: ReadOptions = {},
 ): Promise<Observation> {
   signal?.throwIfAborted();
@@ -149,11 +151,16 @@ function changedAt({ metadata }: Json, key: string | null): number {
 }
 
 /** Folders are namespaces, their kinds, and the objects that hold keys. */
-async function list(reader: ObjectReader, address: Address): Promise<readonly string[] | null> {
-  const [, namespace = "", kind, ...more] = address.path.replace(/\/$/, "").split("/");
+async function list(reader: ObjectReader, address: StoredAddress): Promise<readonly string[] | null> {
+  const {
+    namespace = "",
+    resource: kind,
+    name: holder,
+  } = splitObjectPath(address.path.replace(/\/$/, "")) ?? {};
   const at = objectAt(address.path);
-  if (kind === undefined) return namespace === "" ? null : [...holders, ...workloads].toSorted();
-  if (more.length === 0 && (isHolder(kind) || isWorkload(kind))) {
+  if (kind === undefined)
+    return namespace === "" ? null : [...dataResources, ...workloadResources].toSorted();
+  if (holder === undefined && (isHolder(kind) || isWorkload(kind))) {
     const found = await readable(address, () => reader.list({ namespace, kind }));
     // What runs keep there are no copies.
     if (found !== null)
@@ -166,7 +173,7 @@ async function list(reader: ObjectReader, address: Address): Promise<readonly st
 }
 
 /** What the API refuses could not be looked at; an API that does not answer is an error of the place. */
-async function readable<T>(address: Address, ask: () => Promise<T>): Promise<T> {
+async function readable<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (error) {
@@ -174,17 +181,17 @@ async function readable<T>(address: Address, ask: () => Promise<T>): Promise<T> 
   }
 }
 
-function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
+function unreadable(address: StoredAddress, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", {
     address: formatAddress(address),
     reason,
     cause: reason,
-    isInApi: true,
+    ...inObject,
   });
 }
 
 interface Staging {
-  readonly address: Address;
+  readonly address: StoredAddress;
   readonly bytes: Uint8Array;
   readonly options: StageOptions;
 }
@@ -322,7 +329,7 @@ function waitingBytes(waiting: Json | null, staged: Staged): Uint8Array {
     address: staged.object,
     operation: "verify-temporary",
     cause,
-    isInApi: true,
+    ...inObject,
   });
 }
 
@@ -341,7 +348,7 @@ async function adopt(store: ClusterStoreOptions, staged: Staged, token: number):
         address: staged.object,
         operation: "verify-temporary",
         cause: "ENOENT",
-        isInApi: true,
+        ...inObject,
       });
     const values: Values = new Map<string, Uint8Array | null>([[from, null]]).set(name, bytes);
     return { values: from === name ? null : values, result: null };
@@ -362,7 +369,7 @@ async function clear(
 
 async function remove(
   { client }: ClusterStoreOptions,
-  address: Address,
+  address: StoredAddress,
   { expect, fence, signal }: { readonly expect: string } & CommitOptions,
 ): Promise<void> {
   const holder = holderOf(address.path);
@@ -387,7 +394,7 @@ async function remove(
 }
 
 interface Planned {
-  readonly address: Address;
+  readonly address: StoredAddress;
   readonly bytes: number;
 }
 
@@ -403,7 +410,7 @@ async function preflightAll(
       const cause = await obstacleTo(store, own);
       for (const one of own) {
         const object = formatAddress(one.address);
-        const refused = { address: object, operation: "write", cause: cause ?? "", isInApi: true } as const;
+        const refused = { address: object, operation: "write", cause: cause ?? "", ...inObject } as const;
         outcomes.set(one, cause === null ? null : new AppError("store-write-failed", refused));
       }
     }),
@@ -449,7 +456,7 @@ function keyOf(path: string): string {
 }
 
 /** As `revisionOf` of what is read. */
-function revisionIn(found: Json | null, { kind }: Holder, { path }: Address): string {
+function revisionIn(found: Json | null, { kind }: Holder, { path }: StoredAddress): string {
   const bytes = found === null ? undefined : valueOf(kind, found, keyOf(path));
   return bytes === undefined ? "absent" : sha256Hex(bytes);
 }
@@ -464,7 +471,7 @@ function byObject<T>(all: readonly T[], pathOfOne: (one: T) => string): Readonly
 }
 
 /** A key that any address gives, however long. */
-function hashOf(address: Address): string {
+function hashOf(address: StoredAddress): string {
   return sha256Hex(new TextEncoder().encode(formatAddress(address))).slice(0, 32);
 }
 

@@ -1,7 +1,7 @@
 // The store of collected facts: a node's files as `perennial collect` printed them, read-only (contract, clause 9).
 // INPUTS: the text. OUTPUTS: none.
 import { posix } from "node:path";
-import { type Address, formatAddress } from "../../core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
@@ -31,7 +31,7 @@ export function openFactsStore(collected: Collected, node: string): ListingStore
   };
 }
 
-function pathOf(address: Address, node: string): string {
+function pathOf(address: StoredAddress, node: string): string {
   if (address.store !== "file" || address.node !== node || address.entry !== undefined)
     throw new TypeError(`not a whole file of node ${node}: ${formatAddress(address)}`);
   return posix.normalize(address.path);
@@ -47,7 +47,7 @@ function isKnownAbsent({ folders }: Collected, path: string): boolean {
   return false;
 }
 
-function observationOf(file: CollectedFile, address: Address): Observation {
+function observationOf(file: CollectedFile, address: StoredAddress): Observation {
   switch (file.state) {
     case "found":
       if (!file.hasContent) throw unreadable(address, "a kubeconfig in JSON is not collected");
@@ -67,7 +67,7 @@ function observationOf(file: CollectedFile, address: Address): Observation {
   }
 }
 
-function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: Address): Present {
+function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: StoredAddress): Present {
   const { mode, uid, gid, mtimeMs, link } = file;
   const bytes = Uint8Array.from(file.bytes);
   return {
@@ -82,6 +82,6 @@ function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: Ad
   };
 }
 
-function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
+function unreadable(address: StoredAddress, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", { address: formatAddress(address), reason, cause: reason });
 }

@@ -2,7 +2,7 @@
 // INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME` beside a target, then the target itself.
 // Lost by a rename: hard links (other names keep the old bytes) and, without getfattr, POSIX ACLs. Nothing is ever written in place.
 import { fsyncSync, unlinkSync } from "node:fs";
-import { parseAddress, type Address } from "../../core/model/address.ts";
+import { parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError, type AppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
 import type {
@@ -122,7 +122,7 @@ function finishEarlier(store: Replacing, target: Target, staged: Staged): void {
 
 async function remove(
   store: Replacing,
-  address: Address,
+  address: StoredAddress,
   options: { readonly expect: string } & CommitOptions,
 ): Promise<void> {
   options.signal?.throwIfAborted();
@@ -139,7 +139,7 @@ async function remove(
 
 async function preflight(
   store: Replacing,
-  address: Address,
+  address: StoredAddress,
   options: PreflightOptions = {},
 ): Promise<AppError | null> {
   options.signal?.throwIfAborted();

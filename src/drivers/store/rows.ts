@@ -4,7 +4,7 @@
 //
 //   stage:  live value as expected, column long enough? ─▶ new value into `perennial_RUN` under the lock's token
 //   commit: as expected? ─▶ fence ─▶ BEGIN ─▶ lock, compare, save the old value, write, read back ─▶ COMMIT
-import { type Address, formatAddress, parseAddress } from "../../core/model/address.ts";
+import { formatAddress, formatRowPath, parseAddress, resolveAddress, type RowName, type StoredAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -29,21 +29,18 @@ import {
   transaction,
 } from "../shared/sql/connections.ts";
 import { type Database, type Part, SqlError } from "../shared/sql/database.ts";
-import { pathOfRow, rowAt, type RowPath } from "../shared/sql/rows.ts";
 
 export interface RowStoreOptions {
   /** The place's name in addresses. */
   readonly node: string;
   /** A new connection to the named database. @throws AppError, SqlError */
   readonly connect: (database: string) => Promise<Database>;
-  /** What stands before `/DATABASE/...` in the addresses of these values; default nothing. */
-  readonly prefix?: string;
 }
 
 export type RowStore = WritableStore & PreflightStore & { close(): void };
 
-export function openRowStore({ node, connect, prefix = "" }: RowStoreOptions): RowStore {
-  const own: Own = { node, prefix, ...openConnections(connect) };
+export function openRowStore({ node, connect }: RowStoreOptions): RowStore {
+  const own: Own = { node, ...openConnections(connect) };
   return {
     id: `rows:${node}`,
     read: (address, wanted) => read(own, address, wanted),
@@ -60,16 +57,15 @@ export function openRowStore({ node, connect, prefix = "" }: RowStoreOptions): R
 
 interface Own extends Connections {
   readonly node: string;
-  readonly prefix: string;
 }
 
 async function read(
   own: Own,
-  address: Address,
+  address: StoredAddress,
   { signal, limitBytes = 2 ** 20 }: ReadOptions = {},
 ): Promise<Observation> {
   signal?.throwIfAborted();
-  const row = rowOf(own, address);
+  const row = rowOf(address);
   const bytes =
     row === null ? null : await told(address, () => own.on(row.database, (to) => valueOf(to, row, address)));
   if (bytes === null) return { state: "absent", address, danglingLink: null };
@@ -90,8 +86,8 @@ async function read(
 /** null without a row or its table. Several rows, and a row without a value, are no object that could be replaced. */
 async function valueOf(
   connection: Connection,
-  row: RowPath,
-  address: Address,
+  row: RowName,
+  address: StoredAddress,
   lock = "",
 ): Promise<Uint8Array | null> {
   const { database } = connection;
@@ -114,23 +110,24 @@ async function valueOf(
   return value;
 }
 
-function rowOf({ prefix }: Own, { path }: Address): RowPath | null {
-  return path.startsWith(prefix) ? rowAt(path.slice(prefix.length)) : null;
+function rowOf(stored: StoredAddress): RowName | null {
+  const address = resolveAddress(stored);
+  return address.kind === "row" ? address.row : null;
 }
 
 /** @throws TypeError for an address that leads to no value */
-function rowToWrite(own: Own, address: Address): RowPath {
-  const row = rowOf(own, address);
+function rowToWrite(address: StoredAddress): RowName {
+  const row = rowOf(address);
   if (row === null) throw new TypeError(`no value of a table: ${address.path}`);
   return row;
 }
 
-function unreadable(address: Address, reason: ReasonOrText): AppError<"store-unreadable"> {
+function unreadable(address: StoredAddress, reason: ReasonOrText): AppError<"store-unreadable"> {
   return new AppError("store-unreadable", { address: formatAddress(address), reason, cause: reason });
 }
 
 /** A database that is not there has no value; what else the server says is why it could not be looked at. */
-async function told<T>(address: Address, ask: () => Promise<T>): Promise<T | null> {
+async function told<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();
   } catch (error) {
@@ -140,7 +137,7 @@ async function told<T>(address: Address, ask: () => Promise<T>): Promise<T | nul
 }
 
 /** What the server refuses to write. */
-async function toldWriting<T>(address: Address, ask: () => Promise<T>): Promise<T> {
+async function toldWriting<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (error) {
@@ -157,14 +154,14 @@ function faultOfServer(error: unknown): ReasonOrText {
 }
 
 function unwritten(
-  address: Address,
+  address: StoredAddress,
   cause: ReasonOrText,
   operation = "write",
 ): AppError<"store-write-failed"> {
   return new AppError("store-write-failed", { address: formatAddress(address), operation, cause });
 }
 
-function conflict(address: Address, expected: string, found: string): AppError<"store-conflict"> {
+function conflict(address: StoredAddress, expected: string, found: string): AppError<"store-conflict"> {
   return new AppError("store-conflict", { address: formatAddress(address), expected, found });
 }
 
@@ -204,17 +201,17 @@ const isAt = ({ dialect }: Database, { token, path }: Pick<Waiting, "path" | "to
 
 async function stage(
   own: Own,
-  address: Address,
+  address: StoredAddress,
   bytes: Uint8Array,
   { signal, expect, run, token }: StageOptions,
 ): Promise<Staged> {
   signal?.throwIfAborted();
-  const row = rowToWrite(own, address);
+  const row = rowToWrite(address);
   const waiting: Waiting = {
     database: row.database,
     table: `${tablePrefix}${run.replaceAll(/[^\w]/g, "_")}`,
     token,
-    path: pathOfRow(row),
+    path: formatRowPath(row),
   };
   const sha256 = sha256Hex(bytes);
   const object = formatAddress(address);
@@ -255,7 +252,7 @@ async function stage(
 }
 
 /** Why the column cannot take it, or null. */
-function tooShort(columns: Columns, row: RowPath, bytes: Uint8Array): string | null {
+function tooShort(columns: Columns, row: RowName, bytes: Uint8Array): string | null {
   const column = columns.get(row.column);
   if (column === undefined || column.most === null) return null;
   const length = column.isText ? lettersIn(bytes) : bytes.length;
@@ -282,11 +279,11 @@ async function commit(
     const open = all.filter(({ unchanged }) => !unchanged);
     for (const database of new Set(open.map((staged) => waitingAt(staged).database))) {
       const these = open.filter((staged) => waitingAt(staged).database === database);
-      const before = await own.on(database, (to) => compareAll(to, own, these));
+      const before = await own.on(database, (to) => compareAll(to, these));
       if (before.length > 0) {
         await fence(own.node);
         signal?.throwIfAborted();
-        await own.on(database, (to) => transaction(to, () => writeAll(to, own, these)));
+        await own.on(database, (to) => transaction(to, () => writeAll(to, these)));
       }
       written.push(...before);
       committed.push(...these);
@@ -304,13 +301,12 @@ async function commit(
 /** Those that are still to be written. @throws AppError `store-conflict`, `store-write-failed` */
 async function compareAll(
   connection: Connection,
-  own: Own,
   these: readonly Staged[],
 ): Promise<readonly Staged[]> {
   const open: Staged[] = [];
   for (const staged of these) {
     const address = parseAddress(staged.object);
-    const live = revisionOf(await valueOf(connection, rowToWrite(own, address), address));
+    const live = revisionOf(await valueOf(connection, rowToWrite(address), address));
     if (live === staged.sha256) continue;
     if (live !== staged.expect) throw conflict(address, staged.expect, live);
     await waitingBytes(connection, staged);
@@ -319,10 +315,10 @@ async function compareAll(
   return open;
 }
 
-async function writeAll(connection: Connection, own: Own, these: readonly Staged[]): Promise<void> {
+async function writeAll(connection: Connection, these: readonly Staged[]): Promise<void> {
   for (const staged of these) {
     const address = parseAddress(staged.object);
-    const row = rowToWrite(own, address);
+    const row = rowToWrite(address);
     const before = await valueOf(connection, row, address, " FOR UPDATE");
     const live = revisionOf(before);
     // A transaction whose COMMIT got no answer had succeeded.
@@ -344,7 +340,7 @@ async function writeAll(connection: Connection, own: Own, these: readonly Staged
 /** `bytes` null removes the row. @throws SqlError when that is not exactly one */
 async function write(
   connection: Connection,
-  row: RowPath,
+  row: RowName,
   { bytes, isNew }: { readonly bytes: Uint8Array | null; readonly isNew: boolean },
 ): Promise<void> {
   const { database } = connection;
@@ -470,11 +466,11 @@ async function forget({ database }: Connection, waiting: Waiting): Promise<void>
 
 async function remove(
   own: Own,
-  address: Address,
+  address: StoredAddress,
   { expect, fence, signal }: Parameters<WritableStore["remove"]>[1],
 ): Promise<void> {
   signal?.throwIfAborted();
-  const row = rowToWrite(own, address);
+  const row = rowToWrite(address);
   /** False when there is nothing to remove. */
   const isThere = async (connection: Connection, lock = ""): Promise<boolean> => {
     const live = revisionOf(await valueOf(connection, row, address, lock));
@@ -493,11 +489,15 @@ async function remove(
   });
 }
 
-async function sweep(own: Own, addresses: readonly Address[], token: number): Promise<readonly string[]> {
-  const rows = addresses.flatMap((address) => rowOf(own, address) ?? []);
+async function sweep(
+  own: Own,
+  addresses: readonly StoredAddress[],
+  token: number,
+): Promise<readonly string[]> {
+  const rows = addresses.flatMap((address) => rowOf(address) ?? []);
   const swept: string[] = [];
   for (const name of new Set(rows.map(({ database }) => database))) {
-    const paths = new Set(rows.filter(({ database }) => database === name).map(pathOfRow));
+    const paths = new Set(rows.filter(({ database }) => database === name).map(formatRowPath));
     const older = await own.on(name, (connection) => olderThan(connection, { name, paths, token }));
     for (const waiting of older) {
       await own.on(name, (connection) => forget(connection, waiting));
@@ -534,8 +534,8 @@ async function olderThan(
   return (await Promise.all(found)).flat().filter(({ path }) => paths.has(path));
 }
 
-async function preflight(own: Own, address: Address, bytes: number): Promise<AppError | null> {
-  const row = rowToWrite(own, address);
+async function preflight(own: Own, address: StoredAddress, bytes: number): Promise<AppError | null> {
+  const row = rowToWrite(address);
   const columns = await toldWriting(address, () =>
     own.on(row.database, (connection) => columnsOf(connection, row.table)),
   );

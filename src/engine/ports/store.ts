@@ -1,5 +1,5 @@
 // The store port: where certificates, keys and kubeconfigs live. One contract suite runs against every store.
-import type { Address, NodeName } from "../../core/model/address.ts";
+import type { NodeName, StoredAddress } from "../../core/model/address.ts";
 import type { AppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
 import type { Attributes, HardLinks, Permissions, WantedAttributes } from "../../core/model/file-record.ts";
@@ -7,7 +7,7 @@ import type { Attributes, HardLinks, Permissions, WantedAttributes } from "../..
 /** An object that is there. What is in it is enough to undo a later write. */
 export interface Present {
   readonly state: "present";
-  readonly address: Address;
+  readonly address: StoredAddress;
   /** The reader's own copy, which it may overwrite (keys are zeroed after use). */
   readonly bytes: Uint8Array;
   /** sha256 of the bytes, hex: the revision that `expect` compares. */
@@ -34,7 +34,7 @@ export interface Present {
 /** Absent is a value. `danglingLink` is set when a link is there that leads nowhere. */
 export interface Absent {
   readonly state: "absent";
-  readonly address: Address;
+  readonly address: StoredAddress;
   readonly danglingLink: string | null;
 }
 
@@ -101,12 +101,12 @@ export interface CommitReport {
  */
 export interface Store {
   readonly id: string;
-  read(address: Address, options?: ReadOptions): Promise<Observation>;
+  read(address: StoredAddress, options?: ReadOptions): Promise<Observation>;
 }
 
 export interface WritableStore extends Store {
   /** Writes, syncs and reads back the new bytes beside the target; the live object is not touched. */
-  stage(address: Address, bytes: Uint8Array, options: StageOptions): Promise<Staged>;
+  stage(address: StoredAddress, bytes: Uint8Array, options: StageOptions): Promise<Staged>;
   /**
    * Makes staged bytes live. Idempotent: live bytes that already are the staged ones resolve "unchanged"
    * (a resume after a crash between rename and journal). A lost temporary file is `store-write-failed`.
@@ -126,14 +126,14 @@ export interface WritableStore extends Store {
    * Gives the file another name in its folder and puts a link to that in its place; `isUndone` puts the file back. There is an object at every
    * moment, with the same bytes. Done already resolves. Only stores of files have it.
    */
-  link?(address: Address, options: LinkOptions): Promise<void>;
+  link?(address: StoredAddress, options: LinkOptions): Promise<void>;
   /** Undo of a creation: removes the object if its bytes are `expect`; absent resolves. */
-  remove(address: Address, options: { readonly expect: string } & CommitOptions): Promise<void>;
+  remove(address: StoredAddress, options: { readonly expect: string } & CommitOptions): Promise<void>;
   /**
    * Removes temporary files left beside `addresses` by tokens lower than `token`; returns their paths.
    * After it, a writer holding an older token can no longer rename anything into place.
    */
-  sweep(addresses: readonly Address[], token: number): Promise<readonly string[]>;
+  sweep(addresses: readonly StoredAddress[], token: number): Promise<readonly string[]>;
   /** How many calls of `stage`, `adopt`, `discard` may be under way at once; default 1. More where a call is a way to a node and back. */
   readonly together?: number;
   /**
@@ -147,7 +147,7 @@ export interface WritableStore extends Store {
 /** A store whose objects lie in directories. */
 export interface ListingStore extends Store {
   /** Names in a directory, sorted; null when it is absent or no directory. Throws `store-unreadable`. */
-  list(directory: Address): Promise<readonly string[] | null>;
+  list(directory: StoredAddress): Promise<readonly string[] | null>;
   /** For files that are too large to read whole, such as etcd's database. */
   readonly readRange?: ReadFileRange;
 }
@@ -162,7 +162,7 @@ export interface PreflightStore {
    * full disk, refused link), or null. Changes nothing, and cannot promise: the world may move.
    * `bytes` is the size of the new object, default 64 KiB.
    */
-  preflight(address: Address, options?: PreflightOptions): Promise<AppError | null>;
+  preflight(address: StoredAddress, options?: PreflightOptions): Promise<AppError | null>;
 }
 
 export interface PreflightOptions {

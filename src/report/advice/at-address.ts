@@ -1,4 +1,5 @@
 // Adapts advice about one file to where that file is: below `--root`, or on a node of a cluster file.
+import { formatAddress, tryParseAddress } from "../../core/model/address.ts";
 import { belowRoot } from "../below-root.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, locate, placeOfNode } from "./action.ts";
@@ -9,9 +10,10 @@ export function atAddress<P extends object>(
   tool: Tool,
   advise: (params: P) => readonly Action[],
 ): readonly Action[] {
-  const [, node, path] =
-    /^file:([^:]*):(\/.*)$/.exec("address" in params ? String(params.address) : "") ?? [];
-  if (node === undefined || path === undefined) return locate(advise(params), placeOfNode(null));
-  const local = { ...params, address: `file:${node}:${belowRoot(tool.root, path)}` };
+  const address = tryParseAddress("address" in params ? String(params.address) : "");
+  if (address?.store !== "file" || !address.path.startsWith("/"))
+    return locate(advise(params), placeOfNode(null));
+  const { node, path } = address;
+  const local = { ...params, address: formatAddress({ ...address, path: belowRoot(tool.root, path) }) };
   return locate(advise(local), placeOfNode(tool.isCluster ? node : null));
 }

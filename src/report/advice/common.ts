@@ -143,11 +143,9 @@ export function etcdRemedies(
   return distinctActions(actions);
 }
 
-/** Advice for a value in a database, `FILE!/DATABASE/TABLE/...`. Returns null for a file. */
-export function checkDatabase(path: string): Action | null {
-  const end = path.indexOf("!/");
-  if (end < 0) return null;
-  return note("check-database", { file: shellQuote(path.slice(0, end).replace(/^file:/, "")) });
+/** Advice for a row that cannot be read or written. `file` holds the database's connection settings. */
+export function checkDatabase(file: string): Action {
+  return note("check-database", { file: shellQuote(file) });
 }
 
 export function quoteAll(words: readonly string[]): string {
@@ -157,9 +155,4 @@ export function quoteAll(words: readonly string[]): string {
 /** Returns the directory that contains `path`. */
 export function parentDirectory(path: string): string {
   return path.includes("/") ? path.replace(/\/[^/]+\/?$/, "") || "/" : ".";
-}
-
-/** Returns the path in an address as `formatAddress` writes it. */
-export function pathInAddress(address: string): string {
-  return address.replace(/^[a-z-]*:[^:]*:/, "").replace(/#.*$/, "");
 }

@@ -1,4 +1,6 @@
 // Advice for errors in reading or writing a file, an API object or a database row.
+import { decodeCapabilities, type StoredCapabilities } from "../../core/model/capabilities.ts";
+import { decodeAddress } from "../../core/model/address.ts";
 import type { ErrorParams } from "../../core/model/errors.ts";
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { objectCommands } from "./commands/kubectl-object.ts";
@@ -11,33 +13,29 @@ import {
   listRuns,
   listUnreadable,
   parentDirectory,
-  pathInAddress,
   resumeOrRollBack,
 } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 import { type ReasonOrText, hasReason } from "../../core/model/reason.ts";
 
-interface Failure {
+interface Failure extends StoredCapabilities {
   readonly address: string;
   readonly cause: ReasonOrText;
-  readonly isInApi?: true;
 }
 
-/** Returns null for a file or a database row. */
-function adviseObject(
-  { address, cause, isInApi }: Failure,
-  verb: "get" | "patch",
-  tool: Tool,
-): Action | null {
-  const commands = isInApi === true ? objectCommands(pathInAddress(address), tool) : null;
+/** Advice for a database row or an API object. Returns null for a file. */
+function adviseUnlessFile(failure: Failure, verb: "get" | "patch", tool: Tool): Action | null {
+  const address = decodeAddress(failure.address, decodeCapabilities(failure));
+  if (address.kind === "row") return checkDatabase(address.file);
+  const commands = address.kind === "object" ? objectCommands(address, tool) : null;
   if (commands === null) return null;
-  return hasReason(cause, "{} is immutable")
+  return hasReason(failure.cause, "{} is immutable")
     ? run("make-mutable", commands.thaw)
     : run("check-permission", commands.may(verb));
 }
 
 function adviseWriteFailure({ address, cause }: Failure, operation: string): readonly Action[] {
-  const directory = shellQuote(parentDirectory(pathInAddress(address)));
+  const directory = shellQuote(parentDirectory(decodeAddress(address).path));
   if (operation === "open-directory" && hasSystemCode(cause, "ENOENT"))
     return [shell("list-file", `ls -ld ${directory}`), shell("create-directory", `mkdir -p ${directory}`)];
   const programs = ["df -h", "df -i", "findmnt -T", ...(hasSystemCode(cause, "EPERM") ? ["lsattr -a"] : [])];
@@ -62,20 +60,19 @@ function returnDirectory({ path, uid, mode }: UnsafeDirectory): string {
 }
 
 export const storeAdvisers = {
-  "store-unreadable": (params, tool) => {
-    const path = pathInAddress(params.address);
-    return [checkDatabase(path) ?? adviseObject(params, "get", tool) ?? listUnreadable([path])];
-  },
+  "store-unreadable": (params, tool) => [
+    adviseUnlessFile(params, "get", tool) ?? listUnreadable([decodeAddress(params.address).path]),
+  ],
   "store-not-regular": ({ address }) => [
-    shell("replace-with-file", `ls -ld ${shellQuote(pathInAddress(address))}`),
+    shell("replace-with-file", `ls -ld ${shellQuote(decodeAddress(address).path)}`),
   ],
   "store-too-large": ({ address }) => [
-    shell("peek-file", `head -c 200 ${shellQuote(pathInAddress(address))}`),
+    shell("peek-file", `head -c 200 ${shellQuote(decodeAddress(address).path)}`),
   ],
   "store-link-refused": ({ target }) => [allowLink(target)],
   "store-conflict": (_, tool) => [note("stop-other-writer"), run("plan-again", tool("plan"))],
   "store-write-failed": (params, tool) => {
-    const special = checkDatabase(pathInAddress(params.address)) ?? adviseObject(params, "patch", tool);
+    const special = adviseUnlessFile(params, "patch", tool);
     const again = params.isBefore
       ? [note("repeat-once-writable")]
       : [listRuns(tool), ...resumeOrRollBack(tool)];

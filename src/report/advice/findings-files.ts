@@ -1,4 +1,5 @@
 // Advice for findings about expiry dates and about missing, unreadable or damaged files.
+import { decodeAddress } from "../../core/model/address.ts";
 import type { FindingParams } from "../../core/model/finding.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
@@ -147,7 +148,11 @@ export const fileAdvisers = {
         : [run("recreate-directory", `${replace} && ${renewal}`)];
     }
     if (isForbidden(params.reason)) return [runAsRoot(tool)];
-    return [checkDatabase(params.path) ?? listUnreadable([params.path]), checkAgain(tool)];
+    const address = decodeAddress(params.path);
+    return [
+      address.kind === "row" ? checkDatabase(address.file) : listUnreadable([params.path]),
+      checkAgain(tool),
+    ];
   },
   "link-dangling": ({ params: { path } }) => [
     shell("list-link", `ls -l ${shellQuote(parentDirectory(path))}`),

@@ -1,4 +1,5 @@
 // Advice for several findings of one code, so that twelve expired certificates get one command.
+import { decodeAddress } from "../../core/model/address.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
@@ -88,7 +89,7 @@ export const groupAdvisers = {
       ? null
       : [findBackup(tool), renewWithNewKey(tool(`renew ${targets(subjects)}`))],
   "object-unreadable": (subjects, tool) => {
-    if (subjects.some(({ params }) => params.path.includes("!/"))) return null;
+    if (subjects.some(({ params }) => decodeAddress(params.path).kind === "row")) return null;
     return subjects.every(({ params }) => isForbidden(params.reason))
       ? [runAsRoot(tool)]
       : [listUnreadable(paths(subjects)), checkAgain(tool)];

@@ -1,4 +1,5 @@
 // Advice for a control plane that runs in another cluster: its files are values of Secrets, its processes are workloads, and it has no nodes.
+import { parseObjectPath } from "../../core/model/address.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { objectCommands, type ObjectCommands } from "./commands/kubectl-object.ts";
 import { type Action, needsNode, note, renew, run, when } from "./action.ts";
@@ -103,7 +104,10 @@ export function adviseHosted<C extends FindingCode>(
   const { params }: { readonly params: object } = subject;
   // A finding about a process concerns its workload, even if it names the Secret that the process serves.
   const isOfProcess = "workload" in params && code !== "served-differs";
-  const object = objectCommands(isOfProcess ? String(params.workload) : subject.path, subject.tool);
+  const { address, tool } = subject;
+  const stored = address.kind === "object" ? address : null;
+  const target = isOfProcess ? parseObjectPath(String(params.workload)) : stored;
+  const object = target && objectCommands(target, tool);
   if (adviser !== undefined && object !== null) return adviser(subject, object);
   return usual.filter((action) => !needsNode(action) && !nodeNotes.has(action.code));
 }

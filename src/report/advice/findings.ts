@@ -22,8 +22,8 @@ import { renewControlPlane } from "./common.ts";
 export interface Scope {
   readonly nodes: readonly string[];
   readonly root: string;
-  /** True for a control plane that runs in another cluster. */
-  readonly isHosted: boolean;
+  /** True if the processes are workloads of another cluster, so that no command can run on a node. */
+  readonly runsWorkloads: boolean;
   readonly tool: Tool;
   /** Set if the next step renews all control-plane nodes together, instead of the one that was checked. */
   readonly clusterRenewal?: Renewal;
@@ -76,7 +76,7 @@ function finish(
   scope: Scope,
 ): readonly Action[] {
   const [first] = findings;
-  const actions = scope.isHosted
+  const actions = scope.runsWorkloads
     ? adviseHosted(first.code, toSubject(first, scope), usual)
     : (adviseDamagedReadOnly(findings, scope.tool) ?? usual);
   return distinctActions(
@@ -158,6 +158,7 @@ function toSubject(
     node,
     path: belowRoot(root, path),
     pathOnNode: path,
+    address,
     entry,
     severity,
     target: shellQuote(nodes.length > 1 && slot !== null ? slot : name),

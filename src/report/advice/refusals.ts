@@ -1,4 +1,6 @@
 // Chooses the actions for a refusal of the planner.
+import { decodeCapabilities } from "../../core/model/capabilities.ts";
+import { decodeAddress, parseObjectPath } from "../../core/model/address.ts";
 import {
   callForRefusal,
   type Refusal,
@@ -24,7 +26,6 @@ import {
   allowLink,
   checkDatabase,
   findBackup,
-  pathInAddress,
   renewAllNodes,
   renewCas,
   renewFromControlPlane,
@@ -96,23 +97,21 @@ function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
 
 /** `found` is an old certificate of the CA with its key next to it. */
 function restoreCa(address: string, found: string | null, tool: Tool): readonly Action[] {
-  const { far, near } = authorityCopies(pathInAddress(address), found ?? "", tool);
+  const { far, near } = authorityCopies(decodeAddress(address).path, found ?? "", tool);
   return [...when(found !== null, shell("use-old-ca", near)), shell("copy-ca-with-key", far)];
 }
 
-const restoreOrRecreate: Adviser<"certificate-not-usable" | "missing-not-recreated"> = (
-  { slots: [slot = ""], address, isInApi },
-  tool,
-) => {
-  const phase = isInApi === true ? null : kubeadmPhase(certificateName(slot));
+const restoreOrRecreate: Adviser<"certificate-not-usable" | "missing-not-recreated"> = (refusal, tool) => {
+  const address = decodeAddress(refusal.address, decodeCapabilities(refusal));
+  const phase = address.kind === "object" ? null : kubeadmPhase(certificateName(refusal.slots[0] ?? ""));
   return [
-    checkDatabase(address) ?? findBackup(tool),
+    address.kind === "row" ? checkDatabase(`${address.node}:${address.file}`) : findBackup(tool),
     ...(phase === null ? [] : [shell("recreate-with-kubeadm", phase)]),
   ];
 };
 
 function adviseStart({ subject, because }: Refusal<"process-not-startable">, tool: Tool): readonly Action[] {
-  const resume = because === "paused" ? objectCommands(subject, tool)?.resume : undefined;
+  const resume = because === "paused" ? objectCommands(parseObjectPath(subject), tool)?.resume : undefined;
   if (resume !== undefined) return [run("resume-rollout", resume)];
   if (because === "forbidden") return [note("allow-workload-patch")];
   if (because === "pods-forbidden") return [note("allow-pod-restart")];

@@ -1,4 +1,5 @@
 // The input of the advisers of findings.
+import type { Address } from "../../core/model/address.ts";
 import type { FindingCode, FindingParams, Severity } from "../../core/model/finding.ts";
 import type { Tool } from "../tool-command.ts";
 import type { Action } from "./action.ts";
@@ -14,6 +15,7 @@ export interface Subject<C extends FindingCode = FindingCode> {
   readonly path: string;
   /** The path on the node and on its peers. */
   readonly pathOnNode: string;
+  readonly address: Address;
   /** The entry inside the file, such as `users/kubernetes-admin`. Empty for a whole file. */
   readonly entry: string;
   readonly severity: Severity;

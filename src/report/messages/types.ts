@@ -85,7 +85,7 @@ export type Together =
 export interface PhaseFacts {
   readonly count: number;
   /** What is written are Secrets, and no files. */
-  readonly isInApi: boolean;
+  readonly writesObjects: boolean;
   readonly folder: string;
   readonly processes: string;
   readonly needed: MinReady | undefined;

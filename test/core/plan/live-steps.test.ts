@@ -1,4 +1,5 @@
 // The steps around the files of a live node: which, in which order, what they read and demand, and what the digest covers of them.
+import { fileAddress } from "../../../src/core/model/address.ts";
 import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
 import { mkdirSync, renameSync, rmSync } from "node:fs";
@@ -374,7 +375,7 @@ describe("a plan that leaves something expired as it is", () => {
     const [endpoint] = kubelet.endpoints;
     expect(endpoint).toBeDefined();
     const slot = situation.facts.slots.get("m1/apiserver-kubelet-client")!;
-    const at = { store: "file", node: "m1", path: "/var/lib/kubelet/pki/kubelet.crt" } as const;
+    const at = fileAddress("m1", "/var/lib/kubelet/pki/kubelet.crt");
     const own = { holder: { form: "pem", certificate: at, key: null }, management: "observe" } as const;
     const serving = {
       ...slot,

@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { fileAddress } from "../../../src/core/model/address.ts";
 import { encodeBasicConstraints, encodeExtendedKeyUsages } from "../../../src/core/pki/extensions.ts";
 import { publicKeyFingerprint } from "../../../src/core/pki/fingerprints.ts";
 import { certificatePem, keyPem, makeAuthority, makeKey, signLeaf } from "../../../src/lab/lab-issuer.ts";
@@ -486,7 +487,7 @@ describe("a healthy control plane", () => {
         node: "m1",
         slot: "m1/super-admin.conf",
         name: "super-admin.conf",
-        address: { store: "file", node: "m1", path: "/etc/kubernetes/super-admin.conf" },
+        address: fileAddress("m1", "/etc/kubernetes/super-admin.conf"),
         params: { subject: "CN=kubernetes-super-admin, O=system:masters", notAfter: issuedAt + 365 * day },
       },
     ]);

@@ -17,12 +17,15 @@ interface Container {
   readonly mounts?: Readonly<Record<string, string>>;
 }
 
-const slot = observedSlot("m1", {
-  name: "etcd-server",
-  certificate: "/srv/kubernetes/etcd.pem",
-  key: null,
-  origin: { kind: "default" },
-});
+const slot = observedSlot(
+  { node: "m1" },
+  {
+    name: "etcd-server",
+    certificate: "/srv/kubernetes/etcd.pem",
+    key: null,
+    origin: { kind: "default" },
+  },
+);
 
 async function found(...containers: readonly Container[]) {
   const root = freshFolder();

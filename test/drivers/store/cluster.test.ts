@@ -1,7 +1,6 @@
 // The store of a cluster's objects keeps the contract of all stores, and writes each object once.
 import { describe, expect, it } from "vitest";
-import type { Address } from "../../../src/core/model/address.ts";
-import { fileAddress } from "../../../src/core/model/address.ts";
+import { addressAt, type StoredAddress } from "../../../src/core/model/address.ts";
 import { objectOf } from "../../../src/core/model/foreign-json.ts";
 import { openClusterStore } from "../../../src/drivers/store/cluster.ts";
 import { bytesOf, describeStore, failure, sha256, staging } from "../../contract/store-contract.ts";
@@ -15,7 +14,8 @@ const store = ({ client }: MemoryCluster): ReturnType<typeof openClusterStore> =
     node: "shop",
     staging: { namespace: "shop", kind: "secrets", name: "perennial-shop-staged" },
   });
-const at = (key: string): Address => fileAddress("shop", `/shop/secrets/certs/${key}`);
+const at = (key: string): StoredAddress =>
+  addressAt({ node: "shop", storesObjects: true }, `/shop/secrets/certs/${key}`);
 const fence = async (): Promise<void> => {};
 
 async function seed({ client, objects }: MemoryCluster, key: string, bytes: Uint8Array): Promise<void> {
@@ -35,7 +35,9 @@ describeStore(
     return {
       store: store(cluster),
       address: (name) =>
-        name === "spoiled" ? fileAddress("shop", "/shop/secrets/hidden/spoiled") : at(name),
+        name === "spoiled"
+          ? addressAt({ node: "shop", storesObjects: true }, "/shop/secrets/hidden/spoiled")
+          : at(name),
       seed: (address, bytes) => seed(cluster, address.path.split("/").at(-1)!, bytes),
       peek: async ({ path }) => {
         const value = valuesIn(cluster, holder)[path.split("/").at(-1)!];
@@ -132,7 +134,7 @@ describe("a store of a cluster's objects", () => {
     const refused = await failure(own.stage(at("tls.crt"), bytesOf("new"), staging(sha256("old"))));
     expect(refused.code).toBe("api-refused");
     expect(cluster.objects.has(staged)).toBe(false);
-    const address = fileAddress("shop", "/shop/secrets/certs/../other/key");
+    const address = addressAt({ node: "shop", storesObjects: true }, "/shop/secrets/certs/../other/key");
     expect(await own.read(address)).toEqual({ state: "absent", address, danglingLink: null });
   });
 });

@@ -1,8 +1,13 @@
 // The store of a database's values keeps the contract of all stores on real servers, and what only databases can do wrong.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { type Address, fileAddress } from "../../../src/core/model/address.ts";
+import {
+  addressAt,
+  formatRowPath,
+  resolveAddress,
+  type RowAddress,
+  type StoredAddress,
+} from "../../../src/core/model/address.ts";
 import type { Database, DatabaseProduct } from "../../../src/drivers/shared/sql/database.ts";
-import { pathOfRow, rowAt } from "../../../src/drivers/shared/sql/rows.ts";
 import { openRowStore, type RowStore } from "../../../src/drivers/store/rows.ts";
 import { bytesOf, describeStore, failure, run, sha256, staging } from "../../contract/store-contract.ts";
 import { type DatabaseServer, startDatabase } from "../../support/databases.ts";
@@ -26,8 +31,11 @@ for (const product of ["mysql", "postgresql"] as const)
 
     const open = (): RowStore =>
       openRowStore({ node: "db", connect: (database) => server.connect(database) });
-    const at = (table: string, key: string): Address =>
-      fileAddress("db", pathOfRow({ database: "shop", table, keyColumn: "key", key, column: "value" }));
+    const at = (table: string, key: string): StoredAddress =>
+      addressAt(
+        { node: "db" },
+        `/db.properties!${formatRowPath({ database: "shop", table, keyColumn: "key", key, column: "value" })}`,
+      );
     const name = (identifier: string): string => admin.dialect.name(identifier);
     const text = (value: string) => ({ value: bytesOf(value), as: "text" }) as const;
 
@@ -74,7 +82,7 @@ for (const product of ["mysql", "postgresql"] as const)
         for (const table of await runTables()) await admin.run(`DROP TABLE ${name(table)}`);
         await fresh("objects", `${name("key")} VARCHAR(200), ${name("value")} ${columnTypes[product]}`);
         const store = open();
-        const keyOf = ({ path }: Address): string => rowAt(path)!.key;
+        const keyOf = (address: StoredAddress): string => (resolveAddress(address) as RowAddress).row!.key;
         return {
           store,
           address: (key) => at("objects", key),
@@ -204,7 +212,7 @@ for (const product of ["mysql", "postgresql"] as const)
       await admin.run(`INSERT INTO ${name("settings")} VALUES (`, text("none"), ", NULL)");
       const store = open();
       expect((await store.read(at("elsewhere", "ca"))).state).toBe("absent");
-      const other = fileAddress("db", "/nowhere/settings/key=ca/value");
+      const other = addressAt({ node: "db" }, "/db.properties!/nowhere/settings/key=ca/value");
       expect((await store.read(other)).state).toBe("absent");
       expect(await failure(store.read(at("settings", "none")))).toMatchObject({
         code: "store-unreadable",

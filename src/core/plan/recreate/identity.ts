@@ -1,5 +1,5 @@
 // What a missing certificate has to say: after an old one where there is one, else from the profile, flags and other files.
-import { formatAddress } from "../../model/address.ts";
+import { formatAddress, localPart } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedSan } from "../../model/inventory.ts";
 import type { IdentityGap } from "../../model/decision.ts";
@@ -45,7 +45,7 @@ export function identityOf(facts: Facts, slot: SlotFacts): IdentityResult {
 /** Its own names, and those that flags and files ask for today. */
 function afterOld(old: OldCertificate, wanted: readonly ExpectedSan[]): Identity {
   const entries = subjectAltNames(old.certificate);
-  const source = formatAddress(old.remain.address).replace(/^file:[^:]*:/, "");
+  const source = localPart(formatAddress(old.remain.address));
   const missing = wanted.filter((name) => {
     const der = attempt(() => encodeGeneralName(name));
     return !isAppError(der) && !entries.some((entry) => equalBytes(entry.der, der));

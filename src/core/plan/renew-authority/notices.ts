@@ -22,8 +22,8 @@ export function authorityNotices(facts: Facts, { request, isAlone }: Asked): rea
   );
   const members = membersExpiredApart(facts);
   return [
-    // A control plane in an API has no other nodes.
-    ...(renewed.length > 0 && isAlone && facts.inventory.profile.isInApi !== true
+    // Other nodes have their own copy of a CA file, but not of an API object.
+    ...(isAlone && renewed.some(({ slot }) => slot.certificate.kind !== "object")
       ? [{ code: "authority-elsewhere", ...endOf(renewed) } as const]
       : []),
     // Who named certificates has asked for no more than these.

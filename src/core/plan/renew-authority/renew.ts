@@ -144,7 +144,6 @@ function successorOf(facts: Facts, { twins, signer, request }: Renewing): Prepar
       old,
       newNotAfter: toBeMade.notAfter,
       below: below.length,
-      isInApi: facts.inventory.profile.isInApi === true,
     }),
   };
 }
@@ -158,13 +157,10 @@ function noticesOf(
     old,
     newNotAfter,
     below,
-    isInApi,
   }: {
     readonly old: Certificate;
     readonly newNotAfter: number;
     readonly below: number;
-    /** Whether the control plane is made of an API's objects. */
-    readonly isInApi: boolean;
   },
 ): readonly Notice[] {
   const { name: authority } = slot;
@@ -175,7 +171,9 @@ function noticesOf(
       ? [{ code: "authority-for-decades", authority, newNotAfter } as const]
       : []),
     // What kubeadm and the controller-manager have put there.
-    ...(authority === "ca" && !isInApi ? [{ code: "authority-in-api", authority, notAfter } as const] : []),
+    ...(authority === "ca" && slot.certificate.kind !== "object"
+      ? [{ code: "authority-in-api", authority, notAfter } as const]
+      : []),
   ];
 }
 

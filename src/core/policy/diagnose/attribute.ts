@@ -1,4 +1,5 @@
 // Decides whose certificate a symptom concerns, from the program and host that wrote the line and from the addresses and ports in it.
+import { sharedCapabilities } from "../../model/capabilities.ts";
 import type { Attribution } from "../../model/attribution.ts";
 import type { Symptom } from "../../model/diagnosis.ts";
 import { isRefusal } from "./refusals.ts";
@@ -19,7 +20,7 @@ export function attribute(symptom: Symptom, node: NodeKnowledge): Attribution {
   const { code, params } = symptom;
   if (params.service !== undefined && isRefusal(code)) return { owner: "service" };
   // The pods of a hosted control plane have no stable addresses or host names.
-  if (node.facts.inventory.profile.isInApi === true || isIdentified(symptom, node)) return own;
+  if (sharedCapabilities(node.facts.inventory.nodes).runsWorkloads || isIdentified(symptom, node)) return own;
   if (code === "loopback-expired" && symptom.component !== "kube-apiserver") return own;
   const writer = attributeWriter(symptom, node);
   const server = findServer(symptom);

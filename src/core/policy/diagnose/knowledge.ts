@@ -93,9 +93,7 @@ export function adminFile(node: NodeKnowledge): { readonly admin?: string } {
   const holder = slotsNamed(node, ["admin.conf"]).find(
     (slot) => leafOf(slot) !== null && slot.slot.holder.form === "kubeconfig",
   )?.slot.holder;
-  return holder?.form === "kubeconfig" && node.facts.inventory.profile.isInApi !== true
-    ? { admin: holder.file.path }
-    : {};
+  return holder?.form === "kubeconfig" && holder.file.kind === "file" ? { admin: holder.file.path } : {};
 }
 
 /** A person's own kubeconfig, by the name of its slot. */

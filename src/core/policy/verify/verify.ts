@@ -1,5 +1,5 @@
 // What is wrong with a running node: (Facts, RunningState) -> Finding[]. Pure; what is stored is judged by `check`.
-import { fileAddress } from "../../model/address.ts";
+import { type Address, addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import { hostPort, type ProcessSlot, type ServedFacts, type ServingEndpoint } from "../../model/live.ts";
 import type { Owner } from "../../model/owner.ts";
@@ -18,10 +18,10 @@ import { isExpired } from "../../model/validity.ts";
 /** Every finding about what runs, process by process, then the cluster. */
 export function verify(facts: Facts, running: RunningState): readonly AnyFinding[] {
   const { node, processes } = running.live.inventory;
-  const report = reporter(node);
+  const report = reporter(facts, node);
   return [
     ...processes.flatMap((component) => [
-      ...processFindings(running, component),
+      ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
       ...heldOld(facts, running, component, report(component.consumer, component.manifest ?? "")),
     ]),
@@ -53,14 +53,18 @@ export function isStored(
 
 type Report = ReturnType<typeof findingOf>;
 
-/** A finding about a process; `path` is its manifest, where it has one. */
-function reporter(node: string): (name: string, path: string) => Report {
-  return (name, path) => findingOf({ id: `${node}/${name}`, node, name }, fileAddress(node, path));
+function addressIn({ inventory }: Facts, node: string, path: string): Address {
+  return addressAt(inventory.nodes.find((one) => one.node === node) ?? { node }, path);
 }
 
-function processFindings({ live }: RunningState, process: ProcessSlot): readonly AnyFinding[] {
+/** A finding about a process; `path` is its manifest, where it has one. */
+function reporter(facts: Facts, node: string): (name: string, path: string) => Report {
+  return (name, path) => findingOf({ id: `${node}/${name}`, node, name }, addressIn(facts, node, path));
+}
+
+function processFindings(facts: Facts, { live }: RunningState, process: ProcessSlot): readonly AnyFinding[] {
   const { consumer, manifest, node, endpoints, isOther } = process;
-  const report = reporter(node)(consumer, manifest ?? "");
+  const report = reporter(facts, node)(consumer, manifest ?? "");
   const runBy = supervised(live, consumer);
   const seen = live.processes.get(consumer);
   // A process that the profile does not list may be stopped on purpose, unless systemd reports a failure.
@@ -106,7 +110,7 @@ function servedFindings(
   const path = pathOf(facts, endpoint);
   const report = findingOf(
     { id: slot ?? `${node}/${consumer}`, node, name: consumer },
-    fileAddress(node, path),
+    addressIn(facts, node, path),
   );
   const where = shownEndpoint(endpoint);
   if (served.state === "unreachable") {

@@ -1,7 +1,7 @@
 // A file that becomes a link to itself under another name in its folder, and the way back.
 import { posix } from "node:path";
 import { linkSync, lstatSync, renameSync, symlinkSync } from "node:fs";
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { LinkOptions } from "../../../engine/ports/store.ts";
 import { childPath, syncDirectory } from "./directory-handles.ts";
@@ -10,7 +10,11 @@ import { statsOf, type Target, withTarget } from "./file-target.ts";
 import { attempt } from "./temporary-file.ts";
 
 /** See WritableStore.link. */
-export async function linkFile(store: Replacing, address: Address, options: LinkOptions): Promise<void> {
+export async function linkFile(
+  store: Replacing,
+  address: StoredAddress,
+  options: LinkOptions,
+): Promise<void> {
   const own = posix.basename(address.path);
   const { file, isUndone, fence, signal } = options;
   signal?.throwIfAborted();

@@ -1,7 +1,7 @@
 // New bytes beside the file they will replace: complete, synced, with the attributes they shall have.
 // OUTPUTS: `.perennial-RUN-TOKEN-NAME` beside the target.
 import { closeSync } from "node:fs";
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { StageOptions } from "../../../engine/ports/store.ts";
@@ -19,7 +19,7 @@ import { isAsWanted, ownerOnly } from "../../../core/model/file-record.ts";
 /** See WritableStore.stage. */
 export async function stageFile(
   store: Replacing,
-  address: Address,
+  address: StoredAddress,
   bytes: Uint8Array,
   options: StageOptions,
 ): Promise<Staged> {

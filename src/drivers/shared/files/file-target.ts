@@ -1,7 +1,7 @@
 // The object a write is about to replace, seen once and held against what was expected until the moment of the rename.
 import { closeSync, linkSync, lstatSync, renameSync, unlinkSync, type Stats } from "node:fs";
 import { posix } from "node:path";
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Staged } from "../../../core/model/run.ts";
 import { childPath, errnoOf, fileType } from "./directory-handles.ts";
@@ -28,7 +28,7 @@ export interface Target {
  */
 export async function withTarget<T>(
   files: NodeFiles,
-  address: Address,
+  address: StoredAddress,
   action: (target: Target | null, object: string) => Promise<T> | T,
 ): Promise<T> {
   const object = files.object(address);

@@ -1,7 +1,7 @@
 // Staged files after the fact: handed to the holder of a newer lock, given up, or swept when an older one left them.
 import { closeSync, readdirSync, renameSync } from "node:fs";
 import { posix } from "node:path";
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
 import { childPath, syncDirectory } from "./directory-handles.ts";
 import { explainReading } from "./explain-reading.ts";
@@ -68,7 +68,7 @@ export function discardFile(store: Replacing, staged: Staged): void {
 /** See WritableStore.sweep. */
 export function sweepFiles(
   store: Replacing,
-  addresses: readonly Address[],
+  addresses: readonly StoredAddress[],
   token: number,
 ): readonly string[] {
   const swept = new Set<string>();
@@ -86,7 +86,7 @@ export function sweepFiles(
 }
 
 /** The directory that is named, and the one that links lead to if it is ours to write: temporaries lie in the latter. */
-function directoriesOf(files: NodeFiles, address: Address, object: string): readonly Place[] {
+function directoriesOf(files: NodeFiles, address: StoredAddress, object: string): readonly Place[] {
   const named = explainReading(object, () => files.locateDirectory(posix.dirname(address.path), object));
   const located = explainReading(object, () => files.locate(address));
   const places = [named, located.place].filter((place) => place !== null);

@@ -2,7 +2,7 @@
 // OUTPUTS: one directory, below one of the trees, whose parent is there and is reached without a link.
 import { chmodSync, closeSync, fstatSync, mkdirSync } from "node:fs";
 import { posix } from "node:path";
-import { formatAddress, type Address } from "../../../core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
 import { childPath, errnoOf, syncDirectory } from "./directory-handles.ts";
 import { explainReading } from "./explain-reading.ts";
 import type { Replacing } from "./file-replacing.ts";
@@ -16,7 +16,7 @@ import { attempt } from "./temporary-file.ts";
  */
 export function withMissingFolder<T>(
   files: NodeFiles,
-  address: Address,
+  address: StoredAddress,
   action: (place: Place | null) => T,
 ): T {
   const folder = { ...address, path: posix.dirname(address.path) };
@@ -31,7 +31,7 @@ export function withMissingFolder<T>(
 }
 
 /** Throws `store-write-failed` (`make-directory`). As its parent has it, less what lets others write. */
-export function makeMissingFolder(store: Replacing, address: Address): void {
+export function makeMissingFolder(store: Replacing, address: StoredAddress): void {
   withMissingFolder(store.files, address, (place) => {
     if (!place) return;
     const object = formatAddress(address);

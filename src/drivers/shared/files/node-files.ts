@@ -10,7 +10,7 @@ import {
   type Stats,
 } from "node:fs";
 import { posix } from "node:path";
-import { formatAddress, type Address } from "../../../core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Observation, ReadOptions } from "../../../engine/ports/store.ts";
 import { childPath, errnoOf } from "./directory-handles.ts";
 import { readAt, type FileContent } from "./file-content.ts";
@@ -60,17 +60,17 @@ export interface NodeFilesOptions {
 export interface NodeFiles {
   readonly root: Root;
   /** formatAddress, after checking that this node's files are meant and no entry; TypeError otherwise. */
-  object(address: Address): string;
-  read(address: Address, options?: ReadOptions): Observation;
+  object(address: StoredAddress): string;
+  read(address: StoredAddress, options?: ReadOptions): Observation;
   /** Walks afresh, trusting no handle of before; the place's handle is the caller's to close. System errors are thrown as they are. */
-  locate(address: Address): Located;
+  locate(address: StoredAddress): Located;
   locateDirectory(path: string, object: string): Place | null;
   /** Reads the regular file at a place; throws `store-not-regular`, `store-too-large` and system errors. */
   readAt(place: Place, stats: Stats, object: string, limitBytes?: number): FileContent;
   leavesTree(place: Place): boolean;
   isInTree(path: string): boolean;
   /** Names in a directory, sorted; null when it is absent or no directory. */
-  list(address: Address): readonly string[] | null;
+  list(address: StoredAddress): readonly string[] | null;
   /** Closes the directory handles that reads have kept open. */
   close(): void;
 }
@@ -86,7 +86,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
   const kept = new Map<string, KeptDirectory>();
   const trees = [...defaultTrees, ...(options.allowLinksTo ?? [])].map((tree) => posix.normalize(`${tree}/`));
 
-  function object(address: Address): string {
+  function object(address: StoredAddress): string {
     if (address.store !== "file" || address.node !== options.node || address.entry !== undefined) {
       throw new TypeError(`not a whole file of node ${options.node}: ${formatAddress(address)}`);
     }
@@ -114,7 +114,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
 
   /** As locate, but a file that is no link is found from its kept directory. */
   function locateForReading(
-    address: Address,
+    address: StoredAddress,
     of: string,
   ): { readonly located: Located; readonly isKept: boolean } {
     const names = splitNodePath(address.path);
@@ -129,7 +129,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
     return { located: locate(root, address.path, of), isKept: false };
   }
 
-  function observe(address: Address, of: string, wanted: ReadOptions): Observation {
+  function observe(address: StoredAddress, of: string, wanted: ReadOptions): Observation {
     const { located, isKept } = locateForReading(address, of);
     try {
       if (located.state === "absent") return { state: "absent", address, danglingLink: located.danglingLink };

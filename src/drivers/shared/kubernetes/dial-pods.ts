@@ -1,11 +1,11 @@
 // The way to what listens inside a pod: a target's host is the name of the workload that runs there.
+import { workloadResources } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import { wordsOf } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import type { KubeClient } from "./client.ts";
-import { workloads } from "./paths.ts";
 import { isRunning, podsOf } from "./pods.ts";
 
 /** The newest pod answers, also before it is ready: whether it is well is what the caller wants to know. */
@@ -14,7 +14,7 @@ export function dialPods(client: KubeClient, namespace: string): Dial {
     if (target.kind !== "tcp") throw new TypeError("a pod has no sockets of files");
     const { host, port } = target;
     try {
-      const found = workloads.map((kind) =>
+      const found = workloadResources.map((kind) =>
         podsOf(client, { namespace, kind, name: host, key: null }, { signal }),
       );
       const pods = (await Promise.all(found)).flat();

@@ -1,13 +1,8 @@
-// Objects of a cluster as paths of one tree: `/NAMESPACE/secrets/NAME/KEY`, `/NAMESPACE/deployments/NAME`. A path is an address of a place, never
-// a file of this machine.
+// The objects of a hosted control plane, and their URLs in the API.
+import { dataResources, formatObjectPath, parseObjectPath, workloadResources } from "../../../core/model/address.ts";
 
-/** What holds values by key. */
-export const holders = ["secrets", "configmaps"] as const;
-/** What starts pods from a template. */
-export const workloads = ["deployments", "statefulsets", "daemonsets"] as const;
-
-export type HolderKind = (typeof holders)[number];
-export type WorkloadKind = (typeof workloads)[number];
+export type HolderKind = (typeof dataResources)[number];
+export type WorkloadKind = (typeof workloadResources)[number];
 
 export interface ObjectPath {
   readonly namespace: string;
@@ -17,24 +12,20 @@ export interface ObjectPath {
   readonly key: string | null;
 }
 
-/** A name as the API takes it: no slash, and never `.` or `..`. */
-const segment = /^(?!\.{1,2}$)[-._a-zA-Z0-9]{1,253}$/;
-
 /** null for a path that no object has. */
 export function objectAt(path: string): ObjectPath | null {
-  const [root, namespace = "", kind = "", name = "", key, ...more] = path.split("/");
-  const isNamed = [namespace, name, ...(key === undefined ? [] : [key])].every((each) => segment.test(each));
-  if (root !== "" || more.length > 0 || !isNamed) return null;
-  if (isHolder(kind)) return { namespace, kind, name, key: key ?? null };
-  return isWorkload(kind) && key === undefined ? { namespace, kind, name, key: null } : null;
+  const { object, field: key } = parseObjectPath(path);
+  if (object?.namespace == null) return null;
+  const { namespace, resource: kind, name } = object;
+  return isHolder(kind) || isWorkload(kind) ? { namespace, kind, name, key } : null;
 }
 
 export function isHolder(kind: string): kind is HolderKind {
-  return (holders as readonly string[]).includes(kind);
+  return (dataResources as readonly string[]).includes(kind);
 }
 
 export function isWorkload(kind: string): kind is WorkloadKind {
-  return (workloads as readonly string[]).includes(kind);
+  return (workloadResources as readonly string[]).includes(kind);
 }
 
 /** Where the API has all objects of a kind. */
@@ -47,5 +38,5 @@ export function resourceOf(object: Pick<ObjectPath, "namespace" | "kind" | "name
 }
 
 export function pathOf({ namespace, kind, name }: Omit<ObjectPath, "key">, key?: string): string {
-  return `/${namespace}/${kind}/${name}${key === undefined ? "" : `/${key}`}`;
+  return formatObjectPath({ namespace, resource: kind, name }, key);
 }

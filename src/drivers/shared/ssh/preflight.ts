@@ -1,5 +1,5 @@
 // Whether a file of a node behind a shell could be replaced.
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import { isAppError, type AppError } from "../../../core/model/errors.ts";
 import type { PreflightOptions } from "../../../engine/ports/store.ts";
 import { errorOf } from "./answer-errors.ts";
@@ -12,7 +12,7 @@ const marginBytes = 16 * 1024;
 /** See PreflightStore.preflight. */
 export async function preflightRemote(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   { signal, bytes = 64 * 1024 }: PreflightOptions = {},
 ): Promise<AppError | null> {
   const object = files.object(address);

@@ -1,5 +1,5 @@
 // Reading files of a node behind a shell, and listing its folders.
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { textOfName } from "../../../core/model/foreign-bytes.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
@@ -18,7 +18,7 @@ const restBytes = 256 * 1024;
 /** See Store.read. */
 export async function readRemote(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   { signal, limitBytes = defaultLimitBytes, labels = false }: ReadOptions = {},
 ): Promise<Observation> {
   const object = files.object(address);
@@ -76,7 +76,10 @@ function nodePathOf(path: string): string | null {
 }
 
 /** See ListingStore.list. */
-export async function listRemote(files: RemoteFiles, directory: Address): Promise<readonly string[] | null> {
+export async function listRemote(
+  files: RemoteFiles,
+  directory: StoredAddress,
+): Promise<readonly string[] | null> {
   const object = files.object(directory);
   const path = `${walkable(directory.path)}/.`.replace(/^\//, "");
   const question = { object, call: "list_folder", values: { path }, results: ["names", "absent"] };

@@ -1,6 +1,6 @@
 // The files of one node behind a shell, as everything that reads or changes them needs it.
 import { posix } from "node:path";
-import { formatAddress, type Address } from "../../../core/model/address.ts";
+import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Host } from "./host.ts";
 import { splitNodePath } from "../files/node-walk.ts";
 import { ask, askChain, type ChainEnd, type Question } from "./asking.ts";
@@ -11,7 +11,7 @@ import { openScriptQueue } from "./script-queue.ts";
 export interface RemoteFiles {
   readonly trees: readonly string[];
   /** formatAddress, after checking that this node's files are meant and no entry; TypeError otherwise. */
-  object(address: Address): string;
+  object(address: StoredAddress): string;
   /** The folders on the way to a path of the walk, as the host sees them if no link is among them; outer ones first. */
   foldersOf(path: string): readonly string[];
   ask(question: Question): Promise<Answer>;

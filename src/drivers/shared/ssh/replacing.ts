@@ -1,6 +1,6 @@
 // Replacing files of a node behind a shell: staged beside the target, made live by rename, removed again.
 import { posix } from "node:path";
-import { parseAddress, type Address } from "../../../core/model/address.ts";
+import { parseAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type {
@@ -27,7 +27,7 @@ const mostTries = 3;
 /** See WritableStore.stage. */
 export async function stageRemote(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   bytes: Uint8Array,
   options: StageOptions,
 ): Promise<Staged> {
@@ -51,7 +51,7 @@ export async function stageRemote(
 
 interface Staging {
   readonly files: RemoteFiles;
-  readonly address: Address;
+  readonly address: StoredAddress;
   readonly object: string;
   readonly bytes: Uint8Array;
   readonly sha256: string;
@@ -162,7 +162,7 @@ function commitQuestion(files: RemoteFiles, staged: Staged): Question {
 /** See WritableStore.link. */
 export async function linkRemote(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   { signal, fence, file, isUndone }: LinkOptions,
 ): Promise<void> {
   const object = files.object(address);
@@ -177,7 +177,7 @@ export async function linkRemote(
 /** See WritableStore.remove. */
 export async function removeRemote(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   { signal, fence, expect }: { readonly expect: string } & CommitOptions,
 ): Promise<void> {
   const object = files.object(address);

@@ -1,6 +1,6 @@
 // Staged files of a node behind a shell, after the fact: handed to a newer lock, given up, or swept.
 import { posix } from "node:path";
-import type { Address } from "../../../core/model/address.ts";
+import type { StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
 import { nameOfTemporary } from "../files/file-target.ts";
 import { joinNodePath } from "../files/node-walk.ts";
@@ -49,7 +49,7 @@ export async function discardRemote(files: RemoteFiles, staged: Staged): Promise
 /** See WritableStore.sweep. Two scripts: what lies there, and the removal of what is old. */
 export async function sweepRemote(
   files: RemoteFiles,
-  addresses: readonly Address[],
+  addresses: readonly StoredAddress[],
   token: number,
 ): Promise<readonly string[]> {
   // In the folders that are named, and in those that links lead to.
@@ -91,7 +91,7 @@ interface Beside {
 
 async function temporariesBeside(
   files: RemoteFiles,
-  address: Address,
+  address: StoredAddress,
   values: { readonly path: string; readonly linked_only: number },
 ): Promise<Beside | null> {
   const object = files.object(address);

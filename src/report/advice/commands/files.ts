@@ -1,4 +1,5 @@
 // What to do about a certificate's end: its renewal, or what helps where a renewal would be refused.
+import { decodeAddress } from "../../../core/model/address.ts";
 import type { Refusal, RefusalCode } from "../../../core/model/refusal.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
@@ -29,7 +30,7 @@ export function isOfCluster(tool: Tool): boolean {
 
 /** Installs what lies beside the answer at `address` (formatAddress), once it was signed again. */
 export function installCommand(address: string, tool: Tool, ...options: readonly string[]): string {
-  const folder = address.replace(/^[a-z-]*:[^:]*:/, "").replace(/\/[^/]*$/, "");
+  const folder = decodeAddress(address).path.replace(/\/[^/]*$/, "");
   return tool(["renew", flags.signed, shellQuote(folder === "" ? "/" : folder), ...options].join(" "));
 }
 
@@ -56,7 +57,7 @@ const ofNodes: ReadonlySet<RefusalCode> = new Set([
 
 export function holdsForAll(refusal: Refusal): boolean {
   // A database that is out of reach would hand the old certificates out again.
-  return ofNodes.has(refusal.code) || ("address" in refusal && refusal.address.includes("!/"));
+  return ofNodes.has(refusal.code) || ("address" in refusal && decodeAddress(refusal.address).kind === "row");
 }
 
 /** Moves the folder of a run out of `runs/`, by the path of its journal: no command finds it open then, and its backup stays. */

@@ -1,4 +1,5 @@
 // kubectl's commands on what a control plane in an API is made of: its Secrets and ConfigMaps, and the workloads that run it.
+import type { ObjectAddress } from "../../../core/model/address.ts";
 import { kubectlBeside } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
@@ -21,14 +22,17 @@ export interface ObjectCommands {
   may(verb: string): string;
 }
 
-/** `path` is one of the cluster's tree: /NAMESPACE/KIND/NAME[/KEY]; null for what is none, as a process that no workload runs. */
-export function objectCommands(path: string, tool: Tool): ObjectCommands | null {
-  const [, namespace = "", kind = "", name = "", key = ""] = path.split("/");
-  if (name === "") return null;
-  const object = `${kind}/${name}`;
+/** Returns null if no object is named, as for a process that no workload runs. */
+export function objectCommands(
+  { object: named, field }: Pick<ObjectAddress, "object" | "field">,
+  tool: Tool,
+): ObjectCommands | null {
+  if (named?.namespace == null) return null;
+  const { namespace, resource, name } = named;
+  const object = `${resource}/${name}`;
   const kubectl = `${kubectlBeside(tool)} -n ${shellQuote(namespace)}`;
   const quoted = shellQuote(object);
-  const removal = JSON.stringify([{ op: "remove", path: `/data/${key}` }]);
+  const removal = JSON.stringify([{ op: "remove", path: `/data/${field ?? ""}` }]);
   return {
     object,
     namespace,

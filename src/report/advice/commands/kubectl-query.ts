@@ -1,4 +1,5 @@
 // What kubectl answers about a request that was refused and a lock that a pod holds, as commands to type.
+import { splitObjectPath } from "../../../core/model/address.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
@@ -60,6 +61,6 @@ export function lockingPod(
 ): { readonly log: string; readonly end: string } | null {
   const [, pod] = /^pod\/([-.a-z0-9]+)$/.exec(host) ?? [];
   if (pod === undefined) return null;
-  const kubectl = `${kubectlBeside(tool)} -n ${shellQuote(path.split("/")[1] ?? "")}`;
+  const kubectl = `${kubectlBeside(tool)} -n ${shellQuote(splitObjectPath(path)?.namespace ?? "")}`;
   return { log: `${kubectl} logs ${pod}`, end: `${kubectl} delete pod ${pod}` };
 }

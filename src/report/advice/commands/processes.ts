@@ -1,4 +1,5 @@
 // What a person types about one process, with the programs that come with whatever runs it: a node with docker or containerd may have no crictl.
+import { parseObjectPath } from "../../../core/model/address.ts";
 import type { Container, Supervised } from "../../../core/model/live.ts";
 import type { Refusal } from "../../../core/model/refusal.ts";
 import { shellQuote } from "../../shell.ts";
@@ -10,9 +11,9 @@ type Runtime = Pick<Container, "through">;
 
 /** Prints the end of its newest log, dead or alive. */
 export function logCommand({ consumer, unit, workload, container }: Process, tool: Tool): string {
-  const [, namespace = "", kind = "", name = ""] = workload?.split("/") ?? [];
-  if (name !== "")
-    return `kubectl -n ${shellQuote(namespace)} logs ${shellQuote(`${kind}/${name}`)} --all-containers --tail=50`;
+  const { object } = parseObjectPath(workload ?? "");
+  if (object?.namespace != null)
+    return `kubectl -n ${shellQuote(object.namespace)} logs ${shellQuote(`${object.resource}/${object.name}`)} --all-containers --tail=50`;
   if (container === undefined && (unit !== undefined || consumer === "kubelet"))
     return journalEnd([unit ?? consumer], tool);
   const called = shellQuote(container?.name ?? consumer);

@@ -1,4 +1,5 @@
 // English: reasons, notices and headings of a plan.
+import { localPart } from "../../../core/model/address.ts";
 import type { IdentityGap, KeepReason, RenewReason } from "../../../core/model/decision.ts";
 import type { Notice } from "../../../core/model/notice.ts";
 import { lifetimes } from "./lifetimes.ts";
@@ -29,11 +30,11 @@ const renewReasons: MessagesOf<RenewReason> = {
   missing: (r) =>
     r.from === null
       ? "missing; put together from flags and other files"
-      : `missing; made after ${r.from.replace(/^file:[^:]*:/, "")}`,
+      : `missing; made after ${localPart(r.from)}`,
   truncated: (r) =>
     r.from === null
       ? "truncated; recreated from flags and other files"
-      : `truncated; recreated from ${r.from.replace(/^file:[^:]*:/, "")}`,
+      : `truncated; recreated from ${localPart(r.from)}`,
   requested: () => "asked for",
   "san-added": (r) => `names added: ${r.sans.join(", ")}`,
   signed: (r) => `signed: ${r.answer}, valid until ${formatDate(r.notAfter)}`,

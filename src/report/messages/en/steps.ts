@@ -40,8 +40,8 @@ export const phases = {
   swap: {
     name: "swap",
     title: "rename the new files over the old ones",
-    line: ({ isInApi }): string =>
-      isInApi
+    line: ({ writesObjects }): string =>
+      writesObjects
         ? "write every Secret and ConfigMap once, with all that changes in it"
         : "rename them into place in the order shown, each key before its certificate",
   },

@@ -1,4 +1,5 @@
 // 中文：计划中的原因、提示与标题。
+import { localPart } from "../../../core/model/address.ts";
 import type { IdentityGap } from "../../../core/model/decision.ts";
 import { lifetimes } from "./lifetimes.ts";
 import { flags } from "../../flags.ts";
@@ -84,13 +85,11 @@ export const plan: typeof english = {
         : `其 kubeconfig 不信任本节点的 CA ${r.authority}`,
     "usage-missing": (r) => `缺少 ${r.usages.join("、")}，对端会拒绝它`,
     missing: (r) =>
-      r.from === null
-        ? "缺失；根据启动参数与其他文件拼出"
-        : `缺失；按旧证书 ${r.from.replace(/^file:[^:]*:/, "")} 重新生成`,
+      r.from === null ? "缺失；根据启动参数与其他文件拼出" : `缺失；按旧证书 ${localPart(r.from)} 重新生成`,
     truncated: (r) =>
       r.from === null
         ? "文件不完整；根据启动参数与其他文件重新生成"
-        : `文件不完整；按旧证书 ${r.from.replace(/^file:[^:]*:/, "")} 重新生成`,
+        : `文件不完整；按旧证书 ${localPart(r.from)} 重新生成`,
     requested: () => "按要求",
     "san-added": (r) => `增加名称：${r.sans.join("、")}`,
     signed: (r) => `已签发：${r.answer}，有效期至 ${date(r.notAfter)}`,

@@ -37,8 +37,10 @@ export const phases: typeof englishPhases = {
   swap: {
     name: "替换",
     title: "用新文件改名覆盖原文件",
-    line: ({ isInApi }): string =>
-      isInApi ? "每个 Secret、ConfigMap 只写一次，写完其中全部变更" : "按所示顺序重命名替换，先私钥后证书",
+    line: ({ writesObjects }): string =>
+      writesObjects
+        ? "每个 Secret、ConfigMap 只写一次，写完其中全部变更"
+        : "按所示顺序重命名替换，先私钥后证书",
   },
   prove: {
     name: "验证",
