@@ -1,5 +1,9 @@
 // What the daemon remembers of a cluster's last look: the answer of `verify -o json` without what can be told again, strings shared.
-import { type Capabilities, decodeCapabilities, type StoredCapabilities } from "../core/model/capabilities.ts";
+import {
+  type Capabilities,
+  decodeCapabilities,
+  type StoredCapabilities,
+} from "../core/model/capabilities.ts";
 import { resolveAddress, type StoredAddress } from "../core/model/address.ts";
 import type { AnyFinding, Finding, Severity } from "../core/model/finding.ts";
 import type { Management } from "../core/model/inventory.ts";

@@ -1,6 +1,12 @@
 // What a CA team handed back, and what here waits for it: read once, for a plan.
 import { resolve } from "node:path";
-import { fileAddress, formatAddress, type NodeName, parseAddress, type StoredAddress } from "../../core/model/address.ts";
+import {
+  fileAddress,
+  formatAddress,
+  type NodeName,
+  parseAddress,
+  type StoredAddress,
+} from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { answerCertificates } from "../../core/plan/answer-certificates.ts";

@@ -1,5 +1,10 @@
 // What inventories and plans record about their profile, so that later steps never look it up by id.
-import { type Capabilities, decodeCapabilities, hostedControlPlane, type StoredCapabilities } from "./capabilities.ts";
+import {
+  type Capabilities,
+  decodeCapabilities,
+  hostedControlPlane,
+  type StoredCapabilities,
+} from "./capabilities.ts";
 
 export interface ProfileRef extends StoredCapabilities {
   readonly id: string;

@@ -4,7 +4,14 @@
 //   stage:  live value as expected? ─▶ the API goes through the write (dry run) ─▶ new bytes in `staging`
 //   commit: live value as expected? ─▶ fence ─▶ one patch per object, only for the version that was read ─▶ `staging` emptied
 import { encodeCapabilities } from "../../core/model/capabilities.ts";
-import { dataResources, formatAddress, parseAddress, splitObjectPath, type StoredAddress, workloadResources } from "../../core/model/address.ts";
+import {
+  dataResources,
+  formatAddress,
+  parseAddress,
+  splitObjectPath,
+  type StoredAddress,
+  workloadResources,
+} from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Staged } from "../../core/model/run.ts";

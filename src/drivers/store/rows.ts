@@ -4,7 +4,14 @@
 //
 //   stage:  live value as expected, column long enough? ─▶ new value into `perennial_RUN` under the lock's token
 //   commit: as expected? ─▶ fence ─▶ BEGIN ─▶ lock, compare, save the old value, write, read back ─▶ COMMIT
-import { formatAddress, formatRowPath, parseAddress, resolveAddress, type RowName, type StoredAddress } from "../../core/model/address.ts";
+import {
+  formatAddress,
+  formatRowPath,
+  parseAddress,
+  resolveAddress,
+  type RowName,
+  type StoredAddress,
+} from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Staged } from "../../core/model/run.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -299,10 +306,7 @@ async function commit(
 }
 
 /** Those that are still to be written. @throws AppError `store-conflict`, `store-write-failed` */
-async function compareAll(
-  connection: Connection,
-  these: readonly Staged[],
-): Promise<readonly Staged[]> {
+async function compareAll(connection: Connection, these: readonly Staged[]): Promise<readonly Staged[]> {
   const open: Staged[] = [];
   for (const staged of these) {
     const address = parseAddress(staged.object);

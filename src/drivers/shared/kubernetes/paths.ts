@@ -1,5 +1,10 @@
 // The objects of a hosted control plane, and their URLs in the API.
-import { dataResources, formatObjectPath, parseObjectPath, workloadResources } from "../../../core/model/address.ts";
+import {
+  dataResources,
+  formatObjectPath,
+  parseObjectPath,
+  workloadResources,
+} from "../../../core/model/address.ts";
 
 export type HolderKind = (typeof dataResources)[number];
 export type WorkloadKind = (typeof workloadResources)[number];
