@@ -37,6 +37,10 @@ export interface RenewOptions extends NodeOptions {
   readonly authorityKey?: string;
   readonly authorityValidity?: string;
   readonly acceptClock?: boolean;
+  readonly copies?: string;
+  readonly copy?: readonly string[];
+  readonly restartWorkloads?: boolean;
+  readonly restart?: readonly string[];
 }
 
 export const defaultWithin = "30d";
@@ -69,6 +73,10 @@ export function addRenewOptions(command: Command, messages: CliMessages): Comman
     .option("--authority-key <file>", options.authorityKey)
     .option("--authority-validity <time>", options.authorityValidity)
     .option("--recreate-authority <name>", options.recreateAuthority, collect, [])
+    .option("--copies <known|all|none>", options.copies)
+    .option("--copy <object>", options.copy, collect, [])
+    .option("--restart-workloads", options.restartWorkloads)
+    .option("--restart <workload>", options.restart, collect, [])
     .option("--allow-links-to <path>", options.allowLinksTo, collect, [])
     .option("--no-snapshot", options.noSnapshot)
     .option("--process <name.what=command>", options.process, collect, [])

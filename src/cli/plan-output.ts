@@ -21,6 +21,8 @@ import type { Io } from "./io.ts";
 import { writeLeftOut } from "./left-out.ts";
 import { type NodeOptions, type RenewOptions, nodeArguments } from "./options.ts";
 import { keptAt, type RunCommandOptions, reportRun, watched } from "./run-output.ts";
+import { withoutRun } from "../report/advice/stages.ts";
+import { reportStages } from "./stage-output.ts";
 import { writeOut } from "./write-out.ts";
 import type { KeysAhead } from "../app/plan/keys-ahead.ts";
 import { programName } from "../report/program-name.ts";
@@ -131,7 +133,7 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
   if (!hasChanges(plan)) {
     const nothing = { type: "nothing-to-do", digest: plan.digest };
     io.out(options.output === "json" ? `${JSON.stringify(nothing)}\n` : `${nothingWords(plan, words)}\n`);
-    return exitCodes.ok;
+    return reportStages((plan.preview ?? []).map(withoutRun), { options, io, isListed: true });
   }
   // As data the plan is not shown; a saved one can be read where it lies.
   const look = options.output === "json" && command === "renew" ? { look: "plan" } : {};

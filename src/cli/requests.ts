@@ -10,6 +10,7 @@ import { makeReason } from "../core/model/reason.ts";
 import { type ArchiveChoice, type RenewRequest, defaultValiditySeconds } from "../core/model/plan.ts";
 import { tryParseIpAddress } from "../core/pki/ip-address.ts";
 import { flags } from "../report/flags.ts";
+import { parseCopiesRequest } from "./copies-request.ts";
 import { parseDuration } from "./durations.ts";
 import type { Io } from "./io.ts";
 import type { NodeOptions, RenewOptions } from "./options.ts";
@@ -74,6 +75,7 @@ export function renewRequestOf(names: readonly string[], options: RenewOptions):
     allowLinksTo: options.allowLinksTo ?? [],
     ...(options.snapshot === false ? { noSnapshot: true } : {}),
     ...processesOf(options),
+    ...parseCopiesRequest(options),
     ...(options.acceptClock === true ? { acceptClock: true } : {}),
   };
 }

@@ -23,6 +23,8 @@ import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { openLiveLine } from "./live-line.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "./options.ts";
+import { remainingManualSteps } from "../core/plan/manual.ts";
+import { approveCopies, reportStages } from "./stage-output.ts";
 import { adviseError } from "../report/advice/errors.ts";
 import { wordActions } from "../report/action-text.ts";
 
@@ -106,6 +108,8 @@ export async function watched<T>(
         ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
         signal: io.signal,
         onEvent,
+        // No line is redrawn between the phases of a run, where this is asked.
+        approveCopies: (copies) => approveCopies(copies, options, io),
       }),
     );
   } finally {
@@ -130,7 +134,11 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
     const counts = { issued: result.issued.length, files: result.changed.length };
     // The last lines are what people do next, and this is nothing to do next.
     say(words.undoWith(commandLine(["rollback", result.run], again), replacesExpired(plan)));
-    say(words.done(counts, result.run, { isLive: isProvedLive(plan), isCluster: plan.nodes !== undefined }));
+    say(
+      allSteps(plan).length === 0
+        ? messagesFor(io.lang).stages.doneAlone(result.run)
+        : words.done(counts, result.run, { isLive: isProvedLive(plan), isCluster: plan.nodes !== undefined }),
+    );
     const restart = plan.notices.find((notice) => notice.code === "restart-needed");
     if (restart) say(words.restart(restart.consumers.join(messagesFor(io.lang).check.comma)));
     const skipped = plan.notices.find((notice) => notice.code === "nodes-skipped");
@@ -141,7 +149,7 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
     for (const line of leftBehindLines(plan, again, io.lang)) say(line);
     tellManual(plan, { options, io, report: commandLine(["runs", "report", result.run], again) });
     reportOldCaCopies(plan, options, io);
-    return exitCodes.ok;
+    return reportStages(result.stages, { options, io });
   }
   if (result.error) {
     const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";
@@ -156,9 +164,10 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
 
 /** Copies that the run could not reach: until they are renewed by hand they hold what was replaced. */
 function tellManual(
-  { manual = [] }: Plan,
+  plan: Plan,
   { options, io, report }: Omit<Reported, "plan"> & { readonly report: string },
 ): void {
+  const manual = remainingManualSteps(plan);
   if (manual.length === 0) return;
   if (options.output === "json") return io.out(`${JSON.stringify({ type: "by-hand", steps: manual })}\n`);
   const { plan: words, check } = messagesFor(io.lang);
@@ -185,7 +194,7 @@ function notTakenBack({ error, notTakenBack: why }: RunResult, again: readonly s
 }
 
 /** Their own hints say how to go on and how to undo, and that the run is open. */
-const saysItAll: ReadonlySet<string> = new Set(["node-failed", "workers-failed"]);
+const saysItAll: ReadonlySet<string> = new Set(["node-failed", "workers-failed", "stage-api-lost"]);
 
 /** True if the error's own advice already explains how to continue and how to roll back. */
 function advisesResumeAndRollback({ error }: RunResult, again: readonly string[]): boolean {

@@ -212,6 +212,10 @@ type Written =
 
 /** Other lines are for people who read the output itself: what a rollback brings back, what is left to do by hand. */
 const eventTypes: Readonly<Record<RunEvent["type"], true>> = {
+  "stage-entered": true,
+  "object-updated": true,
+  "object-restored": true,
+  workload: true,
   "run-started": true,
   "run-resumed": true,
   "phase-started": true,

@@ -12,6 +12,8 @@ import type {
   Staged,
 } from "../core/model/run.ts";
 import type { SlotId } from "../core/model/inventory.ts";
+import type { StagePlan } from "../core/model/plan.ts";
+import type { Stage } from "../core/model/stage.ts";
 import { assertNever } from "../core/model/errors.ts";
 
 export interface StepRecord {
@@ -25,6 +27,8 @@ export interface StepRecord {
   readonly isLost: boolean;
   /** Code of the error it failed with; null again once it was begun anew. */
   readonly failed: string | null;
+  /** Why the run continued without it; null otherwise. */
+  readonly leftBecause: string | null;
   /** Instances of a process that the step began to stop; null before. */
   readonly instances: readonly string[] | null;
   /** Those of its first beginning: one of them that still runs was never stopped. */
@@ -61,6 +65,17 @@ export interface RunView {
   readonly adopted: boolean;
   /** The window that the run's commands gave it, the last one; null for none. */
   readonly window: ChangeWindow | null;
+  /** True once the first stage of a run with several has ended. */
+  readonly areNodesDone: boolean;
+  /** The later stages that have started, in order. */
+  readonly stages: ReadonlyMap<Stage["id"], StageView>;
+}
+
+export interface StageView {
+  readonly plan: StagePlan;
+  readonly isEnded: boolean;
+  /** The stage's own steps, backups and barrier. */
+  readonly view: RunView;
 }
 
 /** What `undone` says in place of the successor's id. */
@@ -74,9 +89,22 @@ const noRecord: StepRecord = {
   undone: false,
   isLost: false,
   failed: null,
+  leftBecause: null,
   instances: null,
   original: null,
 };
+
+const noWork = {
+  steps: new Map(),
+  staged: new Map(),
+  images: new Map(),
+  issued: new Map(),
+  snapshots: [],
+  archives: [],
+  allStaged: false,
+  areNodesDone: false,
+  stages: new Map(),
+} satisfies Partial<RunView>;
 
 /** null for a journal without its first entry: the run never began. */
 export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
@@ -92,13 +120,7 @@ export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
     state: "running-or-crashed",
     startedAt: first.at,
     endedAt: null,
-    steps: new Map(),
-    staged: new Map(),
-    images: new Map(),
-    issued: new Map(),
-    snapshots: [],
-    archives: [],
-    allStaged: false,
+    ...noWork,
     rollback: null,
     resumes: 0,
     hasStuckWorkers: false,
@@ -136,7 +158,18 @@ export function canBeUndone(view: RunView): boolean {
   return isOpen(view) || view.state === "succeeded";
 }
 
-function withEntry(view: RunView, { at, body }: JournalEntry): RunView {
+function withEntry(view: RunView, entry: JournalEntry): RunView {
+  const { inStage } = entry.body;
+  if (inStage === undefined) return withOwnEntry(view, entry);
+  return withStage(view, inStage, (stage) => ({ ...stage, view: withOwnEntry(stage.view, entry) }));
+}
+
+function withStage(view: RunView, id: Stage["id"], change: (stage: StageView) => StageView): RunView {
+  const stage = view.stages.get(id);
+  return stage === undefined ? view : { ...view, stages: new Map(view.stages).set(id, change(stage)) };
+}
+
+function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
   switch (body.type) {
     case "run-started":
       return view;
@@ -169,7 +202,7 @@ function withEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "effect":
       return withStep(view, body.step, { effect: body.sha256 });
     case "proof":
-      return withStep(view, body.step, { proof: body.sha256 });
+      return withStep(view, body.step, { proof: body.sha256, leftBecause: null });
     case "nodes-ready":
       return withStep(view, body.step, { proof: `${body.count.ready}/${body.count.of}` });
     case "failed":
@@ -205,6 +238,15 @@ function withEntry(view: RunView, { at, body }: JournalEntry): RunView {
         instances: null,
         original: null,
       });
+    case "stage-started": {
+      const stage = { plan: body.plan, isEnded: false, view: { ...view, ...noWork } };
+      return { ...view, stages: new Map(view.stages).set(body.stage, stage) };
+    }
+    case "stage-ended":
+      if (body.stage === "nodes") return { ...view, areNodesDone: true };
+      return withStage(view, body.stage, (stage) => ({ ...stage, isEnded: true }));
+    case "left":
+      return withStep(view, body.step, { leftBecause: body.reason });
     case "run-ended":
       return { ...view, state: body.outcome, endedAt: at };
     default:

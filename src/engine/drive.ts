@@ -7,26 +7,16 @@
 //                                                             │ journal cannot be   interrupted (open: resume or rollback)
 //                                                             └─ written ─────────▶
 import { AppError, isAppError } from "../core/model/errors.ts";
-import type { Phase } from "../core/model/plan.ts";
 import { bounceSteps } from "../core/plan/steps.ts";
-import { verifySet } from "../core/plan/verify-set.ts";
 import { stepOf } from "./failed-step.ts";
 import { openJournal } from "./journal.ts";
-import { groupsOf, isByNode, type StepGroup } from "./phases.ts";
-import { roll, checkWorkers, workBatch } from "./roll.ts";
-import {
-  checkClock,
-  checkSignal,
-  checkWindow,
-  forgetSecrets,
-  viewOf,
-  type RunContext,
-} from "./run-context.ts";
+import { checkWorkers } from "./roll.ts";
+import { forgetSecrets, viewOf, type RunContext } from "./run-context.ts";
+import { runPhases } from "./run-phases.ts";
 import { asAppError, resultOf, type RunResult, withCause } from "./run-result.ts";
 import { startStopped } from "./start-stopped.ts";
-import { handlerOf } from "./steps/handlers.ts";
+import { runStages } from "./stages/run-stages.ts";
 import { startKeys } from "./steps/issue.ts";
-import { foundBytes } from "./steps/issued-facts.ts";
 import { discardStaged } from "./steps/stage.ts";
 import type { DriveMode } from "./steps/step-handler.ts";
 import { wouldReviveExpired } from "./take-back.ts";
@@ -36,10 +26,8 @@ import { updateCopies } from "./update-copies.ts";
 /** Never throws for what a run may meet: the result says how it ended. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
   try {
-    if (mode === "apply") startKeys(context.ports, context.plan, context.memory.keys);
-    if (mode === "recover") await startStopped(context);
-    for (const phase of context.plan.phases) await doPhase(context, phase, mode);
-    checkWorkers(context);
+    if (!viewOf(context).areNodesDone) await runNodes(context, mode);
+    await runStages(context);
     await endSucceeded(context);
     await updateCopies(context);
     return resultOf(viewOf(context), "succeeded");
@@ -50,46 +38,11 @@ export async function drive(context: RunContext, mode: DriveMode): Promise<RunRe
   }
 }
 
-async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
-  if (!isByNode(phase)) {
-    for (const group of groupsOf(phase)) await doGroup(context, group, mode);
-    await updateCopies(context);
-    return;
-  }
-  if (!viewOf(context).allStaged) await seal(context);
-  await (phase.id === "roll" ? roll : workBatch)(context, phase, mode);
-}
-
-async function doGroup(
-  context: RunContext,
-  { phase, kind, steps }: StepGroup,
-  mode: DriveMode,
-): Promise<void> {
-  const handler = handlerOf(kind);
-  if (handler.changesLive && !viewOf(context).allStaged) await seal(context);
-  context.tell({ type: "phase-started", phase, steps: steps.length });
-  await handler[mode](context, steps);
-}
-
-/** The last look before live bytes change: from the entry `all-staged` on, a crash is followed by going forward. */
-async function seal(context: RunContext): Promise<void> {
-  const { ports, plan, journal, memory } = context;
-  checkSignal(context);
-  if (context.window) checkWindow(context.window, ports.clock.now());
-  checkClock(context);
-  await ports.failpoints.hit("run.before-verify-staged");
-  const before = foundBytes(context);
-  verifySet({
-    plan,
-    before,
-    objects: new Map([...before, ...memory.composed]),
-    issued: viewOf(context).issued,
-  });
-  forgetSecrets(context);
-  await journal.append({ type: "all-staged" });
-  // A copy without it would tell a colleague that nothing live was changed.
-  await updateCopies(context);
-  await ports.failpoints.hit("run.after-all-staged");
+async function runNodes(context: RunContext, mode: DriveMode): Promise<void> {
+  if (mode === "apply") startKeys(context.ports, context.plan, context.memory.keys);
+  if (mode === "recover") await startStopped(context);
+  await runPhases(context, mode);
+  checkWorkers(context);
 }
 
 async function endSucceeded({ ports, journal, run, tell }: RunContext): Promise<void> {
@@ -156,6 +109,7 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
  * once a process was restarted anywhere: that is as much of a move as going on, and the operator's to choose.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
+  if (viewOf(context).areNodesDone) return true;
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";

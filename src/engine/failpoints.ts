@@ -99,12 +99,24 @@ export const rollFailpoints = [
   "rollback.before-node",
 ] as const;
 
+/** Those of the stages that follow the nodes. */
+export const stageFailpoints = [
+  "stage.after-ended",
+  "stage.after-started",
+  "object.before-write",
+  "object.after-write",
+  "object.after-restore",
+  "workload.before-restart",
+  "workload.after-restart",
+] as const;
+
 export const failpoints = [
   ...fileFailpoints,
   ...pendingFailpoints,
   ...archiveFailpoints,
   ...liveFailpoints,
   ...rollFailpoints,
+  ...stageFailpoints,
 ] as const;
 
 export type Failpoint = (typeof failpoints)[number];

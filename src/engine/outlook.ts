@@ -8,6 +8,8 @@ import { diesWith } from "../core/plan/dies-with.ts";
 import { allSteps, bounceSteps, nodesOfSteps, stageSteps } from "../core/plan/steps.ts";
 import { quorumOf } from "../core/policy/quorum.ts";
 import { type Profile, resolveParams, substitute } from "../core/profile/profile.ts";
+import { formatObjectName, isSameObject } from "../core/model/api-object.ts";
+import { stageOutcomes } from "./stages/outcomes.ts";
 import { canBeUndone, type RunView } from "./derive-run.ts";
 import { endedBefore, isEtcdAuthority, type KeptRun } from "./expired-before.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
@@ -24,6 +26,26 @@ export interface LookedBack extends KeptRun {
  * @throws AppError `store-mismatch` for a damaged before-image, what the state directory throws
  */
 export async function outlookOf(kept: LookedBack, view: RunView): Promise<Outlook> {
+  const outlook = await outlookOfNodes(kept, view);
+  const copies = canBeUndone(view) ? expiredCopies(view, kept.ports.clock.now()) : [];
+  return { ...outlook, ended: [...outlook.ended, ...copies] };
+}
+
+/** Returns the API objects that the run updated, and whose previous certificates have expired. */
+function expiredCopies(view: RunView, now: number): readonly EndedCertificate[] {
+  return stageOutcomes(view).flatMap(({ survey, updated }) =>
+    survey.copies
+      .filter((copy) => isExpired(copy, now) && updated.some((object) => isSameObject(object, copy.object)))
+      .map(({ object, notAfter }) => ({
+        slot: formatObjectName(object),
+        node: "",
+        name: formatObjectName(object),
+        notAfter,
+      })),
+  );
+}
+
+async function outlookOfNodes(kept: LookedBack, view: RunView): Promise<Outlook> {
   const ended = canBeUndone(view) ? await endedBefore(kept, view) : [];
   const profile = kept.ports.profileOf(kept.plan);
   if (ended.length === 0 || profile === null) return { run: kept.run, ended, dead: [] };

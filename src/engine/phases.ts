@@ -1,10 +1,10 @@
 // The order of work: phases one after the other, in each the nodes and steps as the plan gives them.
-import type { Phase, PhaseId, Plan, Step } from "../core/model/plan.ts";
+import type { AnyStep, Phase, PhaseId, Plan, Step } from "../core/model/plan.ts";
 
-export interface StepGroup {
+export interface StepGroup<S extends AnyStep = Step> {
   readonly phase: PhaseId;
-  readonly kind: Step["kind"];
-  readonly steps: readonly Step[];
+  readonly kind: S["kind"];
+  readonly steps: readonly S[];
 }
 
 /** The steps of all phases, handed to their handlers kind by kind. */
@@ -13,7 +13,7 @@ export function stepsByKind({ phases }: Plan): readonly StepGroup[] {
 }
 
 /** Where whole nodes are done the kinds alternate, and their order counts: a group is a run of steps of one kind on one node. */
-export function groupsOf(phase: Phase): readonly StepGroup[] {
+export function groupsOf<S extends AnyStep>(phase: Phase<S>): readonly StepGroup<S>[] {
   if (isByNode(phase))
     return phase.nodes.flatMap(({ steps }) => runsOfKind(steps).map((run) => ({ phase: phase.id, ...run })));
   const steps = stepsOf(phase);
@@ -26,12 +26,12 @@ export function groupsOf(phase: Phase): readonly StepGroup[] {
 }
 
 /** Phases in which a node is done from its first step to its last. */
-export function isByNode({ id }: Phase): boolean {
+export function isByNode({ id }: Pick<Phase, "id">): boolean {
   return id === "roll" || id === "workers";
 }
 
-function runsOfKind(steps: readonly Step[]): readonly Omit<StepGroup, "phase">[] {
-  const runs: { readonly kind: Step["kind"]; readonly steps: Step[] }[] = [];
+function runsOfKind<S extends AnyStep>(steps: readonly S[]): readonly Omit<StepGroup<S>, "phase">[] {
+  const runs: { readonly kind: S["kind"]; readonly steps: S[] }[] = [];
   for (const step of steps) {
     const last = runs.at(-1);
     if (last?.kind === step.kind) last.steps.push(step);
@@ -40,6 +40,6 @@ function runsOfKind(steps: readonly Step[]): readonly Omit<StepGroup, "phase">[]
   return runs;
 }
 
-export function stepsOf({ nodes }: Phase): readonly Step[] {
+export function stepsOf<S extends AnyStep>({ nodes }: Phase<S>): readonly S[] {
   return nodes.flatMap(({ steps }) => steps);
 }

@@ -14,6 +14,8 @@ import type { RunView } from "./derive-run.ts";
 import type { RunEvent } from "./events.ts";
 import type { Journal } from "./journal.ts";
 import type { Lock } from "./lock.ts";
+import type { Stage, StaleCopy } from "../core/model/stage.ts";
+import type { ClusterApi } from "./ports/cluster-api.ts";
 import type { Archives } from "./ports/archives.ts";
 import type { EtcdTarget, Live } from "./ports/live.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
@@ -37,6 +39,8 @@ export interface RunOptions {
   readonly overruled?: readonly Refusal[];
   /** Keys that are being made already (`startKeys`). */
   readonly keys?: RunMemory["keys"];
+  /** Asks whether copies that `--copies all` finds after the approval may be updated. Without it they are only listed. */
+  readonly approveCopies?: RunContext["approveCopies"];
   readonly onEvent?: (event: RunEvent) => void;
 }
 
@@ -60,6 +64,9 @@ export interface RunContext {
   /** The node of every step, by id. */
   readonly nodes: ReadonlyMap<string, NodeName>;
   readonly memory: RunMemory;
+  readonly approveCopies: (copies: readonly StaleCopy[]) => Promise<boolean>;
+  /** Set in a later stage. `journal` then holds only that stage's entries. */
+  readonly stage?: { readonly definition: Stage; readonly api: ClusterApi };
 }
 
 /** Never written anywhere; private keys among it. */
@@ -124,12 +131,24 @@ export function createContext(
     revivesExpired: false,
     outlook: null,
   };
-  const { signal, window, minReady } = options;
+  const { signal, window, minReady, approveCopies = async () => false } = options;
   const { clock } = ports;
   const begunAt = { wallMs: clock.now(), elapsedMs: clock.elapsedMs() };
   const tell = tellerOf(ports, options);
   const nodes = nodesOfSteps(parts.plan);
-  return { found: new Map(), ...parts, ports, signal, window, minReady, begunAt, tell, nodes, memory };
+  return {
+    found: new Map(),
+    ...parts,
+    ports,
+    signal,
+    window,
+    minReady,
+    begunAt,
+    tell,
+    nodes,
+    memory,
+    approveCopies,
+  };
 }
 
 export function tellerOf(ports: EnginePorts, options: RunOptions): (event: RunEvent) => void {

@@ -2,7 +2,9 @@
 import { AppError } from "../core/model/errors.ts";
 import type { DownProcess } from "../core/model/outlook.ts";
 import type { Issued, RunId, RunOutcome } from "../core/model/run.ts";
+import type { StageOutcome } from "../core/model/stage.ts";
 import type { RunView } from "./derive-run.ts";
+import { stageOutcomes } from "./stages/outcomes.ts";
 
 /**
  * `succeeded`: everything is live and proved (exit 0). `abandoned`: nothing live was changed (exit 1, or 4 when `error` is
@@ -25,6 +27,8 @@ export interface RunResult {
   readonly restarted: readonly string[] | null;
   /** What does not work after a rollback; null when it was not looked at. */
   readonly down: readonly DownProcess[] | null;
+  /** What the later stages have done; empty after a rollback. */
+  readonly stages: readonly StageOutcome[];
   /** Why the run is still open, where it was to be given up or taken back. */
   readonly notTakenBack?: AppError;
 }
@@ -46,6 +50,7 @@ export function resultOf(
     leftAlone: details.leftAlone ?? [],
     restarted: details.restarted ?? null,
     down: details.down ?? null,
+    stages: view.rollback === null ? stageOutcomes(view) : [],
     ...(details.notTakenBack ? { notTakenBack: details.notTakenBack } : {}),
   };
 }

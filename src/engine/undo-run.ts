@@ -2,18 +2,20 @@
 //
 //   look ─▶ stage the old bytes ─▶ rollback-started ─▶ per group, last first: undo-intent ─▶ restore ─▶ undone ─▶ run-ended
 //
+// Later stages are undone first, while the API still answers.
 // Phases in which whole nodes were done go back node by node, the last one begun first: gate ─▶ restore ─▶ restart. In all others every file
 // is restored first and processes are restarted at the end, in the reverse order of their starts.
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
-import { bounceSteps } from "../core/plan/steps.ts";
+import { allSteps, bounceSteps } from "../core/plan/steps.ts";
 import { isEtcdExpiredBefore } from "./expired-before.ts";
 import { isTouched } from "./node-progress.ts";
 import { groupsOf, isByNode, type StepGroup } from "./phases.ts";
 import { guardUndo } from "./quorum-guard.ts";
 import { outlookOf } from "./outlook.ts";
 import { checkSignal, nodeOf, viewOf, type RunContext } from "./run-context.ts";
+import { checkStageUndo, type UndoneStages, undoStages } from "./stages/undo-stages.ts";
 import { updateCopies } from "./update-copies.ts";
 import { handlerOf } from "./steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "./steps/step-handler.ts";
@@ -42,6 +44,7 @@ type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
 export async function undoRun(context: RunContext, cause: UndoCause): Promise<UndoReport> {
   const { ports, journal, run, tell } = context;
   const undos: Prepared[] = [];
+  const stages: UndoneStages[] = [];
   try {
     await prepareAll(context, viewOf(context).rollback ?? cause, undos);
     if (viewOf(context).state !== "rolling-back") {
@@ -51,7 +54,14 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
     await updateCopies(context);
     await ports.failpoints.hit("rollback.after-started");
     tell({ type: "rollback-started", run, cause });
+    stages.push(await undoStages(context, { cause, waits: false }));
     await undoAll(context, undos);
+    // An API that is down does not keep the nodes from being restored, and that may have brought it back.
+    if (stages.some(({ missed }) => missed !== null)) {
+      const retried = await undoStages(context, { cause, waits: true });
+      if (retried.missed !== null) throw retried.missed;
+      stages.push(retried);
+    }
   } catch (error) {
     for (const { undo } of undos) await undo.discard();
     throw error;
@@ -60,16 +70,17 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
   await journal.append({ type: "run-ended", outcome: "rolled-back" });
   tell({ type: "run-ended", run, outcome: "rolled-back" });
   await updateCopies(context);
+  const all = [...undos.map(({ undo }) => undo), ...stages];
   return {
-    restored: undos.flatMap(({ undo }) => undo.restored),
-    leftAlone: undos.flatMap(({ undo }) => undo.leftAlone),
+    restored: all.flatMap(({ restored }) => restored),
+    leftAlone: all.flatMap(({ leftAlone }) => leftAlone),
     restarted: restartedIn(context),
   };
 }
 
 /** By an earlier attempt too: one that was cut off is finished and not repeated. */
 function restartedIn(context: RunContext): readonly string[] | null {
-  if (!context.ports.live) return null;
+  if (!context.ports.live) return allSteps(context.plan).length === 0 ? [] : null;
   const { steps } = viewOf(context);
   const several = new Set(context.nodes.values()).size > 1;
   return bounceSteps(context.plan)
@@ -82,6 +93,7 @@ export async function checkUndo(context: RunContext, cause: UndoCause): Promise<
   const undos: Prepared[] = [];
   try {
     await prepareAll(context, cause, undos);
+    await checkStageUndo(context, cause);
   } finally {
     for (const { undo } of undos) await undo.discard();
   }

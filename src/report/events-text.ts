@@ -6,6 +6,7 @@ import { safeData, safeText } from "./escape.ts";
 import { withoutStore } from "./file-address.ts";
 import type { Language } from "./language.ts";
 import { messagesFor, type Messages } from "./messages.ts";
+import { stageEventLine } from "./stage-text.ts";
 
 type EventMessages = Messages["runs"]["events"];
 
@@ -61,7 +62,7 @@ export function createProgress({ lang, stateDirectory, nodeDirectory }: Progress
   return {
     tell(original) {
       const event = safeData(original);
-      const lines = linesOf(event, state, { ...words, folder, before });
+      const lines = linesOf(event, state, { ...words, folder, before, lang });
       state = after(state, event);
       return lines;
     },
@@ -73,6 +74,7 @@ interface Words {
   readonly live: Messages["live"]["events"];
   readonly folder: string;
   readonly before: string;
+  readonly lang: Language;
 }
 
 function labelled(phase: string, ...texts: readonly string[]): readonly ProgressLine[] {
@@ -82,7 +84,7 @@ function labelled(phase: string, ...texts: readonly string[]): readonly Progress
 function linesOf(
   event: RunEvent,
   state: State,
-  { text, live, folder, before }: Words,
+  { text, live, folder, before, lang }: Words,
 ): readonly ProgressLine[] {
   const finished = (): readonly ProgressLine[] =>
     labelled(state.phase?.phase ?? "", ...phaseLine(state, text, before));
@@ -140,6 +142,11 @@ function linesOf(
       );
     case "copies-missed":
       return labelled("copy", live.copiesMissed(event.nodes.join(", ")));
+    case "stage-entered":
+    case "object-updated":
+    case "object-restored":
+    case "workload":
+      return [...finished(), ...labelled("api", stageEventLine(event, lang))];
     case "swept":
       return event.paths.length === 0 ? [] : labelled("sweep", text.swept(event.paths));
     case "step-failed":
@@ -184,6 +191,10 @@ function after(state: State, event: RunEvent): State {
       };
     case "step-done":
       return { ...state, phase: counted(state.phase, event) };
+    case "stage-entered":
+    case "object-updated":
+    case "object-restored":
+    case "workload":
     case "node-started":
     case "node-done":
     case "step-failed":

@@ -19,6 +19,13 @@ export const reading: LiveState = { ...noPhase, phase: "reading" };
 
 export function afterEvent(state: LiveState, event: RunEvent): LiveState {
   switch (event.type) {
+    case "stage-entered":
+      return noPhase;
+    case "object-updated":
+      return { ...state, done: state.done + 1 };
+    case "workload":
+      if (event.state === "restarting") return { ...state, consumer: event.workload.name };
+      return { ...state, done: state.done + 1, consumer: null };
     case "phase-started":
       return { phase: event.phase, steps: event.steps, done: 0, consumer: null };
     case "step-done":
@@ -48,6 +55,7 @@ export function afterEvent(state: LiveState, event: RunEvent): LiveState {
     case "leader-moved":
     case "copies-missed":
     case "run-adopted":
+    case "object-restored":
     case "swept":
     case "undone":
     case "untouched-ended":

@@ -11,6 +11,8 @@ import { messagesFor } from "./messages.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { isOneOfSeveral } from "./plan-head.ts";
 import { nodesOf } from "./plan-table.ts";
+import { withoutRun } from "./advice/stages.ts";
+import { remainingNextLines } from "./stage-text.ts";
 import { toolCommand } from "./tool-command.ts";
 
 interface Options {
@@ -25,7 +27,7 @@ export function planNextLines(plan: Plan, { lang, again, next, step }: Options):
   if (next === undefined) return [];
   const { plan: words, nextStep } = messagesFor(lang);
   if (step === undefined || isRunByPlan(step, plan)) {
-    if (!hasChanges(plan)) return [];
+    if (!hasChanges(plan)) return remainingNextLines((plan.preview ?? []).map(withoutRun), { lang, again });
     return [words.head.next(isOneOfSeveral(plan) ? toolCommand(again)("init") : next)];
   }
   const context = {

@@ -5,7 +5,7 @@ import type { Decision } from "../core/model/decision.ts";
 import type { IssueStep } from "../core/model/making-step.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { leftOutOf } from "../core/plan/left-out.ts";
-import { allSteps, commandsInPlan } from "../core/plan/steps.ts";
+import { allSteps, commandsInPlan, hasChanges } from "../core/plan/steps.ts";
 import { painter, type Paint } from "./color.ts";
 import { renderRefusal } from "./error-text.ts";
 import { shownData } from "./details.ts";
@@ -28,6 +28,9 @@ import { adviseNotice } from "./advice/notices.ts";
 import { adviseRefusal } from "./advice/refusals.ts";
 import { mergedRefusals } from "../core/model/refusal.ts";
 import type { NextStep } from "../core/model/next-step.ts";
+import { remainingManualSteps } from "../core/plan/manual.ts";
+import { adviseStages, withoutRun } from "./advice/stages.ts";
+import { stagePlanLines, stageSummary } from "./stage-text.ts";
 import { planNextLines } from "./plan-next.ts";
 
 export interface PlanTextOptions {
@@ -91,6 +94,7 @@ export function renderPlan(original: Plan, options: PlanTextOptions): string {
     wrapped(stepLines(context)),
     wrapped(processLines(plan, messages)),
     wrapped(noticePart(context)),
+    wrapped(stagePlanLines(original, { lang: options.lang, again: context.again })),
     manualPart(context),
     wrapped(refusalLines(context)),
     wrapped(conditionLines(context)),
@@ -112,6 +116,7 @@ function commandsIn(plan: Plan, again: readonly string[]): readonly string[] {
   const actions = [
     ...plan.notices.flatMap((notice) => adviseNotice(notice, plan.root, tool)),
     ...mergedRefusals(plan.refusals).flatMap((refusal) => adviseRefusal(refusal, tool)),
+    ...adviseStages((plan.preview ?? []).map(withoutRun), tool),
   ];
   return [tool("rollback last"), ...printedCommands(actions)];
 }
@@ -253,7 +258,7 @@ function noticePart({ plan, text, paint, again, lang }: Context): readonly strin
 
 /** As it is typed: the commands are for the clipboard. */
 function manualPart({ plan, text, paint }: Context): readonly string[] {
-  const { manual = [] } = plan;
+  const manual = remainingManualSteps(plan);
   if (manual.length === 0) return [];
   const lines = manual.flatMap((step, index) => manualLines(step, index + 1, text));
   return [paint("yellow", text.beforeList(text.manual.heading)), ...lines];
@@ -270,16 +275,18 @@ function refusalLines({ plan, text, paint, again, lang }: Context): readonly str
 
 /** What has to hold until it is done, and the way back. */
 function conditionLines({ plan, text, again }: Context): readonly string[] {
-  if (plan.refusals.length > 0 || allSteps(plan).length === 0) return [];
+  if (plan.refusals.length > 0 || !hasChanges(plan)) return [];
   const written = plan.guards.filter((guard) => guard.use === "written").length;
   return [
-    text.guards(written, plan.guards.length - written),
+    ...(written === 0 && allSteps(plan).length === 0
+      ? []
+      : [text.guards(written, plan.guards.length - written)]),
     text.undo(toolCommand(again)("rollback last")),
     text.digest(plan.digest),
   ];
 }
 
-function closingLines({ plan, text, paint }: Context): readonly string[] {
+function closingLines({ plan, text, paint, lang }: Context): readonly string[] {
   const count = (action: Decision["action"]): number =>
     plan.decisions.filter((decision) => decision.action === action).length;
   const missed = leftOutOf(plan).length;
@@ -287,9 +294,9 @@ function closingLines({ plan, text, paint }: Context): readonly string[] {
   const summary = paint("bold", text.summary(count("renew"), count("follow"), kept, missed));
   if (plan.refusals.length > 0) return [text.refused(plan.refusals.length), summary];
   const leftOut = missed === 0 ? [] : [paint("red", text.leftOut(missed))];
-  if (allSteps(plan).length === 0)
+  if (!hasChanges(plan))
     return [...(missed === 0 ? [isOfAnswers(plan) ? text.nothingSigned : text.nothing] : leftOut), summary];
-  return [...leftOut, summary];
+  return [...leftOut, summary, ...stageSummary(plan, lang).map((line) => paint("bold", line))];
 }
 
 /** Made for the answers of a CA elsewhere: what is due without one is no part of it. */

@@ -4,6 +4,7 @@ import type { Plan, Step } from "../core/model/plan.ts";
 import type { Actor, Issued, JournalEntry, RunStepSummary } from "../core/model/run.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
 import { nodeDirectoryOf } from "../core/model/state-places.ts";
+import { remainingManualSteps } from "../core/plan/manual.ts";
 import { allSteps, installSteps, issueSteps } from "../core/plan/steps.ts";
 import { type Block, toHtml, toMarkdown } from "./document.ts";
 import { withoutStore } from "./file-address.ts";
@@ -223,7 +224,7 @@ function personOf({ user, sudoUser, host }: Actor): string {
 
 /** What the run left to people; nothing of it is to be done when it was taken back. */
 function byHand({ plan, summary }: Context, lang: Language): readonly Block[] {
-  const { manual = [] } = plan;
+  const manual = remainingManualSteps(plan);
   return summary.state === "succeeded" ? manualBlocks(manual, messagesFor(lang).plan) : [];
 }
 

@@ -26,6 +26,7 @@ function report(demands: readonly ServedDemand[]): string {
     leftAlone: [],
     restarted: null,
     down: null,
+    stages: [],
   };
   let out = "";
   const io: Pick<Io, "lang" | "out"> = { lang: "en", out: (text) => void (out += text) };

@@ -13,6 +13,7 @@ const done: StepRecord = {
   undone: false,
   isLost: false,
   failed: null,
+  leftBecause: null,
   instances: ["1"],
   original: ["1"],
 };

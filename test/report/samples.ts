@@ -318,6 +318,12 @@ export function errorSamples(text: string) {
     "run-not-open": { run: text, state: "abandoned" },
     "journal-damaged": { path: text, line: 3, reason: reason },
     "rollback-refused": { run: text, changed: [text] },
+    "stage-api-lost": {
+      run: "20261122T160000Z-3f9a1c",
+      stage: "copies",
+      isRollback: false,
+      reason: "no answer in time",
+    },
     "rollback-expired": { run: text, names: [text] },
     "proof-failed": { slot: text, reason: reason },
     "probe-needed": { run: text },

@@ -65,6 +65,9 @@ export function memoryCluster(): MemoryCluster {
           resourceVersion: String(version),
         };
       },
+      async *pages(path) {
+        yield (await cluster.client.list(path)).items;
+      },
       create: async (collection, object, { dryRun } = {}) => {
         const path = `${collection}/${textOf(objectOf(object["metadata"])["name"])}`;
         begin(dryRun ? "dry POST" : "POST", path);

@@ -39,6 +39,8 @@ export interface PlanRequest {
   readonly batch?: BatchSize;
   /** Folder of the operator's with answers of a CA elsewhere: these are installed, and nothing is issued. */
   readonly signed?: string;
+  /** True for a script or a runbook. The plan then has the preview of its later stages, but not the stages. */
+  readonly isByHand?: boolean;
   /** Hears which process has said nothing for a second. */
   readonly onWait?: (process: string) => void;
   /** Given when a run follows the plan. */
@@ -96,9 +98,13 @@ export async function planFrom(
     const nodes = { facts, places: places.read, store: storeOfNodes(stores) };
     const configured = await withConfiguredValidity(request, session, nodes);
     const build = (from: Facts): Plan => buildPlan(from, configured, frame, pairing);
-    return session.cluster === null
-      ? build(facts)
-      : planWithoutUnwritable(facts, stores, build, asked.onUnwritable);
+    const plan =
+      session.cluster === null
+        ? build(facts)
+        : await planWithoutUnwritable(facts, stores, build, asked.onUnwritable);
+    const live = places.read.flatMap((each) => each.live?.facts ?? []);
+    const { planStages } = await import("./plan-stages.ts");
+    return planStages(session, plan, { facts, live, store: nodes.store }, asked.isByHand === true);
   });
 }
 

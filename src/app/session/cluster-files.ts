@@ -93,10 +93,13 @@ export async function readClusterFile(path: string): Promise<Cluster> {
     file === null
       ? first
       : { ...parseCluster(text, resolve(path), await isApiProfileFile(file)), profile: file };
-  const { api, nodes } = cluster;
+  const { api, nodes, globalCluster } = cluster;
   return {
     ...cluster,
     nodes: nodes.map((node) => ({ ...node, reach: fromHome(node.reach) })),
+    ...(globalCluster?.kubeconfig && {
+      globalCluster: { ...globalCluster, kubeconfig: atHome(globalCluster.kubeconfig) },
+    }),
     ...(api?.kubeconfig ? { api: { ...api, kubeconfig: atHome(api.kubeconfig) } } : {}),
   };
 }

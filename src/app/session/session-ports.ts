@@ -7,7 +7,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { partOf } from "../../core/model/state-places.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { withPlanned } from "../../core/plan/planned-processes.ts";
-import { commandsInPlan, hasLiveSteps } from "../../core/plan/steps.ts";
+import { commandsInPlan, hasLiveSteps, nodesOfStage } from "../../core/plan/steps.ts";
 import { systemProcesses } from "../../drivers/shared/processes.ts";
 import {
   failpointsFromEnvironment,
@@ -64,8 +64,17 @@ export async function withPlan<T>(
   return withStores(all, async (stores) => {
     const ports = portsOf(session, { nodes, stores, live });
     const archives = await archivesOfPlan(plan, ports.failpoints);
-    return action({ ...ports, ...archives }, stores);
+    return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);
   });
+}
+
+async function apiPorts(
+  session: Session,
+  { stages }: Plan,
+  { store }: EnginePorts,
+): Promise<Pick<EnginePorts, "apis">> {
+  if (stages === undefined || !session.places.some(({ isDialled }) => isDialled)) return {};
+  return { apis: (await import("./cluster-apis.ts")).openClusterApis(session, store) };
 }
 
 /** The same for who only looks: nothing is dialled, and nothing that runs is asked. */
@@ -85,6 +94,7 @@ export function nodesOf(plan: Plan): readonly NodeName[] {
       .map(({ address }) => parseAddress(address))
       .flatMap(({ store, node }) => (store === "answer" ? [] : [node])),
     ...plan.phases.flatMap(({ nodes }) => nodes.map(({ node }) => node)),
+    ...(plan.stages ?? []).flatMap(nodesOfStage),
   ];
 }
 

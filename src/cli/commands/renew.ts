@@ -17,6 +17,7 @@ import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
 import { nextStepLines } from "../../report/next-step-text.ts";
 import { renderScript } from "../../report/script/render-script.ts";
+import { firstSelection } from "../copies-request.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { tellLeftOut } from "../left-out.ts";
@@ -82,6 +83,7 @@ async function makePlan(
       request,
       at: io.now(),
       ...(signed === undefined ? keys && { keys } : { signed }),
+      isByHand: options.script === true || options.runbook === true,
       acceptOutage: options.acceptOutage === true,
       skipsUnreachable: options.skipUnreachable === true,
       ...minReadyOf(options),
@@ -137,6 +139,9 @@ export async function runRenew(
   io: Io,
 ): Promise<number> {
   const { csrDir } = options;
+  const selection = firstSelection(options);
+  if (csrDir !== undefined && selection !== null)
+    throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
   if (csrDir !== undefined) return runRequests(names, { ...options, csrDir }, io);
   const keys = keysAhead();
   const renew = async (session: Session): Promise<number> => {

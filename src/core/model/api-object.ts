@@ -1,5 +1,4 @@
 // Objects of a Kubernetes API, and their fields.
-import { AppError } from "./errors.ts";
 
 export interface Resource {
   /** Empty for the core group. */
@@ -49,7 +48,6 @@ const aliases: ReadonlyMap<string, string> = new Map(
     "deployments.apps deployments deployment deploy",
     "daemonsets.apps daemonsets daemonset ds",
     "statefulsets.apps statefulsets statefulset sts",
-    "jobs.batch jobs job",
     "apiservices.apiregistration.k8s.io apiservices apiservice",
     "customresourcedefinitions.apiextensions.k8s.io customresourcedefinitions customresourcedefinition crd",
     "validatingwebhookconfigurations.admissionregistration.k8s.io validatingwebhookconfigurations validatingwebhookconfiguration",
@@ -59,6 +57,8 @@ const aliases: ReadonlyMap<string, string> = new Map(
     return [full, ...short].map((name) => [name, full] as const);
   }),
 );
+
+export const objectExample = "secret/NAMESPACE/NAME, apiservice/NAME, RESOURCE.GROUP/[NAMESPACE/]NAME";
 
 const objectName = /^([a-z][a-z0-9.-]*)\/(?:([a-z0-9][a-z0-9-]*)\/)?((?!\.\.?$)[\w.:@-]+)$/;
 
@@ -73,9 +73,25 @@ export function tryParseObjectName(text: string): ObjectName | null {
     : { group: group.join("."), resource, namespace, name };
 }
 
-/** @throws AppError `value-invalid` */
-export function parseObjectName(what: string, text: string, example: string): ObjectName {
-  const object = tryParseObjectName(text);
-  if (object === null) throw new AppError("value-invalid", { what, value: text, expected: example });
-  return object;
+/** A field that may hold PEM. `value` is the string as the API serves it, and can hold a private key. */
+export interface Field extends FieldRef {
+  readonly value: string;
+}
+
+/** An object as it was read. Holds private keys: it stays in memory. */
+export interface ApiObject {
+  readonly ref: ObjectRef;
+  readonly uid: string;
+  readonly resourceVersion: string;
+  readonly fields: readonly Field[];
+  readonly isImmutable: boolean;
+  /** True if a controller of Kubernetes keeps the CA certificates in it up to date. */
+  readonly isPublished: boolean;
+  readonly owner: ObjectOwner | null;
+}
+
+/** A tool that can write its own version of an object back. */
+export interface ObjectOwner {
+  readonly tool: "helm" | "argo-cd" | "flux" | "operator";
+  readonly name: string;
 }

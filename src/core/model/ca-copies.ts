@@ -1,4 +1,5 @@
 // Copies of the cluster CA that only the API knows of: ConfigMaps, and pods that loaded the CA from a volume when they started.
+import type { ObjectName } from "./api-object.ts";
 
 /** The ConfigMap `kube-root-ca.crt` of one namespace. Times are ms since the epoch. */
 export interface PublishedCa {
@@ -31,4 +32,25 @@ export interface CaCopies {
   readonly clusterInfo: string | null;
   readonly published: readonly PublishedCa[];
   readonly clients: readonly CaClient[];
+}
+
+/** A pod that is neither static, terminating nor completed, and what it loads from the API. */
+export interface PodInputs {
+  readonly workload: Workload;
+  readonly uid: string;
+  readonly createdAt: number;
+  /** formatObjectName of the Secrets and ConfigMaps in its volumes and environment. */
+  readonly objects: readonly string[];
+  readonly mountsCa: boolean;
+  /** When the oldest running container that mounts the CA started; null if none runs. */
+  readonly caLoadedAt: number | null;
+}
+
+export function workloadObject({ kind, namespace, name }: Omit<Workload, "hasEmptyDir">): ObjectName {
+  return { group: kind === "pod" ? "" : "apps", resource: `${kind}s`, namespace, name };
+}
+
+/** Returns `deployment/NAMESPACE/NAME`, as `--restart` accepts it. */
+export function formatWorkload({ kind, namespace, name }: Omit<Workload, "hasEmptyDir">): string {
+  return `${kind}/${namespace}/${name}`;
 }

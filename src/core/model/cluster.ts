@@ -1,4 +1,5 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and the way to each. Data only.
+import type { ObjectName } from "./api-object.ts";
 import type { Upkeep } from "./upkeep.ts";
 import type { NodeName } from "./address.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -51,6 +52,10 @@ export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** Set for a control plane that another cluster runs in pods. */
   readonly api?: ApiReach;
+  /** Objects in the cluster's own API whose copies of certificates are updated with the nodes. */
+  readonly copies?: readonly ObjectName[];
+  /** The TKEStack cluster that holds the ClusterCredential of this one. */
+  readonly globalCluster?: ApiReach;
   /** The lifetime of new certificates, unless `--validity` is given. */
   readonly validitySeconds?: number;
   /** How `perennial serve` renews it. */

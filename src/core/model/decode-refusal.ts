@@ -149,6 +149,7 @@ export function decodePlan(plan: StoredPlan): Plan {
         : decodeReasons(notice),
     ),
     refusals: plan.refusals.map(decodeRefusal),
+    ...(plan.preview && { preview: decodeReasons(plan.preview) }),
   };
 }
 

@@ -169,6 +169,13 @@ export interface ErrorParams {
     /** The run has not ended, and keeps every other one from beginning. */
     readonly isOpen?: true;
   };
+  /** The API of a later stage does not answer. The nodes are renewed, or rolled back, and the run is open. */
+  "stage-api-lost": {
+    readonly run: string;
+    readonly stage: string;
+    readonly isRollback: boolean;
+    readonly reason: ReasonOrText;
+  };
   "rollback-expired": { readonly run: string; readonly names: readonly string[] };
   "proof-failed": { readonly slot: string; readonly reason: Reason };
   /** What is left of the run needs the running node, and only files are worked on. */

@@ -1,5 +1,9 @@
 // What a run tells its audience while it works: progress for people and, with `-o json`, for programs.
 import type { NodeName } from "./address.ts";
+import type { ObjectRef } from "./api-object.ts";
+import type { Workload } from "./ca-copies.ts";
+import type { ReasonOrText } from "./reason.ts";
+import type { Stage } from "./stage.ts";
 import type { TakenBack } from "./faults.ts";
 import type { PhaseId, Step } from "./plan.ts";
 import type { ReadyCount } from "./readiness.ts";
@@ -62,6 +66,16 @@ export type RunEvent =
     }
   /** Somebody leads as each of these again. */
   | { readonly type: "leading"; readonly consumers: readonly string[] }
+  | { readonly type: "stage-entered"; readonly stage: Stage["id"] }
+  /** `reason` says why the object stays as it is; null if it was updated and verified. */
+  | { readonly type: "object-updated"; readonly object: ObjectRef; readonly reason: ReasonOrText | null }
+  | { readonly type: "object-restored"; readonly object: ObjectRef }
+  | {
+      readonly type: "workload";
+      readonly workload: Workload;
+      readonly state: "restarting" | "ready" | "not-ready";
+      readonly reason?: ReasonOrText;
+    }
   | { readonly type: "swept"; readonly paths: readonly string[] }
   /** `staysDown` names a process that a rollback gives up on; the rollback goes on. */
   | {

@@ -16,12 +16,14 @@ import type {
 import type { ForgetStep, InstallStep, IssueStep, TakeStep } from "./making-step.ts";
 import type { Notice } from "./notice.ts";
 import type { ManualStep } from "./platform.ts";
+import type { ObjectName } from "./api-object.ts";
+import type { CopiesMode, RestartWorkloadStep, Stage, Survey, UpdateObjectStep } from "./stage.ts";
 import type { GuardedRecord, PlannedRecord } from "./file-record.ts";
 
-/** What the operator asked for, with every default filled in. */
 /** The lifetime of a new leaf certificate, as in kubeadm. */
 export const defaultValiditySeconds = 365 * 86_400;
 
+/** What the operator asked for, with every default filled in. */
 export interface RenewRequest {
   /** kubeadm's names or slot ids; empty means the default selection; `all` is a flag of its own. */
   readonly names: readonly string[];
@@ -59,6 +61,14 @@ export interface RenewRequest {
   readonly authorityKey?: string;
   /** How the operator has processes stopped, started, looked at; the steps say it again. */
   readonly processes?: CommandsByProcess;
+  /** Which copies in the cluster's API are updated; absent for `known`. */
+  readonly copies?: CopiesMode;
+  /** `--copy` */
+  readonly namedCopies?: readonly ObjectName[];
+  /** `--restart-workloads` */
+  readonly restartsWorkloads?: true;
+  /** `--restart` */
+  readonly namedWorkloads?: readonly ObjectName[];
 }
 
 export type ValiditySource =
@@ -196,6 +206,10 @@ export type Step =
   | BounceStep
   | ReadyStep
   | ProveLiveStep;
+
+/** Steps of any stage. Those in an API occur only in later stages, so no saved plan has them. */
+export type AnyStep = Step | UpdateObjectStep | RestartWorkloadStep;
+
 export type PhaseId =
   | "snapshot"
   | "back-up"
@@ -216,9 +230,15 @@ export type PhaseId =
  * of etcd's leader comes last, also when the leader has changed by then; a node is finished before the next begins. A phase `workers` is one batch: its
  * nodes are worked on side by side, and what fails on one stops none of the others.
  */
-export interface Phase {
+export interface Phase<S extends AnyStep = Step> {
   readonly id: PhaseId;
-  readonly nodes: readonly { readonly node: NodeName; readonly steps: readonly Step[] }[];
+  readonly nodes: readonly { readonly node: NodeName; readonly steps: readonly S[] }[];
+}
+
+/** The plan of a later stage. It is made when the stage starts, and kept in the journal. */
+export interface StagePlan {
+  readonly survey: Survey;
+  readonly phases: readonly Phase<AnyStep>[];
 }
 
 export interface Plan {
@@ -236,12 +256,16 @@ export interface Plan {
   readonly refusals: readonly Refusal[];
   readonly guards: readonly Guard[];
   readonly phases: readonly Phase[];
+  /** The stages that follow these phases, in order; part of what is approved. */
+  readonly stages?: readonly Stage[];
+  /** What their rules selected when the plan was made; for people, like the decisions. */
+  readonly preview?: readonly Survey[];
   /** Set when the plan is for the nodes of a `cluster.yaml`. */
   readonly nodes?: PlanCluster;
   /** What people do when the run has succeeded, in this order; part of what is approved. Absent when there is nothing of the kind. */
   readonly manual?: readonly ManualStep[];
   /** What becomes of each process, when the node is live; for people, like the decisions. */
   readonly restarts?: readonly RestartDecision[];
-  /** `sha256:` over guards, phases, what is left to people, the profile's id, root; not over clocks, versions, decisions or notices. */
+  /** `sha256:` over guards, phases, stages, what is left to people, the profile's id, root; not over clocks, versions, decisions or notices. */
   readonly digest: string;
 }

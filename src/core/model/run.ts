@@ -3,6 +3,8 @@ import type { StoredRefusal } from "./encode-refusal.ts";
 import type { NodeName } from "./address.ts";
 import type { MinReady, ReadyCount } from "./readiness.ts";
 import type { SlotId } from "./inventory.ts";
+import type { StagePlan } from "./plan.ts";
+import type { Stage } from "./stage.ts";
 import type { KeptRecord } from "./file-record.ts";
 
 /** `20261122T160000Z-3f9a1c`: start in UTC and six random hex digits; sorts by time. */
@@ -85,7 +87,10 @@ export interface ChangeWindow {
   readonly toAt: number;
 }
 
-export type JournalBody =
+/** An entry with `inStage` belongs to the steps of that stage. All others belong to the run and its first stage. */
+export type JournalBody = EntryBody & { readonly inStage?: Stage["id"] };
+
+type EntryBody =
   | {
       readonly type: "run-started";
       readonly run: RunId;
@@ -126,6 +131,10 @@ export type JournalBody =
   | { readonly type: "rollback-started"; readonly actor: Actor; readonly cause: "operator" | "failure" }
   | { readonly type: "undo-intent"; readonly step: string }
   | { readonly type: "undone"; readonly step: string; readonly sha256: string }
+  | { readonly type: "stage-started"; readonly stage: Stage["id"]; readonly plan: StagePlan }
+  | { readonly type: "stage-ended"; readonly stage: Stage["id"] | "nodes" }
+  /** The step could not be done, and the run continues without it. */
+  | { readonly type: "left"; readonly step: string; readonly reason: string }
   | { readonly type: "run-ended"; readonly outcome: RunOutcome };
 
 export type RunOutcome = "succeeded" | "rolled-back" | "abandoned" | "closed";

@@ -1,4 +1,5 @@
 // Who signed what: chains are found by signature, never by name alone (two CAs may share a subject).
+import { sign, verify } from "node:crypto";
 import { findExtension, type Certificate } from "./certificate.ts";
 import { equalBytes } from "./der.ts";
 import { authorityKeyId, basicConstraints, extensionOids, keyUsage, subjectKeyId } from "./extensions.ts";
@@ -139,4 +140,19 @@ function judge(path: readonly Certificate[], { atMs, ignoreTime = false }: Chain
 export function verifyChain(request: ChainRequest): ChainResult {
   const results = findPaths(request).map((path) => judge(path, request));
   return results.find(({ ok }) => ok) ?? results[0] ?? { ok: false, reason: "no-path" };
+}
+
+/**
+ * True if the key can sign for the certificate. `keyMatches` compares only the public half that a key file states, which anyone can copy
+ * from the certificate.
+ */
+export function canSignFor(certificate: Certificate, key: PrivateKey): boolean {
+  const { publicKey, der } = certificate;
+  if (publicKey === undefined || !keyMatches(certificate, key)) return false;
+  const digest = key.spec.kind === "ed25519" ? null : "sha256";
+  try {
+    return verify(digest, der, publicKey, sign(digest, der, key.keyObject));
+  } catch {
+    return false;
+  }
 }

@@ -13,9 +13,9 @@ type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
  * reason. Steps that an earlier tool would misread need another `format`.
  */
 export function digestOfPlan(plan: Omit<Covered, "digest">): string {
-  const { format, root, profile, guards, phases, nodes, manual } = plan;
+  const { format, root, profile, guards, phases, stages, nodes, manual } = plan;
   const { id, definition } = profile;
-  return digestOf({ format, root, profile: { id, definition }, guards, phases, nodes, manual });
+  return digestOf({ format, root, profile: { id, definition }, guards, phases, stages, nodes, manual });
 }
 
 /**
@@ -25,7 +25,7 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
 export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
   const { format, toolVersion, root, profile, guards, phases, nodes, manual } = plan;
-  if (typeof toolVersion !== "string") return false;
+  if (typeof toolVersion !== "string" || plan.stages !== undefined) return false;
   return plan.digest === digestOf({ format, toolVersion, root, profile, guards, phases, nodes, manual });
 }
 

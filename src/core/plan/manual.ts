@@ -1,5 +1,6 @@
 // What a plan leaves to people: copies of the renewed certificates that only the API of a cluster holds.
 import type { ApiCopy, ManualStep, PlatformFacts } from "../model/platform.ts";
+import type { Plan } from "../model/plan.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
@@ -65,4 +66,11 @@ export function platformRefusals(facts: Facts): readonly Refusal[] {
       { code: "platform-too-old", nodes: [node], path: why.path ?? null, version: why.version ?? null },
     ];
   });
+}
+
+/** Returns the manual steps that no stage carries out. */
+export function remainingManualSteps({ manual = [], stages = [] }: Plan): readonly ManualStep[] {
+  const isStaged = ({ store }: ManualStep): boolean =>
+    stages.some(({ id }) => id === (store === "config-map" ? "copies" : "platform-copies"));
+  return manual.filter((step) => !isStaged(step));
 }

@@ -3,7 +3,7 @@ import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
 
 /** True when the operator spoke of this slot, by kubeadm's name or by its id. */
-export function isNamed(slot: CertificateSlot, request: RenewRequest): boolean {
+export function isNamed(slot: CertificateSlot, request: Pick<RenewRequest, "names">): boolean {
   return request.names.includes(slot.name) || request.names.includes(slot.id);
 }
 

@@ -12,6 +12,7 @@ import type {
   RenewedAuthority,
   TakeStep,
 } from "../model/making-step.ts";
+import type { Stage } from "../model/stage.ts";
 import { halfOf, slotsOfContent } from "../codec/content.ts";
 
 /** Steps that renew an authority itself. */
@@ -28,7 +29,7 @@ export function allSteps(plan: Plan): readonly Step[] {
 
 /** True when the plan would change something. */
 export function hasChanges(plan: Plan): boolean {
-  return allSteps(plan).length > 0;
+  return allSteps(plan).length > 0 || plan.stages !== undefined;
 }
 
 /** Steps that look at or change what runs, not only files. */
@@ -84,6 +85,16 @@ export function nodesOfSteps({ phases }: Pick<Plan, "phases">): ReadonlyMap<stri
       nodes.flatMap(({ node, steps }) => steps.map(({ id }): [string, NodeName] => [id, node])),
     ),
   );
+}
+
+/** Returns the nodes whose files a later stage reads, or that keep its backups. */
+export function nodesOfStage({ node, place, rule }: Stage): readonly NodeName[] {
+  const files = [
+    ...rule.authorities.map(({ certificate }) => certificate),
+    ...rule.leaves.flatMap(({ template }) => objectsOfTemplate(template)),
+  ];
+  const servers = place.id === "cluster" ? place.servers : [];
+  return [node, ...servers.map((server) => server.node), ...files.map((file) => parseAddress(file).node)];
 }
 
 /** The part of a plan that concerns one node: what can be verified while the others are not done. */

@@ -1,5 +1,6 @@
 // cluster.yaml -> Cluster: which nodes there are and the way to each. Checked by hand: the schema library costs more than the reading.
 import { isProfilePath } from "./is-profile-path.ts";
+import { objectExample, tryParseObjectName } from "../model/api-object.ts";
 import type { ApiReach, Cluster, ClusterFault, ClusterNode, NodeRole } from "../model/cluster.ts";
 import { tryParseDuration } from "../model/duration.ts";
 import { AppError, attempt, isAppError } from "../model/errors.ts";
@@ -15,7 +16,10 @@ const clusterApiVersion = "perennial/v1";
 
 const commonKeys = ["apiVersion", "kind", "name", "profile", "set", "validity", "upkeep"];
 /** Of a control plane on nodes, and of one that a cluster runs in pods. */
-const topKeys = { nodes: [...commonKeys, "ssh", "nodes"], api: [...commonKeys, "kubeconfig", "context"] };
+const topKeys = {
+  nodes: [...commonKeys, "ssh", "nodes", "copies", "globalCluster"],
+  api: [...commonKeys, "kubeconfig", "context"],
+};
 const nodeKeys = ["name", "address", "roles", "local", "root", "ssh"];
 const allRoles: readonly NodeRole[] = ["control-plane", "etcd", "worker"];
 const defaultRoles: readonly NodeRole[] = ["control-plane", "etcd"];
@@ -77,7 +81,11 @@ function readCluster(root: YamlMap, reader: ClusterReader, profiles: KnownProfil
     params: readParams(root, reader),
     ...(isInApi
       ? { nodes: [], api: readApi(root, reader) }
-      : { nodes: readNodes(root, sshDefaults(root, reader), reader) }),
+      : {
+          nodes: readNodes(root, sshDefaults(root, reader), reader),
+          ...readCopies(root, reader),
+          ...readGlobalCluster(root, reader),
+        }),
     ...readValidity(root, reader),
     upkeep: readUpkeep(root, reader),
   };
@@ -102,6 +110,32 @@ function readValidity(root: YamlMap, reader: ClusterReader): Pick<Cluster, "vali
 
 function readApi(root: YamlMap, reader: ClusterReader): ApiReach {
   return { kubeconfig: reader.path(root, "kubeconfig", ""), context: reader.text(root, "context", "") };
+}
+
+function readCopies(root: YamlMap, reader: ClusterReader): Pick<Cluster, "copies"> {
+  const copies = reader.list(root, "copies", "").flatMap((item, index) => {
+    const at = `copies[${index}]`;
+    const value = reader.scalar(item, at);
+    const object = value === null ? null : tryParseObjectName(value);
+    if (value !== null && object === null)
+      reader.fault(item, at, "not-of-form", { value, detail: objectExample });
+    return object ?? [];
+  });
+  return copies.length === 0 ? {} : { copies };
+}
+
+function readGlobalCluster(root: YamlMap, reader: ClusterReader): Pick<Cluster, "globalCluster"> {
+  const at = "globalCluster";
+  const map = reader.mapAt(root, at, "");
+  if (map === null) return {};
+  reader.known(map, at, ["kubeconfig", "context"]);
+  if (reader.text(map, "kubeconfig", at, { required: true }) === null) return {};
+  return {
+    globalCluster: {
+      kubeconfig: reader.path(map, "kubeconfig", at),
+      context: reader.text(map, "context", at),
+    },
+  };
 }
 
 function readParams(root: YamlMap, reader: ClusterReader): Readonly<Record<string, string>> {

@@ -5,7 +5,8 @@ import type { Looked, Sweep, SweptContainer, SweptLog, SweptNode } from "../../c
 import type { WriteProof } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { backendsOf } from "./api-backends.ts";
-import { metadataOnly, readCaCopies } from "./api-ca-copies.ts";
+import { metadataOnly } from "../shared/kubernetes/pod-inputs.ts";
+import { readCaCopies } from "./api-ca-copies.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";

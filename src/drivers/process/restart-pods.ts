@@ -1,7 +1,15 @@
 // Restarts the pods of a workload one at a time, either by deleting them or by restarting their containers in place.
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { containersOf, isActive, isReady, podName, podPath, podsOf } from "../shared/kubernetes/pods.ts";
+import {
+  containersOf,
+  isActive,
+  isReady,
+  podName,
+  podPath,
+  podsOf,
+  podUid,
+} from "../shared/kubernetes/pods.ts";
 import { findUnrestartable } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 
@@ -14,7 +22,7 @@ export async function deletePods(restart: WorkloadRestart): Promise<void> {
     await client.remove(podPath(state.path, pod));
     const isGone = await waitUntil(restart, async () => {
       const current = await client.get(podPath(state.path, pod));
-      return current === null || readUid(current) !== readUid(pod);
+      return current === null || podUid(current) !== podUid(pod);
     });
     if (!isGone) throw restart.failure(makeReason("pod {} did not terminate", podName(pod)));
   });
@@ -29,6 +37,12 @@ export async function restartContainers(restart: WorkloadRestart): Promise<void>
   await restartInTurn(restart, (pod) => restartContainersOfPod(restart, pod));
 }
 
+/** Like {@link restartContainers}, for a pod that no controller would recreate. */
+export async function restartLonePod(restart: WorkloadRestart, pod: Json): Promise<void> {
+  await refreshVolumes(restart);
+  await restartContainersOfPod(restart, pod);
+}
+
 /** Makes the kubelet copy changed Secrets into the pods now. Its periodic sync can take a minute and a half. */
 async function refreshVolumes({ client, timer, state, annotations, signal }: WorkloadRestart): Promise<void> {
   for (const pod of state.pods.filter(isActive))
@@ -38,7 +52,7 @@ async function refreshVolumes({ client, timer, state, annotations, signal }: Wor
 }
 
 /** Pods that are not Ready serve nothing and go first, together. A Ready pod is restarted only while all the others are Ready. */
-async function restartInTurn(
+export async function restartInTurn(
   restart: WorkloadRestart,
   restartPod: (pod: Json) => Promise<void>,
 ): Promise<void> {
@@ -133,8 +147,4 @@ function planImageChanges({ state }: WorkloadRestart, pod: Json): readonly Image
 function chooseOtherName(current: string, imageId: string): string {
   if (current !== imageId) return imageId;
   return imageId.includes("@") ? imageId.replace("@", ":restarted@") : imageId.slice(0, -1);
-}
-
-function readUid({ metadata }: Json): string {
-  return textOf(objectOf(metadata)["uid"]);
 }

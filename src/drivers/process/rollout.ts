@@ -32,6 +32,18 @@ export async function rollOut(restart: WorkloadRestart): Promise<void> {
   await shortenTermination(restart);
 }
 
+/** True if a rollout removes an old pod only after its replacement is Ready. */
+export function keepsAllAvailable(deployment: Json): boolean {
+  const { replicas = 1, strategy } = objectOf(deployment["spec"]);
+  const { type, rollingUpdate } = objectOf(strategy);
+  const { maxUnavailable = "25%" } = objectOf(rollingUpdate);
+  return (
+    type !== "Recreate" &&
+    countUnavailable(maxUnavailable, Number(replicas)) === 0 &&
+    !canBlockOwnPods(deployment)
+  );
+}
+
 /** Whether an old pod can keep its replacement from being scheduled. */
 function canBlockOwnPods(deployment: Json): boolean {
   if (objectOf(objectOf(deployment["spec"])["strategy"])["type"] === "Recreate") return false;

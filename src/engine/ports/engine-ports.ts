@@ -2,6 +2,7 @@
 import type { Profile } from "../../core/profile/profile.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Archives } from "./archives.ts";
+import type { ClusterApis } from "./cluster-api.ts";
 import type { LiveNodes } from "./live.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Actor, RunId } from "../../core/model/run.ts";
@@ -28,6 +29,8 @@ export interface EnginePorts {
   readonly audience: Audience;
   /** The running nodes; absent when only files are worked on. */
   readonly live?: LiveNodes;
+  /** The APIs of later stages; absent when only files are worked on. */
+  readonly apis?: ClusterApis;
   /** Writes encrypted archives; absent when the plan has none. */
   readonly archives?: Archives;
   /** Returns the profile that a plan was made with; null if this version does not have it. */

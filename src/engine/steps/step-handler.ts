@@ -1,5 +1,5 @@
 // What the engine asks of a step kind.
-import type { Step } from "../../core/model/plan.ts";
+import type { AnyStep } from "../../core/model/plan.ts";
 import type { RunContext } from "../run-context.ts";
 
 /** Who wants the rollback: a person, or the run itself because it failed. */
@@ -8,7 +8,7 @@ export type UndoCause = "operator" | "failure";
 /** `apply` does the plan from its first step; `recover` goes on behind `all-staged`, after a crash. */
 export type DriveMode = "apply" | "recover";
 
-export interface StepHandler<S extends Step = Step> {
+export interface StepHandler<S extends AnyStep = AnyStep> {
   /** True when it changes what programs see: the set is verified and `all-staged` journalled before the first such kind. */
   readonly changesLive: boolean;
   /** Does the steps of one phase, nodes and steps in the order of the plan. */

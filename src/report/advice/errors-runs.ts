@@ -118,6 +118,10 @@ export const runAdvisers = {
       : [run("restore-written-content", tool(`runs show ${id}`))]),
     ...when(isOpen, run("close-run", tool(`runs close ${id}`))),
   ],
+  "stage-api-lost": ({ run: id }, tool) => [
+    run("close-without-api", tool(`runs close ${id}`)),
+    run("resume-with-api", tool("resume")),
+  ],
   "rollback-expired": () => [nothingChanged()],
   "proof-failed": (_, tool) => resumeOrRollBack(tool),
   "probe-needed": ({ run: id }, tool) => [

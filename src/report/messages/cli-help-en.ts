@@ -112,6 +112,12 @@ export const cliHelpEn = {
     runJob: "apply it to the cluster: the renewal begins at once",
     waitJob: "with --run: show the Job's log to its end, and exit as it does",
     dryRun: "change nothing: say what would happen, and whether it could",
+    copies:
+      "which copies in the cluster's API to update: known (the default: named by Kubernetes, the profile or you), all (lists them and asks) or none",
+    copy: "also update the copies in this object, such as secret/monitoring/etcd-client; can be repeated",
+    restartWorkloads: "restart workloads outside kube-system too if they hold the old CA certificate",
+    restart:
+      "restart this workload or pod even if it has an emptyDir, such as deployment/shop/web; can be repeated",
     acceptOutage: "proceed even if etcd loses or lacks its quorum",
     skipUnreachable: "do without nodes that cannot be reached (with -f)",
     minReady:

@@ -104,6 +104,11 @@ export const cliHelpZh: typeof cliHelpEn = {
     signed: "安装 DIR 中由外部 CA 为这些请求签发的证书",
     script: "以 POSIX sh 脚本的形式输出计划，供没有 Node 的主机使用；--out FILE 写入文件",
     detailedExitcode: "计划有改动时退出码为 3",
+    copies:
+      "更新集群 API 中的哪些副本：known（默认，由 Kubernetes、发行版配置或你指定的对象）、all（先列出并确认）或 none",
+    copy: "同时更新该对象中的副本，如 secret/monitoring/etcd-client；可重复",
+    restartWorkloads: "同时重启 kube-system 之外持有旧 CA 证书的工作负载",
+    restart: "重启该工作负载或 Pod，即使它使用 emptyDir，如 deployment/shop/web；可重复",
     acceptOutage: "即使 etcd 会失去或没有法定人数也继续",
     skipUnreachable: "暂不处理无法连接的节点（配合 -f）",
     minReady: "启动 controller-manager 之前须有这么多节点上报，0 为不等待（配合 -f；默认 75%）",

@@ -11,6 +11,7 @@ import { plan } from "./en/plan.ts";
 import { refusals } from "./en/refusals.ts";
 import { runbook } from "./en/runbook.ts";
 import { runs } from "./en/runs.ts";
+import { stages } from "./en/stages.ts";
 import { phases, steps } from "./en/steps.ts";
 import { reasonWords } from "./en/details.ts";
 
@@ -44,6 +45,9 @@ export const en = {
   },
   get runs() {
     return runs;
+  },
+  get stages() {
+    return stages;
   },
   get phases() {
     return phases;

@@ -12,6 +12,7 @@ import { plan } from "./zh/plan.ts";
 import { refusals } from "./zh/refusals.ts";
 import { runbook } from "./zh/runbook.ts";
 import { runs } from "./zh/runs.ts";
+import { stages } from "./zh/stages.ts";
 import { phases, steps } from "./zh/steps.ts";
 import { reasonWords } from "./zh/details.ts";
 

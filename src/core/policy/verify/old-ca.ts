@@ -66,7 +66,7 @@ function oldExpiry(pem: string, current: Certificate): number | null {
  * publishes the certificate only after its own restart, so the last write of the ConfigMap is more exact. An upgrade to 1.22 also rewrites
  * the ConfigMap, to add an annotation. So the write counts only if the certificate is newer than the ConfigMap or was issued just before.
  */
-function availableSince({ notBefore }: Certificate, published: PublishedCa | undefined): number {
+export function availableSince({ notBefore }: Certificate, published: PublishedCa | undefined): number {
   if (published?.writtenAt == null || published.writtenAt <= published.createdAt) return notBefore;
   const isRenewal = notBefore > published.createdAt || published.writtenAt - notBefore < dayMs;
   return isRenewal ? Math.max(notBefore, published.writtenAt) : notBefore;

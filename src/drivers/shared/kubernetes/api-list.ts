@@ -26,6 +26,45 @@ export async function listObjects(ask: AskJson, path: string, options: Listing):
   }
 }
 
+/** Like {@link listObjects}, one page at a time. The next page is requested while the caller works on the current one. */
+export async function* listPages(
+  ask: AskJson,
+  path: string,
+  options: Listing,
+): AsyncIterable<readonly Json[]> {
+  let pageSize = options.pageSize ?? usualPageSize;
+  let restarts = 0;
+  const request = async (next: string): Promise<Json> => {
+    try {
+      return await askPage({ ask, path, options }, pageSize, next);
+    } catch (error) {
+      if (isAppError(error, "api-refused") && error.params.status === 410 && restarts++ < 2)
+        return request("");
+      if (!isAppError(error, "api-answer-too-large") || pageSize <= 1) throw error;
+      pageSize = Math.ceil(pageSize / 8);
+      return request(next);
+    }
+  };
+  for (let pending: Promise<Json> | null = request(""); pending !== null;) {
+    const page: Json = await pending;
+    const next = textOf(objectOf(page["metadata"])["continue"]);
+    pending = next === "" ? null : request(next);
+    // The caller may stop before it has awaited the next page.
+    pending?.catch(() => {});
+    yield arrayOf(page["items"]).map(objectOf);
+  }
+}
+
+function askPage({ ask, path, options }: Collection, pageSize: number, next: string): Promise<Json> {
+  const query = {
+    ...selectorsOf(options),
+    ...(pageSize > 0 && { limit: String(pageSize) }),
+    ...(next !== "" && { continue: next }),
+  };
+  const { accept } = options;
+  return ask({ verb: "list", path, query, ...(accept !== undefined && { headers: { accept } }) }, options);
+}
+
 interface Collection {
   readonly ask: AskJson;
   readonly path: string;
@@ -33,13 +72,11 @@ interface Collection {
 }
 
 /** `pageSize`: 0 for all at once. */
-async function pages({ ask, path, options }: Collection, pageSize: number): Promise<ObjectList> {
+async function pages(collection: Collection, pageSize: number): Promise<ObjectList> {
   const items: Json[] = [];
-  const limit: Readonly<Record<string, string>> = pageSize === 0 ? {} : { limit: String(pageSize) };
   let next = "";
   for (;;) {
-    const query = { ...selectorsOf(options), ...limit, ...(next === "" ? {} : { continue: next }) };
-    const page = await ask({ verb: "list", path, query }, options);
+    const page = await askPage(collection, pageSize, next);
     const metadata = objectOf(page["metadata"]);
     items.push(...itemsOf(page));
     next = textOf(metadata["continue"]);

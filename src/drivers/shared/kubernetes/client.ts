@@ -13,6 +13,8 @@ export interface Listing extends Asking {
   readonly fieldSelector?: string;
   /** Objects of one page; default 250. */
   readonly pageSize?: number;
+  /** The Accept header; default JSON. */
+  readonly accept?: string;
 }
 
 export interface Writing extends Asking {
@@ -61,6 +63,8 @@ export interface KubeClient {
   text(path: string, options?: Asking & { readonly limitBytes?: number }): Promise<string>;
   /** Every page; what changes meanwhile is listed anew. Each object has its `apiVersion` and `kind`. */
   list(path: string, options?: Listing): Promise<ObjectList>;
+  /** One page at a time, so that memory does not grow with the collection. If the list has to start again, objects come twice. */
+  pages(path: string, options?: Listing): AsyncIterable<readonly Json[]>;
   /** `path` is the collection. */
   create(path: string, object: Json, options?: Writing): Promise<Json>;
   replace(path: string, object: Json, options?: Writing): Promise<Json>;

@@ -3,8 +3,8 @@ import type { Duplex } from "node:stream";
 import { type Json, jsonIn, isObject, objectOf } from "../../../core/model/foreign-json.ts";
 import type { Dial } from "../network/dial.ts";
 import { type ApiAnswer, type ApiConnection, connectApi } from "./api-connection.ts";
-import { listObjects } from "./api-list.ts";
-import { anything, type ApiRequest, openWay } from "./api-way.ts";
+import { listObjects, listPages } from "./api-list.ts";
+import { anything, type ApiRequest, openWay, type WaySettings } from "./api-way.ts";
 import type { Access, Asking, KubeClient, Listing, ObjectList, Writing } from "./client.ts";
 import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
 
@@ -23,9 +23,14 @@ export async function openKubeClient(options: KubeClientOptions): Promise<KubeCl
     ...(kubeconfig === null ? [] : ["--kubeconfig", kubeconfig]),
     ...(context === null ? [] : ["--context", context]),
   ];
+  return connectKubeClient({ access, environment, dial }, kubectl);
+}
+
+/** Dials nothing. `kubectl` has the options with which advised kubectl commands reach the same API. */
+export function connectKubeClient(settings: WaySettings, kubectl: readonly string[]): KubeClient {
+  const { access } = settings;
   const credentials = access.context === null ? null : access.user.place.path;
-  const way = openWay({ access, environment, dial });
-  return clientOver(connectApi(way, { kubectl, credentials }), access);
+  return clientOver(connectApi(openWay(settings), { kubectl, credentials }), access);
 }
 
 type Named = Pick<KubeClient, "context" | "namespace">;
@@ -38,6 +43,7 @@ function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClie
     context,
     namespace,
     list,
+    pages: (path, options = {}) => listPages((asked, asking) => json(api, asked, asking), path, options),
     get: (path, options) => orMissing(api, { verb: "get", path }, options),
     text: async (path, options) => {
       const asked = { verb: "get", path, headers: anything };

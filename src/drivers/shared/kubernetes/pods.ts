@@ -22,7 +22,7 @@ function createdAt({ metadata }: Json): number {
 }
 
 /** In the words of a query (apimachinery pkg/labels/selector.go). */
-function selectorOf({ matchLabels, matchExpressions }: Json): string {
+export function selectorOf({ matchLabels, matchExpressions }: Json): string {
   return [
     ...Object.entries(objectOf(matchLabels)).map(([name, value]) => `${name}=${textOf(value)}`),
     ...arrayOf(matchExpressions)
@@ -68,6 +68,10 @@ export function isReady(pod: Json): boolean {
 export function findCondition({ status }: Json, wanted: string): Json {
   const conditions = arrayOf(objectOf(status)["conditions"]).map(objectOf);
   return conditions.find(({ type }) => type === wanted) ?? {};
+}
+
+export function podUid({ metadata }: Json): string {
+  return textOf(objectOf(metadata)["uid"]);
 }
 
 export function podName({ metadata }: Json): string {

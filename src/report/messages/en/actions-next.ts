@@ -3,6 +3,11 @@ import type { Texts } from "../types.ts";
 
 export const nextActions = {
   next: "",
+  "restart-named-pods": "to restart them (a pod that is replaced loses its emptyDir)",
+  "describe-workload": "find out why",
+  "restart-workloads-again": "to restart them again once the cause is fixed",
+  "close-without-api": "if the API cannot be brought back, end the run and leave its objects as they are",
+  "resume-with-api": "when the API answers again",
   "request-signing": (p: { readonly authorities: readonly string[] }) =>
     `the key of CA ${p.authorities.join(", ")} is on no node that was read, so write certificate signing requests`,
   "restore-lost-files": (p: { readonly files: readonly string[] }) =>

@@ -67,6 +67,10 @@ export const errorsRuns = {
   "journal-damaged": (p) => `the journal ${p.path} is damaged at line ${p.line}: ${p.reason}`,
   "rollback-refused": (p) =>
     `run ${p.run} was not undone: changed ${p.later ? "by later runs" : "by others"} since: ${p.changed.join(", ")}`,
+  "stage-api-lost": (p) =>
+    p.isRollback
+      ? `run ${p.run} is rolled back on the nodes, but its objects in the API could not be restored: ${p.reason}`
+      : `the nodes are done, but run ${p.run} cannot finish its stage ${p.stage}, because the API does not answer: ${p.reason}`,
   "rollback-expired": (p) =>
     `undoing run ${p.run} would bring back expired certificates: ${p.names.join(", ")}`,
   "proof-failed": (p) => `${p.slot} is not what was planned: ${p.reason}`,

@@ -3,6 +3,11 @@ import type { nextActions as english } from "../en/actions-next.ts";
 
 export const nextActions: typeof english = {
   next: "",
+  "restart-named-pods": "如需重启（被替换的 Pod 会丢失 emptyDir 中的数据）",
+  "describe-workload": "查看原因",
+  "restart-workloads-again": "排除原因后再次重启",
+  "close-without-api": "如果 API 无法恢复，结束该运行并保持对象现状",
+  "resume-with-api": "API 恢复后",
   "request-signing": (p) => `已读取的节点上都没有 CA ${p.authorities.join("、")} 的私钥，请生成证书签名请求`,
   "restore-lost-files": (p) =>
     `已读取的节点上都没有可用的 ${p.files.join("、")}，且无法重新生成：请从其他控制平面节点或备份恢复`,

@@ -74,6 +74,10 @@ export const errorsRuns = {
   "journal-damaged": (p) => `日志 ${p.path} 在第 ${p.line} 行损坏：${p.reason}`,
   "rollback-refused": (p) =>
     `运行 ${p.run} 未回滚：以下内容之后被${p.later ? "后来的运行" : "他人"}改动：${p.changed.join("、")}`,
+  "stage-api-lost": (p) =>
+    p.isRollback
+      ? `运行 ${p.run} 已在节点上回滚，但无法恢复 API 中的对象：${p.reason}`
+      : `节点已处理完毕，但 API 无响应，运行 ${p.run} 无法完成 ${p.stage} 阶段：${p.reason}`,
   "rollback-expired": (p) => `回滚运行 ${p.run} 会换回过期的旧证书：${p.names.join("、")}`,
   "proof-failed": (p) => `${p.slot} 与计划不符：${p.reason}`,
   "probe-needed": (p) => `运行 ${p.run} 要重启进程并验证其提供的证书，而本次只处理文件；本次没有做任何事`,

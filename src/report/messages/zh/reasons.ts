@@ -440,6 +440,21 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "{} of {} pods are Ready": "{} 个 Pod 已就绪，共需 {} 个",
   "{} old pods are still running": "仍有 {} 个旧 Pod 在运行",
   "an old pod is still terminating": "旧 Pod 仍在终止中",
+  "a disruption budget forbids evicting pod {}": "干扰预算不允许驱逐 Pod {}",
+  "another writer changed it during the run": "运行期间该对象被其他写入方修改",
+  "it has no pods": "它没有 Pod",
+  "it does not exist": "它不存在",
+  "its credentials are not embedded": "其凭据未内嵌",
+  "--copies all, --copy, --restart and --restart-workloads need a running control-plane node with admin.conf":
+    "--copies all、--copy、--restart 和 --restart-workloads 需要正在运行且有 admin.conf 的控制平面节点",
+  "secret/NAMESPACE/NAME, apiservice/NAME, RESOURCE.GROUP/[NAMESPACE/]NAME":
+    "secret/NAMESPACE/NAME, apiservice/NAME, RESOURCE.GROUP/[NAMESPACE/]NAME",
+  "deployment/NAMESPACE/NAME, daemonset/NAMESPACE/NAME, statefulset/NAMESPACE/NAME, pod/NAMESPACE/NAME":
+    "deployment/NAMESPACE/NAME, daemonset/NAMESPACE/NAME, statefulset/NAMESPACE/NAME, pod/NAMESPACE/NAME",
+  "--copies": "--copies",
+  "--copy": "--copy",
+  "--restart": "--restart",
+  "known, all or none": "known、all 或 none",
   "pod {} did not terminate": "Pod {} 未能终止",
   "pod {} was left running because another pod is not Ready": "另有 Pod 未就绪，因此未重启 Pod {}",
   "the containers of pod {} did not restart": "Pod {} 的容器未重启",

@@ -1,0 +1,93 @@
+// Connects the later stages of a run to the cluster's own API, through its nodes, and to the API of a cluster that manages it.
+import { type ClusterAccess, readClusterAccess, unusable } from "../../core/kubeconfig/cluster-access.ts";
+import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
+import { parseAddress } from "../../core/model/address.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { urlOf } from "../../core/model/live.ts";
+import type { ApiAccess } from "../../core/model/live-step.ts";
+import type { ApiPlace } from "../../core/model/stage.ts";
+import { replacePods } from "../../drivers/process/replace-pods.ts";
+import type { Asking, KubeClient } from "../../drivers/shared/kubernetes/client.ts";
+import { readLoopbacks } from "../../drivers/shared/kubernetes/loopback.ts";
+import { openObjects } from "../../drivers/shared/kubernetes/objects.ts";
+import { connectKubeClient, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
+import { listPodInputs } from "../../drivers/shared/kubernetes/pod-inputs.ts";
+import type { ClusterApi, ClusterApis } from "../../engine/ports/cluster-api.ts";
+import type { Store } from "../../engine/ports/store.ts";
+import { systemTimer } from "./live.ts";
+import { placeOfNode, type Session } from "./session.ts";
+
+type Reader = Pick<Store, "read">;
+
+const gateDeadlineMs = 3000;
+
+export function openClusterApis(session: Session, store: Reader): ClusterApis {
+  const candidates = (place: ApiPlace): readonly (() => Promise<KubeClient>)[] =>
+    place.id === "global"
+      ? [() => openKubeClient({ ...place, environment: session.environment })]
+      : place.servers.map((server) => () => openThroughNode(session, store, server));
+  return {
+    timer: systemTimer,
+    async connect(place, path, signal) {
+      const asking = signal === undefined ? {} : { signal };
+      let failure: unknown = new TypeError("a place without a server");
+      for (const open of candidates(place)) {
+        try {
+          return toClusterApi(await whenServed(await open(), path, asking), asking);
+        } catch (error) {
+          if (!isAppError(error)) throw error;
+          failure = error;
+        }
+      }
+      throw failure;
+    },
+  };
+}
+
+/** A server that forbids the path or does not know it is up, and later requests show what it allows. */
+async function whenServed(client: KubeClient, path: string, asking: Asking): Promise<KubeClient> {
+  try {
+    await client.text(path, { ...asking, deadlineMs: gateDeadlineMs });
+  } catch (error) {
+    if (isAppError(error, "api-refused") && [403, 404].includes(error.params.status)) return client;
+    client.close();
+    throw error;
+  }
+  return client;
+}
+
+/** Uses only embedded credentials: a path or a credential plugin in that kubeconfig means the node, and not this machine. */
+async function openThroughNode(
+  session: Session,
+  store: Reader,
+  { node, kubeconfig, user: name, endpoint }: ApiAccess,
+): Promise<KubeClient> {
+  const address = parseAddress(kubeconfig);
+  const observation = await store.read(address);
+  if (observation.state === "absent") throw new AppError("kubeconfig-missing", { tried: [address.path] });
+  const context = parseKubeconfig(observation.bytes).contexts.find((one) => one.user === name)?.name ?? null;
+  const { cluster, user } = readClusterAccess([{ path: address.path, bytes: observation.bytes }], context);
+  const { authority } = cluster;
+  const { certificate, key, place } = user;
+  if ([authority, certificate, key].some((source) => source?.form !== "embedded"))
+    throw unusable(place, "malformed", "its credentials are not embedded");
+  const access: ClusterAccess = {
+    context,
+    namespace: "default",
+    // The loopback address need not be among the names of the serving certificate.
+    cluster: { place: cluster.place, server: urlOf(endpoint), authority, serverName: "kubernetes" },
+    user: { place, certificate, key },
+  };
+  const { dial } = placeOfNode(session, node);
+  return connectKubeClient({ access, environment: {}, dial }, ["--kubeconfig", address.path]);
+}
+
+export function toClusterApi(client: KubeClient, asking: Asking): ClusterApi {
+  return {
+    ...openObjects(client, asking),
+    listPods: () => listPodInputs(client, asking),
+    readLoopbacks: (namespace) => readLoopbacks(client, namespace, asking),
+    restart: (request) => replacePods({ client, timer: systemTimer, signal: asking.signal }, request),
+    close: () => client.close(),
+  };
+}

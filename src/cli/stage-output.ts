@@ -1,0 +1,55 @@
+// What the command line asks during the later stages of a run, and what it prints about them at the end.
+import type { StageOutcome, StaleCopy } from "../core/model/stage.ts";
+import { wordActions } from "../report/action-text.ts";
+import { adviseStages, isIncomplete } from "../report/advice/stages.ts";
+import { messagesFor } from "../report/messages.ts";
+import { approvalLines, remainingLines, remainingNextLines, stageDoneLines } from "../report/stage-text.ts";
+import { toolCommand } from "../report/tool-command.ts";
+import { exitCodes } from "./exit-codes.ts";
+import type { Io } from "./io.ts";
+import { type NodeOptions, nodeArguments } from "./options.ts";
+
+/** Without `--yes` and without a terminal the answer is no. The run then lists the objects. */
+export async function approveCopies(
+  copies: readonly StaleCopy[],
+  { yes, output }: { readonly yes?: boolean; readonly output: string },
+  io: Io,
+): Promise<boolean> {
+  const lines = approvalLines(copies, { lang: io.lang, at: io.now() });
+  if (yes === true) {
+    if (output !== "json") io.out(`${lines.join("\n")}\n`);
+    return true;
+  }
+  if (!io.isInteractive) return false;
+  const answer = await io.ask([...lines, messagesFor(io.lang).stages.question].join("\n"));
+  return answer.trim() === "yes";
+}
+
+interface Told {
+  readonly options: NodeOptions & { readonly output: string };
+  readonly io: Io;
+  /** True if the plan above has listed what remains. */
+  readonly isListed?: boolean;
+}
+
+/** Returns the exit code of a run that succeeded, or that had nothing to do. */
+export function reportStages(
+  outcomes: readonly StageOutcome[],
+  { options, io, isListed = false }: Told,
+): number {
+  const how = { lang: io.lang, at: io.now(), again: nodeArguments(options) };
+  const remaining = remainingLines(outcomes, how);
+  if (options.output === "json") {
+    const actions = wordActions(adviseStages(outcomes, toolCommand(how.again)), "en");
+    if (remaining.length > 0 || stageDoneLines(outcomes, "en").length > 0)
+      io.out(`${JSON.stringify({ type: "stages", stages: outcomes, actions })}\n`);
+  } else {
+    const lines = [
+      ...stageDoneLines(outcomes, io.lang),
+      ...(isListed ? [] : remaining),
+      ...remainingNextLines(outcomes, how),
+    ];
+    io.out(lines.map((line) => `${line}\n`).join(""));
+  }
+  return outcomes.some(isIncomplete) ? exitCodes.attention : exitCodes.ok;
+}

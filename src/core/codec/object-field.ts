@@ -1,0 +1,53 @@
+// Reads and replaces the PEM blocks in a field of an API object, including those that a kubeconfig in it embeds as base64.
+import type { Field } from "../model/api-object.ts";
+import { sha256Hex } from "../pki/fingerprints.ts";
+import { type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
+
+/** The beginning of a PEM block, in plain text and as base64. */
+export const pemMarks = ["-----BEGIN ", "LS0tLS1CRUdJTi"] as const;
+
+const embeddedPem = /(?<![A-Za-z\d+/])LS0tLS1CRUdJTi[A-Za-z\d+/]+={0,2}/g;
+
+export function decodeField({ encoding, value }: Field): Buffer {
+  return Buffer.from(value, encoding === "base64" ? "base64" : "utf8");
+}
+
+export function blocksInField(field: Field): readonly PemBlock[] {
+  const bytes = decodeField(field);
+  const embedded = bytes.includes(pemMarks[1]) ? (bytes.toString("latin1").match(embeddedPem) ?? []) : [];
+  return [bytes, ...embedded.map((text) => Buffer.from(text, "base64"))].flatMap(
+    (pem) => parsePem(pem).blocks,
+  );
+}
+
+/** Returns the new PEM of a block, or null to keep it. */
+export type BlockChange = (block: PemBlock) => Uint8Array | null;
+
+/** Returns the field's new value. Everything but the changed blocks stays byte for byte. */
+export function changeField(field: Field, change: BlockChange): string {
+  const text = changeBlocks(decodeField(field), change)
+    .toString("latin1")
+    .replace(embeddedPem, (encoded) => {
+      const pem = Buffer.from(encoded, "base64");
+      const changed = changeBlocks(pem, change);
+      return changed.equals(pem) ? encoded : changed.toString("base64");
+    });
+  return Buffer.from(text, "latin1").toString(field.encoding === "base64" ? "base64" : "utf8");
+}
+
+function changeBlocks(pem: Buffer, change: BlockChange): Buffer {
+  const changes = parsePem(pem).blocks.flatMap((block) => {
+    const replacement = change(block);
+    return replacement === null ? [] : [[block, replacement] as const];
+  });
+  return Buffer.from(replacePemBlocks(pem, new Map(changes)));
+}
+
+/** Returns the hash that stands for the values of some fields in a journal. A field that is absent has no value. */
+export function hashFields(
+  pointers: readonly { readonly pointer: string }[],
+  fields: readonly Field[],
+): string {
+  const values = pointers.map(({ pointer }) => fields.find((one) => one.pointer === pointer)?.value ?? null);
+  return sha256Hex(Buffer.from(JSON.stringify(values)));
+}

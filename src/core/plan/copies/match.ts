@@ -1,0 +1,190 @@
+// Finds the outdated certificates in an API object, and the certificates on the nodes that replace them.
+import { blocksInField, changeField } from "../../codec/object-field.ts";
+import type { ApiObject, Field } from "../../model/api-object.ts";
+import { attempt, isAppError } from "../../model/errors.ts";
+import type { Replaced } from "../../model/stage.ts";
+import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
+import { sha256Hex } from "../../pki/fingerprints.ts";
+import {
+  encodePrivateKey,
+  formatFor,
+  type KeyFormat,
+  type PrivateKey,
+  readPrivateKey,
+} from "../../pki/keys.ts";
+import { commonName, organizations, parseName } from "../../pki/names.ts";
+import { encodePem, type PemBlock } from "../../pki/pem.ts";
+import { isSamePublicKey } from "../../pki/public-keys.ts";
+import { canSignFor, isSignedBy } from "../../pki/verify.ts";
+
+/** A certificate on the nodes. */
+export interface Source {
+  /** The slot of a leaf certificate, or the name of a CA. */
+  readonly id: string;
+  readonly name: string;
+  readonly certificate: Certificate;
+  /** While a plan is made, this is still `certificate`. */
+  readonly replaces: Replaced | undefined;
+}
+
+export interface Sources {
+  /** The CAs whose copies are selected. */
+  readonly authorities: readonly Source[];
+  /** The latest expiry date comes first. */
+  readonly leaves: readonly (Source & { readonly issuer: Certificate })[];
+}
+
+export interface Match {
+  /** The JSON pointer of the field with the outdated certificate. */
+  readonly pointer: string;
+  readonly old: Certificate;
+  readonly source: Source;
+  /** `kept`: the source has the same key. `absent`: the object does not hold the old certificate's key. */
+  readonly key: HeldKey | "kept" | "absent";
+}
+
+interface HeldKey {
+  /** The fields that hold it, each with the block's content. */
+  readonly blocks: readonly {
+    readonly pointer: string;
+    readonly der: Uint8Array;
+    readonly format: KeyFormat;
+  }[];
+}
+
+interface Held {
+  readonly pointer: string;
+  readonly block: PemBlock;
+}
+
+export function matchObject({ fields }: ApiObject, sources: Sources): readonly Match[] {
+  const held = fields.flatMap((field) =>
+    blocksInField(field).map((block) => ({ pointer: field.pointer, block })),
+  );
+  return held.flatMap(({ pointer, block }): readonly Match[] => {
+    const old = readCandidate(block, sources);
+    if (old === null) return [];
+    const authority = sources.authorities.find((source) => isOlderAuthority(old, source));
+    if (authority !== undefined) {
+      const hasCurrent = held.some((one) => one.pointer === pointer && isCurrent(one.block.der, authority));
+      return hasCurrent ? [] : [{ pointer, old, source: authority, key: "kept" }];
+    }
+    const source = findLeaf(old, sources.leaves);
+    if (source === undefined) return [];
+    const isKept = !isPending(source) && isSamePublicKey(old.spkiDer, source.certificate.spkiDer);
+    return [{ pointer, old, source, key: isKept ? "kept" : findKey(old, held) }];
+  });
+}
+
+/** Most certificates in a cluster have other issuers, and a search for the name is much cheaper than parsing. */
+function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Sources): Certificate | null {
+  if (label !== "CERTIFICATE") return null;
+  const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
+  const names = ({ certificate }: Source): boolean => bytes.includes(Buffer.from(certificate.issuerDer));
+  if (!authorities.some(names) && !leaves.some(names)) return null;
+  const certificate = attempt(() => parseCertificate(der));
+  return isAppError(certificate) ? null : certificate;
+}
+
+/** True if the first stage has yet to replace it. */
+export function isPending({ certificate, replaces }: Source): boolean {
+  return replaces?.sha256 === sha256Hex(certificate.der);
+}
+
+function isCurrent(der: Uint8Array, source: Source): boolean {
+  return equalBytes(der, source.certificate.der) && !isPending(source);
+}
+
+/** A certificate that outlives the source was issued separately, and replacing it would shorten its life. */
+function isSuperseded(old: Certificate, source: Source): boolean {
+  return source.replaces?.sha256 === sha256Hex(old.der) || old.notAfter <= source.certificate.notAfter;
+}
+
+function isOlderAuthority(old: Certificate, source: Source): boolean {
+  const { subjectDer, issuerDer, spkiDer } = source.certificate;
+  return (
+    equalBytes(old.subjectDer, subjectDer) &&
+    equalBytes(old.issuerDer, issuerDer) &&
+    equalBytes(old.spkiDer, spkiDer) &&
+    isSuperseded(old, source)
+  );
+}
+
+function findLeaf(old: Certificate, leaves: Sources["leaves"]): Source | undefined {
+  if (leaves.some((source) => isCurrent(old.der, source))) return undefined;
+  const sha256 = sha256Hex(old.der);
+  return (
+    leaves.find(({ replaces }) => replaces?.sha256 === sha256) ??
+    leaves.find(
+      (source) =>
+        equalBytes(old.issuerDer, source.certificate.issuerDer) &&
+        isSuperseded(old, source) &&
+        grantsNoMore(source.certificate, old) &&
+        isSignedBy(old, source.issuer),
+    )
+  );
+}
+
+/** The groups may shrink: kubeadm 1.29 removed `system:masters` from its etcd clients. */
+function grantsNoMore(current: Certificate, old: Certificate): boolean {
+  const groups = organizations(parseName(old.subjectDer));
+  return (
+    describeIdentity(current) === describeIdentity(old) &&
+    organizations(parseName(current.subjectDer)).every((group) => groups.includes(group))
+  );
+}
+
+function describeIdentity(certificate: Certificate): string {
+  return JSON.stringify([
+    commonName(parseName(certificate.subjectDer)),
+    [...new Set(subjectAltNames(certificate).map(({ kind, value }) => `${kind}:${value}`))].toSorted(),
+    extendedKeyUsages(certificate)?.usages.toSorted(),
+  ]);
+}
+
+function findKey(certificate: Certificate, held: readonly Held[]): HeldKey | "absent" {
+  const blocks = held.flatMap(({ pointer, block: { label, der } }) => {
+    if (!label.endsWith("PRIVATE KEY")) return [];
+    const key = attempt(() => readPrivateKey(encodePem(label, der)));
+    return !isAppError(key) && canSignFor(certificate, key) ? [{ pointer, der, format: key.format }] : [];
+  });
+  return blocks.length === 0 ? "absent" : { blocks };
+}
+
+/** Returns the fields that an update changes. */
+export function changedFields({ fields }: ApiObject, matches: readonly Match[]): readonly Field[] {
+  const pointers = new Set(
+    matches.flatMap(({ pointer, key }) => {
+      if (key === "absent") return [];
+      return key === "kept" ? [pointer] : [pointer, ...key.blocks.map((block) => block.pointer)];
+    }),
+  );
+  return fields.filter(({ pointer }) => pointers.has(pointer));
+}
+
+/** Returns the changed fields with their new values. `keys` has the private key of each source whose key is replaced, by its id. */
+export function updateFields(
+  object: ApiObject,
+  matches: readonly Match[],
+  keys: ReadonlyMap<string, PrivateKey>,
+): readonly Field[] {
+  const change = (pointer: string, { label, der }: PemBlock): Uint8Array | null => {
+    for (const { old, source, key, ...match } of matches) {
+      if (key === "absent") continue;
+      if (match.pointer === pointer && equalBytes(der, old.der))
+        return encodePem(label, source.certificate.der);
+      const block = key === "kept" ? undefined : key.blocks.find((one) => equalBytes(one.der, der));
+      if (block === undefined) continue;
+      const current = keys.get(source.id);
+      if (current === undefined) throw new TypeError(`the key of ${source.id} was not read`);
+      return encodePrivateKey(current.keyObject, formatFor(current.spec, block.format));
+    }
+    return null;
+  };
+  return changedFields(object, matches).map((field) => ({
+    ...field,
+    value: changeField(field, (block) => change(field.pointer, block)),
+  }));
+}

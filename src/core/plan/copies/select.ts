@@ -1,0 +1,159 @@
+// Applies the rule of a stage: decides which stale objects are updated and which workloads are restarted.
+import { hashFields } from "../../codec/object-field.ts";
+import { type ApiObject, type FieldRef, formatObjectName, isSameObject } from "../../model/api-object.ts";
+import {
+  formatWorkload,
+  type PodInputs,
+  type PublishedCa,
+  type Workload,
+  workloadObject,
+} from "../../model/ca-copies.ts";
+import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
+import { availableSince } from "../../policy/verify/old-ca.ts";
+import { changedFields, isPending, matchObject, type Source, type Sources } from "./match.ts";
+
+/** The name of the CA that Kubernetes publishes to pods. */
+export const clusterCaName = "ca";
+
+/** A stale object without its content, so that a search over many objects keeps no keys in memory. */
+export interface FoundCopy {
+  readonly copy: StaleCopy;
+  readonly fields: readonly FieldRef[];
+  readonly sha256: string;
+}
+
+/** Returns null for an object without an outdated certificate. */
+export function selectCopy(
+  object: ApiObject,
+  sources: Sources,
+  { isNamed, others }: { readonly isNamed: boolean; readonly others: CopyRule["others"] },
+): FoundCopy | null {
+  const all = matchObject(object, sources);
+  if (all.length === 0) return null;
+  const { ref, uid, owner } = object;
+  const keyless = all.filter(({ key }) => key === "absent");
+  const replaceable = all.filter(({ key }) => key !== "absent");
+  const matches = replaceable.length > 0 ? replaceable : keyless;
+  const isApproved = isNamed || (typeof others === "object" && others.uids.includes(uid));
+  const fields = changedFields(object, all).map(({ pointer, encoding }) => ({ pointer, encoding }));
+  const copy = {
+    object: ref,
+    uid,
+    sources: [...new Set(matches.map(({ source }) => source.name))],
+    notAfter: Math.min(...matches.map(({ old }) => old.notAfter)),
+    hasKey: replaceable.some(({ key }) => key !== "kept"),
+    owner,
+    verdict: findObstacle(object, replaceable.length) ?? (isApproved ? "update" : "not-named"),
+  } as const;
+  return { copy, fields, sha256: hashFields(fields, object.fields) };
+}
+
+function findObstacle(object: ApiObject, replaceable: number): StaleCopy["verdict"] | null {
+  if (object.isPublished) return "published";
+  if (replaceable === 0) return "no-key";
+  return object.isImmutable ? "immutable" : null;
+}
+
+export interface RunningPods {
+  readonly pods: readonly PodInputs[];
+  readonly published: readonly PublishedCa[];
+  /** The expiry dates of in-memory serving certificates that are due, by the pod's UID. */
+  readonly loopbacks: ReadonlyMap<string, number>;
+}
+
+export interface FoundWorkload extends StaleWorkload {
+  readonly pods: readonly string[];
+  readonly isNamed: boolean;
+}
+
+interface WorkloadInput {
+  readonly rule: WorkloadRule;
+  readonly sources: Sources;
+  readonly copies: readonly StaleCopy[];
+  readonly running: RunningPods;
+}
+
+export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] {
+  const { rule, sources, copies, running } = input;
+  const ca = sources.authorities.find(({ name }) => name === clusterCaName);
+  const updated = new Map(
+    copies.filter(({ verdict }) => verdict === "update").map((one) => [formatObjectName(one.object), one]),
+  );
+  // Before the renewal, every published copy is outdated without being late.
+  const late = ca === undefined || isPending(ca) ? [] : copies.filter(isPublishedClusterCa);
+  const published = new Map(running.published.map((one) => [one.namespace, one]));
+  return groupByWorkload(running.pods).flatMap(({ workload, pods }): readonly FoundWorkload[] => {
+    const unpublished = late.find(({ object }) => object.namespace === workload.namespace);
+    const hasOldCa = (pod: PodInputs): boolean =>
+      ca !== undefined &&
+      pod.mountsCa &&
+      (unpublished !== undefined || mayHoldOldCa(pod, ca, published.get(workload.namespace)));
+    const isNamed = rule.named.some((name) => isSameObject(name, workloadObject(workload)));
+    const stale = pods.filter(
+      (pod) =>
+        isNamed ||
+        hasOldCa(pod) ||
+        running.loopbacks.has(pod.uid) ||
+        pod.objects.some((one) => updated.has(one)),
+    );
+    if (stale.length === 0) return [];
+    const loads = [...new Set(stale.flatMap(({ objects }) => objects))].filter((one) => updated.has(one));
+    const loopbacks = stale.flatMap(({ uid }) => running.loopbacks.get(uid) ?? []);
+    const holdsOldCa = stale.some(hasOldCa);
+    const dates = [
+      ...loads.flatMap((one) => updated.get(one)?.notAfter ?? []),
+      ...loopbacks,
+      ...(holdsOldCa ? [unpublished?.notAfter ?? ca?.replaces?.notAfter ?? []].flat() : []),
+    ];
+    const reasons = { workload, loads, holdsOldCa, hasOldLoopback: loopbacks.length > 0, isNamed };
+    const verdict = decideRestart(reasons, rule, unpublished === undefined);
+    const failsAt = dates.length === 0 ? null : Math.min(...dates);
+    return [{ ...reasons, failsAt, verdict, pods: stale.map(({ uid }) => uid) }];
+  });
+}
+
+function isPublishedClusterCa({ verdict, sources, object }: StaleCopy): boolean {
+  const isMounted = object.name !== "extension-apiserver-authentication";
+  return verdict === "published" && isMounted && sources.includes(clusterCaName);
+}
+
+/** The kubelet refreshes a volume at its next sync of the pod, so a container that restarts until then loads the old content again. */
+const volumeDelayMs = 2 * 60_000;
+
+function mayHoldOldCa(pod: PodInputs, ca: Source, published: PublishedCa | undefined): boolean {
+  if (isPending(ca)) return true;
+  const since = availableSince(ca.certificate, published);
+  if (pod.createdAt >= since) return false;
+  // In the run that renews the CA, a container that is not running may be failing because of the old one.
+  return pod.caLoadedAt === null ? ca.replaces !== undefined : pod.caLoadedAt < since + volumeDelayMs;
+}
+
+function decideRestart(
+  found: Pick<FoundWorkload, "workload" | "loads" | "hasOldLoopback" | "isNamed">,
+  { oldCa }: WorkloadRule,
+  isPublished: boolean,
+): StaleWorkload["verdict"] {
+  const { kind, namespace, hasEmptyDir } = found.workload;
+  if (found.isNamed) return "restart";
+  if (kind === "pod" || hasEmptyDir) return "needs-naming";
+  if (found.loads.length > 0 || found.hasOldLoopback) return "restart";
+  if (!isPublished) return "not-published";
+  return oldCa === "all" || (namespace === "kube-system" && kind !== "statefulset")
+    ? "restart"
+    : "not-selected";
+}
+
+/** During a rollout only some pods of a workload may have an emptyDir. */
+function groupByWorkload(
+  all: readonly PodInputs[],
+): readonly { readonly workload: Workload; readonly pods: readonly PodInputs[] }[] {
+  const groups = new Map<string, { workload: Workload; readonly pods: PodInputs[] }>();
+  for (const pod of all) {
+    const key = formatWorkload(pod.workload);
+    const group = groups.get(key) ?? { workload: pod.workload, pods: [] };
+    if (pod.workload.hasEmptyDir) group.workload = pod.workload;
+    group.pods.push(pod);
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}

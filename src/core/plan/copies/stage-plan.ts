@@ -1,0 +1,79 @@
+// Turns what a stage has found into its phases.
+import { formatObjectName } from "../../model/api-object.ts";
+import { formatWorkload } from "../../model/ca-copies.ts";
+import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
+import type { Stage, Survey, Unchecked } from "../../model/stage.ts";
+import type { FoundCopy, FoundWorkload } from "./select.ts";
+
+export interface Found {
+  readonly copies: readonly FoundCopy[];
+  readonly workloads: readonly FoundWorkload[];
+  readonly unchecked: readonly Unchecked[];
+}
+
+/** `at` is the start of the stage, in ms since the epoch. */
+export function planStage(stage: Stage, found: Found, at: number): StagePlan {
+  const updates = found.copies
+    .filter(({ copy }) => copy.verdict === "update")
+    .map(({ copy: { object, uid }, fields, sha256 }): AnyStep => {
+      return {
+        kind: "update-object",
+        id: updateId(stage, formatObjectName(object)),
+        object,
+        uid,
+        fields,
+        sha256,
+      };
+    });
+  const restarts = found.workloads
+    .filter(({ verdict }) => verdict === "restart")
+    .map(({ workload, pods, loads, holdsOldCa, hasOldLoopback, isNamed }): AnyStep => ({
+      kind: "restart-workload",
+      id: `${stage.place.id}/restart/${formatWorkload(workload)}`,
+      workload,
+      pods,
+      markedAt: at,
+      after: loads.map((object) => updateId(stage, object)),
+      restoredUntil: earliestExpiry(found.copies, loads),
+      isUnconditional: holdsOldCa || hasOldLoopback || isNamed,
+    }));
+  const phase = (id: Phase["id"], steps: readonly AnyStep[]): readonly Phase<AnyStep>[] =>
+    steps.length === 0 ? [] : [{ id, nodes: [{ node: stage.node, steps }] }];
+  return {
+    survey: toSurvey(stage, found),
+    phases: [...phase("swap", updates), ...phase("restart", restarts)],
+  };
+}
+
+function earliestExpiry(copies: readonly FoundCopy[], objects: readonly string[]): number {
+  const dates = copies.flatMap(({ copy }) =>
+    objects.includes(formatObjectName(copy.object)) ? [copy.notAfter] : [],
+  );
+  return dates.length === 0 ? 0 : Math.min(...dates);
+}
+
+function updateId({ place }: Stage, object: string): string {
+  return `${place.id}/update/${object}`;
+}
+
+export function toSurvey({ id }: Stage, { copies, workloads, unchecked }: Found): Survey {
+  return {
+    stage: id,
+    isReached: true,
+    copies: copies.map(({ copy }) => copy),
+    workloads: workloads.map(({ pods: _pods, isNamed: _isNamed, ...rest }) => rest),
+    unchecked,
+  };
+}
+
+/** Returns the survey of a stage whose gate is closed. */
+export function unreachedSurvey({ id }: Stage, unchecked: Unchecked): Survey {
+  return { stage: id, isReached: false, copies: [], workloads: [], unchecked: [unchecked] };
+}
+
+export function hasWork({ copies, workloads }: Survey): boolean {
+  return (
+    copies.some(({ verdict }) => verdict === "update") ||
+    workloads.some(({ verdict }) => verdict === "restart")
+  );
+}

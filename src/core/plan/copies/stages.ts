@@ -1,0 +1,177 @@
+// Decides which stages follow the nodes, and writes their rules.
+import { formatAddress } from "../../model/address.ts";
+import type { ObjectName } from "../../model/api-object.ts";
+import type { ApiReach } from "../../model/cluster.ts";
+import type { LiveFacts } from "../../model/live.ts";
+import type { ApiAccess } from "../../model/live-step.ts";
+import type { Plan, RenewRequest } from "../../model/plan.ts";
+import type { ApiCopy } from "../../model/platform.ts";
+import type {
+  CopyRule,
+  ObjectSelector,
+  Replaced,
+  RuleAuthority,
+  RuleLeaf,
+  Stage,
+  Survey,
+} from "../../model/stage.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { authorityIdentity, sha256Hex } from "../../pki/fingerprints.ts";
+import type { Facts } from "../../policy/facts.ts";
+import { digestOfPlan } from "../digest.ts";
+import { adminOf } from "../live-steps.ts";
+import { isNamed } from "../named.ts";
+import { allSteps } from "../steps.ts";
+import { templateOf } from "../template-of.ts";
+import { hasWork } from "./stage-plan.ts";
+
+const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
+const credentials = { group: "platform.tkestack.io", resource: "clustercredentials" };
+const gateSeconds = 120;
+
+export interface StageInput {
+  readonly facts: Facts;
+  readonly live: readonly LiveFacts[];
+  readonly request: Pick<
+    RenewRequest,
+    "names" | "all" | "withinSeconds" | "copies" | "namedCopies" | "restartsWorkloads" | "namedWorkloads"
+  >;
+  /** The slots that the first stage replaces, including CAs. */
+  readonly replaced: ReadonlySet<string>;
+  /** From the cluster file. */
+  readonly namedCopies?: readonly ObjectName[] | undefined;
+  readonly globalCluster?: ApiReach | undefined;
+}
+
+/** Returns no stage if no API server of the session can be called as an administrator. */
+export function draftStages(input: StageInput): readonly Stage[] {
+  const { facts, request } = input;
+  const servers = findServers(input);
+  const [first] = servers;
+  if (first === undefined || request.copies === "none") return [];
+  const sources = { authorities: listAuthorities(input), leaves: listLeaves(input) };
+  const { platform, apiCopies = [] } = facts.inventory.nodes.find(({ node }) => node === first.node) ?? {};
+  const configMaps = apiCopies.flatMap(toConfigMap);
+  const byOperator = [...(input.namedCopies ?? []), ...(request.namedCopies ?? [])];
+  const namespace = isGeneral(request) ? configMaps[0]?.namespace : undefined;
+  const copies: Stage = {
+    id: "copies",
+    node: first.node,
+    place: { id: "cluster", servers },
+    gate: { path: "/readyz", timeoutSeconds: gateSeconds, otherwise: "stop" },
+    rule: {
+      ...sources,
+      named: [
+        clusterInfo,
+        ...configMaps,
+        ...byOperator.map((one) => ({ ...one, isRequired: true as const })),
+      ],
+      others: request.copies === "all" ? "ask" : "list",
+      workloads: {
+        oldCa: request.restartsWorkloads === true ? "all" : "kube-system",
+        named: request.namedWorkloads ?? [],
+        ...(namespace != null && { loopback: { namespace, withinSeconds: request.withinSeconds } }),
+      },
+    },
+  };
+  const { globalCluster } = input;
+  const isReachable = platform?.role !== "standalone" || globalCluster !== undefined;
+  if (!isReachable || !apiCopies.some(({ store }) => store === "cluster-credential")) return [copies];
+  const clusterName = platform?.role === "unknown" ? undefined : platform?.cluster?.name;
+  const named = [
+    { ...credentials, namespace: null, name: null, ...(clusterName && { fields: { clusterName } }) },
+  ];
+  return [
+    copies,
+    {
+      id: "platform-copies",
+      node: first.node,
+      place: globalCluster === undefined ? copies.place : { id: "global", ...globalCluster },
+      gate: { path: `/apis/${credentials.group}/v1`, timeoutSeconds: gateSeconds, otherwise: "skip" },
+      rule: { ...sources, named, others: "ignore", workloads: null },
+    },
+  ];
+}
+
+function toConfigMap({ store, namespace, object }: ApiCopy): readonly ObjectSelector[] {
+  return store === "config-map" ? [{ group: "", resource: "configmaps", namespace, name: object }] : [];
+}
+
+function findServers({ facts, live, replaced }: StageInput): readonly ApiAccess[] {
+  return live.flatMap((own): readonly ApiAccess[] => {
+    const { node, processes } = own.inventory;
+    const [serving] = processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
+    const admin = adminOf({ facts, live: own, changed: replaced });
+    if (serving === undefined || admin === null) return [];
+    return [{ node, kubeconfig: formatAddress(admin.file), user: admin.user, endpoint: serving.endpoint }];
+  });
+}
+
+/** False if the operator named certificates. Only their copies are selected then. */
+function isGeneral({ names, all }: StageInput["request"]): boolean {
+  return all || names.length === 0;
+}
+
+function isControlPlane({ inventory }: Facts, node: string): boolean {
+  return !inventory.nodes.some((one) => one.node === node && one.isWorker === true);
+}
+
+function describeReplaced(certificate: Certificate): { readonly replaces: Replaced } {
+  return { replaces: { sha256: sha256Hex(certificate.der), notAfter: certificate.notAfter } };
+}
+
+function listAuthorities({ facts, request, replaced }: StageInput): readonly RuleAuthority[] {
+  const found = new Map<string, RuleAuthority>();
+  for (const { slot, signing, signingAt } of facts.authorities.values()) {
+    if (signing === null || !isControlPlane(facts, slot.node)) continue;
+    const identity = authorityIdentity(signing);
+    if (found.has(identity)) continue;
+    const isReplaced = replaced.has(slot.id);
+    found.set(identity, {
+      name: slot.name,
+      certificate: formatAddress(signingAt?.address ?? slot.certificate),
+      identity,
+      isSource: isReplaced || isGeneral(request),
+      ...(isReplaced && describeReplaced(signing)),
+    });
+  }
+  return [...found.values()];
+}
+
+function listLeaves({ facts, request, replaced }: StageInput): readonly RuleLeaf[] {
+  return [...facts.slots.values()].flatMap((one): readonly RuleLeaf[] => {
+    const { slot, certificate } = one;
+    if (slot.management !== "renew" || slot.authority === null || !isControlPlane(facts, slot.node))
+      return [];
+    const isReplaced = replaced.has(slot.id);
+    if (!isReplaced && (certificate.state !== "present" || !(isGeneral(request) || isNamed(slot, request))))
+      return [];
+    const old = isReplaced && certificate.state === "present" && describeReplaced(certificate.value.leaf);
+    return [{ slot: slot.id, name: slot.name, template: templateOf(one), ...old }];
+  });
+}
+
+/** Returns the slots to which the first stage of a plan gives a new certificate. */
+export function replacedSlots(plan: Plan): ReadonlySet<string> {
+  return new Set(
+    allSteps(plan).flatMap((step) => (step.kind === "issue" || step.kind === "install" ? [step.slot] : [])),
+  );
+}
+
+/**
+ * Adds the stages and their preview. The stages are left out if neither the nodes nor the API have anything to change. If the API was
+ * searched, `--copies all` is limited to the objects that the preview lists.
+ */
+export function withStages(plan: Plan, stages: readonly Stage[], preview: readonly Survey[]): Plan {
+  if (allSteps(plan).length === 0 && !preview.some(hasWork)) return { ...plan, preview };
+  const limited = stages.map((stage): Stage => {
+    const survey = preview.find((one) => one.stage === stage.id);
+    if (stage.rule.others !== "ask" || survey?.isReached !== true) return stage;
+    const uids = survey.copies.filter(({ verdict }) => verdict === "update").map(({ uid }) => uid);
+    const rule: CopyRule = { ...stage.rule, others: { uids: uids.toSorted() } };
+    return { ...stage, rule };
+  });
+  const notices = plan.notices.filter(({ code }) => code !== "authority-in-api");
+  const staged = { ...plan, notices, stages: limited, preview };
+  return { ...staged, digest: digestOfPlan(staged) };
+}

@@ -1,0 +1,83 @@
+// Turns the JSON of an API object into the fields that may hold PEM, and finds out who manages it.
+import { pemMarks } from "../../../core/codec/object-field.ts";
+import type { ApiObject, Field, ObjectOwner, ObjectRef } from "../../../core/model/api-object.ts";
+import { arrayOf, isObject, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+
+export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
+  const { metadata: given, status: _status, ...content } = item;
+  const metadata = objectOf(given);
+  const [namespace, name] = [textOf(metadata["namespace"]) || null, textOf(metadata["name"])];
+  const { group, version, resource } = kind;
+  const ref = { group, version, resource, namespace, name };
+  const fields: Field[] = [];
+  collectFields(content, "", fields);
+  return {
+    ref,
+    uid: textOf(metadata["uid"]),
+    resourceVersion: textOf(metadata["resourceVersion"]),
+    fields,
+    isImmutable: item["immutable"] === true,
+    isPublished: isPublished(ref, item),
+    owner: findOwner(metadata),
+  };
+}
+
+function collectFields(value: unknown, pointer: string, fields: Field[]): void {
+  if (typeof value === "string") {
+    const encoding = detectEncoding(value);
+    if (encoding !== null) fields.push({ pointer, encoding, value });
+  } else if (Array.isArray(value) || isObject(value)) {
+    for (const [name, child] of Object.entries(value))
+      collectFields(child, `${pointer}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`, fields);
+  }
+}
+
+/** No certificate is shorter. */
+const minLength = 200;
+
+/** Returns null for a string without PEM. */
+function detectEncoding(text: string): Field["encoding"] | null {
+  if (text.length < minLength) return null;
+  if (/^[A-Za-z\d+/]+={0,2}$/.test(text)) {
+    if (text.startsWith(pemMarks[1])) return "base64";
+    const bytes = Buffer.from(text, "base64");
+    return pemMarks.some((mark) => bytes.includes(mark)) ? "base64" : null;
+  }
+  return pemMarks.some((mark) => text.includes(mark)) ? "text" : null;
+}
+
+function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: Json): boolean {
+  if (group !== "") return false;
+  if (resource === "secrets") return type === "kubernetes.io/service-account-token";
+  return (
+    name === "kube-root-ca.crt" ||
+    (namespace === "kube-system" && name === "extension-apiserver-authentication")
+  );
+}
+
+function findOwner(metadata: Json): ObjectOwner | null {
+  const [labels, annotations] = [objectOf(metadata["labels"]), objectOf(metadata["annotations"])];
+  const controller = arrayOf(metadata["ownerReferences"])
+    .map(objectOf)
+    .find((one) => one["controller"] === true);
+  const isHelm = labels["app.kubernetes.io/managed-by"] === "Helm" || labels["heritage"] === "Helm";
+  // Tools that deploy through Helm come before it.
+  const candidates: readonly (readonly [ObjectOwner["tool"], unknown])[] = [
+    ["operator", controller && `${textOf(controller["kind"])}/${textOf(controller["name"])}`],
+    [
+      "operator",
+      [
+        "cert-manager.io/certificate-name",
+        "cert-manager.io/inject-ca-from",
+        "cert-manager.io/inject-ca-from-secret",
+      ].some((key) => key in annotations) && "cert-manager",
+    ],
+    ["argo-cd", textOf(annotations["argocd.argoproj.io/tracking-id"]).split(":")[0]],
+    ["argo-cd", labels["argocd.argoproj.io/instance"]],
+    ["flux", labels["kustomize.toolkit.fluxcd.io/name"] ?? labels["helm.toolkit.fluxcd.io/name"]],
+    ["helm", annotations["meta.helm.sh/release-name"]],
+    ["helm", isHelm && (labels["app.kubernetes.io/instance"] ?? labels["release"])],
+  ];
+  const found = candidates.find(([, name]) => textOf(name) !== "");
+  return found === undefined ? null : { tool: found[0], name: textOf(found[1]) };
+}

@@ -1,0 +1,44 @@
+// A Kubernetes API whose objects and workloads follow the certificates of the nodes.
+import type { ApiObject, Field, ObjectRef } from "../../core/model/api-object.ts";
+import type { PodInputs, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
+import type { ApiPlace, ObjectSelector } from "../../core/model/stage.ts";
+import type { Timer } from "./live.ts";
+
+export interface ObjectQuery extends ObjectSelector {
+  /** A field selector that the API server evaluates. */
+  readonly fieldSelector?: string;
+}
+
+export interface RestartRequest {
+  readonly workload: Workload;
+  /** The UIDs of the pods to restart; null for all of them. */
+  readonly pods: readonly string[] | null;
+  /** Repeating a restart with the same mark starts no second rollout. ms since the epoch. */
+  readonly markedAt: number;
+}
+
+/** All methods reject with `api-refused` for a denied request, with `endpoint-unreachable`, and with the signal's reason. */
+export interface ClusterApi {
+  /** Calls `visit` with one object at a time, and keeps none. An unknown resource has no objects. */
+  scan(query: ObjectQuery, visit: (object: ApiObject) => void): Promise<void>;
+  read(object: ObjectRef): Promise<ApiObject | null>;
+  /** Replaces the fields in one write. Returns false, with nothing written, if the object has changed since it was read. */
+  write(object: ApiObject, fields: readonly Field[]): Promise<boolean>;
+  listPods(): Promise<{ readonly pods: readonly PodInputs[]; readonly published: readonly PublishedCa[] }>;
+  /** Returns when the in-memory certificate of each aggregated API server in the namespace expires, by the UID of its pod. */
+  readLoopbacks(namespace: string): Promise<ReadonlyMap<string, number>>;
+  /** Respects disruption budgets. Returns null when the new pods are Ready, and otherwise why they are not. */
+  restart(request: RestartRequest): Promise<ReasonOrText | null>;
+  close(): void;
+}
+
+export interface ClusterApis {
+  /**
+   * Connects with the credentials that are stored now, to the first server that serves `path` or does not know it.
+   * The signal ends every later call too.
+   * @throws AppError the error of the last server
+   */
+  connect(place: ApiPlace, path: string, signal: AbortSignal | undefined): Promise<ClusterApi>;
+  readonly timer: Timer;
+}

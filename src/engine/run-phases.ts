@@ -1,0 +1,66 @@
+// The step runner: executes the phases of a plan, or of one of its stages.
+import type { AnyStep, Phase } from "../core/model/plan.ts";
+import { verifySet } from "../core/plan/verify-set.ts";
+import { groupsOf, isByNode, type StepGroup } from "./phases.ts";
+import { roll, workBatch } from "./roll.ts";
+import {
+  checkClock,
+  checkSignal,
+  checkWindow,
+  forgetSecrets,
+  viewOf,
+  type RunContext,
+} from "./run-context.ts";
+import { handlerOf } from "./steps/handlers.ts";
+import { foundBytes } from "./steps/issued-facts.ts";
+import type { DriveMode } from "./steps/step-handler.ts";
+import { updateCopies } from "./update-copies.ts";
+
+export async function runPhases(context: RunContext, mode: DriveMode): Promise<void> {
+  for (const phase of context.plan.phases) await doPhase(context, phase, mode);
+}
+
+async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+  if (!isByNode(phase)) return runGroups(context, phase, mode);
+  if (!viewOf(context).allStaged) await seal(context);
+  await (phase.id === "roll" ? roll : workBatch)(context, phase, mode);
+}
+
+/** Executes a phase whose steps are handed to their handlers kind by kind. */
+export async function runGroups(context: RunContext, phase: Phase<AnyStep>, mode: DriveMode): Promise<void> {
+  for (const group of groupsOf(phase)) await doGroup(context, group, mode);
+  await updateCopies(context);
+}
+
+async function doGroup(
+  context: RunContext,
+  { phase, kind, steps }: StepGroup<AnyStep>,
+  mode: DriveMode,
+): Promise<void> {
+  const handler = handlerOf(kind);
+  if (handler.changesLive && !viewOf(context).allStaged) await seal(context);
+  context.tell({ type: "phase-started", phase, steps: steps.length });
+  await handler[mode](context, steps);
+}
+
+/** The last look before live bytes change: from the entry `all-staged` on, a crash is followed by going forward. */
+export async function seal(context: RunContext): Promise<void> {
+  const { ports, plan, journal, memory } = context;
+  checkSignal(context);
+  // A run that began to change the nodes in time finishes its later stages too.
+  if (context.window && context.stage === undefined) checkWindow(context.window, ports.clock.now());
+  checkClock(context);
+  await ports.failpoints.hit("run.before-verify-staged");
+  const before = foundBytes(context);
+  verifySet({
+    plan,
+    before,
+    objects: new Map([...before, ...memory.composed]),
+    issued: viewOf(context).issued,
+  });
+  forgetSecrets(context);
+  await journal.append({ type: "all-staged" });
+  // A copy without it would tell a colleague that nothing live was changed.
+  await updateCopies(context);
+  await ports.failpoints.hit("run.after-all-staged");
+}

@@ -1,0 +1,83 @@
+// The entry gates of a stage: its API answers, and the controller-manager has published a renewed CA.
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { Stage } from "../../core/model/stage.ts";
+import { matchObject, type Sources } from "../../core/plan/copies/match.ts";
+import { clusterCaName } from "../../core/plan/copies/select.ts";
+import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
+import { checkSignal, type RunContext } from "../run-context.ts";
+
+const pollMs = 1000;
+
+/** True if the error concerns the connection and not one request. */
+export function isApiLost(error: unknown): error is AppError {
+  if (isAppError(error, "api-refused")) return error.params.status === 401;
+  return (
+    isAppError(error, "endpoint-unreachable") ||
+    isAppError(error, "host-unreachable") ||
+    isAppError(error, "host-lost")
+  );
+}
+
+export function describeGate({ id, place }: Stage): string {
+  return id === "copies" ? "kube-apiserver" : place.id === "global" ? "globalCluster" : "tke-platform-api";
+}
+
+/** @throws AppError `probe-needed` if only files are worked on */
+export function apisOf({ ports, run }: Pick<RunContext, "ports" | "run">): ClusterApis {
+  if (ports.apis === undefined) throw new AppError("probe-needed", { run });
+  return ports.apis;
+}
+
+/** Returns the error of the last attempt if the API has not answered in time. */
+export async function awaitApi(
+  context: RunContext,
+  stage: Stage,
+  seconds: number,
+): Promise<ClusterApi | AppError> {
+  const apis = apisOf(context);
+  const deadline = apis.timer.elapsedMs() + seconds * 1000;
+  for (;;) {
+    try {
+      return await apis.connect(stage.place, stage.gate.path, context.signal);
+    } catch (error) {
+      if (!isAppError(error)) throw error;
+      if (error.code.startsWith("kubeconfig-") || error.code === "input-unreadable") return error;
+      if (apis.timer.elapsedMs() >= deadline) return error;
+    }
+    await apis.timer.sleep(pollMs, context.signal);
+    checkSignal(context);
+  }
+}
+
+const everywhere = { group: "", namespace: null, name: null } as const;
+const publishedCopies: readonly ObjectQuery[] = [
+  { ...everywhere, resource: "configmaps", fieldSelector: "metadata.name=kube-root-ca.crt" },
+  { ...everywhere, resource: "secrets", fieldSelector: "type=kubernetes.io/service-account-token" },
+];
+
+/** A pod that restarts earlier would load the old certificate again. After a timeout, the search reports the objects that are late. */
+export async function awaitPublishedCa(
+  context: RunContext,
+  { stage, api, sources }: { readonly stage: Stage; readonly api: ClusterApi; readonly sources: Sources },
+): Promise<void> {
+  const ca = sources.authorities.find(({ name }) => name === clusterCaName);
+  if (ca?.replaces === undefined || stage.rule.workloads === null) return;
+  const { timer } = apisOf(context);
+  const deadline = timer.elapsedMs() + stage.gate.timeoutSeconds * 1000;
+  while (timer.elapsedMs() < deadline && (await countLate(api, { authorities: [ca], leaves: [] })) > 0) {
+    await timer.sleep(pollMs, context.signal);
+    checkSignal(context);
+  }
+}
+
+async function countLate(api: ClusterApi, sources: Sources): Promise<number> {
+  let late = 0;
+  for (const query of publishedCopies) {
+    await api
+      .scan(query, (object) => void (late += matchObject(object, sources).length))
+      .catch((error: unknown) => {
+        if (!isAppError(error) || isApiLost(error)) throw error;
+      });
+  }
+  return late;
+}

@@ -1,0 +1,81 @@
+// Runs the stages that follow the nodes: gate, search, plan, steps.
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { isAppError } from "../../core/model/errors.ts";
+import type { StagePlan } from "../../core/model/plan.ts";
+import type { Stage } from "../../core/model/stage.ts";
+import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
+import type { ClusterApi } from "../ports/cluster-api.ts";
+import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { runGroups, seal } from "../run-phases.ts";
+import { updateCopies } from "../update-copies.ts";
+import { awaitApi, awaitPublishedCa, describeGate, isApiLost } from "./gate.ts";
+import { readSources } from "./sources.ts";
+import { enterStage, stageError } from "./stage-context.ts";
+import { search } from "./survey.ts";
+
+/** @throws AppError `stage-api-lost`, `interrupted`, and what the journal throws */
+export async function runStages(context: RunContext): Promise<void> {
+  const { stages = [] } = context.plan;
+  if (stages.length === 0) return;
+  if (!viewOf(context).areNodesDone) {
+    if (!viewOf(context).allStaged) await seal(context);
+    await endStage(context, "nodes");
+  }
+  for (const stage of stages) {
+    if (viewOf(context).stages.get(stage.id)?.isEnded === true) continue;
+    checkSignal(context);
+    context.tell({ type: "stage-entered", stage: stage.id });
+    await runStage(context, stage);
+    await endStage(context, stage.id);
+  }
+}
+
+async function endStage(context: RunContext, stage: Stage["id"] | "nodes"): Promise<void> {
+  await context.journal.append({ type: "stage-ended", stage });
+  await updateCopies(context);
+  await context.ports.failpoints.hit("stage.after-ended");
+}
+
+/** If the connection is lost, the stage continues once more through its gate: another API server may still be up. */
+async function runStage(context: RunContext, stage: Stage, isRepeated = false): Promise<void> {
+  const api = await awaitApi(context, stage, stage.gate.timeoutSeconds);
+  const begun = viewOf(context).stages.get(stage.id)?.plan;
+  if (isAppError(api)) {
+    if (stage.gate.otherwise === "stop" || begun !== undefined)
+      throw stageError(context, stage, { cause: api, isRollback: false });
+    const survey = unreachedSurvey(stage, {
+      what: describeGate(stage),
+      reason: wordsOf(api),
+      isRequired: true,
+    });
+    return context.journal.append({ type: "stage-started", stage: stage.id, plan: { survey, phases: [] } });
+  }
+  try {
+    const plan = begun ?? (await startStage(context, stage, api));
+    const own = enterStage(context, stage, api);
+    for (const phase of plan.phases) await runGroups(own, phase, begun === undefined ? "apply" : "recover");
+    return;
+  } catch (error) {
+    if (!isApiLost(error)) throw error;
+    if (isRepeated) throw stageError(context, stage, { cause: error, isRollback: false });
+  } finally {
+    api.close();
+  }
+  return runStage(context, stage, true);
+}
+
+async function startStage(context: RunContext, stage: Stage, api: ClusterApi): Promise<StagePlan> {
+  const { ports, journal, approveCopies } = context;
+  const sources = await readSources(ports.store, stage.rule, ports.clock.now());
+  await awaitPublishedCa(context, { stage, api, sources });
+  const at = ports.clock.now();
+  const plan = planStage(
+    stage,
+    await search({ api, rule: stage.rule, sources, at, approve: approveCopies }),
+    at,
+  );
+  checkSignal(context);
+  await journal.append({ type: "stage-started", stage: stage.id, plan });
+  await ports.failpoints.hit("stage.after-started");
+  return plan;
+}

@@ -1,0 +1,80 @@
+// Reads the certificates and keys on the nodes that the copies of a stage follow.
+import { embeddedCertificate, embeddedKey } from "../../core/codec/kubeconfig.ts";
+import { certificateAt } from "../../core/codec/pem.ts";
+import { parseAddress } from "../../core/model/address.ts";
+import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
+import type { CopyRule, RuleAuthority, RuleLeaf } from "../../core/model/stage.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { authorityIdentity } from "../../core/pki/fingerprints.ts";
+import { type PrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
+import { isSignedBy, keyMatches } from "../../core/pki/verify.ts";
+import { isPending, type Source, type Sources } from "../../core/plan/copies/match.ts";
+import { certificatesIn } from "../../core/policy/observe.ts";
+import type { Store } from "../ports/store.ts";
+
+type Reader = Pick<Store, "read">;
+
+/** Leaves out a certificate that is missing, damaged, foreign, or expired without being replaced: no copy may follow it. */
+export async function readSources(store: Reader, rule: CopyRule, at: number): Promise<Sources> {
+  const [authorities, leaves] = await Promise.all([
+    Promise.all(rule.authorities.map((one) => readAuthority(store, one))),
+    Promise.all(rule.leaves.map((one) => readLeaf(store, one))),
+  ]);
+  const isUsable = (source: Source): boolean => isPending(source) || source.certificate.notAfter > at;
+  const issuers = authorities.flat();
+  return {
+    authorities: issuers.filter((source) => source.isSource && isUsable(source)),
+    leaves: leaves
+      .flat()
+      .filter(isUsable)
+      .flatMap((source) => {
+        const issuer = issuers.find(({ certificate }) => isSignedBy(source.certificate, certificate));
+        return issuer === undefined ? [] : [{ ...source, issuer: issuer.certificate }];
+      })
+      .toSorted((a, b) => b.certificate.notAfter - a.certificate.notAfter),
+  };
+}
+
+async function readAuthority(
+  store: Reader,
+  { name, certificate: address, identity, replaces, isSource }: RuleAuthority,
+): Promise<readonly (Source & { readonly isSource: boolean })[]> {
+  const [certificate] = ((await parse(store, address, certificatesIn)) ?? [])
+    .filter((one) => authorityIdentity(one) === identity)
+    .toSorted((a, b) => b.notAfter - a.notAfter);
+  return certificate === undefined ? [] : [{ id: name, name, certificate, replaces, isSource }];
+}
+
+async function readLeaf(
+  store: Reader,
+  { slot, name, template, replaces }: RuleLeaf,
+): Promise<readonly Source[]> {
+  const certificate: Certificate | null = await (template.form === "pem"
+    ? parse(store, template.certificate, (bytes) => certificateAt(bytes, template.index))
+    : parse(store, template.file, (bytes) => embeddedCertificate(bytes, template.user)));
+  return certificate === null ? [] : [{ id: slot, name, certificate, replaces }];
+}
+
+/** @throws AppError `step-failed` unless the stored key belongs to the source's certificate */
+export async function readSourceKey(
+  store: Reader,
+  { leaves }: CopyRule,
+  source: Source,
+): Promise<PrivateKey> {
+  const template = leaves.find(({ slot }) => slot === source.id)?.template;
+  const address = template?.form === "kubeconfig" ? template.file : (template?.key ?? null);
+  const read = (bytes: Uint8Array): PrivateKey =>
+    readPrivateKey((template?.form === "kubeconfig" ? embeddedKey(bytes, template.user) : null) ?? bytes);
+  const key = address === null ? null : await parse(store, address, read);
+  if (key !== null && keyMatches(source.certificate, key)) return key;
+  const reason = "the original's key does not match its certificate";
+  throw new AppError("step-failed", { step: source.id, reason });
+}
+
+/** Returns null if the file is absent or damaged. */
+async function parse<T>(store: Reader, address: string, read: (bytes: Uint8Array) => T): Promise<T | null> {
+  const observation = await store.read(parseAddress(address));
+  if (observation.state === "absent") return null;
+  const value = attempt(() => read(observation.bytes));
+  return isAppError(value) ? null : value;
+}

@@ -1,0 +1,96 @@
+// Rolls back the stages that follow the nodes, the last one first.
+import { type AppError, isAppError } from "../../core/model/errors.ts";
+import type { StagePlan } from "../../core/model/plan.ts";
+import type { Stage } from "../../core/model/stage.ts";
+import type { StageView } from "../derive-run.ts";
+import { groupsOf, stepsOf } from "../phases.ts";
+import { type RunContext, viewOf } from "../run-context.ts";
+import { handlerOf } from "../steps/handlers.ts";
+import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
+import { updateCopies } from "../update-copies.ts";
+import { awaitApi, isApiLost } from "./gate.ts";
+import { enterStage, stageError } from "./stage-context.ts";
+
+export interface UndoneStages {
+  readonly restored: readonly string[];
+  readonly leftAlone: readonly string[];
+  /** Set if the API of a stage did not answer. The other stages are rolled back. */
+  readonly missed: AppError | null;
+}
+
+/** Changes nothing, and ignores an API that does not answer. @throws AppError `rollback-refused` */
+export async function checkStageUndo(context: RunContext, cause: UndoCause): Promise<void> {
+  for (const { stage, plan } of stagesToUndo(context))
+    await inStage(context, { stage, seconds: 0 }, (own) => prepare(own, plan, cause));
+}
+
+/** With `waits`, each stage waits for its API as long as it does in a run. */
+export async function undoStages(
+  context: RunContext,
+  { cause, waits }: { readonly cause: UndoCause; readonly waits: boolean },
+): Promise<UndoneStages> {
+  const done: PreparedUndo[] = [];
+  let missed: AppError | null = null;
+  for (const { stage, plan } of stagesToUndo(context)) {
+    const seconds = waits ? stage.gate.timeoutSeconds : 0;
+    const lost = await inStage(context, { stage, seconds }, async (own) => {
+      const undos = (await prepare(own, plan, cause)).toReversed();
+      for (const undo of undos) await undo.run();
+      done.push(...undos);
+      for (const undo of undos) await undo.afterwards?.();
+    });
+    if (lost !== null) missed ??= stageError(context, stage, { cause: lost, isRollback: true });
+    await updateCopies(context);
+  }
+  return {
+    restored: done.flatMap(({ restored }) => restored),
+    leftAlone: done.flatMap(({ leftAlone }) => leftAlone),
+    missed,
+  };
+}
+
+/** A stage with nothing left to undo is not contacted, because its API may be down with the restored certificates. */
+function stagesToUndo(context: RunContext): readonly { readonly stage: Stage; readonly plan: StagePlan }[] {
+  return (context.plan.stages ?? []).toReversed().flatMap((stage) => {
+    const begun = viewOf(context).stages.get(stage.id);
+    return begun !== undefined && hasEffects(begun) ? [{ stage, plan: begun.plan }] : [];
+  });
+}
+
+function hasEffects({ plan, view }: StageView): boolean {
+  return plan.phases.flatMap(stepsOf).some((step) => {
+    const record = view.steps.get(step.id);
+    const isUndoable = step.kind !== "restart-workload" || step.after.length > 0;
+    return isUndoable && record?.intent === true && !record.undone;
+  });
+}
+
+/** Returns the error if the API does not answer. */
+async function inStage(
+  context: RunContext,
+  { stage, seconds }: { readonly stage: Stage; readonly seconds: number },
+  action: (own: RunContext) => Promise<unknown>,
+): Promise<AppError | null> {
+  const api = await awaitApi(context, stage, seconds);
+  if (isAppError(api)) return api;
+  try {
+    await action(enterStage(context, stage, api));
+    return null;
+  } catch (error) {
+    if (isApiLost(error) || isAppError(error, "api-refused")) return error;
+    throw error;
+  } finally {
+    api.close();
+  }
+}
+
+async function prepare(
+  own: RunContext,
+  { phases }: StagePlan,
+  cause: UndoCause,
+): Promise<readonly PreparedUndo[]> {
+  const undos: PreparedUndo[] = [];
+  for (const { kind, steps } of phases.flatMap(groupsOf))
+    undos.push(await handlerOf(kind).prepareUndo(own, steps, cause));
+  return undos;
+}

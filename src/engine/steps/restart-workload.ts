@@ -1,0 +1,91 @@
+// Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
+import type { RestartWorkloadStep } from "../../core/model/stage.ts";
+import { allOf, batchesOf } from "../batches.ts";
+import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { currentStage } from "../stages/stage-context.ts";
+import { updateCopies } from "../update-copies.ts";
+import type { PreparedUndo, StepHandler } from "./step-handler.ts";
+
+export const restartWorkload: StepHandler<RestartWorkloadStep> = {
+  changesLive: true,
+  apply: restartAll,
+  recover: restartAll,
+  prepareUndo,
+};
+
+const atOnce = 8;
+
+/** The DaemonSets of kube-system go first, because other pods need kube-proxy and the network plugin to become Ready. */
+function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly RestartWorkloadStep[])[] {
+  const rank = ({ workload: { kind, namespace } }: RestartWorkloadStep): number =>
+    namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
+  return [0, 1, 2].flatMap((wanted) =>
+    batchesOf(
+      steps.filter((step) => rank(step) === wanted),
+      atOnce,
+    ),
+  );
+}
+
+async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
+  const { ports, journal, lock, tell } = context;
+  const isDone = (id: string): boolean => viewOf(context).steps.get(id)?.proof != null;
+  const due = steps.filter(
+    ({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)),
+  );
+  for (const batch of inOrder(due)) {
+    checkSignal(context);
+    await journal.append(...batch.map(({ id }) => ({ type: "intent", step: id }) as const));
+    await updateCopies(context);
+    await ports.failpoints.hit("workload.before-restart");
+    await lock.fence();
+    await allOf(batch, async ({ id, workload, pods, markedAt }) => {
+      tell({ type: "workload", workload, state: "restarting" });
+      const reason = await currentStage(context).api.restart({ workload, pods, markedAt });
+      await ports.failpoints.hit("workload.after-restart");
+      if (reason === null) await journal.append({ type: "proof", step: id, sha256: "ready" });
+      else await journal.append({ type: "left", step: id, reason: String(reason) });
+      tell({
+        type: "workload",
+        workload,
+        ...(reason === null ? { state: "ready" } : { state: "not-ready", reason }),
+      });
+    });
+  }
+}
+
+/**
+ * Restarts the workloads whose objects are restored. Pods keep a renewed CA certificate, which verifies the old leaf certificates too.
+ * They also keep the replacement of an expired certificate, because a restart would only stop them.
+ */
+async function prepareUndo(
+  context: RunContext,
+  steps: readonly RestartWorkloadStep[],
+): Promise<PreparedUndo> {
+  const { ports, journal, lock, tell } = context;
+  const { steps: records } = viewOf(context);
+  const begun = steps.filter(
+    ({ id, after }) =>
+      after.length > 0 && records.get(id)?.intent === true && records.get(id)?.undone !== true,
+  );
+  const afterwards = async (): Promise<void> => {
+    for (const batch of inOrder(begun)) {
+      checkSignal(context);
+      await lock.fence();
+      await allOf(batch, async ({ id, workload, restoredUntil }) => {
+        const markedAt = ports.clock.now();
+        if (restoredUntil > markedAt) {
+          tell({ type: "workload", workload, state: "restarting" });
+          const reason = await currentStage(context).api.restart({ workload, pods: null, markedAt });
+          tell({
+            type: "workload",
+            workload,
+            ...(reason === null ? { state: "ready" } : { state: "not-ready", reason }),
+          });
+        }
+        await journal.append({ type: "undone", step: id, sha256: "restarted" });
+      });
+    }
+  };
+  return { restored: [], leftAlone: [], run: async () => {}, afterwards, discard: async () => {} };
+}

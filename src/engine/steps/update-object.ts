@@ -1,0 +1,196 @@
+// Step kind `update-object`: replaces the outdated certificates and keys in an API object.
+//
+//   read ─▶ as planned? ─▶ back up ─▶ intent ─▶ write if the resourceVersion still holds ─▶ read back ─▶ proof
+import { hashFields } from "../../core/codec/object-field.ts";
+import { type ApiObject, type Field, formatObjectName } from "../../core/model/api-object.ts";
+import { wordsOf } from "../../core/model/error-reason.ts";
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { arrayOf, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
+import type { UpdateObjectStep } from "../../core/model/stage.ts";
+import { sha256Hex } from "../../core/pki/fingerprints.ts";
+import type { PrivateKey } from "../../core/pki/keys.ts";
+import { matchObject, type Sources, updateFields } from "../../core/plan/copies/match.ts";
+import { isOpen } from "../derive-run.ts";
+import { runFolder } from "../journal.ts";
+import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { isApiLost } from "../stages/gate.ts";
+import { readSourceKey, readSources } from "../stages/sources.ts";
+import { currentStage } from "../stages/stage-context.ts";
+import { readImage } from "../undo-swaps.ts";
+import { updateCopies } from "../update-copies.ts";
+import type { PreparedUndo, StepHandler } from "./step-handler.ts";
+
+export const updateObject: StepHandler<UpdateObjectStep> = {
+  changesLive: true,
+  apply: updateAll,
+  recover: updateAll,
+  prepareUndo,
+};
+
+/** Each failed attempt means that another writer changed some other field of the object. */
+const maxAttempts = 10;
+const changedByOthers: Reason = "another writer changed it during the run";
+
+/** Returns the name of the object in journals and JSON output. */
+function addressOf(context: RunContext, { object }: UpdateObjectStep): string {
+  return `api:${currentStage(context).definition.place.id}:/${formatObjectName(object)}`;
+}
+
+async function updateAll(context: RunContext, steps: readonly UpdateObjectStep[]): Promise<void> {
+  const { ports, journal, tell } = context;
+  const sources = await readSources(ports.store, currentStage(context).definition.rule, ports.clock.now());
+  for (const step of steps) {
+    if (viewOf(context).steps.get(step.id)?.proof != null) continue;
+    checkSignal(context);
+    const reason = await update(context, step, sources).catch((error: unknown) => {
+      const isOfObject = isAppError(error, "api-refused") || isAppError(error, "step-failed");
+      if (!isOfObject || isApiLost(error)) throw error;
+      return wordsOf(error);
+    });
+    if (reason !== null) await journal.append({ type: "left", step: step.id, reason: String(reason) });
+    tell({ type: "object-updated", object: step.object, reason });
+  }
+}
+
+/** Returns why the object was not updated, or null. */
+async function update(
+  context: RunContext,
+  step: UpdateObjectStep,
+  sources: Sources,
+): Promise<ReasonOrText | null> {
+  const { ports, journal, lock } = context;
+  const { api } = currentStage(context);
+  for (let attempts = 0; attempts <= maxAttempts; attempts++) {
+    const object = await api.read(step.object);
+    const state = compare(context, step, object);
+    if (state.is === "updated") {
+      const entry = { step: step.id, sha256: state.sha256 };
+      await journal.append({ type: "effect", ...entry }, { type: "proof", ...entry });
+      return null;
+    }
+    if (state.is === "other" || object === null) return changedByOthers;
+    const fields = await compose(context, object, sources);
+    const isAsPlanned =
+      fields.length === step.fields.length &&
+      fields.every(({ pointer }, index) => pointer === step.fields[index]?.pointer);
+    if (!isAsPlanned) return changedByOthers;
+    await backUp(context, step, { object, sha256: hashFields(step.fields, fields) });
+    await ports.failpoints.hit("object.before-write");
+    await lock.fence();
+    if (await api.write(object, fields)) await ports.failpoints.hit("object.after-write");
+  }
+  return changedByOthers;
+}
+
+function compare(
+  context: RunContext,
+  step: UpdateObjectStep,
+  object: ApiObject | null,
+): { readonly is: "original" | "updated" | "other"; readonly sha256: string } {
+  const sha256 = object === null ? "absent" : hashFields(step.fields, object.fields);
+  if (object?.uid !== step.uid) return { is: "other", sha256 };
+  if (sha256 === step.sha256) return { is: "original", sha256 };
+  const isOurs = sha256 === viewOf(context).staged.get(addressOf(context, step))?.sha256;
+  return { is: isOurs ? "updated" : "other", sha256 };
+}
+
+async function compose(context: RunContext, object: ApiObject, sources: Sources): Promise<readonly Field[]> {
+  const matches = matchObject(object, sources);
+  const keys = new Map<string, PrivateKey>();
+  for (const { source, key } of matches) {
+    if (typeof key === "object")
+      keys.set(
+        source.id,
+        await readSourceKey(context.ports.store, currentStage(context).definition.rule, source),
+      );
+  }
+  return updateFields(object, matches, keys);
+}
+
+/** The backup is a JSON patch, which `kubectl patch --type json --patch-file` applies. It holds the old keys, so it stays on a node. */
+async function backUp(
+  context: RunContext,
+  step: UpdateObjectStep,
+  { object, sha256 }: { readonly object: ApiObject; readonly sha256: string },
+): Promise<void> {
+  const { ports, journal, run } = context;
+  const address = addressOf(context, step);
+  if (viewOf(context).staged.get(address)?.sha256 === sha256) return;
+  const { node, place } = currentStage(context).definition;
+  const patch = object.fields
+    .filter((field) => step.fields.some(({ pointer }) => pointer === field.pointer))
+    .map(({ pointer, value }) => ({ op: "replace", path: pointer, value }));
+  const bytes = new TextEncoder().encode(`${JSON.stringify(patch, null, 2)}\n`);
+  const file = `before/${node}/${place.id}-api/${formatObjectName(step.object)}/patch.json`;
+  await ports.state.replace(`${runFolder(run)}/${file}`, bytes);
+  const staged = { object: address, temporary: "", expect: step.sha256, sha256, unchanged: false };
+  await journal.append(
+    {
+      type: "before-image",
+      step: step.id,
+      image: { object: address, file, sha256: sha256Hex(bytes), link: null },
+    },
+    { type: "staged", step: step.id, staged },
+    { type: "intent", step: step.id },
+  );
+  await updateCopies(context);
+}
+
+/** Refuses an object that another writer changed after this run. One that the run found changed, or that was deleted, is left alone. */
+async function prepareUndo(context: RunContext, steps: readonly UpdateObjectStep[]): Promise<PreparedUndo> {
+  const view = viewOf(context);
+  const { state } = view;
+  const begun = steps.filter(
+    ({ id }) => view.steps.get(id)?.intent === true && view.steps.get(id)?.undone !== true,
+  );
+  const [restored, leftAlone, changed]: [string[], string[], string[]] = [[], [], []];
+  for (const step of begun) {
+    const object = await currentStage(context).api.read(step.object);
+    const { is } = compare(context, step, object);
+    const isRefused = object !== null && view.steps.get(step.id)?.proof != null && state !== "rolling-back";
+    if (is !== "original")
+      (is === "updated" ? restored : isRefused ? changed : leftAlone).push(addressOf(context, step));
+    if (is === "updated") await readBackup(context, step);
+  }
+  if (changed.length > 0)
+    throw new AppError("rollback-refused", {
+      run: context.run,
+      changed,
+      ...(isOpen(view) && { isOpen: true }),
+    });
+  const run = async (): Promise<void> => {
+    for (const step of begun.toReversed()) await restore(context, step);
+  };
+  return { restored, leftAlone, run, discard: async () => {} };
+}
+
+async function readBackup(context: RunContext, step: UpdateObjectStep): Promise<readonly Field[]> {
+  const image = viewOf(context).images.get(addressOf(context, step));
+  const patch = image === undefined ? [] : arrayOf(jsonIn(await readImage(context, image))).map(objectOf);
+  return step.fields.map((field) => ({
+    ...field,
+    value: textOf(patch.find(({ path }) => path === field.pointer)?.["value"]),
+  }));
+}
+
+async function restore(context: RunContext, step: UpdateObjectStep): Promise<void> {
+  const { ports, journal, lock, tell } = context;
+  const { api } = currentStage(context);
+  const address = addressOf(context, step);
+  await journal.append({ type: "undo-intent", step: step.id });
+  for (let attempts = 0; ; attempts++) {
+    const object = await api.read(step.object);
+    const { is, sha256 } = compare(context, step, object);
+    if (is !== "updated" || object === null) {
+      await journal.append({ type: "undone", step: step.id, sha256 });
+      if (attempts > 0) tell({ type: "object-restored", object: step.object });
+      return;
+    }
+    if (attempts === maxAttempts)
+      throw new AppError("store-conflict", { address, expected: step.sha256, found: sha256 });
+    await lock.fence();
+    if (await api.write(object, await readBackup(context, step)))
+      await ports.failpoints.hit("object.after-restore");
+  }
+}

@@ -1,0 +1,58 @@
+// What to do about the objects and workloads that the stages of a run leave behind.
+import { formatWorkload } from "../../core/model/ca-copies.ts";
+import type { StageOutcome, Survey } from "../../core/model/stage.ts";
+import { flags } from "../flags.ts";
+import { shellQuote } from "../shell.ts";
+import type { Tool } from "../tool-command.ts";
+import { type Action, onControlPlane, run, when } from "./action.ts";
+
+/** Returns the outcome of a stage that does not run. */
+export function withoutRun(survey: Survey): StageOutcome {
+  return { survey, updated: [], restarted: [], failedObjects: [], failedWorkloads: [] };
+}
+
+/** True if something that the rule or the operator selected is not done. Objects and workloads that are only listed do not count. */
+export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOutcome): boolean {
+  return (
+    failedObjects.length + failedWorkloads.length > 0 ||
+    survey.unchecked.some(({ isRequired }) => isRequired) ||
+    survey.workloads.some(({ verdict }) => verdict === "not-published")
+  );
+}
+
+/** The action with the code `next` comes last. It never restarts a pod that may lose data. */
+export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): readonly Action[] {
+  const copies = outcomes.flatMap(({ survey }) => survey.copies);
+  const workloads = outcomes.flatMap(({ survey }) => survey.workloads);
+  const failed = outcomes.flatMap(({ failedWorkloads }) => failedWorkloads);
+  const restart = (all: readonly Pick<(typeof failed)[number], "workload">[]): string =>
+    tool(
+      [
+        "renew",
+        ...all.map(({ workload }) => `${flags.restart} ${shellQuote(formatWorkload(workload))}`),
+      ].join(" "),
+    );
+  const unnamed = workloads.filter(({ verdict }) => verdict === "needs-naming");
+  const hasOthers =
+    copies.some(({ verdict }) => verdict === "not-named") ||
+    outcomes.some(({ failedObjects }) => failedObjects.length > 0);
+  const options = [
+    ...(hasOthers ? [`${flags.copies} all`] : []),
+    ...(workloads.some(({ verdict }) => verdict === "not-selected") ? [flags.restartWorkloads] : []),
+  ];
+  const isRepeated = outcomes.some(
+    ({ survey }) =>
+      survey.workloads.some(({ verdict }) => verdict === "not-published") ||
+      (!survey.isReached && survey.unchecked.some(({ isRequired }) => isRequired)),
+  );
+  return [
+    ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
+    ...failed.map(({ workload: { kind, namespace, name } }) =>
+      onControlPlane(
+        run("describe-workload", `kubectl -n ${shellQuote(namespace)} describe ${kind} ${shellQuote(name)}`),
+      ),
+    ),
+    ...when(failed.length > 0, run("restart-workloads-again", restart(failed))),
+    ...when(options.length > 0 || isRepeated, run("next", tool(["renew", ...options].join(" ")))),
+  ];
+}

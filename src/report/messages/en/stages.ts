@@ -1,0 +1,94 @@
+// English: the stages of a run in the cluster's API.
+import type { ObjectOwner } from "../../../core/model/api-object.ts";
+import type { Stage, StaleCopy, StaleWorkload } from "../../../core/model/stage.ts";
+import { formatDate } from "../../time.ts";
+
+const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? "" : "s"}`;
+
+const tools: Readonly<Record<ObjectOwner["tool"], string>> = {
+  helm: "Helm release",
+  "argo-cd": "Argo CD application",
+  flux: "Flux resource",
+  operator: "controller",
+};
+
+export const stages = {
+  heading: {
+    copies: "Next stage, in the cluster's API:",
+    "platform-copies": "Last stage, in TKEStack's API:",
+  } satisfies Record<Stage["id"], string>,
+  rule: {
+    unreached: (reason: string) =>
+      `The API cannot be searched now (${reason}). When it answers, this stage does only the following:`,
+    named: (objects: string) => `update outdated copies of this cluster's certificates in ${objects}`,
+    credential: (cluster: string | null) =>
+      cluster === null ? "the ClusterCredentials" : `the ClusterCredential of ${cluster}`,
+    list: "list such copies in other Secrets, ConfigMaps and CA bundles, without changing them",
+    ask: "update such copies in other Secrets, ConfigMaps and CA bundles, after listing them and asking (--yes answers that too)",
+    keys: "write a private key only over the key of a certificate that this cluster's CA signed for the same identity",
+    loaders: "restart the workloads that load an updated object",
+    oldCa: {
+      "kube-system": "restart the DaemonSets and Deployments in kube-system that hold the old CA certificate",
+      all: "restart the Deployments, DaemonSets and StatefulSets that hold the old CA certificate",
+    },
+    loopback: (namespace: string) =>
+      `restart the API servers in namespace ${namespace} whose in-memory certificate is due`,
+    namedWorkloads: (workloads: string) => `restart ${workloads}`,
+    exceptions: "leave bare pods, Jobs and pods with an emptyDir running, unless --restart names them",
+    nothing: "No copy is outdated at present.",
+    again: "The API is searched again when the stage starts.",
+  },
+  copies: {
+    update: "Objects to update:",
+    "not-named": "Outdated copies that are not updated, because nothing names them:",
+    published: "Objects that Kubernetes has not updated yet; check kube-controller-manager:",
+    "no-key":
+      "Outdated certificates that are not replaced, because the object does not hold their private key:",
+    immutable: "Outdated copies in immutable objects, which you have to recreate:",
+  } satisfies Record<StaleCopy["verdict"], string>,
+  publishedLater: (objects: number) =>
+    `Kubernetes itself updates the CA in ${count(objects, "object")}, such as kube-root-ca.crt. Pods are restarted after that.`,
+  copy: (sources: string, hasKey: boolean) => `${sources}${hasKey ? ", with its private key" : ""}`,
+  expiry: (notAfter: number, at: number) =>
+    `${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}`,
+  owner: ({ tool, name }: ObjectOwner) => `${tools[tool]} ${name} may revert it: update its source too`,
+  workloads: {
+    restart: "Workloads to restart, within their disruption budgets:",
+    "not-selected": "Workloads that keep the old CA certificate until they are restarted:",
+    "needs-naming":
+      "Pods that are restarted only when named, because they have an emptyDir or no controller that replaces them:",
+    "not-published":
+      "Workloads that are not restarted, because their namespace does not have the new CA certificate yet:",
+  } satisfies Record<StaleWorkload["verdict"], string>,
+  loads: (objects: string) => `loads ${objects}`,
+  holdsOldCa: "holds the old CA certificate",
+  hasOldLoopback: "its in-memory certificate is due",
+  named: "named with --restart",
+  failsAt: (time: number, at: number) =>
+    `${time < at ? "failing since" : "will fail on"} ${formatDate(time)}`,
+  more: (number: number) => `and ${number} more (-o json lists all)`,
+  unchecked: "Not checked:",
+  failedObjects: "Objects that could not be updated:",
+  failedWorkloads: "Workloads that are not Ready with the new certificates:",
+  events: {
+    entered: {
+      copies: "searching the cluster's API for copies",
+      "platform-copies": "searching TKEStack's API for copies",
+    } satisfies Record<Stage["id"], string>,
+    updated: (object: string) => `${object}: updated and verified`,
+    notUpdated: (object: string, reason: string) => `${object}: not updated: ${reason}`,
+    restored: (object: string) => `${object}: restored`,
+    restarting: (workload: string) => `${workload}: restarting`,
+    ready: (workload: string) => `${workload}: Ready`,
+    notReady: (workload: string, reason: string) => `${workload}: not Ready: ${reason}`,
+  },
+  done: (objects: number, workloads: number) =>
+    `In the API: ${count(objects, "object")} updated, ${count(workloads, "workload")} restarted.`,
+  doneAlone: (run: string) => `Done: run ${run} had no file to change on the nodes.`,
+  summary: (objects: number, workloads: number) =>
+    `In the API: ${count(objects, "object")} to update, ${count(workloads, "workload")} to restart.`,
+  found: "--copies all found these objects:",
+  keyWarning:
+    "Whoever can read an object that gets a private key can use that identity. Its old key may be stolen: check that you know each object.",
+  question: "Update them? Type yes: ",
+};

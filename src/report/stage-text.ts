@@ -1,0 +1,261 @@
+// The later stages of a run as text: their rules and previews in a plan, their events, and what they leave behind.
+import { formatObjectName, formatResource } from "../core/model/api-object.ts";
+import { formatWorkload } from "../core/model/ca-copies.ts";
+import type { RunEvent } from "../core/model/event.ts";
+import type { Plan } from "../core/model/plan.ts";
+import type { ReasonOrText } from "../core/model/reason.ts";
+import type {
+  ObjectSelector,
+  Stage,
+  StageOutcome,
+  StaleCopy,
+  StaleWorkload,
+  Survey,
+} from "../core/model/stage.ts";
+import { clusterCaName } from "../core/plan/copies/select.ts";
+import { actionLines } from "./action-text.ts";
+import { adviseStages, withoutRun } from "./advice/stages.ts";
+import { shownData } from "./details.ts";
+import { safeData, safeText } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { messagesFor } from "./messages.ts";
+import { toolCommand } from "./tool-command.ts";
+
+export interface StageTextOptions {
+  readonly lang: Language;
+  /** ms since the epoch. */
+  readonly at: number;
+  /** The options that select the cluster, repeated in every command. */
+  readonly again: readonly string[];
+}
+
+/** Objects and workloads that a run changes are always listed in full. */
+const maxListed = 20;
+
+/** Returns the part of a plan that describes its stages. A plan without stages shows what its search has found. */
+export function stagePlanLines(plan: Plan, options: Omit<StageTextOptions, "at">): readonly string[] {
+  const how = { ...options, at: Date.parse(plan.createdAt) };
+  const { stages, preview = [] } = plan;
+  if (stages === undefined) return remainingLines(preview.map(withoutRun), how);
+  const { heading, rule } = messagesFor(how.lang).stages;
+  return stages.flatMap((stage) => {
+    const survey = preview.find((one) => one.stage === stage.id);
+    const lines =
+      survey?.isReached === true
+        ? [...previewLines(survey, how), rule.again]
+        : [
+            rule.unreached(wordReason(survey?.unchecked[0]?.reason ?? "", how.lang)),
+            ...ruleLines(stage, how.lang),
+          ];
+    return [heading[stage.id], ...lines.map((line) => `  ${line}`)];
+  });
+}
+
+/** Returns a line with the numbers of the preview, or none if it has no work. */
+export function stageSummary({ stages, preview = [] }: Plan, lang: Language): readonly string[] {
+  const objects = preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update");
+  const restarts = preview
+    .flatMap(({ workloads }) => workloads)
+    .filter(({ verdict }) => verdict === "restart");
+  if (stages === undefined || objects.length + restarts.length === 0) return [];
+  return [messagesFor(lang).stages.summary(objects.length, restarts.length)];
+}
+
+function ruleLines(
+  { rule: { named, others, workloads, authorities } }: Stage,
+  lang: Language,
+): readonly string[] {
+  const { stages, check } = messagesFor(lang);
+  const words = stages.rule;
+  const describe = ({ name, fields, ...selector }: ObjectSelector): string => {
+    if (name !== null) return formatObjectName({ ...selector, name });
+    return selector.resource === "clustercredentials"
+      ? words.credential(fields?.["clusterName"] ?? null)
+      : formatResource(selector);
+  };
+  const followsCa = authorities.some(({ name, isSource }) => name === clusterCaName && isSource);
+  const restarts = workloads && [
+    words.loaders,
+    ...(followsCa ? [words.oldCa[workloads.oldCa]] : []),
+    ...(workloads.loopback ? [words.loopback(workloads.loopback.namespace)] : []),
+    ...(workloads.named.length > 0
+      ? [words.namedWorkloads(workloads.named.map(formatObjectName).join(check.comma))]
+      : []),
+    words.exceptions,
+  ];
+  return [
+    words.named(named.map(describe).join(check.comma)),
+    ...(others === "list" || others === "ask" ? [words[others]] : []),
+    words.keys,
+    ...(restarts ?? []),
+  ].map((line) => `- ${safeText(line)}`);
+}
+
+function previewLines(survey: Survey, options: StageTextOptions): readonly string[] {
+  const words = messagesFor(options.lang).stages;
+  const updates = survey.copies.filter(({ verdict }) => verdict === "update");
+  const restarts = survey.workloads.filter(({ verdict }) => verdict === "restart");
+  const published = survey.copies.filter(({ verdict }) => verdict === "published");
+  const rest = { ...survey, copies: survey.copies.filter((copy) => !published.includes(copy)) };
+  const lines = [
+    ...section(
+      words.copies.update,
+      updates.map((copy) => copyLine(copy, options)),
+    ),
+    ...(updates.some(({ hasKey }) => hasKey) ? [words.keyWarning] : []),
+    ...(published.length > 0 ? [words.publishedLater(published.length)] : []),
+    ...section(
+      words.workloads.restart,
+      restarts.map((one) => workloadLine({ ...one, failsAt: null }, options)),
+    ),
+    ...leftLines([withoutRun(rest)], options),
+  ];
+  return lines.length === 0 ? [words.rule.nothing] : lines;
+}
+
+/** Returns what the stages leave behind, followed by the commands that deal with it. */
+export function remainingLines(
+  outcomes: readonly StageOutcome[],
+  options: StageTextOptions,
+): readonly string[] {
+  const actions = adviseStages(outcomes, toolCommand(options.again)).filter(({ code }) => code !== "next");
+  return [...leftLines(outcomes, options), ...actionLines(actions, options.lang).map((line) => `-> ${line}`)];
+}
+
+/** Returns the `Next` line for what the stages leave behind, if there is one. */
+export function remainingNextLines(
+  outcomes: readonly StageOutcome[],
+  { lang, again }: Omit<StageTextOptions, "at">,
+): readonly string[] {
+  const actions = adviseStages(outcomes, toolCommand(again)).filter(({ code }) => code === "next");
+  return actionLines(actions, lang).map(messagesFor(lang).nextStep.here);
+}
+
+function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions): readonly string[] {
+  const { lang } = options;
+  const { stages: words, check } = messagesFor(lang);
+  const surveys = outcomes.map(({ survey }) => survey);
+  const capped = (heading: string, lines: readonly string[]): readonly string[] =>
+    section(
+      heading,
+      lines.length > maxListed ? [...lines.slice(0, maxListed), words.more(lines.length - maxListed)] : lines,
+    );
+  const because = (what: string, reason: ReasonOrText): string =>
+    `${safeText(what)}${check.colon}${wordReason(reason, lang)}`;
+  const copies = surveys.flatMap((survey) => survey.copies);
+  const workloads = surveys.flatMap((survey) => survey.workloads);
+  return [
+    ...capped(
+      words.unchecked,
+      surveys.flatMap(({ unchecked }) => unchecked).map(({ what, reason }) => because(what, reason)),
+    ),
+    ...(["no-key", "immutable", "published", "not-named"] as const).flatMap((verdict) =>
+      capped(
+        words.copies[verdict],
+        copies.filter((one) => one.verdict === verdict).map((one) => copyLine(one, options)),
+      ),
+    ),
+    ...(["not-published", "not-selected", "needs-naming"] as const).flatMap((verdict) =>
+      capped(
+        words.workloads[verdict],
+        workloads.filter((one) => one.verdict === verdict).map((one) => workloadLine(one, options)),
+      ),
+    ),
+    ...section(
+      words.failedObjects,
+      outcomes
+        .flatMap(({ failedObjects }) => failedObjects)
+        .map(({ object, reason }) => because(formatObjectName(object), reason)),
+    ),
+    ...section(
+      words.failedWorkloads,
+      outcomes
+        .flatMap(({ failedWorkloads }) => failedWorkloads)
+        .map(({ workload, reason }) => because(formatWorkload(workload), reason)),
+    ),
+  ];
+}
+
+/** Returns the closing lines about what the stages have done, and which tools may revert it. */
+export function stageDoneLines(outcomes: readonly StageOutcome[], lang: Language): readonly string[] {
+  const { stages: words, check } = messagesFor(lang);
+  const updated = new Set(outcomes.flatMap((one) => one.updated.map(formatObjectName)));
+  const restarted = outcomes.flatMap((one) => one.restarted);
+  if (updated.size + restarted.length === 0) return [];
+  const owned = outcomes
+    .flatMap(({ survey }) => survey.copies)
+    .flatMap(({ object, owner }) =>
+      owner !== null && updated.has(formatObjectName(object))
+        ? [safeText(`  - ${formatObjectName(object)}${check.colon}${words.owner(owner)}`)]
+        : [],
+    );
+  return [words.done(updated.size, restarted.length), ...owned];
+}
+
+/** Returns the list that precedes the question of `--copies all`. */
+export function approvalLines(
+  copies: readonly StaleCopy[],
+  options: Omit<StageTextOptions, "again">,
+): readonly string[] {
+  const words = messagesFor(options.lang).stages;
+  return [
+    ...section(
+      words.found,
+      copies.map((copy) => copyLine(copy, options)),
+    ),
+    ...(copies.some(({ hasKey }) => hasKey) ? [words.keyWarning] : []),
+  ];
+}
+
+function section(heading: string, lines: readonly string[]): readonly string[] {
+  return lines.length === 0 ? [] : [heading, ...lines.map((line) => `  - ${line}`)];
+}
+
+function copyLine(copy: StaleCopy, { lang, at }: Omit<StageTextOptions, "again">): string {
+  const { stages: words, check, plan } = messagesFor(lang);
+  const { object, sources, hasKey, notAfter, owner } = safeData(copy);
+  const details = [
+    words.copy(sources.join(check.comma), hasKey),
+    words.expiry(notAfter, at),
+    ...(owner ? [words.owner(owner)] : []),
+  ];
+  return `${formatObjectName(object)}${check.colon}${details.join(plan.joiner)}`;
+}
+
+function workloadLine(stale: StaleWorkload, { lang, at }: StageTextOptions): string {
+  const { stages: words, check, plan } = messagesFor(lang);
+  const { workload, loads, holdsOldCa, hasOldLoopback, failsAt } = safeData(stale);
+  const reasons = [
+    ...(loads.length > 0 ? [words.loads(loads.join(check.comma))] : []),
+    ...(holdsOldCa ? [words.holdsOldCa] : []),
+    ...(hasOldLoopback ? [words.hasOldLoopback] : []),
+  ];
+  const details = [
+    ...(reasons.length > 0 ? reasons : [words.named]),
+    ...(failsAt === null ? [] : [words.failsAt(failsAt, at)]),
+  ];
+  return `${formatWorkload(workload)}${check.colon}${details.join(plan.joiner)}`;
+}
+
+function wordReason(reason: ReasonOrText, lang: Language): string {
+  return shownData({ reason }, lang).reason;
+}
+
+export type StageEvent = Extract<
+  RunEvent,
+  { readonly type: "stage-entered" | "object-updated" | "object-restored" | "workload" }
+>;
+
+export function stageEventLine(event: StageEvent, lang: Language): string {
+  const words = messagesFor(lang).stages.events;
+  if (event.type === "stage-entered") return words.entered[event.stage];
+  if (event.type === "workload") {
+    const name = formatWorkload(event.workload);
+    return event.state === "not-ready"
+      ? words.notReady(name, wordReason(event.reason ?? "", lang))
+      : words[event.state](name);
+  }
+  const name = formatObjectName(event.object);
+  if (event.type === "object-restored") return words.restored(name);
+  return event.reason === null ? words.updated(name) : words.notUpdated(name, wordReason(event.reason, lang));
+}
