@@ -113,6 +113,7 @@ const lateNames = {
   "en/refusals": "refusals",
   "en/runbook": "runbook",
   "en/runs": "runs",
+  "en/stages": "stages",
   "en/steps": "phases, steps",
   "cli-lab-en": "cliLabEn",
 };

@@ -104,10 +104,16 @@ function certificateRow({ slot, serialHex, notAfter }: Issued, plan: Plan, { dat
   return [slot, old?.serialHex ?? none, old ? date(old.notAfter) : none, serialHex, date(notAfter)];
 }
 
-function fileRows({ summary, plan, words }: Context): readonly (readonly string[])[] {
+function fileRows({ summary, plan, entries, words }: Context): readonly (readonly string[])[] {
   const { date, none } = words;
   return summary.objects.map(({ object, before, after }) => {
-    const swap = stepOf(summary.steps, plan, (step) => step.kind === "swap" && step.object === object);
+    const staged = entries.find(
+      ({ body }) => body.inStage && body.type === "staged" && body.staged.object === object,
+    )?.body;
+    const swap =
+      staged?.type === "staged"
+        ? summary.steps.find(({ id }) => id === staged.step)
+        : stepOf(summary.steps, plan, (step) => step.kind === "swap" && step.object === object);
     const when = (at: number | undefined): string => (at === undefined ? none : date(at));
     return [withoutStore(object), before, after ?? none, when(swap?.effectAt), when(swap?.undoneAt)];
   });
@@ -199,6 +205,12 @@ function eventText(body: JournalEntry["body"], { event, states }: Words): string
       return event.ended(states[body.outcome]);
     case "effect":
       return body.sha256 === "reloaded" ? event.reloaded(body.step) : null;
+    case "stage-started":
+      return event.stageStarted(body.stage);
+    case "stage-ended":
+      return event.stageEnded(body.stage);
+    case "left":
+      return event.left(body.step, body.reason);
     case "intent":
     case "before-image":
     case "issued":

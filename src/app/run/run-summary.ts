@@ -1,10 +1,13 @@
 // A run's journal and plan as the summary that `runs list` and `runs show` print.
 import { allSteps } from "../../core/plan/steps.ts";
 import type { JournalEntry, RunStepSummary, RunSummary } from "../../core/model/run.ts";
+import { stepsOf } from "../../engine/phases.ts";
 import type { RunDetails } from "../../engine/runs.ts";
 
 export function summaryOf({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;
+  const stages = [...view.stages.values()];
+  const steps = [...allSteps(plan), ...stages.flatMap((stage) => stage.plan.phases.flatMap(stepsOf))];
   return {
     run,
     startedAt,
@@ -14,14 +17,19 @@ export function summaryOf({ view, plan, entries }: RunDetails): RunSummary {
     planDigest,
     ticket,
     reason,
-    steps: allSteps(plan).map(({ id, kind }) => ({ id, kind, ...instantsOf(entries, id) })),
+    steps: steps.map(({ id, kind }) => ({ id, kind, ...instantsOf(entries, id) })),
     ...failureOf(entries, state),
     issued: [...view.issued.values()],
-    objects: [...view.images.values()].map(({ object, sha256 }) => ({
-      object,
-      before: sha256,
-      after: view.staged.get(object)?.sha256 ?? null,
-    })),
+    objects: [
+      ...[...view.images.values()].map(({ object, sha256 }) => ({
+        object,
+        before: sha256,
+        after: view.staged.get(object)?.sha256 ?? null,
+      })),
+      ...stages
+        .flatMap((stage) => [...stage.view.staged.values()])
+        .map(({ object, expect, sha256 }) => ({ object, before: expect, after: sha256 })),
+    ],
   };
 }
 

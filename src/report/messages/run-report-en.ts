@@ -55,6 +55,9 @@ export const runReportEn = {
   event: {
     acceptedClock: (doubts: string) => `; the clock was accepted (--accept-clock) against: ${doubts}`,
     started: (person: string) => `begun by ${person}`,
+    stageStarted: (stage: string) => `stage ${stage} started`,
+    stageEnded: (stage: string) => `stage ${stage} ended`,
+    left: (step: string, reason: string) => `${step} could not be done: ${reason}`,
     allStaged: "gate: every new file is written beside its old one and verified as a set",
     proof: (step: string) => `proved: ${step}`,
     nodesReady: (step: string, { ready, of, needed, silent }: ReadyCount) =>

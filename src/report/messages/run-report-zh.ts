@@ -52,6 +52,9 @@ export const runReportZh: typeof runReportEn = {
   event: {
     acceptedClock: (doubts: string) => `；已认可时钟（--accept-clock），尽管有：${doubts}`,
     started: (person) => `由 ${person} 开始`,
+    stageStarted: (stage) => `${stage} 阶段开始`,
+    stageEnded: (stage) => `${stage} 阶段结束`,
+    left: (step, reason) => `${step} 未能完成：${reason}`,
     allStaged: "门槛：全部新文件已写在原文件旁，并作为整体通过校验",
     proof: (step) => `已验证：${step}`,
     nodesReady: (step, { ready, of, needed, silent }) =>

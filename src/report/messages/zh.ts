@@ -33,5 +33,6 @@ export const zh: typeof en = {
   runbook,
   runs,
   phases,
+  stages,
   steps,
 };
