@@ -163,6 +163,7 @@ describe("the direction of imports", () => {
       "core/model/decode-refusal.ts",
       // The findings in the output of a scan.
       "daemon/known.ts",
+      "engine/stages/outcomes.ts",
       // The failure in a journal.
       "report/runs-text.ts",
     ]);

@@ -1,5 +1,6 @@
 // Reads and replaces the PEM blocks in a field of an API object, including those that a kubeconfig in it embeds as base64.
-import type { Field } from "../model/api-object.ts";
+import type { ApiObject, Field } from "../model/api-object.ts";
+import type { UpdateObjectStep } from "../model/stage.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import { type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
 
@@ -50,4 +51,21 @@ export function hashFields(
 ): string {
   const values = pointers.map(({ pointer }) => fields.find((one) => one.pointer === pointer)?.value ?? null);
   return sha256Hex(Buffer.from(JSON.stringify(values)));
+}
+
+export interface ObjectState {
+  readonly is: "original" | "updated" | "other";
+  readonly sha256: string;
+}
+
+/** `updated` is the hash of the values that the step writes, once it is known. An object that was recreated is another one. */
+export function compareObject(
+  step: UpdateObjectStep,
+  object: ApiObject | null,
+  updated: string | undefined,
+): ObjectState {
+  const sha256 = object === null ? "absent" : hashFields(step.fields, object.fields);
+  if (object?.uid !== step.uid) return { is: "other", sha256 };
+  if (sha256 === step.sha256) return { is: "original", sha256 };
+  return { is: sha256 === updated ? "updated" : "other", sha256 };
 }

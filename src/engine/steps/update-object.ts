@@ -1,7 +1,7 @@
 // Step kind `update-object`: replaces the outdated certificates and keys in an API object.
 //
 //   read ─▶ as planned? ─▶ back up ─▶ intent ─▶ write if the resourceVersion still holds ─▶ read back ─▶ proof
-import { hashFields } from "../../core/codec/object-field.ts";
+import { compareObject, hashFields, type ObjectState } from "../../core/codec/object-field.ts";
 import { type ApiObject, type Field, formatObjectName } from "../../core/model/api-object.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
@@ -83,16 +83,8 @@ async function update(
   return changedByOthers;
 }
 
-function compare(
-  context: RunContext,
-  step: UpdateObjectStep,
-  object: ApiObject | null,
-): { readonly is: "original" | "updated" | "other"; readonly sha256: string } {
-  const sha256 = object === null ? "absent" : hashFields(step.fields, object.fields);
-  if (object?.uid !== step.uid) return { is: "other", sha256 };
-  if (sha256 === step.sha256) return { is: "original", sha256 };
-  const isOurs = sha256 === viewOf(context).staged.get(addressOf(context, step))?.sha256;
-  return { is: isOurs ? "updated" : "other", sha256 };
+function compare(context: RunContext, step: UpdateObjectStep, object: ApiObject | null): ObjectState {
+  return compareObject(step, object, viewOf(context).staged.get(addressOf(context, step))?.sha256);
 }
 
 async function compose(context: RunContext, object: ApiObject, sources: Sources): Promise<readonly Field[]> {
