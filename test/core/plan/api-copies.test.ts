@@ -1,0 +1,205 @@
+// Which objects count as copies, which get a private key, and which workloads are restarted.
+import { createPrivateKey, createPublicKey } from "node:crypto";
+import { beforeAll, describe, expect, it } from "vitest";
+import { tryParseObjectName } from "../../../src/core/model/api-object.ts";
+import type { PodInputs, Workload } from "../../../src/core/model/ca-copies.ts";
+import type { Json } from "../../../src/core/model/foreign-json.ts";
+import type { StaleCopy, WorkloadRule } from "../../../src/core/model/stage.ts";
+import { parseCertificate } from "../../../src/core/pki/certificate.ts";
+import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
+import { matchObject, type Source, type Sources, updateFields } from "../../../src/core/plan/copies/match.ts";
+import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
+import { toApiObject } from "../../../src/drivers/shared/kubernetes/object-fields.ts";
+import {
+  certificatePem,
+  keyPem,
+  type LabPair,
+  type LeafRequest,
+  makeAuthority,
+  makeLeaf,
+} from "../../../src/lab/lab-issuer.ts";
+import { day, expired, now, valid, years } from "../../support/machine-time.ts";
+
+const identity = { commonName: "etcd-client", organizations: ["readers"], usages: ["clientAuth"] };
+const made = {} as { ca: LabPair; current: LabPair; old: LabPair; sources: Sources };
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+const pairOf = (pair: LabPair) => ({ crt: text(certificatePem(pair)), key: text(keyPem(pair)) });
+const leaf = (change: Partial<LeafRequest>, ca = made.ca) =>
+  makeLeaf(ca, "ECDSA-P256", { ...identity, ...expired, ...change });
+
+function toSource(name: string, { certificateDer }: LabPair): Source {
+  return { id: name, name, certificate: parseCertificate(certificateDer), replaces: undefined };
+}
+
+function configMap(data: Json, more: Json = {}) {
+  return toApiObject(
+    { group: "", version: "v1", resource: "configmaps" },
+    { metadata: { namespace: "a", name: "b" }, data, ...more },
+  );
+}
+
+function select(data: Json, more: Json = {}): StaleCopy | undefined {
+  return selectCopy(configMap(data, more), made.sources, { isNamed: true, others: "list" })?.copy;
+}
+
+function update(data: Json): Json {
+  const object = configMap(data);
+  const fields = updateFields(
+    object,
+    matchObject(object, made.sources),
+    new Map([["client", made.current.key]]),
+  );
+  return Object.fromEntries(fields.map(({ pointer, value }) => [pointer.slice("/data/".length), value]));
+}
+
+beforeAll(async () => {
+  made.ca = await makeAuthority("etcd-ca", "ECDSA-P256", years);
+  [made.current, made.old] = [await leaf(valid), await leaf({})];
+  const ca = toSource("ca", made.ca);
+  made.sources = {
+    authorities: [ca],
+    leaves: [{ ...toSource("client", made.current), issuer: ca.certificate }],
+  };
+});
+
+describe("a leaf certificate in an object", () => {
+  it("is a copy if the CA signed it for the same identity", () => {
+    expect(select(pairOf(made.old))).toMatchObject({ verdict: "update", hasKey: true, sources: ["client"] });
+    expect(select(pairOf(made.current))).toBeUndefined();
+  });
+
+  it.each<[string, Partial<LeafRequest>]>([
+    ["another name", { commonName: "tenant" }],
+    ["fewer groups", { organizations: [] }],
+    ["other usages", { usages: ["serverAuth"] }],
+    ["other alternative names", { sans: [{ kind: "dns", value: "a.example" }] }],
+    ["a later expiry date", { notAfter: now + 5 * day }],
+  ])("is no copy with %s", async (_, change) => {
+    expect(select(pairOf(await leaf(change)))).toBeUndefined();
+  });
+
+  it("is no copy if another CA of the same name signed it", async () => {
+    expect(
+      select(pairOf(await leaf({}, await makeAuthority("etcd-ca", "ECDSA-P256", years)))),
+    ).toBeUndefined();
+  });
+
+  it("gets no key without its own key, or with a key that only states its public half", async () => {
+    const { crt } = pairOf(made.old);
+    const stranger = await leaf({});
+    const sec1 = (pair: LabPair): Buffer => pair.key.keyObject.export({ type: "sec1", format: "der" });
+    // The public point is the last 65 bytes of an SEC1 key.
+    const der = Buffer.concat([sec1(stranger).subarray(0, -65), sec1(made.old).subarray(-65)]);
+    const forged = createPrivateKey({ key: der, type: "sec1", format: "der" });
+    expect(createPublicKey(forged).export({ format: "jwk" })).toEqual(
+      createPublicKey(made.old.key.keyObject).export({ format: "jwk" }),
+    );
+
+    for (const key of ["", pairOf(stranger).key, forged.export({ type: "sec1", format: "pem" }).toString()]) {
+      expect(select({ crt, key })).toMatchObject({ verdict: "no-key", hasKey: false });
+      expect(update({ crt, key })).toEqual({});
+    }
+  });
+
+  it("is replaced without a change to its neighbours or to the format of its key", async () => {
+    const other = pairOf(await leaf({ commonName: "other" }));
+    const pkcs8 = ({ key }: LabPair): string =>
+      key.keyObject.export({ type: "pkcs8", format: "pem" }).toString();
+    const bundle = (pair: LabPair): string =>
+      `# 注释\n${pairOf(pair).crt}${other.crt}${other.key}${pkcs8(pair)}`;
+    expect(update({ bundle: bundle(made.old), ...other })).toEqual({ bundle: bundle(made.current) });
+  });
+
+  it("is not written in an immutable object", () => {
+    expect(select(pairOf(made.old), { immutable: true })?.verdict).toBe("immutable");
+  });
+
+  it.each([
+    [
+      { ownerReferences: [{ controller: true, kind: "ExternalSecret", name: "x" }] },
+      { tool: "operator", name: "ExternalSecret/x" },
+    ],
+    [
+      { annotations: { "argocd.argoproj.io/tracking-id": "app:/ConfigMap:a/b" } },
+      { tool: "argo-cd", name: "app" },
+    ],
+    [{ labels: { heritage: "Helm", release: "calico" } }, { tool: "helm", name: "calico" }],
+    [{ labels: { release: "stable" } }, null],
+  ])("names the tool that would revert it: %j", (metadata, owner) => {
+    expect(select(pairOf(made.old), { metadata })?.owner).toEqual(owner);
+  });
+});
+
+describe("a pod that holds the old CA", () => {
+  function decide(
+    workload: Partial<Workload>,
+    rule: Partial<WorkloadRule> = {},
+    change: Partial<PodInputs> = {},
+    copies: readonly StaleCopy[] = [],
+  ) {
+    const ca = {
+      ...toSource("ca", made.ca),
+      replaces: { sha256: sha256Hex(new Uint8Array()), notAfter: now + day },
+    };
+    const pod: PodInputs = {
+      workload: { kind: "deployment", namespace: "shop", name: "web", hasEmptyDir: false, ...workload },
+      uid: "1",
+      createdAt: now - 20 * day,
+      objects: [],
+      mountsCa: true,
+      caLoadedAt: now - 20 * day,
+      ...change,
+    };
+    const running = { pods: [pod], published: [], loopbacks: new Map() };
+    return selectWorkloads({
+      rule: { oldCa: "kube-system", named: [], ...rule },
+      sources: { authorities: [ca], leaves: [] },
+      copies,
+      running,
+    })[0];
+  }
+
+  it.each<[Partial<Workload>, WorkloadRule["oldCa"], string]>([
+    [{ namespace: "kube-system" }, "kube-system", "restart"],
+    [{ namespace: "kube-system", kind: "daemonset" }, "kube-system", "restart"],
+    [{ namespace: "kube-system", kind: "statefulset" }, "kube-system", "not-selected"],
+    [{ namespace: "kube-system", hasEmptyDir: true }, "kube-system", "needs-naming"],
+    [{}, "kube-system", "not-selected"],
+    [{ kind: "statefulset" }, "all", "restart"],
+    [{ hasEmptyDir: true }, "all", "needs-naming"],
+    [{ kind: "pod" }, "all", "needs-naming"],
+  ])("%j with the rule %s: %s", (workload, oldCa, verdict) => {
+    expect(decide(workload, { oldCa })).toMatchObject({ verdict, failsAt: now + day });
+  });
+
+  it("is restarted despite an emptyDir when it is named", () => {
+    expect(decide({ hasEmptyDir: true }, { named: [tryParseObjectName("deploy/shop/web")!] })?.verdict).toBe(
+      "restart",
+    );
+  });
+
+  it("is not concerned if it mounts no token, or was created after the renewal", () => {
+    expect(decide({}, { oldCa: "all" }, { mountsCa: false })).toBeUndefined();
+    expect(decide({}, { oldCa: "all" }, { createdAt: now, caLoadedAt: now })).toBeUndefined();
+  });
+
+  it("is not restarted before its namespace has the new certificate", () => {
+    const object = {
+      group: "",
+      version: "v1",
+      resource: "configmaps",
+      namespace: "shop",
+      name: "kube-root-ca.crt",
+    };
+    const late = {
+      object,
+      uid: "2",
+      sources: ["ca"],
+      notAfter: now,
+      hasKey: false,
+      owner: null,
+      verdict: "published",
+    } as const;
+    expect(decide({}, { oldCa: "all" }, {}, [late])?.verdict).toBe("not-published");
+  });
+});

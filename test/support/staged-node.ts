@@ -1,0 +1,54 @@
+// A node's files, renewed for real, whose later stage works on a real API server. No process of the node runs.
+import { readFileSync } from "node:fs";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { previewStages } from "../../src/app/plan/plan-stages.ts";
+import type { Session } from "../../src/app/session/session.ts";
+import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
+import type { Stage } from "../../src/core/model/stage.ts";
+import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";
+import { pki } from "./control-plane.ts";
+import { seen } from "./live-facts.ts";
+import { renewRequest } from "./renew-request.ts";
+import { asDialled, nodeSession } from "./sessions.ts";
+
+export function stagedSession(root: string, failpoint?: string): Session {
+  return asDialled(nodeSession(root, { environment: { PERENNIAL_FAILPOINT: failpoint } }));
+}
+
+/** Plans as `renew` does, except that the stage reaches its API with this kubeconfig and does not wait for it. */
+export async function planWithApi(
+  root: string,
+  kubeconfig: string,
+  change: Partial<RenewRequest> = {},
+): Promise<Plan> {
+  const at = Date.now();
+  const session = nodeSession(root);
+  const { copies: _mode, namedCopies: _named, ...forNodes } = change;
+  const request = { ...renewRequest, ...change };
+  const plan = await planFor(session, { request: { ...renewRequest, ...forNodes }, at });
+  const { facts, live } = await seen(root, at);
+  const stages = draftStages({ facts, live: [live], request, replaced: replacedSlots(plan) }).map(
+    (stage): Stage => ({
+      ...stage,
+      place: { id: "global", kubeconfig, context: null },
+      gate: { ...stage.gate, timeoutSeconds: 0 },
+    }),
+  );
+  const store = session.places[0]!.openStore(live.inventory.node);
+  try {
+    return withStages(plan, stages, await previewStages(session, { facts, live: [live], store }, stages));
+  } finally {
+    store.close();
+  }
+}
+
+/** Returns the certificate and the key of `pki/NAME` as the values of a Secret. */
+export function storedPair(
+  root: string,
+  name: string,
+): { readonly "tls.crt": string; readonly "tls.key": string } {
+  return {
+    "tls.crt": readFileSync(pki(root, `${name}.crt`), "base64"),
+    "tls.key": readFileSync(pki(root, `${name}.key`), "base64"),
+  };
+}
