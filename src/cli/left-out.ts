@@ -11,6 +11,8 @@ import { flags } from "../report/flags.ts";
 import { safeText } from "../report/escape.ts";
 import { sudoCommand, toolCommand } from "../report/tool-command.ts";
 import { renewAuthorities } from "../report/advice/commands/authorities.ts";
+import { actionLines } from "../report/action-text.ts";
+import { renewUntraced } from "../report/advice/obstacles.ts";
 import { renderReasons } from "../report/plan-text.ts";
 import { commandLine } from "./command-line.ts";
 import { exitCodes } from "./exit-codes.ts";
@@ -68,6 +70,19 @@ function tellCertificates(
   if (unread.length > 0) io.err(`error: ${words.leftOutUnread(unread.length)}\n`);
   for (const name of missingAuthorities(leftOut))
     io.err(`hint: ${commandLine(["renew", flags.recreateAuthority, name], again)}\n`);
+  const untraced = leftOut.flatMap(({ decision: { slot, reasons } }) =>
+    reasons.flatMap((reason) => (reason.code === "untraced" ? { slot, ...reason } : [])),
+  );
+  const [first] = untraced;
+  if (first !== undefined) {
+    const action = renewUntraced(
+      untraced.map(({ slot }) => slot),
+      first,
+      toolCommand(again),
+    );
+    for (const line of actionLines([action], io.lang)) io.err(`hint: ${line}\n`);
+    if (untraced.length === leftOut.length) return code === exitCodes.ok ? exitCodes.attention : code;
+  }
   for (const line of advice) io.err(`hint: ${line}\n`);
   for (const line of unwritable.flatMap((error) => renderError(error, io.lang, again).hint))
     io.err(`hint: ${line}\n`);

@@ -14,8 +14,12 @@ export function leftBehindLines(plan: Plan, again: readonly string[], lang: Lang
   const advice = (notice: Notice): readonly string[] =>
     actionLines(adviseNotice(notice, plan.root, toolCommand(again)), lang);
   return plan.notices.flatMap((notice) => {
-    if (notice.code === "hard-links-left")
-      return [text[notice.code](safeData(notice)), ...advice(notice).map((line) => `  ${line}`)];
+    const explained = (sentence: string): readonly string[] => [
+      sentence,
+      ...advice(notice).map((line) => `  ${line}`),
+    ];
+    if (notice.code === "hard-links-left") return explained(text[notice.code](safeData(notice)));
+    if (notice.code === "pod-restart-needed") return explained(text[notice.code](safeData(notice)));
     if (notice.code === "readers-unknown") return [text[notice.code](safeData(notice))];
     return notice.code === "unit-failed" ? advice(notice) : [];
   });

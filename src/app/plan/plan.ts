@@ -5,6 +5,7 @@ import type { Plan, RenewRequest } from "../../core/model/plan.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { BatchSize, MinReady } from "../../core/model/readiness.ts";
 import { type PlanFrame, buildPlan } from "../../core/plan/build.ts";
+import { withPathsResolved } from "../../core/plan/named.ts";
 import { type Pairing, pairAnswers } from "../../core/plan/pair-answers.ts";
 import { unreachable } from "../../core/plan/plan-many.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -57,13 +58,14 @@ export async function planFor(session: Session, asked: PlanRequest): Promise<Pla
   const how = {
     at,
     commands: request.processes ?? {},
+    names: request.names,
     onStored: (facts: Facts) => asked.keys?.expect(facts, request),
   };
   const found = await readForPlan(session, how, async (places, facts) =>
     session.cluster === null ? [] : readMembers({ asked, places, facts }),
   );
   asked.onNextStep?.(await nextStepOfPlan(session, found, asked));
-  return planFrom(session, asked, found);
+  return planFrom(session, { ...asked, request: withPathsResolved(found.facts, request) }, found);
 }
 
 async function nextStepOfPlan(

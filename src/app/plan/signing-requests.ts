@@ -7,6 +7,7 @@ import { wantedRequests } from "../../core/plan/requests.ts";
 import { plainName, readPending } from "../../engine/pending-keys.ts";
 import { inParallel, nodesAtOnce } from "../in-parallel.ts";
 import { handOut, type SigningRequest } from "./pending-requests.ts";
+import { withPathsResolved } from "../../core/plan/named.ts";
 import { readForPlan, unreachableNodes } from "./plan.ts";
 import { pendingStates, type Session } from "../session/session.ts";
 import { portsOf, withStores } from "../session/session-ports.ts";
@@ -33,10 +34,11 @@ export interface RequestOptions {
  */
 export async function requestCertificates(
   session: Session,
-  request: RenewRequest,
+  given: RenewRequest,
   { directory, at, breakLock, skipsUnreachable = false }: RequestOptions,
 ): Promise<Requested> {
-  const { places, facts } = await readForPlan(session, { at, commands: null });
+  const { places, facts } = await readForPlan(session, { at, commands: null, names: given.names });
+  const request = withPathsResolved(facts, given);
   const { wanted, refusals: own, leftOut } = wantedRequests(facts, request);
   const refusals = [
     // What is due is what the clock says is due.

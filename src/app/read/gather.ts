@@ -56,6 +56,8 @@ export interface GatherOptions {
   readonly remainsIfLost?: true;
   /** Overwrites every byte that was read once the facts are made: of many nodes nothing is kept but the facts. */
   readonly wipe?: true;
+  /** Files that the operator names. Their certificates are adopted. */
+  readonly paths?: readonly string[];
 }
 
 export interface GatherLiveOptions extends GatherOptions {
@@ -116,12 +118,16 @@ async function observedLive(
 }
 
 /** What a cluster runs in pods has no files of a node. */
-async function inventoryOf(view: NodeView, { profile, params }: Described): Promise<NodeInventory> {
+async function inventoryOf(
+  view: NodeView,
+  { profile, params }: Described,
+  paths?: readonly string[],
+): Promise<NodeInventory> {
   if (profile.place !== undefined) {
     const { discoverObjects } = await import("../../drivers/discovery/objects.ts");
     return discoverObjects(view, profile, params);
   }
-  const found = await discoverNode(view, profile, params);
+  const found = await discoverNode(view, profile, params, paths);
   if (profile.declared === undefined) return found;
   const { addDeclaredConsumers } = await import("../../drivers/discovery/declared-consumers.ts");
   return addDeclaredConsumers({ view, profile, params }, found);
@@ -220,9 +226,9 @@ async function factsOf(view: RememberingView, inventory: Inventory, at: number):
 async function observed(
   view: RememberingView,
   { profile, reference, params, isFar, cluster, root }: Omit<Recognised, "view">,
-  { at, remains: given, remainsIfLost, wipe }: GatherOptions & { readonly at: number },
+  { at, remains: given, remainsIfLost, wipe, paths }: GatherOptions & { readonly at: number },
 ): Promise<Gathered> {
-  const found = await inventoryOf(view, { profile, params });
+  const found = await inventoryOf(view, { profile, params }, paths);
   // Of `--profile`: nothing was recognised, and nothing can be said to be well.
   if (profile.place === undefined && isEmpty(found)) throw new AppError("not-a-node", { root });
   const inventory: Inventory = { cluster, profile: reference, nodes: [found] };

@@ -26,6 +26,8 @@ export interface RunningRequest {
   readonly at: number;
   /** The operator's own, for the processes of every node; null leaves processes and listeners alone. */
   readonly commands: CommandsByProcess | null;
+  /** The certificates that the operator names. Paths among them are read on every node. */
+  readonly names?: readonly string[];
   /** Nothing will be planned: nodes that something else looks after are read as well. */
   readonly isLookOnly?: true;
   /** Hears what a node stores before its processes are asked. */
@@ -35,13 +37,14 @@ export interface RunningRequest {
 /** @throws AppError `value-invalid` for commands of a process that no node has */
 export async function readRunning(
   session: Session,
-  { at, commands, isLookOnly, onStored }: RunningRequest,
+  { at, commands, isLookOnly, onStored, names = [] }: RunningRequest,
 ): Promise<ReadPlaces<RunningPlace>> {
   const { choice } = session;
+  const paths = names.filter((name) => name.includes("/"));
   const places = await readPlaces(session, async (place): Promise<RunningPlace> => {
     if (commands === null || !place.isDialled)
-      return named(place, (await gather(place, choice, at, { remains: discoverRemains })).facts, null);
-    const how = { at, discover: discoverLive, remains: discoverRemains };
+      return named(place, (await gather(place, choice, at, { remains: discoverRemains, paths })).facts, null);
+    const how = { at, discover: discoverLive, remains: discoverRemains, paths };
     const { facts, live } = await (isLookOnly === true ? gatherLiveOrOwned : gatherLive)(place, choice, how);
     if (live === null) return named(place, facts, null);
     onStored?.(facts);

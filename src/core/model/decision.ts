@@ -46,6 +46,8 @@ export type KeepReason =
   | { readonly code: "kubelet-rotates"; readonly notAfter: number }
   /** A serving certificate that the kubelet should have replaced by now: its request was probably not approved. */
   | { readonly code: "kubelet-request-overdue"; readonly notAfter: number }
+  /** It is due and has no known consumer, so it is renewed only by name. `needsControlPlane`: only workers were read. */
+  | { readonly code: "untraced"; readonly notAfter: number; readonly needsControlPlane?: true }
   | { readonly code: "other-identity" }
   /** A copy whose subject its unreadable original should have: whether it is one cannot be told. */
   | { readonly code: "original-unreadable"; readonly original: SlotId }

@@ -27,6 +27,8 @@ export type Obstacle =
       readonly code: "observed";
       readonly by?: { readonly source: string; readonly field: string };
       readonly needsControlPlane?: true;
+      /** Set to the slot if no consumer is known, so that only `renew SLOT` renews it. */
+      readonly untraced?: string;
     }
   /** Something else renews it, in its own way. */
   | { readonly code: "owned"; readonly owner: Owner }

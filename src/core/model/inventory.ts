@@ -89,6 +89,8 @@ export interface CertificateSlot {
   readonly isAdopted?: true;
   /** It is in use and its key is known, but no CA of its node signed it. It is adopted if a CA of another node did. */
   readonly isSignerUnknown?: true;
+  /** It is stored with its key in a certificate directory, but no consumer is known. It is reported when due, and renewed only by name. */
+  readonly isUntraced?: true;
   /** The node that has `authority`, if the slot's own node does not. */
   readonly authorityNode?: NodeName;
   /** It is renewed without a CA. */
@@ -134,6 +136,14 @@ export interface KeyPairSlot {
 }
 
 /** Files whose mode and owner matter though they hold no certificate of ours (manifests, kubeconfigs by token). */
+/** A container of a pod that came from the API. */
+export interface ApiPod {
+  readonly runtime: "containerd" | "docker";
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+}
+
 export interface Consumer {
   readonly node: NodeName;
   /** `kube-apiserver`, `etcd`, `kube-controller-manager`, `kube-scheduler`, `kubelet`. */
@@ -150,6 +160,7 @@ export interface Consumer {
   readonly isOther?: true;
   /** Of such a pod, if it can be restarted: the name of a container. Without a manifest, the pod came from the API. */
   readonly container?: string;
+  readonly apiPod?: ApiPod;
   /** Of such a service, if it can be restarted: its systemd unit. */
   readonly unit?: string;
   /** Of such a pod: the socket of the container runtime, where the kubelet names one. */
@@ -202,6 +213,8 @@ export interface Setting {
 }
 
 export interface NodeInventory extends Capabilities {
+  /** The slots of the files that the operator named by their path. */
+  readonly requested?: readonly { readonly name: string; readonly slots: readonly SlotId[] }[];
   readonly node: NodeName;
   /** Set if the node runs no API server, scheduler or controller-manager and is not a dedicated etcd host. No CA key belongs on it. */
   readonly isWorker?: true;

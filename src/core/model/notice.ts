@@ -1,7 +1,7 @@
 // What a plan tells beside its steps: consequences, and what is left to people.
 import type { FindingParams } from "./finding.ts";
 import type { Refusal } from "./refusal.ts";
-import type { SlotId } from "./inventory.ts";
+import type { ApiPod, SlotId } from "./inventory.ts";
 import type { Correction } from "./making-step.ts";
 import type { ValiditySource } from "./plan.ts";
 import type { PlatformFacts } from "./platform.ts";
@@ -201,9 +201,11 @@ export type Notice =
       readonly inode: string;
       readonly searchFrom: string;
     }
-  /** The programs that use these certificates were not found, so the plan cannot restart them. */
+  /** A container reads a renewed certificate, and the run cannot restart it. */
+  | ({ readonly code: "pod-restart-needed"; readonly node: string } & ApiPod)
   /** A unit that reads a renewed certificate has failed. The run does not start it, because another failure must not stop the run. */
   | { readonly code: "unit-failed"; readonly node: string; readonly unit: string }
+  /** The programs that use these certificates were not found, so the plan cannot restart them. */
   | { readonly code: "readers-unknown"; readonly slots: readonly SlotId[] }
   /** API servers verify kubelets, so they reject these self-signed certificates even after a renewal. */
   | { readonly code: "kubelet-serving-untrusted"; readonly slots: readonly SlotId[] }

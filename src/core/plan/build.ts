@@ -14,7 +14,7 @@ import { guardsOf } from "./guards.ts";
 import type { ManyPart } from "./arrange.ts";
 import { planMany } from "./plan-many.ts";
 import type { LivePart, LiveSteps } from "./live-steps.ts";
-import { hardLinkNotices, unknownReaderNotices } from "./left-behind.ts";
+import { hardLinkNotices, podRestartNotices, unknownReaderNotices } from "./left-behind.ts";
 import { sansFor } from "./named.ts";
 import { manifestRefusals, returnedManifests } from "./manifest-missing.ts";
 import { manualSteps, platformNotices, platformRefusals } from "./manual.ts";
@@ -142,6 +142,7 @@ function draftPlan(
       ...(isPossible ? settingNotices(facts) : []),
       ...returned.notices,
       ...hardLinkNotices(written),
+      ...podRestartNotices(facts, [...renewed, ...following]),
       ...unknownReaderNotices(facts, [...renewed, ...following]),
       ...(written.length > 0 ? lackingNotices(facts, part) : []),
       ...authorityNotices(facts, { request, isAlone: part.isAlone === true }),

@@ -33,7 +33,18 @@ export function hardLinkNotices(written: readonly Written[]): readonly Notice[] 
   });
 }
 
-/** Reports client certificates of workers and network plugins that no known process reads. */
+/** Reports the containers that read a changed certificate and that no runtime driver can restart. */
+export function podRestartNotices(facts: Facts, changed: readonly SlotFacts[]): readonly Notice[] {
+  return facts.inventory.nodes
+    .flatMap(({ consumers }) => consumers)
+    .filter(
+      ({ container, slots }) =>
+        container === undefined && changed.some(({ slot }) => slots.includes(slot.id)),
+    )
+    .flatMap(({ node, apiPod }) => (apiPod ? { code: "pod-restart-needed", node, ...apiPod } : []));
+}
+
+/** Reports certificates of workers, of network plugins and in named files that no known process reads. */
 export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]): readonly Notice[] {
   const { nodes } = facts.inventory;
   const read = new Set(nodes.flatMap(({ consumers }) => consumers.flatMap(({ slots }) => slots)));
@@ -41,9 +52,13 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
   const originals = new Set(changed.flatMap(({ slot }) => slot.copyOf));
   const slots = changed
     .map(({ slot }) => slot)
-    .filter(({ id, holder }) => holder.form === "pem" && !read.has(id) && !originals.has(id))
+    .filter(
+      ({ id, holder, isAdopted }) =>
+        (holder.form === "pem" || isAdopted) && !read.has(id) && !originals.has(id),
+    )
     .filter(
       (slot) =>
+        (slot.isAdopted === true && slot.optional && slot.origin.kind === "kubeconfig") ||
         (slot.origin.kind === "scan" && !hasKnownReaders(slot)) ||
         (workers.has(slot.node) &&
           slot.origin.kind === "default" &&

@@ -17,6 +17,7 @@ const lacking: ReadonlySet<KeepReason["code"]> = new Set([
   "refused",
   "renewed-elsewhere",
   "kubelet-request-overdue",
+  "untraced",
   // Only a certificate that is due or asked for has this reason.
   "externally-managed",
 ]);

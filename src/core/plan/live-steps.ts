@@ -175,7 +175,7 @@ function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): re
   const slots = [...outcome.facts.slots.values()]
     .filter(({ slot }) => slot.node === node && slot.management !== "copy" && staysExpired(outcome, slot.id))
     // No plan renews what only lies beside the others, and no proof needs it.
-    .filter(({ slot }) => slot.management !== "observe" || slot.origin.kind !== "scan")
+    .filter(({ slot }) => slot.management !== "observe" || (slot.origin.kind !== "scan" && !slot.isUntraced))
     .map(({ slot }) => slot.id);
   if (slots.length === 0) return [];
   const unproven = known.filter((component) => component.isOther !== true && staysUnwell(outcome, component));

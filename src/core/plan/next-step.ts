@@ -99,6 +99,7 @@ function recoveryStep(situation: Known): NextStep {
     (external.length > 0 ? { code: "request-signing", authorities: external } : null) ??
     owned ??
     namesStep(situation) ??
+    untracedStep(situation) ??
     firstCritical(findings)
   );
 }
@@ -123,10 +124,12 @@ function workerStep(findings: readonly AnyFinding[]): NextStep {
   const copy = resolve(findings.find((one) => repairOf(one) === "copy-from-control-plane"));
   if (copy !== null) return copy;
   if (findings.some(isDueAuthority)) return { code: "use-control-plane", isDue: false };
-  if (externalAuthorities(findings).length > 0 || findings.some(needsControlPlane))
+  const traced = findings.filter((finding) => untracedSlot(finding) === null);
+  if (externalAuthorities(findings).length > 0 || traced.some(needsControlPlane))
     return { code: "use-control-plane", isDue: true };
   return (
-    resolve(findings.find(({ severity }) => severity === "critical")) ?? {
+    resolve(findings.find(({ severity }) => severity === "critical")) ??
+    resolve(findings.find((finding) => untracedSlot(finding) !== null)) ?? {
       code: "use-control-plane",
       isDue: false,
     }
@@ -157,6 +160,21 @@ function namesStep({ findings, withinSeconds, plan }: Known): NextStep | null {
   );
   if (addSans.length === 0) return null;
   const renewal = { ...renewalOfDue(withinSeconds), addSans };
+  const planned = plan(renewal);
+  return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
+}
+
+function untracedSlot(finding: AnyFinding): string | null {
+  if (finding.code !== "certificate-expired" && finding.code !== "certificate-expiring") return null;
+  const { obstacle } = finding.params;
+  return obstacle?.code === "observed" ? (obstacle.untraced ?? null) : null;
+}
+
+/** Returns the renewal of the due certificates without a known consumer. A critical finding comes first. */
+function untracedStep({ findings, withinSeconds, plan }: Known): NextStep | null {
+  const slots = findings.flatMap((finding) => untracedSlot(finding) ?? []);
+  if (slots.length === 0 || findings.some(({ severity }) => severity === "critical")) return null;
+  const renewal = { ...renewalOfDue(withinSeconds), slots };
   const planned = plan(renewal);
   return planned?.refusals.length === 0 && hasChanges(planned) ? { code: "renew", ...renewal } : null;
 }

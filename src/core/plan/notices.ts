@@ -153,6 +153,8 @@ function restarts(facts: Facts, { renewed, following, handled }: Changed): reado
   const ids = new Set([...renewed, ...following].map((slot) => slot.slot.id));
   const consumers = consumersOf(facts)
     .filter((consumer) => consumer.slots.some((slot) => ids.has(slot)))
+    // These have the notice `pod-restart-needed`.
+    .filter(({ apiPod, container }) => apiPod === undefined || container !== undefined)
     .map((consumer) => consumer.name);
   const ofKubelet = ({ slot }: SlotFacts): boolean =>
     slot.management === "kubelet" || slot.name === "kubelet-server";

@@ -4,6 +4,8 @@ import { AppError } from "../model/errors.ts";
 import type { Decision, KeepReason, RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import { hasMatchingKey, hasPath } from "../policy/issuer-checks.ts";
+import { adoptUntraced } from "../policy/adoption.ts";
+import { isRenewableByName, isWorkersOnly } from "../policy/obstacle.ts";
 import { ownerWay } from "../policy/owner-way.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import { isRotationOverdue, rotatesItself } from "../policy/rotation.ts";
@@ -102,7 +104,8 @@ interface Asked {
 function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }: Asked): Decision {
   const id = slot.slot.id;
   const keep = (reason: KeepReason): Decision => ({ slot: id, action: "keep", reasons: [reason] });
-  if (slot.slot.management === "observe") return keep(whyObserved(facts, slot, request));
+  if (slot.slot.management === "observe")
+    return keep(whyUntraced(facts, slot, request) ?? whyObserved(facts, slot, request));
   const stored = slot.certificate;
   if (stored.state !== "present") {
     const lost = decideMissing(facts, slot, { request, isAsked: isAskedFor || isNamed(slot.slot, request) });
@@ -138,6 +141,17 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
   return keep(
     rotatesItself(slot, facts.at) ? { code: "kubelet-rotates", notAfter } : { code: "not-due", notAfter },
   );
+}
+
+/** Returns why a certificate of the cluster without a known consumer is left out, or null if it is not due or not such a certificate. */
+function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): KeepReason | null {
+  if (slot.slot.isUntraced !== true || slot.certificate.state !== "present") return null;
+  const { notAfter } = slot.certificate.value.leaf;
+  if (!endsWithin({ notAfter }, facts.at, request.withinSeconds * 1000)) return null;
+  if (isRenewableByName(facts, slot))
+    return { code: "untraced", notAfter, ...(isWorkersOnly(facts) && { needsControlPlane: true }) };
+  if (adoptUntraced(facts, slot) === null) return null;
+  return { code: "renewed-elsewhere", notAfter, way: ownerWay(facts.inventory, slot.slot.node) };
 }
 
 /** What a process names and this tool does not renew is told as left out once it is due. */
@@ -243,7 +257,7 @@ export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: 
     const hidden = hiddenOriginal(facts, copy);
     return keep(
       hidden === null
-        ? { code: "other-identity" }
+        ? (whyUntraced(facts, copy, request) ?? { code: "other-identity" })
         : { code: "original-unreadable", original: hidden.slot.id },
     );
   }

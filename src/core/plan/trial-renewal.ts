@@ -4,6 +4,7 @@ import { attempt, isAppError } from "../model/errors.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import { type Renewal, type NodeFile } from "../model/next-step.ts";
 import { defaultValiditySeconds, type Plan, type RenewRequest } from "../model/plan.ts";
+import { adoptNamed } from "../policy/adoption.ts";
 import { type Facts, type SlotFacts, type Stored } from "../policy/facts.ts";
 import type { ManyPart } from "./arrange.ts";
 import { buildPlan } from "./build.ts";
@@ -29,7 +30,7 @@ export function trialPlanner(facts: Facts, cluster: ClusterScope | null): Planne
       skipsUnreachable,
     };
     const plan = attempt(() =>
-      buildPlan(withoutFiles(facts, removed), toRequest(renewal), {
+      buildPlan(withoutFiles(adoptNamed(facts, renewal.slots), removed), toRequest(renewal), {
         toolVersion: "",
         root: "/",
         ...(many && { many }),

@@ -16,7 +16,7 @@ export function adoptedSlot(
   leaf: Certificate,
   { authority, anchors }: Signer,
 ): CertificateSlot {
-  const { isSignerUnknown: _, ...slot } = given;
+  const { isSignerUnknown: _, isUntraced: __, ...slot } = given;
   // Up to 1.30, kubeadm starts a certificate at its CA's start date, so the dates do not show the lifetime.
   const isBackdated =
     authority.isOutsideKubeadm !== true && anchors.some(({ notBefore }) => notBefore === leaf.notBefore);
@@ -40,6 +40,26 @@ export function adoptAcrossNodes(facts: Facts): Facts {
   const adopted = new Map(
     orphans.flatMap((orphan) => adoptBySigner(orphan, signers) ?? []).map((one) => [one.slot.id, one]),
   );
+  return withSlots(facts, adopted);
+}
+
+/** Returns an untraced certificate as a renewal by name adopts it, or null if no CA that was read signed it. */
+export function adoptUntraced(facts: Facts, untraced: SlotFacts): SlotFacts | null {
+  if (untraced.slot.isUntraced !== true) return null;
+  const signers = findSigners(facts);
+  const local = signers.filter(({ authority }) => authority.node === untraced.slot.node);
+  return adoptBySigner(untraced, [...local, ...signers]);
+}
+
+/** Returns the facts with the untraced certificates among `ids` adopted. */
+export function adoptNamed(facts: Facts, ids: readonly string[]): Facts {
+  const adopted = ids
+    .flatMap((id) => facts.slots.get(id) ?? [])
+    .flatMap((one) => adoptUntraced(facts, one) ?? []);
+  return adopted.length === 0 ? facts : withSlots(facts, new Map(adopted.map((one) => [one.slot.id, one])));
+}
+
+function withSlots(facts: Facts, adopted: ReadonlyMap<string, SlotFacts>): Facts {
   const nodes = facts.inventory.nodes.map((node) => ({
     ...node,
     certificates: node.certificates.map((slot) => adopted.get(slot.id)?.slot ?? slot),

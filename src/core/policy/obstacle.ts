@@ -9,6 +9,7 @@ import {
   isExternallyManaged,
   workerFlag,
 } from "./facts.ts";
+import { adoptUntraced } from "./adoption.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
 import { isKubeletServer } from "./kubelet-serving.ts";
 import { isForbidden } from "./unreadable.ts";
@@ -21,6 +22,12 @@ import { isExpired } from "../model/validity.ts";
 function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
   const { management } = slot.slot;
   if (slot.slot.isRotatedByKubelet) return { code: "kubelet-requests" };
+  if (isRenewableByName(facts, slot))
+    return {
+      code: "observed",
+      untraced: slot.slot.id,
+      ...(isWorkersOnly(facts) && { needsControlPlane: true }),
+    };
   if (management === "observe") {
     const { owner } = facts.inventory.nodes.find(({ node }) => node === slot.slot.node) ?? {};
     if (owner !== undefined)
@@ -46,13 +53,22 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
   return obstacleOfOwn(facts, own);
 }
 
+/** True for an untraced certificate that `renew PATH` renews: here, or on a control-plane node if only workers were read. */
+export function isRenewableByName(facts: Facts, slot: SlotFacts): boolean {
+  if (slot.slot.isUntraced !== true || (slot.slot.management === "copy" && originalOf(facts, slot)))
+    return false;
+  if (isWorkersOnly(facts)) return true;
+  const adopted = adoptUntraced(facts, slot);
+  return adopted !== null && obstacleOfOwn(facts, adopted) === null;
+}
+
+export function isWorkersOnly({ inventory }: Facts): boolean {
+  return inventory.nodes.every(({ isWorker }) => isWorker);
+}
+
 /** A worker knows the cluster's main CA, which is the only one that signs the serving certificates of kubelets. */
-function needsControlPlane({ inventory }: Facts, { slot }: SlotFacts): boolean {
-  return (
-    slot.isSignerUnknown === true &&
-    !isKubeletServer(slot) &&
-    inventory.nodes.every(({ isWorker }) => isWorker)
-  );
+function needsControlPlane(facts: Facts, { slot }: SlotFacts): boolean {
+  return slot.isSignerUnknown === true && !isKubeletServer(slot) && isWorkersOnly(facts);
 }
 
 function obstacleOfOwn(facts: Facts, slot: SlotFacts): Obstacle | null {

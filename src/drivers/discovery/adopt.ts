@@ -86,14 +86,15 @@ export async function resolvePath(view: NodeView, path: string): Promise<string>
   return (reading.state === "present" ? reading.facts.link : null) ?? path;
 }
 
-async function locate(view: NodeView, holder: Holder): Promise<string> {
+/** Identifies the place of a certificate, whichever symbolic link leads to it. */
+export async function locate(view: NodeView, holder: Holder): Promise<string> {
   return holder.form === "pem"
     ? resolvePath(view, holder.certificate.path)
     : `${await resolvePath(view, holder.file.path)}#${holder.user}`;
 }
 
 /** An original that is missing counts too: it is recreated, and the copy follows it. */
-async function hasOriginal(
+export async function hasOriginal(
   view: NodeView,
   copy: CertificateSlot,
   slots: readonly CertificateSlot[],
@@ -113,7 +114,7 @@ async function hasOriginal(
   return false;
 }
 
-async function readCertificates(view: NodeView, holder: Holder): Promise<readonly Certificate[]> {
+export async function readCertificates(view: NodeView, holder: Holder): Promise<readonly Certificate[]> {
   if (holder.form === "pem") return certificatesOf(view, holder.certificate.path);
   const reading = await view.read(holder.file.path);
   const kubeconfig = reading.state === "present" ? attempt(() => parseKubeconfig(reading.bytes)) : null;

@@ -46,8 +46,12 @@ export async function isCredential(
   if (role !== "certificate") return false;
   const [leaf, ...chain] = await certificatesOf(view, path);
   if (leaf === undefined || isAuthority(leaf)) return false;
-  if (clusterIssuers.test(commonName(parseName(leaf.issuerDer)) ?? "")) return true;
+  if (hasClusterIssuer(leaf)) return true;
   return hasPath(leaf, chain, await readAuthorities(view, componentFiles));
+}
+
+export function hasClusterIssuer(leaf: Certificate): boolean {
+  return clusterIssuers.test(commonName(parseName(leaf.issuerDer)) ?? "");
 }
 
 async function readAuthorities(view: NodeView, files: readonly NamedFile[]): Promise<readonly Certificate[]> {

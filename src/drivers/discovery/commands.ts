@@ -171,7 +171,7 @@ function withAssignments(script: string): string {
   });
 }
 
-type Volume = readonly [inside: string, onNode: string];
+export type Volume = readonly [inside: string, onNode: string];
 
 /** `docker run -v /etc/ssl/etcd:/ssl:ro`, and podman and nerdctl alike. */
 function volumesOf(words: readonly string[]): readonly Volume[] {
@@ -185,7 +185,7 @@ function volumesOf(words: readonly string[]): readonly Volume[] {
 }
 
 /** By the longest mount that holds it; null when none does. */
-function bound(volumes: readonly Volume[], path: string): string | null {
+export function bound(volumes: readonly Volume[], path: string): string | null {
   const [longest] = volumes
     .filter(([inside]) => path === inside || path.startsWith(inside.endsWith("/") ? inside : `${inside}/`))
     .toSorted(([a], [b]) => b.length - a.length);

@@ -10,6 +10,8 @@ import { etcdData } from "./missing-manifests.ts";
 import { expandPattern } from "./patterns.ts";
 import { listedUnits, unitFolders } from "./unit-files.ts";
 import { networkPluginDirectories } from "./network-plugin-slots.ts";
+import { containerdTasks } from "./pod-containers.ts";
+import { certificateTrees } from "./untraced-leaves.ts";
 import { namesIn } from "./names-in.ts";
 
 export interface ExpectedReads {
@@ -53,6 +55,8 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
       ...snapArguments,
       containersFolder,
       ...networkPluginDirectories,
+      ...certificateTrees,
+      containerdTasks,
     ],
   };
 }

@@ -1,81 +1,111 @@
-// Finds pods from the API, such as a network plugin's, that mount certificates of the node. Reads the state of containerd and docker.
+// Finds the certificates that pods from the API use through hostPath mounts, and makes those pods their consumers.
 import { posix } from "node:path";
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { unwrapShell } from "../../core/kubeconfig/words.ts";
 import type { CertificateSlot, Consumer } from "../../core/model/inventory.ts";
+import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
-import { containerIn, containersFolder, mountsOf } from "./commands.ts";
-import { namesIn } from "./names-in.ts";
+import { isCredential } from "./cluster-clients.ts";
+import { bound, type FoundCommand } from "./commands.ts";
+import { manualConsumer, type PodContainer, podContainers } from "./pod-containers.ts";
+import { namingProcesses } from "./processes.ts";
+import { findNamedSlots } from "./readers.ts";
 
-/** Holds the OCI bundle of each running container. */
-const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
-
-interface Container {
-  readonly name: string;
-  readonly namespace: string;
-  readonly podUid: string;
-  /** Paths on the node. */
-  readonly mounts: readonly string[];
+export interface MountingPod extends PodContainer {
+  /** The kubeconfigs and leaf certificates of the node that its arguments, variables or single-file mounts name. */
+  readonly files: readonly NamedFile[];
 }
 
-/** Returns one consumer for each container that mounts the file of one of the slots, or its directory. */
-export async function mountingPods(
+/** Secrets, ConfigMaps and other volumes that the kubelet or the runtime manages, and the kernel's file systems. */
+const managedPaths =
+  /^(?!\/)|\/pods\/[0-9a-f-]{32,36}\/|\/sandboxes\/|^\/(?:proc|sys|dev|var\/lib\/docker)(?:\/|$)/;
+
+/** `processes` are those of the node's own configuration, which name its CAs. */
+export async function findMountingPods(
   view: NodeView,
-  slots: readonly CertificateSlot[],
+  processes: readonly NamingProcess[],
+): Promise<readonly MountingPod[]> {
+  const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
+  return Promise.all(
+    (await podContainers(view)).map(async (container) => {
+      const [process] = await namingProcesses(view, [commandOf(container)]);
+      const named = process?.files ?? [];
+      const isKept = await Promise.all(named.map((file) => isCredential(view, file, componentFiles)));
+      return { ...container, files: named.filter((_, index) => isKept[index]) };
+    }),
+  );
+}
+
+function commandOf({
+  container,
+  source,
+  command,
+  variables,
+  workingDirectory,
+  volumes,
+}: PodContainer): FoundCommand {
+  return {
+    name: container,
+    component: null,
+    runBy: "container",
+    source,
+    words: unwrapShell(command).slice(1),
+    environment: new Map(
+      variables.map((pair) => [pair.replace(/=.*/s, ""), pair.slice(pair.indexOf("=") + 1)]),
+    ),
+    sources: new Map(),
+    mounted: volumes.map(([, path]) => path).filter((path) => !managedPaths.test(path)),
+    onNode: (inside) => {
+      const path = bound(volumes, posix.resolve("/", workingDirectory, inside));
+      return path === null || managedPaths.test(path) ? null : path;
+    },
+  };
+}
+
+interface Candidates {
+  /** A container reads one of these if it names the file. */
+  readonly named: readonly CertificateSlot[];
+  /** No configuration names these, so a mount of the file or its directory is enough. */
+  readonly mounted: readonly CertificateSlot[];
+}
+
+/** Returns one consumer for each container that reads one of the slots. */
+export async function podConsumers(
+  view: NodeView,
+  pods: readonly MountingPod[],
+  { named, mounted }: Candidates,
 ): Promise<readonly Consumer[]> {
-  if (slots.length === 0) return [];
-  const files = await Promise.all(
-    slots.map(async ({ id, holder }) => {
+  if (pods.length === 0) return [];
+  const places = await Promise.all(
+    mounted.map(async ({ id, holder }) => {
       const { path } = holder.form === "pem" ? holder.certificate : holder.file;
       const paths = [path, await resolvePath(view, path)];
       return { id, mounts: paths.flatMap((one) => [one, posix.dirname(one)]) };
     }),
   );
-  const containers = [
-    ...(await readAll(view, containerdTasks, "config.json")).map(fromContainerd),
-    ...(await readAll(view, containersFolder, "config.v2.json")).flatMap(fromDocker),
-  ];
-  return containers.flatMap(({ name, namespace, podUid, mounts }): readonly Consumer[] => {
-    const read = files.filter((file) => file.mounts.some((path) => mounts.includes(path)));
-    // The UID of a static pod is a hash; its manifest says which files it reads.
-    if (name === "" || read.length === 0 || /^[0-9a-f]{32}$/.test(podUid)) return [];
-    const ids = read.map(({ id }) => id);
-    // The runtime drivers list only this namespace.
-    const container = namespace === "kube-system" ? { container: name } : {};
-    return [
-      { node: view.node, name, manifest: null, version: null, slots: ids, isOther: true, ...container },
+  const consumers: Consumer[] = [];
+  for (const one of pods) {
+    const { runtime, namespace, pod, container, files, volumes } = one;
+    const read = [
+      ...(await findNamedSlots(view, files, named)),
+      ...places.filter(({ mounts }) => volumes.some(([, path]) => mounts.includes(path))),
     ];
-  });
-}
-
-async function readAll(view: NodeView, directory: string, file: string): Promise<readonly Json[]> {
-  const ids = await namesIn(view, directory);
-  const readings = await Promise.all(ids.map((id) => view.read(`${directory}/${id}/${file}`)));
-  return readings.flatMap((one) => (one.state === "present" ? [containerIn(Buffer.from(one.bytes))] : []));
-}
-
-function fromContainerd(spec: Json): Container {
-  const annotations = objectOf(spec["annotations"]);
-  const mounts = arrayOf(spec["mounts"]).map((mount) => textOf(objectOf(mount)["source"]));
-  // Older versions have no annotation for the UID, but every container mounts files from its pod's directory.
-  const [podUid = ""] = mounts.flatMap((path) => /\/pods\/([0-9a-f-]{32,36})\//.exec(path)?.[1] ?? []);
-  return {
-    name: textOf(annotations["io.kubernetes.cri.container-name"]),
-    namespace: textOf(annotations["io.kubernetes.cri.sandbox-namespace"]),
-    podUid,
-    mounts,
-  };
-}
-
-function fromDocker(container: Json): readonly Container[] {
-  if (objectOf(container["State"])["Running"] !== true) return [];
-  const labels = objectOf(objectOf(container["Config"])["Labels"]);
-  return [
-    {
-      name: textOf(labels["io.kubernetes.container.name"]),
-      namespace: textOf(labels["io.kubernetes.pod.namespace"]),
-      podUid: textOf(labels["io.kubernetes.pod.uid"]),
-      mounts: mountsOf(container).map(([, onNode]) => onNode),
-    },
-  ];
+    if (read.length === 0) continue;
+    const consumer: Consumer = {
+      node: view.node,
+      name: container,
+      manifest: null,
+      version: null,
+      slots: [...new Set(read.map(({ id }) => id))],
+      isOther: true,
+      container,
+      ...(pod === "" ? {} : { apiPod: { runtime, namespace, pod, container } }),
+    };
+    // The runtime drivers list only this namespace, and select a container by its name.
+    const isAmbiguous = pods.some(
+      (other) => other !== one && other.namespace === namespace && other.container === container,
+    );
+    consumers.push(namespace === "kube-system" && !isAmbiguous ? consumer : manualConsumer(consumer));
+  }
+  return consumers;
 }

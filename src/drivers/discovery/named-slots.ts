@@ -8,7 +8,7 @@ import { observedSlot } from "./observed-slot.ts";
 /** One per file, or per user of a kubeconfig; `taken` are paths that have a slot already. */
 export async function namedSlots(
   discovery: Looking,
-  processes: readonly NamingProcess[],
+  processes: readonly Pick<NamingProcess, "files">[],
   taken: ReadonlySet<string>,
 ): Promise<readonly CertificateSlot[]> {
   const known = new Set(taken);

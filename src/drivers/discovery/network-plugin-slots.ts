@@ -13,6 +13,10 @@ import { findKey } from "./pem-copies.ts";
 /** kubespray's `cilium_cert_dir` and `calico_cert_dir`. */
 export const networkPluginDirectories: readonly string[] = ["/etc/cilium/certs", "/etc/calico/certs"];
 
+export function isInPluginDirectory(path: string): boolean {
+  return /\.(?:crt|pem)$/.test(path) && networkPluginDirectories.some((one) => path.startsWith(`${one}/`));
+}
+
 /** On a worker, the plugin's copy may be the only certificate of etcd's CA. The CA's key is then looked for on the other nodes. */
 export async function withPluginAuthority(
   view: NodeView,

@@ -1,12 +1,13 @@
 // Discovery of one node: profile + manifests + kubelet configuration + kubeconfigs -> NodeInventory.
 import { posix } from "node:path";
 import { addressAt, fileAddress } from "../../core/model/address.ts";
-import type {
-  AuthoritySlot,
-  CertificateSlot,
-  Consumer,
-  MissingManifest,
-  NodeInventory,
+import {
+  type AuthoritySlot,
+  type CertificateSlot,
+  type Consumer,
+  isAdoptable,
+  type MissingManifest,
+  type NodeInventory,
 } from "../../core/model/inventory.ts";
 import type { NamingProcess } from "../../core/model/processes.ts";
 import { type StaticPod, hostPathOf, imageVersion } from "../../core/kubeconfig/manifest.ts";
@@ -39,8 +40,10 @@ import { etcdPlace } from "./etcd-place.ts";
 import { adoptInUse } from "./adopt.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { findNamedSlots, withReaders } from "./readers.ts";
-import { mountingPods } from "./mounting-pods.ts";
-import { networkPluginSlots, withPluginAuthority } from "./network-plugin-slots.ts";
+import { findMountingPods, podConsumers } from "./mounting-pods.ts";
+import { matchRequested, requestedSlots } from "./requested-files.ts";
+import { withUntracedLeaves } from "./untraced-leaves.ts";
+import { isInPluginDirectory, networkPluginSlots, withPluginAuthority } from "./network-plugin-slots.ts";
 import { namedSlots } from "./named-slots.ts";
 import { peerAuthority } from "./authority-files.ts";
 import { authoritiesAt, certificatesAt, hasControlPlane, isRunByUnit, isWorker } from "./parts.ts";
@@ -80,11 +83,12 @@ async function hasEtcdUnit(
   return false;
 }
 
-/** Everything the profile describes, at the paths the node's own configuration names. */
+/** Everything the profile describes, at the paths the node's own configuration names, and the files in `paths` that the operator names. */
 export async function discoverNode(
   view: NodeView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
+  paths: readonly string[] = [],
 ): Promise<NodeInventory> {
   const kubelet = await readKubelet(view, profile, params);
   const given = await openDiscovery(view, profile, paramsOfKubelet(profile, params, kubelet));
@@ -172,35 +176,50 @@ export async function discoverNode(
           .map((pair) => keyPairSlot(discovery, pair))
       : [];
   const socket = runtimeEndpointOf(kubelet)?.replace(/^unix:(?:\/\/)?/, "");
-  const named = await namedSlots(discovery, processes, pathsOf(shown, authorities));
-  const files = processes.flatMap((process) => process.files);
+  const pods = await findMountingPods(view, processes);
+  const ofProcesses = await namedSlots(discovery, processes, pathsOf(shown, authorities));
+  // The plugins' directories have their own rules for copies.
+  const podFiles = pods.flatMap(({ files }) => files).filter(({ path }) => !isInPluginDirectory(path));
+  const named = [
+    ...ofProcesses,
+    ...(await namedSlots(discovery, [{ files: podFiles }], pathsOf([...shown, ...ofProcesses], authorities))),
+  ];
+  const files = [...processes.flatMap((process) => process.files), ...podFiles];
   const inUse = new Set((await findNamedSlots(view, files, [...shown, ...named])).map(({ id }) => id));
   const configured = await adoptInUse(adoption, [...shown, ...named], inUse);
   const ofPlugins = await networkPluginSlots(adoption, configured);
-  const slots = [...configured, ...ofPlugins];
+  const traced = [...configured, ...ofPlugins];
+  const offered = [...traced, ...(await requestedSlots(discovery, paths, traced))];
+  const selected = new Set((await matchRequested(view, paths, offered)).flatMap((match) => match.slots));
+  const slots = await adoptInUse(adoption, offered, selected);
+  const byRequest = slots.filter((slot) => isAdoptable(slot) && !traced.includes(slot));
   // No configuration on the node says who reads these.
   const mounted =
     profile.dependents === "pods"
       ? []
-      : [...(isControlPlane || profile.processes === "units" ? [] : own), ...ofPlugins];
+      : [...(isControlPlane || profile.processes === "units" ? [] : own), ...ofPlugins, ...byRequest];
   const issuers = new Set(
     [...own, ...slots.filter(({ isAdopted }) => isAdopted)].map((one) => one.authority),
   );
   const isUsed = ({ name }: AuthoritySlot): boolean => isControlPlane || name === "ca" || issuers.has(name);
+  const certificates = await withUntracedLeaves(discovery, { ...adoption, isControlPlane }, [
+    ...slots,
+    ...(await strangers(discovery, [...shown, ...named, ...byRequest], { authorities, tokenKeys })).filter(
+      ({ id }) => !slots.some((slot) => slot.id === id),
+    ),
+  ]);
   return {
     node: view.node,
     ...(isWorkerNode ? { isWorker: true } : {}),
     authorities: adoption.authorities.filter(isUsed),
-    certificates: [
-      ...slots,
-      ...(await strangers(discovery, [...shown, ...named], { authorities, tokenKeys })),
-    ],
+    certificates,
+    ...(paths.length === 0 ? {} : { requested: await matchRequested(view, paths, certificates) }),
     keyPairs,
     consumers: await withReaders(discovery, {
       processes,
       slots,
       consumers: await consumersOf(discovery),
-      pods: await mountingPods(view, mounted),
+      pods: await podConsumers(view, pods, { named: slots.filter(isAdoptable), mounted }),
       socket,
     }),
     notes: discovery.notes,

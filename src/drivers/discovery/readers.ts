@@ -5,6 +5,7 @@ import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import type { Discovery } from "./context.ts";
+import { manualConsumer } from "./pod-containers.ts";
 
 /** Returns the slots that hold these certificates and kubeconfigs, under any name that leads to the same file. */
 export async function findNamedSlots(
@@ -12,11 +13,23 @@ export async function findNamedSlots(
   files: readonly NamedFile[],
   slots: readonly CertificateSlot[],
 ): Promise<readonly CertificateSlot[]> {
-  const paths = new Set<string>();
-  for (const { role, path, isOptional } of files)
+  const paths = files
     // The optional kubeconfig is the one with which a kubelet joined the cluster.
-    if (role === "certificate" || (role === "kubeconfig" && isOptional !== true))
-      paths.add(await resolvePath(view, path));
+    .filter(
+      ({ role, isOptional }) => role === "certificate" || (role === "kubeconfig" && isOptional !== true),
+    )
+    .map(({ path }) => path);
+  return findSlotsAt(view, paths, slots);
+}
+
+/** Returns the slots whose certificate or kubeconfig is one of these files. */
+export async function findSlotsAt(
+  view: NodeView,
+  files: readonly string[],
+  slots: readonly CertificateSlot[],
+): Promise<readonly CertificateSlot[]> {
+  if (files.length === 0) return [];
+  const paths = new Set(await Promise.all(files.map((path) => resolvePath(view, path))));
   const named: CertificateSlot[] = [];
   for (const slot of slots) {
     const { holder, origin } = slot;
@@ -64,7 +77,10 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
     const ids = new Set<SlotId>([...known.slots, ...read.map(({ id }) => id)]);
     consumers.set(known.name, { ...known, slots: [...ids] });
   }
-  for (const pod of found.pods) if (!consumers.has(pod.name)) consumers.set(pod.name, pod);
+  for (const pod of found.pods) {
+    if (!consumers.has(pod.name)) consumers.set(pod.name, pod);
+    else if (pod.apiPod !== undefined) consumers.set(manualConsumer(pod).name, manualConsumer(pod));
+  }
   return [...consumers.values()];
 }
 

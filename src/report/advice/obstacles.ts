@@ -3,13 +3,15 @@ import type { Obstacle } from "../../core/model/finding.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
 import { kubeletLogin } from "./commands/kubeadm.ts";
-import type { Tool } from "../tool-command.ts";
+import { shellQuote } from "../shell.ts";
+import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, shell, when } from "./action.ts";
 import { ownerProcedure, renewFromControlPlane, requestFromExternalCa, runAsRoot } from "./common.ts";
 
 export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[] {
   switch (obstacle.code) {
     case "observed":
+      if (obstacle.untraced !== undefined) return [renewUntraced([obstacle.untraced], obstacle, tool)];
       if (obstacle.needsControlPlane) return [note("signer-not-on-worker"), ...renewFromControlPlane(tool)];
       return [obstacle.by === undefined ? note("observed-unused") : note("observed-in-use", obstacle.by)];
     case "owned":
@@ -42,6 +44,18 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
     default:
       return assertNever(obstacle);
   }
+}
+
+/** Returns the command that renews certificates without a known consumer. */
+export function renewUntraced(
+  slots: readonly string[],
+  { needsControlPlane }: { readonly needsControlPlane?: true },
+  tool: Tool,
+): Action {
+  const args = ["renew", ...slots].map(shellQuote).join(" ");
+  return needsControlPlane
+    ? onControlPlane(run("renew-untraced", remoteTool(`${args} -f cluster.yaml`)))
+    : run("renew-untraced", tool(args));
 }
 
 export function approveKubeletRequest(): readonly Action[] {

@@ -199,6 +199,8 @@ export const findingActions = {
   "update-cluster-info": "update cluster-info",
   "await-published-ca":
     "do not restart them yet: kube-controller-manager publishes the new certificate in kube-root-ca.crt about a minute after its restart; verify again after that",
+  "renew-untraced":
+    "no consumer was found; if the file is unused, move it to a directory named old, otherwise renew it by name",
   "observed-unused":
     "only observed, never written by this tool: its issuer renews it; if nothing reads it, move it to another directory",
   "observed-in-use": (p: Texts<"field" | "source">) =>

@@ -83,5 +83,7 @@ export const planActions = {
     "it belongs to another node, or to a request that was replaced; to write the current requests",
   "install-the-others": "to install the others, move it out of the directory first",
   "install-one": "remove the unwanted one from the directory, then install the other",
+  "stop-pod-container":
+    "after the renewal, stop the container; the kubelet restarts it according to the pod's restartPolicy",
   "find-hard-links": "list the names (if the file is on another file system, start at its mount point)",
 };

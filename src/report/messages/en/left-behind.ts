@@ -3,10 +3,15 @@ import type { Notice } from "../../../core/model/notice.ts";
 import type { MessagesOf } from "../types.ts";
 
 export const leftBehind: MessagesOf<
-  Extract<Notice, { readonly code: "hard-links-left" | "readers-unknown" | "unit-failed" }>
+  Extract<
+    Notice,
+    { readonly code: "hard-links-left" | "pod-restart-needed" | "readers-unknown" | "unit-failed" }
+  >
 > = {
   "hard-links-left": (n) =>
     `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. Copy the renewed file over each name that is in use`,
+  "pod-restart-needed": (n) =>
+    `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart it`,
   "unit-failed": (n) => `${n.unit} on ${n.node} has failed, and the run does not start it`,
   "readers-unknown": (n) =>
     `no process was found that reads ${n.slots.join(", ")}. Any pod or service that uses ${n.slots.length === 1 ? "it" : "them"} needs a restart after the renewal`,

@@ -66,6 +66,7 @@ const keepReasons: MessagesOf<KeepReason> = {
   "externally-managed": (r) => `the key of CA ${r.authority} is not here`,
   "kubelet-rotates": (r) => `the kubelet rotates it while it is valid (until ${formatDate(r.notAfter)})`,
   "kubelet-request-overdue": kubeletServing.overdue,
+  untraced: () => "it is due, but no program was found that uses it, so it is renewed only if you name it",
   "other-identity": () => "holds another identity than any original",
   "original-unreadable": (r) =>
     `seems to be a copy of ${r.original}, which cannot be read: whose it is cannot be told`,

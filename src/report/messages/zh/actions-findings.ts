@@ -168,6 +168,7 @@ export const findingActions: typeof english = {
   "update-cluster-info": "更新 cluster-info",
   "await-published-ca":
     "暂时不要重启：kube-controller-manager 重启约一分钟后才会把新证书发布到 kube-root-ca.crt；之后请再次验证",
+  "renew-untraced": "未找到使用它的程序；若已不再使用，请移到名为 old 的目录，否则请按路径续期",
   "observed-unused": "本工具只观察、不写入它：由其签发方续期；如果没有程序读取它，可把它移到其他目录",
   "observed-in-use": (p) => `本工具只观察、不写入它：由其签发方续期；${p.source} 中的 ${p.field} 引用了它`,
   "signer-not-on-worker":

@@ -70,5 +70,6 @@ export const planActions: typeof english = {
   "list-current-requests": "它属于其他节点，或对应的请求已被取代；生成当前有效的请求",
   "install-the-others": "若要安装其余证书，请先把它移出该目录",
   "install-one": "请从目录中删除不需要的那一份，然后安装",
+  "stop-pod-container": "续期后停止该容器，kubelet 会按 Pod 的 restartPolicy 重启它",
   "find-hard-links": "列出这些文件名（若文件位于其他文件系统，请从其挂载点开始查找）",
 };

@@ -4,6 +4,8 @@ import type { leftBehind as english } from "../en/left-behind.ts";
 export const leftBehind: typeof english = {
   "hard-links-left": (n) =>
     `${n.node} 上的 ${n.path} 另有 ${n.others} 个硬链接，它们会保留旧内容。续期后请用新文件覆盖其中仍在使用的文件`,
+  "pod-restart-needed": (n) =>
+    `${n.node} 上 Pod ${n.namespace}/${n.pod} 的容器 ${n.container} 在手动重启之前会继续使用旧证书`,
   "unit-failed": (n) => `${n.node} 上的 ${n.unit} 处于失败状态，本次运行不会启动它`,
   "readers-unknown": (n) => `未找到读取 ${n.slots.join("、")} 的进程。续期后请重启使用这些证书的 Pod 或服务`,
 };

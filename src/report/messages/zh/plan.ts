@@ -111,6 +111,7 @@ export const plan: typeof english = {
     "externally-managed": (r) => `CA ${r.authority} 的私钥不在此处`,
     "kubelet-rotates": (r) => `由 kubelet 自动轮换，有效期至 ${date(r.notAfter)}`,
     "kubelet-request-overdue": kubeletServing.overdue,
+    untraced: () => "需要续期，但未找到使用它的程序，因此只有指定其路径时才会续期",
     "other-identity": () => "与任何原件的身份都不同",
     "original-unreadable": (r) => `应为 ${r.original} 的副本，而原件无法读取，无法判断是谁的证书`,
     "original-kept": (r) => `已到期，而其原件 ${r.original} 保持不变`,

@@ -1,0 +1,93 @@
+// Reads the running containers of pods from the API, such as a DaemonSet's, from the state of containerd and docker.
+import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import type { ApiPod, Consumer } from "../../core/model/inventory.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { containerIn, containersFolder, mountsOf, type Volume } from "./commands.ts";
+import { namesIn } from "./names-in.ts";
+
+/** Holds the OCI bundle of each running container. */
+export const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
+
+export interface PodContainer extends ApiPod {
+  readonly podUid: string;
+  /** The file that describes it. */
+  readonly source: string;
+  readonly command: readonly string[];
+  /** `NAME=VALUE` */
+  readonly variables: readonly string[];
+  readonly workingDirectory: string;
+  readonly volumes: readonly Volume[];
+}
+
+export async function podContainers(view: NodeView): Promise<readonly PodContainer[]> {
+  const [ofContainerd, ofDocker] = await Promise.all([
+    readAll(view, containerdTasks, "config.json"),
+    readAll(view, containersFolder, "config.v2.json"),
+  ]);
+  // The UID of a static pod is a hash; its manifest says which files it reads.
+  return [...ofContainerd.map(fromContainerd), ...ofDocker.flatMap(fromDocker)].filter(
+    ({ container, podUid }) => container !== "" && !/^[0-9a-f]{32}$/.test(podUid),
+  );
+}
+
+/** Returns the consumer as one that the operator restarts, under a name that no other container has. */
+export function manualConsumer({ container: _, ...consumer }: Consumer): Consumer {
+  const { apiPod } = consumer;
+  return apiPod ? { ...consumer, name: `${apiPod.namespace}/${apiPod.pod}/${apiPod.container}` } : consumer;
+}
+
+type Described = readonly [source: string, description: Json];
+
+async function readAll(view: NodeView, directory: string, file: string): Promise<readonly Described[]> {
+  const all = await Promise.all(
+    (await namesIn(view, directory)).map(async (id): Promise<readonly Described[]> => {
+      const source = `${directory}/${id}/${file}`;
+      const reading = await view.read(source);
+      return reading.state === "present" ? [[source, containerIn(Buffer.from(reading.bytes))]] : [];
+    }),
+  );
+  return all.flat();
+}
+
+function fromContainerd([source, spec]: Described): PodContainer {
+  const annotations = objectOf(spec["annotations"]);
+  const process = objectOf(spec["process"]);
+  const volumes = arrayOf(spec["mounts"])
+    .map(objectOf)
+    .map((mount): Volume => [textOf(mount["destination"]), textOf(mount["source"])]);
+  // Older versions have no annotation for the UID, but every container mounts files from its pod's directory.
+  const [podUid = ""] = volumes.flatMap(([, path]) => /\/pods\/([0-9a-f-]{32,36})\//.exec(path)?.[1] ?? []);
+  return {
+    runtime: "containerd",
+    container: textOf(annotations["io.kubernetes.cri.container-name"]),
+    namespace: textOf(annotations["io.kubernetes.cri.sandbox-namespace"]),
+    pod: textOf(annotations["io.kubernetes.cri.sandbox-name"]),
+    podUid,
+    source,
+    command: arrayOf(process["args"]).map(textOf),
+    variables: arrayOf(process["env"]).map(textOf),
+    workingDirectory: textOf(process["cwd"]),
+    volumes,
+  };
+}
+
+function fromDocker([source, container]: Described): readonly PodContainer[] {
+  if (objectOf(container["State"])["Running"] !== true) return [];
+  const config = objectOf(container["Config"]);
+  const labels = objectOf(config["Labels"]);
+  if (labels["io.kubernetes.docker.type"] === "podsandbox") return [];
+  return [
+    {
+      runtime: "docker",
+      container: textOf(labels["io.kubernetes.container.name"]),
+      namespace: textOf(labels["io.kubernetes.pod.namespace"]),
+      pod: textOf(labels["io.kubernetes.pod.name"]),
+      podUid: textOf(labels["io.kubernetes.pod.uid"]),
+      source,
+      command: [textOf(container["Path"]), ...arrayOf(container["Args"]).map(textOf)],
+      variables: arrayOf(config["Env"]).map(textOf),
+      workingDirectory: textOf(config["WorkingDir"]),
+      volumes: mountsOf(container),
+    },
+  ];
+}

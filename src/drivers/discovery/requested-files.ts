@@ -1,0 +1,51 @@
+// Finds the certificates in the files that the operator names by their path.
+import { posix } from "node:path";
+import type { CertificateSlot, NodeInventory } from "../../core/model/inventory.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { locate } from "./adopt.ts";
+import type { Looking } from "./context.ts";
+import { findSlotsAt } from "./readers.ts";
+import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
+
+/** Returns the path that a name stands for on this node: `/PATH`, `PATH`, `NODE/PATH` or `NODE:/PATH`. */
+function pathOnNode(name: string, node: string): string {
+  const hasNode = name.startsWith(`${node}/`) || name.startsWith(`${node}:`);
+  // `#USER` selects one user of a kubeconfig.
+  return posix.resolve("/", name.slice(hasNode ? node.length + 1 : 0).replace(/#.*$/, ""));
+}
+
+/** Returns observed slots for the named files that have none among `known`. */
+export async function requestedSlots(
+  discovery: Looking,
+  names: readonly string[],
+  known: readonly CertificateSlot[],
+): Promise<readonly CertificateSlot[]> {
+  const { view } = discovery;
+  const slots: CertificateSlot[] = [];
+  for (const name of names) {
+    const path = pathOnNode(name, view.node);
+    if ((await findSlotsAt(view, [path], [...known, ...slots])).length > 0) continue;
+    const taken = await Promise.all([...known, ...slots].map(({ holder }) => locate(view, holder)));
+    for (const slot of await slotsInFile(discovery, path)) {
+      if (taken.includes(await locate(view, slot.holder))) continue;
+      if (!(await usesKeyOfOther(view, slot, known))) slots.push(slot);
+    }
+  }
+  return slots;
+}
+
+/** Returns the slots that each name selects on this node, without the names that select none. */
+export async function matchRequested(
+  view: NodeView,
+  names: readonly string[],
+  slots: readonly CertificateSlot[],
+): Promise<NonNullable<NodeInventory["requested"]>> {
+  const matches = await Promise.all(
+    names.map(async (name) => {
+      const [user = ""] = /#.*$/.exec(name) ?? [];
+      const found = await findSlotsAt(view, [pathOnNode(name, view.node)], slots);
+      return { name, slots: found.map(({ id }) => id).filter((id) => id.endsWith(user)) };
+    }),
+  );
+  return matches.filter((match) => match.slots.length > 0);
+}

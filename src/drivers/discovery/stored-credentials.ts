@@ -1,0 +1,74 @@
+// Makes slots for a file that no configuration describes: the users of a kubeconfig, or a certificate with the key next to it.
+import { posix } from "node:path";
+import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
+import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
+import { isSamePublicKey } from "../../core/pki/public-keys.ts";
+import { isAuthority } from "../../core/pki/verify.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { resolvePath } from "./adopt.ts";
+import { isBackupName } from "./backup-copies.ts";
+import type { Looking } from "./context.ts";
+import { certificatesOf } from "./issuer-here.ts";
+import { usersIn } from "./kubeconfigs.ts";
+import { namesIn } from "./names-in.ts";
+import { observedSlot } from "./observed-slot.ts";
+import { findKey } from "./pem-copies.ts";
+
+const maxNeighbours = 64;
+
+/** Returns observed slots, or none if the file holds no certificate. */
+export async function slotsInFile(discovery: Looking, path: string): Promise<readonly CertificateSlot[]> {
+  const { view } = discovery;
+  const reading = await view.read(path);
+  if (reading.state !== "present") return [];
+  const origin: Origin = { kind: "scan", source: path };
+  const [leaf] = await certificatesOf(view, path);
+  if (leaf !== undefined) {
+    const key = isAuthority(leaf) ? null : await findKeyNextTo(view, path, leaf.spkiDer);
+    return [observedSlot(view, { name: path.slice(1), certificate: path, key, origin })];
+  }
+  if (!Buffer.from(reading.bytes).includes("client-certificate")) return [];
+  const users = await usersIn(discovery, path, origin);
+  return users
+    .filter(({ holder }) => holder.form === "pem" || holder.user !== "")
+    .map((slot) => ({ ...slot, optional: true }));
+}
+
+/** A key under an unrelated name counts only if no other certificate of the directory has it, because a renewal replaces it. */
+async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array): Promise<string | null> {
+  const stem = path.replace(/\.(?:crt|cer|cert|pem)$/, "");
+  const directory = posix.dirname(path);
+  const neighbours = (await namesIn(view, directory))
+    .filter((name) => !hasForeignBytes(name))
+    .map((name) => posix.join(directory, name));
+  const usual = [path, `${stem}.key`, `${stem}-key.pem`].filter((one) => neighbours.includes(one));
+  const key = await findKey(view, usual, spkiDer);
+  if (key !== null) return key;
+  const others = neighbours
+    .filter((one) => /key|\.(?:crt|cer|cert|pem)$/.test(posix.basename(one)) && one !== path)
+    .filter((one) => !isBackupName(posix.basename(one)));
+  if (others.length > maxNeighbours) return null;
+  const realPath = await resolvePath(view, path);
+  const isShared = await Promise.all(
+    others.map(async (other) => {
+      const [leaf] = await certificatesOf(view, other);
+      const hasKey = leaf !== undefined && isSamePublicKey(leaf.spkiDer, spkiDer);
+      return hasKey && (await resolvePath(view, other)) !== realPath;
+    }),
+  );
+  return isShared.includes(true) ? null : findKey(view, others, spkiDer);
+}
+
+/** Returns true if the slot's key file is also that of another certificate, which a renewal would leave without its key. */
+export async function usesKeyOfOther(
+  view: NodeView,
+  { holder, id }: CertificateSlot,
+  slots: readonly CertificateSlot[],
+): Promise<boolean> {
+  if (holder.form !== "pem" || holder.key === null) return false;
+  const key = await resolvePath(view, holder.key.path);
+  const keys = slots.flatMap((other) =>
+    other.id !== id && other.holder.form === "pem" ? (other.holder.key?.path ?? []) : [],
+  );
+  return (await Promise.all(keys.map((path) => resolvePath(view, path)))).includes(key);
+}

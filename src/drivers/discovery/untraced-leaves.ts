@@ -1,0 +1,116 @@
+// Finds the leaf certificates in the cluster's certificate directories for which no consumer is known. They are renewed only by name:
+// expiry is the only way to revoke a client certificate in Kubernetes, so one may have been left to expire on purpose.
+import { posix } from "node:path";
+import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
+import type { CertificateSlot } from "../../core/model/inventory.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { commonName, parseName } from "../../core/pki/names.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import { adopt, type AdoptionContext, hasOriginal, locate, readCertificates } from "./adopt.ts";
+import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./backup-copies.ts";
+import { hasClusterIssuer } from "./cluster-clients.ts";
+import type { Looking } from "./context.ts";
+import { namesIn } from "./names-in.ts";
+import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
+
+/** These are searched with their subdirectories. */
+export const certificateTrees: readonly string[] = ["/etc/kubernetes", "/etc/etcd", "/etc/ssl/etcd"];
+
+/** docs/unlisted-certificates.md states these numbers. */
+const limits = { levels: 4, entries: 512 };
+
+/** The kubelet keeps its previous certificates, home directories have those of other clusters, and the rest belongs to the system. */
+const unsearched =
+  /^\/(?:root|home|etc\/ssl\/certs|etc\/pki\/tls\/certs)(?:\/|$)|\/kubelet\/pki$|^\/(?:etc)?$/;
+const credentialName = /\.(?:crt|cer|cert|pem|conf|config|ya?ml)$|kubeconfig|^[^.]+$/;
+const fileName = /\.(?:crt|cer|cert|pem|key|pub|csr|srl|conf|cnf|ya?ml|json|env|sh)$/;
+
+/** Returns the slots with such certificates marked `isUntraced`, followed by those that had no slot. */
+export async function withUntracedLeaves(
+  discovery: Looking,
+  context: AdoptionContext & { readonly isControlPlane: boolean },
+  slots: readonly CertificateSlot[],
+): Promise<readonly CertificateSlot[]> {
+  const { view } = discovery;
+  const isTraced = await Promise.all(slots.map((slot) => hasKnownUse(view, slot, slots)));
+  const traced = slots.filter((_, index) => isTraced[index]);
+  const paths = await listCandidates(discovery, [
+    ...traced.flatMap((slot) => (slot.management === "renew" ? fileOf(slot) : [])),
+    ...context.authorities.map(({ certificate }) => certificate.path),
+  ]);
+  const listed = new Set(paths);
+  const tracedFiles = new Set(traced.map(fileOf));
+  const own = paths.filter((path) => !tracedFiles.has(path) && !isOfOtherNode(path, view.node, listed));
+  const inFiles = (await Promise.all(own.map((path) => slotsInFile(discovery, path)))).flat();
+  if (inFiles.length === 0) return slots;
+  const [found, used] = [await describe(view, inFiles), await describe(view, traced)];
+  const taken = new Set(await Promise.all(traced.map(({ holder }) => locate(view, holder))));
+  const result = new Map(slots.map((slot) => [slot.id, slot]));
+  // Symbolic links lead to one file under several names. The name that has a slot already is kept.
+  const ordered = found.toSorted((a, b) => Number(result.has(b.slot.id)) - Number(result.has(a.slot.id)));
+  for (const one of ordered) {
+    const { slot, leaf } = one;
+    const location = await locate(view, slot.holder);
+    if (taken.has(location) || traced.some(({ id }) => id === slot.id)) continue;
+    if (isBackupCopy(one, { found, used }) || (await usesKeyOfOther(view, slot, traced))) continue;
+    if (slot.holder.form === "pem" && slot.holder.key === null) continue;
+    const { isAdopted, isSignerUnknown } = await adopt(context, slot);
+    // A worker has no copy of most CAs.
+    const isOfCluster = isAdopted ?? (isSignerUnknown && !context.isControlPlane && hasClusterIssuer(leaf));
+    if (isOfCluster !== true) continue;
+    taken.add(location);
+    const known = result.get(slot.id);
+    result.set(slot.id, { ...(known?.management === "copy" ? known : slot), isUntraced: true });
+  }
+  return [...result.values()];
+}
+
+async function hasKnownUse(
+  view: NodeView,
+  slot: CertificateSlot,
+  slots: readonly CertificateSlot[],
+): Promise<boolean> {
+  if (slot.management === "copy") return hasOriginal(view, slot, slots);
+  if (slot.management !== "observe" || !slot.optional || slot.isSignerUnknown) return true;
+  const { kind, source } = slot.origin;
+  const isScanned =
+    kind === "scan" || (kind === "kubeconfig" && slot.name.startsWith(source?.slice(1) ?? "/"));
+  return !isScanned;
+}
+
+function fileOf({ holder }: CertificateSlot): string {
+  return holder.form === "pem" ? holder.certificate.path : holder.file.path;
+}
+
+type Described = StoredLeaf & { readonly slot: CertificateSlot; readonly leaf: Certificate };
+
+async function describe(view: NodeView, slots: readonly CertificateSlot[]): Promise<readonly Described[]> {
+  const chains = await Promise.all(slots.map(({ holder }) => readCertificates(view, holder)));
+  return slots.flatMap((slot, index) => {
+    const [leaf] = chains[index] ?? [];
+    if (leaf === undefined) return [];
+    return { slot, leaf, path: fileOf(slot), commonName: commonName(parseName(leaf.subjectDer)) ?? "" };
+  });
+}
+
+/** Returns the paths that may hold a certificate, in the trees and next to the known files. Each level is listed in parallel. */
+async function listCandidates(
+  { view, params }: Looking,
+  known: readonly string[],
+): Promise<readonly string[]> {
+  const entriesOf = async (directory: string): Promise<readonly string[]> =>
+    (await namesIn(view, directory))
+      .filter((name) => !isBackupName(name) && !hasForeignBytes(name) && name !== "manifests")
+      .map((name) => `${directory}/${name}`);
+  const listAll = async (directories: readonly string[]): Promise<readonly string[]> =>
+    (await Promise.all(directories.map(entriesOf))).flat().slice(0, limits.entries);
+  const nextToKnown = [...new Set(known.map((path) => posix.dirname(path)))];
+  const paths = new Set(await listAll(nextToKnown.filter((directory) => !unsearched.test(directory))));
+  let directories = [...new Set([...certificateTrees, params["kubernetesDir"] ?? []].flat())];
+  for (let level = 0; level < limits.levels && directories.length > 0; level++) {
+    const entries = await listAll(directories);
+    for (const path of entries) paths.add(path);
+    directories = entries.filter((path) => !fileName.test(path));
+  }
+  return [...paths].filter((path) => credentialName.test(posix.basename(path)));
+}

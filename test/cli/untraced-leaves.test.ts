@@ -1,0 +1,241 @@
+// Certificates that no unit or static pod names: files that the operator names, files in certificate directories, and those of pods from the API.
+import { cpSync, readFileSync, renameSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { buildPlan } from "../../src/core/plan/build.ts";
+import { bounceSteps } from "../../src/core/plan/steps.ts";
+import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.ts";
+import { runCli } from "../support/cli.ts";
+import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { seen } from "../support/live-facts.ts";
+import { on } from "../support/operator.ts";
+import { renewRequest } from "../support/renew-request.ts";
+import { snapshotTree } from "../support/tree.ts";
+import {
+  changesOf,
+  clusterWith,
+  expiredClient,
+  kubeconfigFor,
+  planBy,
+  put,
+  putPair,
+  workerOf,
+} from "../support/unlisted-leaves.ts";
+
+const admin = ["etc/ssl/etcd/ssl/admin-m1.pem", "etc/ssl/etcd/ssl/admin-m1-key.pem"] as const;
+const elsewhere = ["opt/job/cert.pem", "opt/job/private-key"] as const;
+const agent = "etc/kubernetes/agent/kubeconfig";
+
+async function setUp() {
+  const master = await controlPlane({ kubelet: "embedded" });
+  const worker = await workerOf(master);
+  const etcdClient = await expiredClient(authorityIn(master, "etcd/ca"));
+  const kubeconfig = kubeconfigFor(master, await expiredClient(authorityIn(master, "ca")));
+  return { master, worker, etcdClient, kubeconfig, words: clusterWith(master, worker) };
+}
+
+describe("a file that the operator names", () => {
+  it.each([
+    [`/${elsewhere[0]}`, ["m1", "w1"]],
+    [elsewhere[0], ["m1", "w1"]],
+    [`w1/${elsewhere[0]}`, ["w1"]],
+    [`m1:/${elsewhere[0]}`, ["m1"]],
+  ])("is selected by %s on %j", async (name, nodes) => {
+    const { master, worker, etcdClient, words } = await setUp();
+    for (const root of [master, worker]) putPair(root, elsewhere, etcdClient);
+    const renewed = Object.fromEntries(nodes.map((node) => [`${node}/${elsewhere[0]}`, "renew"]));
+    expect(changesOf(await planBy(name, ...words))).toEqual(renewed);
+  });
+
+  it("is renewed by a saved plan, with the key next to it, and restored by a rollback", async () => {
+    const { worker, etcdClient, words } = await setUp();
+    putPair(worker, elsewhere, etcdClient);
+    const before = snapshotTree(worker);
+    const saved = join(freshFolder(), "plan.json");
+    await runCli(["plan", `/${elsewhere[0]}`, "--out", saved, ...words]);
+    const { code, out } = await runCli(["apply", saved, "--yes", ...words]);
+    expect(code).toBe(0);
+    expect(out).toMatch(/^Done: [^]*no process was found that reads w1\/opt\/job\/cert.pem/m);
+    expect(certificateIn(join(worker, elsewhere[0])).notAfter).toBeGreaterThan(Date.now());
+    expect(readFileSync(join(worker, elsewhere[1]))).not.toEqual(Buffer.from(keyPem(etcdClient)));
+    await runCli(["rollback", "last", "--yes", ...words]);
+    expect(snapshotTree(worker)).toEqual(before);
+  });
+
+  it("selects a listed certificate by its path or by a link to it", async () => {
+    const { master, words } = await setUp();
+    symlinkSync("kubernetes/admin.conf", join(master, "etc/link.conf"));
+    const plan = await planBy("/etc/kubernetes/pki/apiserver.crt", "/etc/link.conf", ...words);
+    expect(changesOf(plan)).toMatchObject({ "m1/apiserver": "renew", "m1/admin.conf": "renew" });
+  });
+
+  it("is refused on a worker that has a forged certificate, or a real one without its key", async () => {
+    const { master, worker, etcdClient, words } = await setUp();
+    const forger = await makeAuthority("kubernetes", "ECDSA-P256", {
+      notBefore: 0,
+      notAfter: today + 900 * day,
+    });
+    put(
+      worker,
+      "etc/kubernetes/pki/ca.crt",
+      Buffer.concat([readFileSync(pki(master, "ca.crt")), certificatePem(forger)]),
+    );
+    put(
+      worker,
+      agent,
+      kubeconfigFor(master, await expiredClient(forger, { organizations: ["system:masters"] })),
+    );
+    put(worker, elsewhere[0], certificatePem(etcdClient));
+    const before = snapshotTree(worker);
+    const refusals = async (path: string) =>
+      (await planBy(`/${path}`, ...words)).refusals.map(({ code }) => code);
+    expect(await refusals(agent)).toContain("identity-unproven");
+    expect(await refusals(elsewhere[0])).toEqual(["renewed-elsewhere"]);
+    expect((await runCli(["renew", `/${agent}`, "--yes", ...words])).code).not.toBe(0);
+    expect(snapshotTree(worker)).toEqual(before);
+  });
+
+  it("never takes the key of another certificate", async () => {
+    const { master } = await setUp();
+    cpSync(pki(master, "apiserver.crt"), pki(master, "apiserver.pem"));
+    const before = snapshotTree(join(master, "etc"));
+    expect((await on(master, "renew", "/etc/kubernetes/pki/apiserver.pem", "--yes")).code).not.toBe(0);
+    expect(snapshotTree(join(master, "etc"))).toEqual(before);
+  });
+});
+
+describe("an expired certificate without a known consumer", () => {
+  it.each([
+    ["m1", admin[0]],
+    ["w1", "etc/etcd/client/admin.pem"],
+    ["m1", "etc/kubernetes/pki/etcd/backup-job.pem"],
+    ["m1", "etc/kubernetes/agent.conf"],
+    ["w1", agent],
+  ])("on %s in %s is reported, and renewed by the advised command", async (node, path) => {
+    const { master, worker, etcdClient, kubeconfig, words } = await setUp();
+    const root = node === "m1" ? master : worker;
+    if (path.endsWith(".pem")) putPair(root, [path, path.replace(".pem", "-key.pem")], etcdClient);
+    else put(root, path, kubeconfig);
+    const name = `${node}/${path}`;
+    const overview = await runCli(words.slice(0, 2));
+    expect(overview.code).not.toBe(0);
+    expect(overview.out).toMatch(new RegExp(`^Next: \\S+ renew ${name} -f`, "m"));
+    const before = snapshotTree(root);
+    const plain = await runCli(["renew", "--yes", ...words]);
+    expect(plain).toMatchObject({ code: 3, err: expect.stringContaining(`renew ${name} -f`) });
+    expect(plain.out).not.toMatch(/Nothing is due|no certificate is due/);
+    expect(snapshotTree(root)).toEqual(before);
+    expect(await runCli(["renew", name, "--yes", ...words])).toMatchObject({ code: 0 });
+    expect(await runCli(["check", ...words])).toMatchObject({ code: 0 });
+  });
+
+  it("on a worker that is checked alone is advised to be renewed from a control-plane node", async () => {
+    const { worker, etcdClient } = await setUp();
+    putPair(worker, admin, etcdClient);
+    const advice = new RegExp(`renew \\S+/${admin[0]} -f cluster.yaml`);
+    expect((await on(worker)).out).toMatch(advice);
+    expect(await on(worker, "renew", "--yes")).toMatchObject({ code: 3, err: expect.stringMatching(advice) });
+  });
+
+  it("is not reported in backups, under another node's name, without its key, or from another CA", async () => {
+    const { master, etcdClient, kubeconfig } = await setUp();
+    const ca = authorityIn(master, "ca");
+    const pairAt = (stem: string) => [`etc/${stem}.pem`, `etc/${stem}-key.pem`] as const;
+    for (const stem of [
+      "ssl/etcd/ssl.bak/a",
+      "kubernetes/tmp/x/a",
+      "etcd/20250101/a",
+      "etcd/a-old",
+      "ssl/etcd/ssl/admin-m2",
+    ])
+      putPair(master, pairAt(stem), etcdClient);
+    putPair(master, admin, await expiredClient(ca, { notAfter: today + 300 * day }));
+    put(master, `${agent}.bak`, kubeconfig);
+    put(master, "etc/etcd/keyless.pem", certificatePem(etcdClient));
+    const foreign = await makeAuthority("etcd-ca", "ECDSA-P256", {
+      notBefore: 0,
+      notAfter: today + 900 * day,
+    });
+    putPair(master, pairAt("etcd/foreign"), await expiredClient(foreign));
+    for (const [name, commonName] of [
+      ["apiserver", "kube-apiserver"],
+      ["front-proxy-client", "front-proxy-client"],
+    ] as const) {
+      const stem = `etc/kubernetes/pki2/${name}`;
+      putPair(master, [`${stem}.crt`, `${stem}.key`], await expiredClient(ca, { commonName }));
+    }
+    expect(await on(master, "check")).toMatchObject({ code: 0 });
+    expect(await on(master, "renew", "--yes")).toMatchObject({ code: 0 });
+  });
+
+  it("is not invented by a directory that is a symbolic link", async () => {
+    const { master } = await setUp();
+    const slots = async () => [...(await seen(master)).facts.slots.keys()];
+    const before = await slots();
+    renameSync(join(master, "etc/kubernetes/pki"), join(master, "etc/kubernetes/ssl"));
+    symlinkSync("ssl", join(master, "etc/kubernetes/pki"));
+    expect(await slots()).toEqual(before);
+  });
+});
+
+describe("a pod from the API that names a kubeconfig in a hostPath mount", () => {
+  function addContainer(root: string, namespace: string, source = "/opt/agent"): void {
+    const spec = {
+      annotations: {
+        "io.kubernetes.cri.container-name": "agent",
+        "io.kubernetes.cri.sandbox-name": `agent-${source.length}`,
+        "io.kubernetes.cri.sandbox-namespace": namespace,
+      },
+      process: { args: ["/agent", "--kubeconfig=/host/kubeconfig"], cwd: "/" },
+      mounts: [{ source, destination: "/host" }],
+    };
+    put(
+      root,
+      `run/containerd/io.containerd.runtime.v2.task/k8s.io/${source.length}/config.json`,
+      JSON.stringify(spec),
+    );
+  }
+
+  async function planWith(namespace: string, ...others: readonly string[]) {
+    const { master, kubeconfig } = await setUp();
+    put(master, "opt/agent/kubeconfig", kubeconfig);
+    addContainer(master, namespace);
+    for (const source of others) addContainer(master, namespace, source);
+    const { facts, live } = await seen(master);
+    const frame = { toolVersion: "1", root: "/", live: { facts: live, takesSnapshot: false } };
+    return { master, plan: buildPlan(facts, renewRequest, frame) };
+  }
+
+  it("is restarted by the run if it is in kube-system", async () => {
+    const { plan } = await planWith("kube-system");
+    expect(changesOf(plan)).toEqual({ "m1/opt/agent/kubeconfig": "renew" });
+    expect(bounceSteps(plan).map(({ consumer }) => consumer)).toEqual(["agent"]);
+  });
+
+  it("is left to the operator if another container has its name", async () => {
+    const { plan } = await planWith("kube-system", "/opt/unrelated");
+    expect(bounceSteps(plan)).toEqual([]);
+    expect(plan.notices).toContainEqual(
+      expect.objectContaining({ code: "pod-restart-needed", pod: "agent-10" }),
+    );
+  });
+
+  it("gets its restart command in the closing lines if it is in another namespace", async () => {
+    const { master } = await planWith("monitoring");
+    const { code, out } = await on(master, "renew", "--yes");
+    expect(code).toBe(0);
+    expect(out).toMatch(
+      /^Done: [^]*pod monitoring\/agent-10 on m1.*\n.*crictl ps -q .*pod.name=agent-10.*crictl stop/m,
+    );
+  });
+
+  it("is ignored if the kubeconfig comes from a Secret", async () => {
+    const { master, kubeconfig } = await setUp();
+    const volume =
+      "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volumes/kubernetes.io~secret/k";
+    put(master, `${volume}/kubeconfig`, kubeconfig);
+    addContainer(master, "kube-system", volume);
+    expect(changesOf(await planBy("--root", master))).toEqual({});
+  });
+});
