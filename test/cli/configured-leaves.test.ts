@@ -167,9 +167,15 @@ describe("a certificate in a configuration file", () => {
 });
 
 describe("a certificate that is not discovered", () => {
-  it("gets the advice to declare it, if its name is a path", async () => {
+  it("is renewed by its path, and a path without a certificate gets the advice to declare it", async () => {
     const root = await nodeWithLeaves();
-    expect(JSON.stringify(await on(root, "renew", `m1/${both}`, "--yes"))).toContain("writing-a-profile.md");
+    expect(await on(root, "renew", `m1/${both}`, "--yes")).toMatchObject({
+      code: 0,
+      out: expect.stringContaining("1 certificate renewed"),
+    });
+    expect(JSON.stringify(await on(root, "renew", "m1/srv/absent.pem", "--yes"))).toContain(
+      "writing-a-profile.md",
+    );
     expect(JSON.stringify(await on(root, "renew", "m1/apisever", "--yes"))).not.toContain(
       "writing-a-profile.md",
     );

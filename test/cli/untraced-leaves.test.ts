@@ -13,6 +13,7 @@ import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
 import {
+  addAgentContainer,
   changesOf,
   clusterWith,
   expiredClient,
@@ -180,28 +181,11 @@ describe("an expired certificate without a known consumer", () => {
 });
 
 describe("a pod from the API that names a kubeconfig in a hostPath mount", () => {
-  function addContainer(root: string, namespace: string, source = "/opt/agent"): void {
-    const spec = {
-      annotations: {
-        "io.kubernetes.cri.container-name": "agent",
-        "io.kubernetes.cri.sandbox-name": `agent-${source.length}`,
-        "io.kubernetes.cri.sandbox-namespace": namespace,
-      },
-      process: { args: ["/agent", "--kubeconfig=/host/kubeconfig"], cwd: "/" },
-      mounts: [{ source, destination: "/host" }],
-    };
-    put(
-      root,
-      `run/containerd/io.containerd.runtime.v2.task/k8s.io/${source.length}/config.json`,
-      JSON.stringify(spec),
-    );
-  }
-
   async function planWith(namespace: string, ...others: readonly string[]) {
     const { master, kubeconfig } = await setUp();
     put(master, "opt/agent/kubeconfig", kubeconfig);
-    addContainer(master, namespace);
-    for (const source of others) addContainer(master, namespace, source);
+    addAgentContainer(master, { namespace, pod: "agent-10" });
+    for (const source of others) addAgentContainer(master, { namespace, pod: "other", source });
     const { facts, live } = await seen(master);
     const frame = { toolVersion: "1", root: "/", live: { facts: live, takesSnapshot: false } };
     return { master, plan: buildPlan(facts, renewRequest, frame) };
@@ -226,7 +210,7 @@ describe("a pod from the API that names a kubeconfig in a hostPath mount", () =>
     const { code, out } = await on(master, "renew", "--yes");
     expect(code).toBe(0);
     expect(out).toMatch(
-      /^Done: [^]*pod monitoring\/agent-10 on m1.*\n.*crictl ps -q .*pod.name=agent-10.*crictl stop/m,
+      /^Done: [^]*pod monitoring\/agent-10 on m1.*\n.*ctr .*pod.name"==agent-10.*tasks kill/m,
     );
   });
 
@@ -235,7 +219,7 @@ describe("a pod from the API that names a kubeconfig in a hostPath mount", () =>
     const volume =
       "/var/lib/kubelet/pods/0f8fad5b-d9cb-469f-a165-70867728950e/volumes/kubernetes.io~secret/k";
     put(master, `${volume}/kubeconfig`, kubeconfig);
-    addContainer(master, "kube-system", volume);
+    addAgentContainer(master, { namespace: "kube-system", pod: "agent", source: volume });
     expect(changesOf(await planBy("--root", master))).toEqual({});
   });
 });

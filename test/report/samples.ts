@@ -615,7 +615,7 @@ export function planSamples(text: string) {
     "pod-restart-needed": {
       code: "pod-restart-needed",
       node: text,
-      runtime: "containerd",
+      socket: "/run/containerd/containerd.sock",
       namespace: text,
       pod: text,
       container: text,

@@ -111,6 +111,23 @@ export async function addKonnectivity(root: string, namespace = "kube-system"): 
   put(root, "etc/kubernetes/manifests/konnectivity-server.yaml", JSON.stringify(pod));
 }
 
+/** Writes containerd's bundle of a container that reads `kubeconfig` in the mounted directory `source`. */
+export function addAgentContainer(
+  root: string,
+  { namespace, pod, source = "/opt/agent" }: { namespace: string; pod: string; source?: string },
+): void {
+  const spec = {
+    annotations: {
+      "io.kubernetes.cri.container-name": "agent",
+      "io.kubernetes.cri.sandbox-name": pod,
+      "io.kubernetes.cri.sandbox-namespace": namespace,
+    },
+    process: { args: ["/agent", "--kubeconfig=/host/kubeconfig"], cwd: "/" },
+    mounts: [{ source, destination: "/host" }],
+  };
+  put(root, `run/containerd/io.containerd.runtime.v2.task/k8s.io/${pod}/config.json`, JSON.stringify(spec));
+}
+
 export const kubeletPair = ["var/lib/kubelet/pki/kubelet.crt", "var/lib/kubelet/pki/kubelet.key"] as const;
 
 export function expiredServer(authority: LabPair): Promise<LabPair> {

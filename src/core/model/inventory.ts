@@ -138,7 +138,8 @@ export interface KeyPairSlot {
 /** Files whose mode and owner matter though they hold no certificate of ours (manifests, kubeconfigs by token). */
 /** A container of a pod that came from the API. */
 export interface ApiPod {
-  readonly runtime: "containerd" | "docker";
+  /** Of the container runtime. */
+  readonly socket: string;
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;

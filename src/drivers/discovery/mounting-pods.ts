@@ -24,10 +24,11 @@ const managedPaths =
 export async function findMountingPods(
   view: NodeView,
   processes: readonly NamingProcess[],
+  kubeletSocket: string | undefined,
 ): Promise<readonly MountingPod[]> {
   const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
   return Promise.all(
-    (await podContainers(view)).map(async (container) => {
+    (await podContainers(view, kubeletSocket)).map(async (container) => {
       const [process] = await namingProcesses(view, [commandOf(container)]);
       const named = process?.files ?? [];
       const isKept = await Promise.all(named.map((file) => isCredential(view, file, componentFiles)));
@@ -85,7 +86,7 @@ export async function podConsumers(
   );
   const consumers: Consumer[] = [];
   for (const one of pods) {
-    const { runtime, namespace, pod, container, files, volumes } = one;
+    const { socket, namespace, pod, container, files, volumes } = one;
     const read = [
       ...(await findNamedSlots(view, files, named)),
       ...places.filter(({ mounts }) => volumes.some(([, path]) => mounts.includes(path))),
@@ -99,7 +100,7 @@ export async function podConsumers(
       slots: [...new Set(read.map(({ id }) => id))],
       isOther: true,
       container,
-      ...(pod === "" ? {} : { apiPod: { runtime, namespace, pod, container } }),
+      ...(pod === "" ? {} : { apiPod: { socket, namespace, pod, container } }),
     };
     // The runtime drivers list only this namespace, and select a container by its name.
     const isAmbiguous = pods.some(

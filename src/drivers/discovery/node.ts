@@ -176,7 +176,7 @@ export async function discoverNode(
           .map((pair) => keyPairSlot(discovery, pair))
       : [];
   const socket = runtimeEndpointOf(kubelet)?.replace(/^unix:(?:\/\/)?/, "");
-  const pods = await findMountingPods(view, processes);
+  const pods = await findMountingPods(view, processes, socket);
   const ofProcesses = await namedSlots(discovery, processes, pathsOf(shown, authorities));
   // The plugins' directories have their own rules for copies.
   const podFiles = pods.flatMap(({ files }) => files).filter(({ path }) => !isInPluginDirectory(path));

@@ -19,19 +19,26 @@ export interface PodContainer extends ApiPod {
   readonly volumes: readonly Volume[];
 }
 
-export async function podContainers(view: NodeView): Promise<readonly PodContainer[]> {
+/** `kubeletSocket` is the runtime endpoint in the kubelet's configuration. */
+export async function podContainers(
+  view: NodeView,
+  kubeletSocket: string | undefined,
+): Promise<readonly PodContainer[]> {
   const [ofContainerd, ofDocker] = await Promise.all([
     readAll(view, containerdTasks, "config.json"),
     readAll(view, containersFolder, "config.v2.json"),
   ]);
+  const socket =
+    kubeletSocket?.includes("containerd") === true ? kubeletSocket : "/run/containerd/containerd.sock";
   // The UID of a static pod is a hash; its manifest says which files it reads.
-  return [...ofContainerd.map(fromContainerd), ...ofDocker.flatMap(fromDocker)].filter(
+  return [...ofContainerd.map((one) => fromContainerd(one, socket)), ...ofDocker.flatMap(fromDocker)].filter(
     ({ container, podUid }) => container !== "" && !/^[0-9a-f]{32}$/.test(podUid),
   );
 }
 
 /** Returns the consumer as one that the operator restarts, under a name that no other container has. */
-export function manualConsumer({ container: _, ...consumer }: Consumer): Consumer {
+export function manualConsumer(given: Consumer): Consumer {
+  const { container: _, ...consumer } = given;
   const { apiPod } = consumer;
   return apiPod ? { ...consumer, name: `${apiPod.namespace}/${apiPod.pod}/${apiPod.container}` } : consumer;
 }
@@ -49,7 +56,7 @@ async function readAll(view: NodeView, directory: string, file: string): Promise
   return all.flat();
 }
 
-function fromContainerd([source, spec]: Described): PodContainer {
+function fromContainerd([source, spec]: Described, socket: string): PodContainer {
   const annotations = objectOf(spec["annotations"]);
   const process = objectOf(spec["process"]);
   const volumes = arrayOf(spec["mounts"])
@@ -58,7 +65,7 @@ function fromContainerd([source, spec]: Described): PodContainer {
   // Older versions have no annotation for the UID, but every container mounts files from its pod's directory.
   const [podUid = ""] = volumes.flatMap(([, path]) => /\/pods\/([0-9a-f-]{32,36})\//.exec(path)?.[1] ?? []);
   return {
-    runtime: "containerd",
+    socket,
     container: textOf(annotations["io.kubernetes.cri.container-name"]),
     namespace: textOf(annotations["io.kubernetes.cri.sandbox-namespace"]),
     pod: textOf(annotations["io.kubernetes.cri.sandbox-name"]),
@@ -78,7 +85,7 @@ function fromDocker([source, container]: Described): readonly PodContainer[] {
   if (labels["io.kubernetes.docker.type"] === "podsandbox") return [];
   return [
     {
-      runtime: "docker",
+      socket: "/var/run/docker.sock",
       container: textOf(labels["io.kubernetes.container.name"]),
       namespace: textOf(labels["io.kubernetes.pod.namespace"]),
       pod: textOf(labels["io.kubernetes.pod.name"]),

@@ -1,5 +1,5 @@
 // Chooses the actions for a notice in a plan. Most notices have none.
-import type { ApiPod } from "../../core/model/inventory.ts";
+import { stopPodCommand } from "./commands/processes.ts";
 import type { Notice } from "../../core/model/notice.ts";
 import { flags } from "../flags.ts";
 import { kubectlAs } from "./commands/processes.ts";
@@ -71,7 +71,12 @@ function adviseUnlocated(notice: Notice, tool: Tool): readonly Action[] {
       ),
     ];
   if (notice.code === "pod-restart-needed")
-    return [onNode(tool.isCluster ? notice.node : "", run("stop-pod-container", stopContainer(notice)))];
+    return [
+      onNode(
+        tool.isCluster ? notice.node : "",
+        run("stop-pod-container", stopPodCommand(notice.pod, notice.socket, notice)),
+      ),
+    ];
   if (notice.code === "unit-failed")
     return [onNode(tool.isCluster ? notice.node : "", startFailedUnit(notice.unit))];
   if (notice.code === "members-together") return renewAllNodes(tool, notice.authorities);
@@ -94,18 +99,11 @@ function adviseUnlocated(notice: Notice, tool: Tool): readonly Action[] {
   return adviseOption(notice);
 }
 
-/** Selects the container by its labels, because its ID changes with every restart. Deleting the pod would lose one that has no controller. */
-function stopContainer({ runtime, namespace, pod, container }: ApiPod): string {
-  const [client, option] = runtime === "docker" ? ["docker", "--filter label="] : ["crictl", "--label "];
-  const labels = [`pod.namespace=${namespace}`, `pod.name=${pod}`, `container.name=${container}`];
-  const filters = labels.map((label) => `${option}${shellQuote(`io.kubernetes.${label}`)}`);
-  return `${client} ps -q ${filters.join(" ")} | xargs -r ${client} stop`;
-}
-
 /** Returns the notice with the paths that its files have on this machine. */
 function withLocalPaths(notice: Notice, root: string): Notice {
   const local = (path: string): string => belowRoot(root, path);
   if (notice.code === "manifests-copied") return { ...notice, paths: notice.paths.map(local) };
+  if (notice.code === "pod-restart-needed") return { ...notice, socket: local(notice.socket) };
   if (notice.code === "hard-links-left") return { ...notice, searchFrom: local(notice.searchFrom) };
   if (notice.code === "key-pair-missing" && notice.found !== null)
     return { ...notice, path: local(notice.path), found: local(notice.found) };

@@ -187,7 +187,7 @@ describe("a unit of which nobody can tell what etcd gets", () => {
     const root = etcdUnitHost("m1", "flags");
     spoil(root);
     const result = await checkOf(root);
-    expect(result.certificates).toEqual([]);
+    expect(result.certificates).toMatchObject([{ name: "etc/etcd/ssl/etcd.pem", management: "observe" }]);
     expect(result.findings.map(({ code, severity, params }) => [code, severity, params])).toEqual([
       ["etcd-unit-unclear", "warning", { path: `/${unitFile}`, reason }],
     ]);

@@ -1,6 +1,14 @@
 // The CRI and ctr against a real containerd.
 import { execSync } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+  symlinkSync,
+} from "node:fs";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
@@ -22,6 +30,9 @@ import { insideCommand, stopCommand } from "../../../src/report/advice/commands/
 import { deafLine } from "./support/image.ts";
 import { inScript } from "./support/script-words.ts";
 import { typeAdvice } from "../../support/type-advice.ts";
+import { authorityIn, controlPlane } from "../../support/control-plane.ts";
+import { on } from "../../support/operator.ts";
+import { addAgentContainer, expiredClient, kubeconfigFor, put } from "../../support/unlisted-leaves.ts";
 import { lostLogin } from "./support/lost-login.ts";
 
 describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybox"), () => {
@@ -119,6 +130,24 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
       "finding pod-loses-certificate: ctr",
       await lostLogin("containerd.sock", containerd.socket),
     );
+    await expect.poll(running).toEqual(others);
+  });
+
+  it("ends the container of another namespace that reads a renewed kubeconfig, as advised, and no other", async () => {
+    const running = () =>
+      containerd
+        .ctr("tasks", "ls")
+        .match(/^\S+(?= .*RUNNING)/gm)!
+        .toSorted();
+    const pod = { container: "agent", pod: "agent-x", source: "api" } as const;
+    const { container } = await containerd.makePod({ ...pod, namespace: "monitoring" });
+    await containerd.makePod({ ...pod, namespace: "default", uid: "other" });
+    const others = running().filter((id) => id !== container);
+    const root = await controlPlane();
+    put(root, "opt/agent/kubeconfig", kubeconfigFor(root, await expiredClient(authorityIn(root, "ca"))));
+    addAgentContainer(root, { namespace: "monitoring", pod: "agent-x" });
+    symlinkSync(containerd.socket, join(root, "run/containerd/containerd.sock"));
+    await typeAdvice("notice pod-restart-needed: ctr", () => on(root, "renew", "--yes"));
     await expect.poll(running).toEqual(others);
   });
 

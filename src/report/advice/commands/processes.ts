@@ -74,20 +74,34 @@ export function keepStopped({
   return unit === null ? null : `systemctl stop ${shellQuote(unit)}`;
 }
 
-/** Ends the running containers of a pod that no runtime was asked about. `socket` is the one that the kubelet dials. */
-export function stopPodCommand(pod: string, socket: string): string {
+/** Ends the running containers of a pod that no runtime was asked about. `socket` is the one that the kubelet dials; `only` selects one container. */
+export function stopPodCommand(
+  pod: string,
+  socket: string,
+  only?: { readonly namespace: string; readonly container: string },
+): string {
   const runtime = { through: `cri ${socket}` };
   const client = clientOf(runtime);
-  const label = shellQuote(`io.kubernetes.pod.name=${pod}`);
+  const labels = Object.entries({
+    "io.kubernetes.pod.name": pod,
+    ...(only && {
+      "io.kubernetes.pod.namespace": only.namespace,
+      "io.kubernetes.container.name": only.container,
+    }),
+  });
+  const options = (option: string): string =>
+    labels.map(([name, value]) => `${option}${shellQuote(`${name}=${value}`)}`).join(" ");
   const filter = shellQuote(
-    `labels."io.kubernetes.pod.name"==${pod},labels."io.cri-containerd.kind"==container`,
+    [...labels, ["io.cri-containerd.kind", "container"]]
+      .map(([name, value]) => `labels."${name}"==${value}`)
+      .join(","),
   );
   return {
-    docker: `docker stop $(docker ps -q -f label=${label} -f label=io.kubernetes.docker.type=container)`,
+    docker: `docker stop $(docker ps -q ${options("-f label=")} -f label=io.kubernetes.docker.type=container)`,
     // Containers that have exited are listed as well, and have no task.
     ctr: `${client} tasks ls -q | grep -Fx "$(${client} containers ls -q ${filter})" | xargs -n 1 ${client} tasks kill`,
     // Without a time it kills at once.
-    crictl: `${client} stop -t 60 $(${client} ps -q --label ${label})`,
+    crictl: `${client} stop -t 60 $(${client} ps -q ${options("--label ")})`,
   }[programOf(runtime)];
 }
 

@@ -80,7 +80,7 @@ export const errorActions = {
   "return-lab-keys": "put the keys back while this command runs, then remove them again",
   "known-names": (p: { readonly known: readonly string[] }) => `known here: ${p.known.join(", ")}`,
   "declare-in-profile":
-    "a certificate that is not discovered can be declared in a profile file, which you pass with --profile: see docs/profiles/writing-a-profile.md",
+    "a path must be that of a PEM certificate or a kubeconfig on the node, from its root directory; other layouts can be declared in a profile file, which you pass with --profile: see docs/profiles/writing-a-profile.md",
   "list-root": "see what is there",
   "correct-reach": "the cluster file sets how a node is reached, and root: for a directory of files",
   "name-nodes":

@@ -54,7 +54,8 @@ export const planActions = {
     "the manager has the key, and needs the new certificates too: add it to the cluster file (roles: [worker]) and repeat the command; use the next command only if there is no manager",
   "resign-intermediate":
     "have its parent CA sign it again, for the same key and subject, and install the new certificate on every node",
-  "issuer-signs-again": "its issuer signs it again with the same CA; then restart the processes that use it",
+  "issuer-signs-again":
+    "a file is renewed only if a CA of the cluster signed it and its own key is in its directory; otherwise its issuer signs it again, and you restart the processes that use it",
   "issuer-procedure": (p: Texts<"procedure">) => `use the procedure of its issuer: ${p.procedure}`,
   "check-ca": "see what is wrong with it",
   "accept-outage": (p: Texts<"option">) => `if that is acceptable now, repeat the command with ${p.option}`,

@@ -70,7 +70,7 @@ export const errorActions: typeof english = {
   "return-lab-keys": "请在执行本命令期间放回这些私钥，之后再移走",
   "known-names": (p) => `已知的有：${p.known.join("、")}`,
   "declare-in-profile":
-    "未被发现的证书可以在 profile 文件中声明，再用 --profile 指定该文件：见 docs/profiles/writing-a-profile.zh.md",
+    "路径须为节点上 PEM 证书或 kubeconfig 从根目录起的路径；其他布局可以在 profile 文件中声明，再用 --profile 指定该文件：见 docs/profiles/writing-a-profile.zh.md",
   "list-root": "查看该路径",
   "correct-reach": "节点的连接方式在集群文件中设置；文件目录用 root: 指定",
   "name-nodes": "请在控制平面节点上执行；或在你自己的机器上指定这些节点，通过 SSH 连接",

@@ -47,7 +47,8 @@ export const planActions: typeof english = {
   "add-manager-with-key":
     "manager 节点上有该私钥，它也需要新证书：请把它加入集群文件（roles: [worker]）后重新执行；仅当没有 manager 节点时才使用下一条命令",
   "resign-intermediate": "请由其上级 CA 用相同的密钥和主题重新签发，并把新证书安装到每个节点",
-  "issuer-signs-again": "请由其签发方用同一个 CA 重新签发，然后重启使用它的进程",
+  "issuer-signs-again":
+    "只有由集群 CA 签发、且其专用私钥在同一目录的文件才能续期；否则请由其签发方重新签发，然后重启使用它的进程",
   "issuer-procedure": (p) => `请使用其签发方的方法：${p.procedure}`,
   "check-ca": "查看它有什么问题",
   "accept-outage": (p) => `如果现在可以接受，请加上 ${p.option} 重新执行`,
