@@ -112,5 +112,6 @@ async function listCandidates(
     for (const path of entries) paths.add(path);
     directories = entries.filter((path) => !fileName.test(path));
   }
-  return [...paths].filter((path) => credentialName.test(posix.basename(path)));
+  const parents = new Set([...paths].map((path) => posix.dirname(path)));
+  return [...paths].filter((path) => !parents.has(path) && credentialName.test(posix.basename(path)));
 }
