@@ -7,10 +7,14 @@ kube() { net timeout "${LIMIT:-20}" "$WORK/local/bin/kubectl" --kubeconfig "$WOR
 # kube_at HOST ARG...: uses the API server of that host.
 kube_at() { kube --server "https://$(host_address "$1"):6443" "${@:2}"; }
 
-etcd_client() {
+etcd_endpoints() {
   local host endpoints=
   for host in $CONTROL; do endpoints+=,https://$(host_address "$host"):2379; done
-  net timeout 20 "$WORK/local/bin/etcdctl" --endpoints "${endpoints#,}" --cacert "$PKI/etcd/ca.crt" \
+  echo "${endpoints#,}"
+}
+
+etcd_client() {
+  net timeout 20 "$WORK/local/bin/etcdctl" --endpoints "$(etcd_endpoints)" --cacert "$PKI/etcd/ca.crt" \
     --cert "$PKI/etcd/healthcheck-client.crt" --key "$PKI/etcd/healthcheck-client.key" "$@"
 }
 

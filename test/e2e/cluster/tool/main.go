@@ -4,6 +4,8 @@
 //	ha-tool say WORD                 print the word
 //	ha-tool client DIR               run an in-cluster client with DIR/token and DIR/ca.crt
 //	ha-tool api                      run an aggregated API that accepts only the front proxy
+//	ha-tool platform DIR ENDPOINTS   run TKEStack's platform API with the etcd certificates in DIR
+//	ha-tool monitor DIR ENDPOINTS    run an etcd client with the certificates in DIR
 //	ha-tool load KUBECONFIG SECONDS  write to the API and count the failures
 //	ha-tool observe KUBECONFIG URL   print the state of the control plane five times a second
 //	ha-tool redate leaves|cas NOT_BEFORE NOT_AFTER CA_FILE... -- FILE...
@@ -45,6 +47,12 @@ func main() {
 		idle(ctx)
 	case "api":
 		go runAggregatedAPI()
+		idle(ctx)
+	case "platform":
+		go runPlatformAPI(newEtcdClient(args[0], args[1]))
+		idle(ctx)
+	case "monitor":
+		go runEtcdMonitor(newEtcdClient(args[0], args[1]))
 		idle(ctx)
 	case "":
 		idle(ctx)

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
+	"crypto/x509/pkix"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -62,18 +63,9 @@ const resourceList = `{"kind":"APIResourceList","apiVersion":"v1","groupVersion"
 
 // runAggregatedAPI gets the front proxy's CA from the API and serves a self-signed certificate, as metrics-server does.
 func runAggregatedAPI() {
-	var trusted atomic.Pointer[x509.CertPool]
-	go followFrontProxyCA(&trusted)
-	// k8s.io/apiserver does not listen before it has read the CA.
-	for trusted.Load() == nil {
-		time.Sleep(100 * time.Millisecond)
-	}
+	authenticate := frontProxyAuthenticator()
 	http.HandleFunc("/apis/rig.example/v1", func(w http.ResponseWriter, r *http.Request) {
-		err := errors.New("no client certificate")
-		if chain := r.TLS.PeerCertificates; len(chain) > 0 {
-			_, err = chain[0].Verify(x509.VerifyOptions{Roots: trusted.Load(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
-		}
-		if err != nil {
+		if err := authenticate(r); err != nil {
 			log.Print(err)
 			http.Error(w, err.Error(), http.StatusUnauthorized)
 			return
@@ -81,9 +73,28 @@ func runAggregatedAPI() {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintln(w, resourceList)
 	})
-	config := &tls.Config{Certificates: []tls.Certificate{selfSigned()}, ClientAuth: tls.RequestClientCert}
+	serving := selfSigned("aggregated", time.Now().AddDate(1, 0, 0))
+	config := &tls.Config{Certificates: []tls.Certificate{serving}, ClientAuth: tls.RequestClientCert}
 	server := http.Server{Addr: ":8443", TLSConfig: config}
 	log.Fatal(server.ListenAndServeTLS("", ""))
+}
+
+// frontProxyAuthenticator returns a function that accepts only requests from the front proxy.
+// It waits for the CA, because k8s.io/apiserver does not listen before it has read it.
+func frontProxyAuthenticator() func(*http.Request) error {
+	var trusted atomic.Pointer[x509.CertPool]
+	go followFrontProxyCA(&trusted)
+	for trusted.Load() == nil {
+		time.Sleep(100 * time.Millisecond)
+	}
+	return func(r *http.Request) error {
+		chain := r.TLS.PeerCertificates
+		if len(chain) == 0 {
+			return errors.New("no client certificate")
+		}
+		_, err := chain[0].Verify(x509.VerifyOptions{Roots: trusted.Load(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+		return err
+	}
 }
 
 func followFrontProxyCA(trusted *atomic.Pointer[x509.CertPool]) {
@@ -98,9 +109,16 @@ func followFrontProxyCA(trusted *atomic.Pointer[x509.CertPool]) {
 	}
 }
 
-func selfSigned() tls.Certificate {
+// selfSigned generates a certificate with a lifetime of one year.
+func selfSigned(name string, notAfter time.Time) tls.Certificate {
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(time.Now().UnixNano()),
+		Subject:      pkix.Name{CommonName: name},
+		DNSNames:     []string{name},
+		NotBefore:    notAfter.AddDate(-1, 0, 0).Add(-time.Hour),
+		NotAfter:     notAfter,
+	}
 	der := must(x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key))
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
