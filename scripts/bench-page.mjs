@@ -23,6 +23,7 @@ export function page(results) {
     filesPart,
     parsePart,
     callsPart,
+    searchPart,
     labPart,
     hostsPart,
     browserPart,
@@ -36,7 +37,7 @@ function head() {
   return [
     "# Benchmarks",
     "",
-    "Written by `npm run bench`; `npm run bench -- PART...` measures some parts again and leaves the others: `recover-one`, `recover-three`, `load-all`, `load-authority`, `files`, `parse`, `calls`, `lab`, `hosts`, `roll`, `daemon`.",
+    "Written by `npm run bench`; `npm run bench -- PART...` measures some parts again and leaves the others: `recover-one`, `recover-three`, `load-all`, `load-authority`, `files`, `parse`, `calls`, `search`, `lab`, `hosts`, `roll`, `daemon`.",
     "Whole processes, run in turn, round after round; the ratio is the median of the rounds' ratios. Absolute times are medians and",
     "belong to the machine; read the ratios. The ratio of parsing says how many times faster ours is, every other one is ours divided by theirs.",
     "",
@@ -71,6 +72,26 @@ function callsPart({ calls }) {
     "| object | reads | dry runs | writes |",
     "| --- | --- | --- | --- |",
     ...objects.map(({ object, reads, dry, writes }) => `| \`${object}\` | ${reads} | ${dry} | ${writes} |`),
+  );
+}
+
+function searchPart({ search }) {
+  if (!search) return [];
+  const { timed, large, ours, theirs, largeMs, peakMib } = search.data;
+  const count = (number) => number.toLocaleString("en-US");
+  return section(
+    "The search for copies in the API",
+    search,
+    `A real kube-apiserver and etcd on loopback, ${ours.length} rounds (\`scripts/bench-search.ts\`). Half of the Secrets are RSA pairs, half hold 2 KiB of random bytes, and one in 100 is a stale copy.`,
+    "Ours is a process that runs the search of `plan` and `verify` alone, without reading a node or listing pods.",
+    "",
+    table("ms", 0, [
+      row(`search ${count(timed)} Secrets`, "`kubectl get secrets -A -o json`", [ours, theirs], {
+        most: 0.8,
+      }),
+    ]),
+    "",
+    `With ${count(large)} Secrets, one search takes ${(largeMs / 1000).toFixed(1)} s and at most ${peakMib.toFixed(0)} MiB of memory. The goal of 300 MiB is ${peakMib < 300 ? "met" : "**missed**"}.`,
   );
 }
 

@@ -32,6 +32,7 @@ const parts = {
   files: () => fileRounds(),
   parse: () => parsing(),
   calls: () => printed("calls", []),
+  search: () => onApiServer("search"),
   "recover-one": () => onCluster("recover-one"),
   "recover-three": () => onCluster("recover-three"),
   "load-all": () => onCluster("load-all"),
@@ -65,6 +66,11 @@ async function measure(names) {
 
 function readResults() {
   return existsSync(kept) ? JSON.parse(readFileSync(kept, "utf8")) : {};
+}
+
+function onApiServer(name) {
+  addFetchedProgramsToPath();
+  return locateProgram("kubernetes") === null || locateProgram("etcd") === null ? null : printed(name, []);
 }
 
 async function onCluster(name) {

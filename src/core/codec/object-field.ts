@@ -24,7 +24,7 @@ export function blocksInField(field: Field): readonly PemBlock[] {
 /** Returns the new PEM of a block, or null to keep it. */
 export type BlockChange = (block: PemBlock) => Uint8Array | null;
 
-/** Returns the field's new value. Everything but the changed blocks stays byte for byte. */
+/** Returns the field's new value. Its decoded content stays byte for byte, except for the changed blocks. */
 export function changeField(field: Field, change: BlockChange): string {
   const text = changeBlocks(decodeField(field), change)
     .toString("latin1")

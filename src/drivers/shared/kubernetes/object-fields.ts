@@ -32,13 +32,13 @@ function collectFields(value: unknown, pointer: string, fields: Field[]): void {
   }
 }
 
-/** No certificate is shorter. */
-const minLength = 200;
+/** Most strings of an object are shorter, and no PEM block is. */
+const minLength = 64;
 
 /** Returns null for a string without PEM. */
 function detectEncoding(text: string): Field["encoding"] | null {
   if (text.length < minLength) return null;
-  if (/^[A-Za-z\d+/]+={0,2}$/.test(text)) {
+  if (/^[A-Za-z\d+/\r\n]+={0,2}\s*$/.test(text)) {
     if (text.startsWith(pemMarks[1])) return "base64";
     const bytes = Buffer.from(text, "base64");
     return pemMarks.some((mark) => bytes.includes(mark)) ? "base64" : null;

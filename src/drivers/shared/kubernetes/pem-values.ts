@@ -1,9 +1,11 @@
 // Every value in a cluster's API that holds PEM or a kubeconfig: Secrets, ConfigMaps, and the CA bundles of webhooks, aggregated APIs and conversions.
 import { isAppError } from "../../../core/model/errors.ts";
-import { type Json, isObject, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { decodeField } from "../../../core/codec/object-field.ts";
+import { type ApiObject, formatObjectName } from "../../../core/model/api-object.ts";
 import { wordsOf } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { KubeClient } from "./client.ts";
+import { toApiObject } from "./object-fields.ts";
 
 const collections = [
   "/api/v1/secrets",
@@ -37,15 +39,13 @@ export async function pemValues(client: KubeClient): Promise<PemValues> {
   for (const path of collections) {
     const kind = path.slice(path.lastIndexOf("/") + 1);
     try {
-      const { items } = await client.list(path);
-      for (const item of items) {
-        const { namespace, name } = objectOf(item["metadata"]);
-        const at = [kind, textOf(namespace), textOf(name)].filter((part) => part !== "").join("/");
-        const { metadata: _, ...rest } = item;
-        const isKept = item["type"] === "kubernetes.io/service-account-token" || name === "kube-root-ca.crt";
-        const found = valuesIn(rest, `${at}/`);
-        values.push(...(isKept ? found.map((one) => ({ ...one, isKept: true as const })) : found));
-      }
+      const resource = {
+        group: path.startsWith("/api/") ? "" : (path.split("/")[2] ?? ""),
+        version: "v1",
+        resource: kind,
+      };
+      for await (const page of client.pages(path))
+        values.push(...page.flatMap((item) => valuesIn(toApiObject(resource, item))));
     } catch (error) {
       if (!isAppError(error, "api-refused")) throw error;
       if (error.params.status !== 404) unread.push({ kind, reason: wordsOf(error) });
@@ -54,27 +54,17 @@ export async function pemValues(client: KubeClient): Promise<PemValues> {
   return { values, unread };
 }
 
-function valuesIn(value: unknown, where: string): readonly PemValue[] {
-  if (typeof value === "string") {
-    const bytes = heldIn(value);
-    return bytes === null ? [] : [{ where, bytes }];
-  }
-  const entries: readonly (readonly [string, unknown])[] = Array.isArray(value)
-    ? value.map((one, index) => [String(index), one] as const)
-    : isObject(value)
-      ? Object.entries(value satisfies Json)
-      : [];
-  return entries.flatMap(([name, one]) =>
-    valuesIn(one, where.endsWith("/") ? where + name : `${where}.${name}`),
-  );
-}
-
-const marks = ["-----BEGIN ", "certificate-authority-data", "client-certificate-data"];
-
-/** Secrets and bundles are base64, values of ConfigMaps are text. */
-function heldIn(text: string): Uint8Array | null {
-  if (marks.some((mark) => text.includes(mark))) return Buffer.from(text);
-  if (text.length < 64 || !/^[A-Za-z0-9+/\s]+=*\s*$/.test(text)) return null;
-  const bytes = Buffer.from(text, "base64");
-  return marks.some((mark) => bytes.includes(mark)) ? bytes : null;
+function valuesIn({ ref, fields, isPublished }: ApiObject): readonly PemValue[] {
+  const object = formatObjectName({ ...ref, group: "" });
+  return fields.map((field) => {
+    const names = field.pointer
+      .split("/")
+      .slice(1)
+      .map((name) => name.replaceAll("~1", "/").replaceAll("~0", "~"));
+    return {
+      where: `${object}/${names.join(".")}`,
+      bytes: decodeField(field),
+      ...(isPublished && { isKept: true }),
+    };
+  });
 }
