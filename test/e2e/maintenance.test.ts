@@ -80,7 +80,6 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
     await cluster.prove();
   });
 
-  // This test is the last one, because it leaves pods with a CA that expires soon.
   it("lose no request while the advised command renews CAs that are about to expire", async () => {
     const cluster = await getCluster();
     await cluster.expire("-soon", "-ca");
@@ -89,13 +88,16 @@ describe("three control-plane nodes and a worker", needs("cluster"), () => {
 
     const load = await cluster.underLoad(async () => (steps = await followAdvice(cluster, "m1")));
 
-    const renewal = steps.find(({ command }) => /^perennial renew .*--authority/.test(command));
-    // Perennial does not update cluster-info or restart pods. The last lines of the run have to report that.
-    expect(renewal?.output.trimEnd().split("\n").slice(-3).join("\n"), transcript(steps)).toContain(
-      "cluster-info",
-    );
+    expect(steps.at(-1)?.command, transcript(steps)).toContain("--restart-workloads");
     expectNoRequestLost(load);
     expectRenewed(cluster, before, "pki/ca.crt");
-    await cluster.prove({ except: "^cluster-info|running clients have loaded|^kube-proxy was restarted" });
+    await cluster.prove();
+  });
+
+  it("recover from expired CAs with the advised commands", async () => {
+    const cluster = await getCluster();
+    await cluster.expire("-ca");
+    await followAdvice(cluster, "m1");
+    await cluster.prove();
   });
 });
