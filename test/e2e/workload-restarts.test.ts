@@ -109,7 +109,8 @@ describe("workloads that load an updated Secret", needs("cluster"), () => {
       { onLine: (line) => ready.push(line) },
     );
 
-    const output = await cluster.exec("m1", renew).finally(() => watch.stop());
+    const output = await cluster.exec("m1", renew);
+    await watch.stop();
 
     const after = await read();
     expect(

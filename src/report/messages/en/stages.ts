@@ -19,7 +19,7 @@ export const stages = {
   } satisfies Record<Stage["id"], string>,
   rule: {
     unreached: (reason: string) =>
-      `The API cannot be searched now (${reason}). When it answers, this stage does only the following:`,
+      `The API cannot be searched now: ${reason}. When it answers, this stage does only the following:`,
     named: (objects: string) => `update outdated copies of this cluster's certificates in ${objects}`,
     credential: (cluster: string | null) =>
       cluster === null ? "the ClusterCredentials" : `the ClusterCredential of ${cluster}`,

@@ -7,7 +7,7 @@ const tools = { helm: "Helm release", "argo-cd": "Argo CD 应用", flux: "Flux �
 export const stages: typeof english = {
   heading: { copies: "下一阶段，在集群 API 中：", "platform-copies": "最后阶段，在 TKEStack 的 API 中：" },
   rule: {
-    unreached: (reason) => `目前无法搜索该 API（${reason}）。API 恢复后，本阶段只执行以下操作：`,
+    unreached: (reason) => `目前无法搜索该 API：${reason}。API 恢复后，本阶段只执行以下操作：`,
     named: (objects) => `更新 ${objects} 中本集群证书的过时副本`,
     credential: (cluster) => (cluster === null ? "ClusterCredential" : `${cluster} 的 ClusterCredential`),
     list: "列出其他 Secret、ConfigMap 和 CA bundle 中的此类副本，但不修改",
