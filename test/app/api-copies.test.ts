@@ -16,6 +16,8 @@ import { isIncomplete } from "../../src/report/advice/stages.ts";
 import { renderPlan } from "../../src/report/plan-text.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { authorityIn, controlPlane, day, issuedAt, pki } from "../support/control-plane.ts";
+import { runCli } from "../support/cli.ts";
+import { typeAdvice } from "../support/type-advice.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { planWithApi, stagedSession, storedPair } from "../support/staged-node.ts";
@@ -255,6 +257,24 @@ describe("a run with a stage in the API", needs("api-server"), () => {
       expect(await dataOf("first")).toEqual(answer ? { ...old, ...storedPair(root, client) } : old);
     },
   );
+
+  it.each([
+    ["error stage-api-lost: perennial resume", "succeeded"],
+    ["error stage-api-lost: perennial runs close", "closed"],
+  ] as const)("keeps the node renewed if the API does not come back: %s", async (advice, state) => {
+    const { root, old } = await setUp();
+    const [kubeconfig = "", file = ""] = ["kubeconfig", "plan.json"].map((name) => join(freshFolder(), name));
+    writeFileSync(file, JSON.stringify(encodePlan(await planWithApi(root, kubeconfig, { all: true, ...named("secret/default/first") }))));
+
+    await typeAdvice(advice, () => runCli(["apply", file, "--root", root, "--probe", "--yes"]), {
+      first: () => copyFileSync(made.server.kubeconfig, kubeconfig),
+    });
+
+    const renewed = { ...old, ...storedPair(root, client) };
+    expect(renewed).not.toEqual(old);
+    expect(await show(stagedSession(root), "last")).toMatchObject({ state });
+    expect(await dataOf("first")).toEqual(state === "closed" ? old : renewed);
+  });
 
   it("reports a missing permission as not checked, and renews the node", async () => {
     const { root, old } = await setUp();
