@@ -109,7 +109,9 @@ export async function watched<T>(
         signal: io.signal,
         onEvent,
         // No line is redrawn between the phases of a run, where this is asked.
-        approveCopies: (copies) => approveCopies(copies, options, io),
+        approveCopies: (copies, isApproved) =>
+          approveCopies(copies, { isApproved, output: options.output }, io),
+        isYes: options.yes === true,
       }),
     );
   } finally {

@@ -12,11 +12,11 @@ import { type NodeOptions, nodeArguments } from "./options.ts";
 /** Without `--yes` and without a terminal the answer is no. The run then lists the objects. */
 export async function approveCopies(
   copies: readonly StaleCopy[],
-  { yes, output }: { readonly yes?: boolean; readonly output: string },
+  { isApproved, output }: { readonly isApproved: boolean; readonly output: string },
   io: Io,
 ): Promise<boolean> {
   const lines = approvalLines(copies, { lang: io.lang, at: io.now() });
-  if (yes === true) {
+  if (isApproved) {
     if (output !== "json") io.out(`${lines.join("\n")}\n`);
     return true;
   }

@@ -69,13 +69,16 @@ async function goOn(ports: EnginePorts, lock: Lock, { opened, options }: Resumpt
   // Taking back what was changed needs no approval; everything else changes live bytes, or loads them.
   if (window && view.state !== "rolling-back") checkWindow(window, ports.clock.now(), run);
   // Taking back files alone is possible; going on would fail at the first process, and say so as if that were its fault.
-  if (view.state !== "rolling-back" && !ports.live && hasLiveSteps(opened.plan))
-    throw new AppError("probe-needed", { run });
+  if (view.state !== "rolling-back" && needsProbe(ports, opened)) throw new AppError("probe-needed", { run });
   const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
   await journal.append({ type: "resumed", actor: ports.processes.self(), ...keptOptions(options) });
   context.tell({ type: "run-resumed", run });
   if (view.state === "rolling-back") return finishRollback(context);
   return view.allStaged ? drive(context, "recover") : startAgain(ports, context, options);
+}
+
+function needsProbe({ live, apis }: EnginePorts, { plan }: OpenedRun): boolean {
+  return (!live && hasLiveSteps(plan)) || (!apis && plan.stages !== undefined);
 }
 
 /** The run's own, unless this command gives it another. */

@@ -39,7 +39,9 @@ export interface RunOptions {
   readonly overruled?: readonly Refusal[];
   /** Keys that are being made already (`startKeys`). */
   readonly keys?: RunMemory["keys"];
-  /** Asks whether copies that `--copies all` finds after the approval may be updated. Without it they are only listed. */
+  /** True if `--yes` was given. */
+  readonly isYes?: boolean;
+  /** Asks whether copies that `--copies all` finds after the approval may be updated. */
   readonly approveCopies?: RunContext["approveCopies"];
   readonly onEvent?: (event: RunEvent) => void;
 }
@@ -64,7 +66,8 @@ export interface RunContext {
   /** The node of every step, by id. */
   readonly nodes: ReadonlyMap<string, NodeName>;
   readonly memory: RunMemory;
-  readonly approveCopies: (copies: readonly StaleCopy[]) => Promise<boolean>;
+  /** With `isApproved`, the answer is known and the copies only have to be shown. */
+  readonly approveCopies: (copies: readonly StaleCopy[], isApproved: boolean) => Promise<boolean>;
   /** Set in a later stage. `journal` then holds only that stage's entries. */
   readonly stage?: { readonly definition: Stage; readonly api: ClusterApi };
 }
@@ -131,7 +134,7 @@ export function createContext(
     revivesExpired: false,
     outlook: null,
   };
-  const { signal, window, minReady, approveCopies = async () => false } = options;
+  const { signal, window, minReady, approveCopies = async (_, isApproved) => isApproved } = options;
   const { clock } = ports;
   const begunAt = { wallMs: clock.now(), elapsedMs: clock.elapsedMs() };
   const tell = tellerOf(ports, options);

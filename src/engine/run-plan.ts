@@ -106,6 +106,8 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning
       ticket,
       reason,
       ...keptOptions(options),
+      ...(options.isYes === true &&
+        plan.stages?.some(({ rule }) => rule.others === "ask") && { approvesCopies: true }),
     });
     await failpoints.hit("run.after-started");
     return journal;

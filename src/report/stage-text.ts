@@ -103,7 +103,7 @@ function previewLines(survey: Survey, options: StageTextOptions): readonly strin
       updates.map((copy) => copyLine(copy, options)),
     ),
     ...(updates.some(({ hasKey }) => hasKey) ? [words.keyWarning] : []),
-    ...(published.length > 0 ? [words.publishedLater(published.length)] : []),
+    ...(published.length > 0 ? [words.publishedLater] : []),
     ...section(
       words.workloads.restart,
       restarts.map((one) => workloadLine({ ...one, failsAt: null }, options)),
@@ -161,6 +161,7 @@ function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions)
         workloads.filter((one) => one.verdict === verdict).map((one) => workloadLine(one, options)),
       ),
     ),
+    ...surveys.flatMap(({ omitted }) => (omitted === undefined ? [] : [words.omitted(omitted)])),
     ...section(
       words.failedObjects,
       outcomes

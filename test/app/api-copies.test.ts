@@ -264,7 +264,12 @@ describe("a run with a stage in the API", needs("api-server"), () => {
   ] as const)("keeps the node renewed if the API does not come back: %s", async (advice, state) => {
     const { root, old } = await setUp();
     const [kubeconfig = "", file = ""] = ["kubeconfig", "plan.json"].map((name) => join(freshFolder(), name));
-    writeFileSync(file, JSON.stringify(encodePlan(await planWithApi(root, kubeconfig, { all: true, ...named("secret/default/first") }))));
+    writeFileSync(
+      file,
+      JSON.stringify(
+        encodePlan(await planWithApi(root, kubeconfig, { all: true, ...named("secret/default/first") })),
+      ),
+    );
 
     await typeAdvice(advice, () => runCli(["apply", file, "--root", root, "--probe", "--yes"]), {
       first: () => copyFileSync(made.server.kubeconfig, kubeconfig),
@@ -274,6 +279,16 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect(renewed).not.toEqual(old);
     expect(await show(stagedSession(root), "last")).toMatchObject({ state });
     expect(await dataOf("first")).toEqual(state === "closed" ? old : renewed);
+  });
+
+  it("remembers --yes for the question of --copies all when the run is resumed", async () => {
+    const { root, old } = await setUp();
+    const kubeconfig = join(freshFolder(), "kubeconfig");
+    const plan = await planWithApi(root, kubeconfig, { all: true, copies: "all" });
+    expect((await applyPlan(stagedSession(root), plan, { isYes: true })).outcome).toBe("interrupted");
+    copyFileSync(made.server.kubeconfig, kubeconfig);
+    await resume(stagedSession(root), null, {});
+    expect(await dataOf("second")).toEqual({ ...old, ...storedPair(root, client) });
   });
 
   it("reports a missing permission as not checked, and renews the node", async () => {

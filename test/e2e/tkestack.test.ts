@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { needs } from "../support/prerequisites.ts";
 import { enterNewDirectory, followAdvice, transcript } from "./cluster/operator.ts";
+import { storedFiles } from "./cluster/stored-files.ts";
 import { startTkeStack, type TkeStack } from "./cluster/tkestack.ts";
 import { useCluster } from "./cluster/use-cluster.ts";
 
@@ -42,6 +43,48 @@ describe("a TKEStack global cluster", needs("cluster"), () => {
     await cluster.expireLoopback();
     const steps = await followAdvice(cluster, "m1", { first: "perennial verify" });
     await expectAllFacts(cluster, 8, transcript(steps));
+  });
+
+  it("renews a CA in files, cluster-info, tke/certs and a caBundle with a snapshot, and rolls all of it back", async () => {
+    const cluster = await getCluster();
+    const enter = enterNewDirectory();
+    const caBundle = await cluster.exec(
+      "m1",
+      `${enter} && perennial init >&2 && base64 -w0 /etc/kubernetes/pki/ca.crt`,
+    );
+    const webhook = {
+      name: "a.example.com",
+      sideEffects: "None",
+      admissionReviewVersions: ["v1"],
+      clientConfig: { url: "https://127.0.0.1:1", caBundle },
+    };
+    const input = JSON.stringify({
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind: "ValidatingWebhookConfiguration",
+      metadata: { name: "hook" },
+      webhooks: [webhook],
+    });
+    await cluster.kubectl(["apply", "-f", "-"], { input });
+    const get = (path: string, ...object: readonly string[]) =>
+      cluster.kubectl(["get", ...object, "-o", `jsonpath={${path}}`]);
+    const read = async () => [
+      storedFiles(cluster),
+      await get(".data.kubeconfig", "-n", "kube-public", "configmap", "cluster-info"),
+      await get(".data", "-n", "tke", "configmap", "certs"),
+      await get(".webhooks", "validatingwebhookconfiguration", "hook"),
+    ];
+    const before = await read();
+
+    const authorities = "--authority ca --authority etcd-ca";
+    const output = await cluster.exec(
+      "m1",
+      `${enter} && perennial renew -f cluster.yaml ${authorities} --copies all --yes`,
+    );
+
+    expect(output).toMatch(/^\[snapshot\] /m);
+    for (const [index, value] of (await read()).entries()) expect(value, output).not.toEqual(before[index]);
+    await cluster.exec("m1", `${enter} && perennial rollback last -f cluster.yaml --yes`);
+    expect(await read()).toEqual(before);
   });
 
   it("gets its renewed CAs into all copies", async () => {

@@ -2,8 +2,12 @@
 import { AppError } from "../../core/model/errors.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
+import type { ReasonOrText } from "../../core/model/reason.ts";
+import { unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
+import { describeGate } from "../../engine/stages/gate.ts";
 import type { Stage, Survey } from "../../core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../core/plan/copies/stages.ts";
+import { allSteps } from "../../core/plan/steps.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import type { Store } from "../../engine/ports/store.ts";
 import { previewStage } from "../../engine/stages/survey.ts";
@@ -33,7 +37,22 @@ export async function planStages(
   }
   if (stages.length === 0) return plan;
   const preview = await previewStages(session, nodes, stages);
-  return isByHand ? { ...plan, preview } : withStages(plan, stages, preview);
+  if (isByHand) return { ...plan, preview };
+  if (preview[0]?.isReached === true || restoresApi(plan)) return withStages(plan, stages, preview);
+  // The stages would wait in vain, for example if this is the first of several nodes that are renewed one by one.
+  const isRequired = asksForStages(request) && ({ isRequired: true } as const);
+  return {
+    ...plan,
+    preview: preview.map((one) => ({
+      ...one,
+      unchecked: one.unchecked.map((entry) => ({ ...entry, ...isRequired })),
+    })),
+  };
+}
+
+/** True if the first stage succeeds only when the API accepts a write. */
+function restoresApi(plan: Plan): boolean {
+  return allSteps(plan).some((step) => step.kind === "prove-live" && step.api !== null);
 }
 
 function asksForStages({ copies, namedCopies, restartsWorkloads, namedWorkloads }: RenewRequest): boolean {
@@ -58,9 +77,26 @@ export function stagesFor(
 
 export function previewStages(
   session: Session,
-  { facts, store }: ReadNodes,
+  { facts, live, store }: ReadNodes,
   stages: readonly Stage[],
 ): Promise<readonly Survey[]> {
   const apis = openClusterApis(session, store);
-  return Promise.all(stages.map((stage) => previewStage({ apis, store }, stage, { at: facts.at })));
+  const preview = (stage: Stage): Promise<Survey> => previewStage({ apis, store }, stage, { at: facts.at });
+  return Promise.all(
+    stages.map(async (stage) => {
+      const { place } = stage;
+      if (place.id === "global") return preview(stage);
+      // During an outage, each server that is known to be down would add a timeout to the recovery.
+      const servers = place.servers.filter(({ node }) => whyDown(live, node) === null);
+      const reason = servers.length > 0 ? null : whyDown(live, stage.node);
+      if (reason !== null) return unreachedSurvey(stage, { what: describeGate(stage), reason });
+      return preview({ ...stage, place: { ...place, servers } });
+    }),
+  );
+}
+
+function whyDown(live: readonly LiveFacts[], node: string): ReasonOrText | null {
+  const process = live.find(({ inventory }) => inventory.node === node)?.processes.get("kube-apiserver");
+  if (process?.state === "exited" || process?.state === "absent") return "no API server is running";
+  return process?.ailment ?? null;
 }

@@ -461,6 +461,8 @@ export const reasonTemplates = [
   "a disruption budget forbids evicting pod {}",
   "another writer changed it during the run",
   "it has no pods",
+  "no API server is running",
+  "this command works on files only",
   "it does not exist",
   "its credentials are not embedded",
   "--copies all, --copy, --restart and --restart-workloads need a running control-plane node with admin.conf",

@@ -101,6 +101,8 @@ type EntryBody =
       /** What spoke against the clock and was overruled (`--accept-clock`). */
       readonly clock?: readonly StoredRefusal[];
       readonly window?: ChangeWindow;
+      /** `--yes` has answered the question of `--copies all`, also for a resume. */
+      readonly approvesCopies?: true;
     }
   | { readonly type: "intent"; readonly step: string }
   | { readonly type: "before-image"; readonly step: string; readonly image: BeforeImage }

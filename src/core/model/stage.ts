@@ -128,6 +128,8 @@ export interface Survey {
   readonly copies: readonly StaleCopy[];
   readonly workloads: readonly StaleWorkload[];
   readonly unchecked: readonly Unchecked[];
+  /** How many more objects and workloads are outdated. They are not changed, and too many to record. */
+  readonly omitted?: number;
 }
 
 /** Backs up fields of an object, replaces their outdated certificates and keys in one write, and verifies the result. */

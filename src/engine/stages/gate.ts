@@ -22,9 +22,9 @@ export function describeGate({ id, place }: Stage): string {
   return id === "copies" ? "kube-apiserver" : place.id === "global" ? "globalCluster" : "tke-platform-api";
 }
 
-/** @throws AppError `probe-needed` if only files are worked on */
-export function apisOf({ ports, run }: Pick<RunContext, "ports" | "run">): ClusterApis {
-  if (ports.apis === undefined) throw new AppError("probe-needed", { run });
+/** @throws TypeError if only files are worked on */
+function apisOf({ ports }: RunContext): ClusterApis {
+  if (ports.apis === undefined) throw new TypeError("only files are worked on");
   return ports.apis;
 }
 
@@ -34,7 +34,9 @@ export async function awaitApi(
   stage: Stage,
   seconds: number,
 ): Promise<ClusterApi | AppError> {
-  const apis = apisOf(context);
+  const { apis } = context.ports;
+  if (apis === undefined)
+    return new AppError("step-failed", { step: stage.id, reason: "this command works on files only" });
   const deadline = apis.timer.elapsedMs() + seconds * 1000;
   for (;;) {
     try {

@@ -2,7 +2,7 @@
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan.ts";
-import type { Stage } from "../../core/model/stage.ts";
+import type { Stage, StaleCopy } from "../../core/model/stage.ts";
 import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
 import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
@@ -69,11 +69,9 @@ async function startStage(context: RunContext, stage: Stage, api: ClusterApi): P
   const sources = await readSources(ports.store, stage.rule, ports.clock.now());
   await awaitPublishedCa(context, { stage, api, sources });
   const at = ports.clock.now();
-  const plan = planStage(
-    stage,
-    await search({ api, rule: stage.rule, sources, at, approve: approveCopies }),
-    at,
-  );
+  const isApproved = journal.entries().some(({ body }) => body.type === "run-started" && body.approvesCopies);
+  const approve = (copies: readonly StaleCopy[]): Promise<boolean> => approveCopies(copies, isApproved);
+  const plan = planStage(stage, await search({ api, rule: stage.rule, sources, at, approve }), at);
   checkSignal(context);
   await journal.append({ type: "stage-started", stage: stage.id, plan });
   await ports.failpoints.hit("stage.after-started");

@@ -9,6 +9,7 @@ import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { matchObject, type Source, type Sources, updateFields } from "../../../src/core/plan/copies/match.ts";
 import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
+import { toSurvey } from "../../../src/core/plan/copies/stage-plan.ts";
 import { toApiObject } from "../../../src/drivers/shared/kubernetes/object-fields.ts";
 import {
   certificatePem,
@@ -128,6 +129,15 @@ describe("a leaf certificate in an object", () => {
   ])("names the tool that would revert it: %j", (metadata, owner) => {
     expect(select(pairOf(made.old), { metadata })?.owner).toEqual(owner);
   });
+});
+
+it("bounds a survey, except for what the run changes", () => {
+  const found = (data: Json) => selectCopy(configMap(data), made.sources, { isNamed: true, others: "list" })!;
+  const [keyless, updated] = [found({ crt: pairOf(made.old).crt }), found(pairOf(made.old))];
+  const copies = [keyless, updated].flatMap((one) => Array.from({ length: 600 }, () => one));
+  const survey = toSurvey({ id: "copies" }, { copies, workloads: [], unchecked: [] });
+  expect(survey.copies.filter(({ verdict }) => verdict === "update")).toHaveLength(600);
+  expect([survey.copies.length, survey.omitted]).toEqual([1100, 100]);
 });
 
 describe("a pod that holds the old CA", () => {

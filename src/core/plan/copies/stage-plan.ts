@@ -56,14 +56,39 @@ function updateId({ place }: Stage, object: string): string {
   return `${place.id}/update/${object}`;
 }
 
-export function toSurvey({ id }: Stage, { copies, workloads, unchecked }: Found): Survey {
+export function toSurvey({ id }: Pick<Stage, "id">, found: Found): Survey {
+  const copies = limit(
+    found.copies.map(({ copy }) => copy),
+    "update",
+  );
+  const workloads = limit(
+    found.workloads.map(({ pods: _pods, isNamed: _isNamed, ...rest }) => rest),
+    "restart",
+  );
+  const omitted = found.copies.length - copies.length + found.workloads.length - workloads.length;
   return {
     stage: id,
     isReached: true,
-    copies: copies.map(({ copy }) => copy),
-    workloads: workloads.map(({ pods: _pods, isNamed: _isNamed, ...rest }) => rest),
-    unchecked,
+    copies,
+    workloads,
+    unchecked: found.unchecked,
+    ...(omitted > 0 && { omitted }),
   };
+}
+
+/** A survey is stored in plans and journals, whose size must not depend on what the tenants of a cluster create. */
+const maxPerVerdict = 500;
+
+function limit<T extends { readonly verdict: string }>(
+  all: readonly T[],
+  unlimited: T["verdict"],
+): readonly T[] {
+  const counts = new Map<string, number>();
+  return all.filter(({ verdict }) => {
+    const count = (counts.get(verdict) ?? 0) + 1;
+    counts.set(verdict, count);
+    return verdict === unlimited || count <= maxPerVerdict;
+  });
 }
 
 /** Returns the survey of a stage whose gate is closed. */

@@ -46,8 +46,8 @@ export const stages = {
       "Outdated certificates that are not replaced, because the object does not hold their private key:",
     immutable: "Outdated copies in immutable objects, which you have to recreate:",
   } satisfies Record<StaleCopy["verdict"], string>,
-  publishedLater: (objects: number) =>
-    `Kubernetes itself updates the CA in ${count(objects, "object")}, such as kube-root-ca.crt. Pods are restarted after that.`,
+  publishedLater:
+    "Kubernetes updates its own copies of the CA, such as kube-root-ca.crt. Pods are restarted after that.",
   copy: (sources: string, hasKey: boolean) => `${sources}${hasKey ? ", with its private key" : ""}`,
   expiry: (notAfter: number, at: number) =>
     `${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}`,
@@ -66,7 +66,9 @@ export const stages = {
   named: "named with --restart",
   failsAt: (time: number, at: number) =>
     `${time < at ? "failing since" : "will fail on"} ${formatDate(time)}`,
-  more: (number: number) => `and ${number} more (-o json lists all)`,
+  more: (number: number) => `and ${number} more (see -o json)`,
+  omitted: (number: number) =>
+    `Not listed: ${number} more objects and workloads, which this run does not change.`,
   unchecked: "Not checked:",
   failedObjects: "Objects that could not be updated:",
   failedWorkloads: "Workloads that are not Ready with the new certificates:",

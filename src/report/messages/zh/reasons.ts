@@ -442,6 +442,8 @@ export const reasons: Readonly<Record<ReasonTemplate, string>> = {
   "an old pod is still terminating": "旧 Pod 仍在终止中",
   "a disruption budget forbids evicting pod {}": "干扰预算不允许驱逐 Pod {}",
   "another writer changed it during the run": "运行期间该对象被其他写入方修改",
+  "no API server is running": "没有正在运行的 API 服务器",
+  "this command works on files only": "本命令只处理文件",
   "it has no pods": "它没有 Pod",
   "it does not exist": "它不存在",
   "its credentials are not embedded": "其凭据未内嵌",

@@ -31,8 +31,7 @@ export const stages: typeof english = {
     "no-key": "对象中没有对应私钥、因而不会替换的过时证书：",
     immutable: "不可变对象中的过时副本，需要手动重建：",
   },
-  publishedLater: (objects) =>
-    `Kubernetes 会自动更新 kube-root-ca.crt 等 ${objects} 个对象中的 CA，之后才重启 Pod。`,
+  publishedLater: "Kubernetes 会自动更新 kube-root-ca.crt 等自己维护的 CA 副本，之后才重启 Pod。",
   copy: (sources, hasKey) => `${sources}${hasKey ? "，含私钥" : ""}`,
   expiry: (notAfter, at) => `${notAfter < at ? "已" : "将"}于 ${formatDateIso(notAfter)} 过期`,
   owner: ({ tool, name }) => `${tools[tool]} ${name} 可能将其还原，请同时更新其来源`,
@@ -48,7 +47,8 @@ export const stages: typeof english = {
   named: "由 --restart 指定",
   failsAt: (time, at) =>
     time < at ? `自 ${formatDateIso(time)} 起已失效` : `将于 ${formatDateIso(time)} 失效`,
-  more: (number) => `另有 ${number} 个（-o json 会全部列出）`,
+  more: (number) => `另有 ${number} 个（见 -o json）`,
+  omitted: (number) => `另有 ${number} 个对象和工作负载未列出，本次运行不会更改它们。`,
   unchecked: "未检查：",
   failedObjects: "无法更新的对象：",
   failedWorkloads: "尚未使用新证书就绪的工作负载：",
