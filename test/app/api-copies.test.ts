@@ -291,6 +291,22 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect(await dataOf("second")).toEqual({ ...old, ...storedPair(root, client) });
   });
 
+  it("finishes the rest if the API rejects one write", async () => {
+    const { root, old } = await setUp();
+    const plan = await planWithApi(root, made.server.kubeconfig, { all: true, copies: "all" });
+
+    const { outcome, stages } = await runWithPause(root, plan, "stage.after-started", () =>
+      made.kube.patch(`${secrets}/first`, { immutable: true }),
+    );
+
+    expect(outcome).toBe("succeeded");
+    expect(stages).toMatchObject([
+      { updated: [{ name: "second" }], failedObjects: [{ object: { name: "first" } }] },
+    ]);
+    expect(String(stages[0]?.failedObjects[0]?.reason)).toContain("immutable");
+    expect(await dataOf("first")).toEqual(old);
+  });
+
   it("reports a missing permission as not checked, and renews the node", async () => {
     const { root, old } = await setUp();
     const { outcome, stages } = await applyPlan(

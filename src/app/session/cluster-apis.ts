@@ -44,14 +44,16 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
   };
 }
 
-/** A server that forbids the path or does not know it is up, and later requests show what it allows. */
+/** A server that has just started forbids everything until it has loaded its roles, and knows no aggregated API, so it has to be ready first. */
 async function whenServed(client: KubeClient, path: string, asking: Asking): Promise<KubeClient> {
-  try {
-    await client.text(path, { ...asking, deadlineMs: gateDeadlineMs });
-  } catch (error) {
-    if (isAppError(error, "api-refused") && [403, 404].includes(error.params.status)) return client;
-    client.close();
-    throw error;
+  for (const each of new Set(["/readyz", path])) {
+    try {
+      await client.text(each, { ...asking, deadlineMs: gateDeadlineMs });
+    } catch (error) {
+      if (isAppError(error, "api-refused") && error.params.status === 404) continue;
+      client.close();
+      throw error;
+    }
   }
   return client;
 }

@@ -116,8 +116,10 @@ export interface Unchecked {
   /** A resource, an object or a server. */
   readonly what: string;
   readonly reason: ReasonOrText;
-  /** Set if the operator named it, or if a run had to skip a whole stage. */
+  /** Set if the command is incomplete without it. A missing permission alone does not set it. */
   readonly isRequired?: true;
+  /** Set if the operator named it and it does not exist. */
+  readonly isMissing?: true;
 }
 
 /** What a stage's rule selects at one moment. */

@@ -35,7 +35,7 @@ export interface ClusterApi {
 
 export interface ClusterApis {
   /**
-   * Connects with the credentials that are stored now, to the first server that serves `path` or does not know it.
+   * Connects with the credentials that are stored now, to the first ready server that serves `path` or does not know it.
    * The signal ends every later call too.
    * @throws AppError the error of the last server
    */

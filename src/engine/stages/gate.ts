@@ -9,7 +9,7 @@ import { checkSignal, type RunContext } from "../run-context.ts";
 const pollMs = 1000;
 
 /** True if the error concerns the connection and not one request. */
-export function isApiLost(error: unknown): error is AppError {
+export function isApiLost(error: unknown): boolean {
   if (isAppError(error, "api-refused")) return error.params.status === 401;
   return (
     isAppError(error, "endpoint-unreachable") ||
@@ -49,6 +49,11 @@ export async function awaitApi(
     await apis.timer.sleep(pollMs, context.signal);
     checkSignal(context);
   }
+}
+
+/** True if the connection was lost or a request failed, as opposed to a failure on this machine. */
+export function isApiError(error: unknown): error is AppError {
+  return isApiLost(error) || isAppError(error, "api-refused");
 }
 
 const everywhere = { group: "", namespace: null, name: null } as const;

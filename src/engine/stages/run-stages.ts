@@ -8,7 +8,7 @@ import type { ClusterApi } from "../ports/cluster-api.ts";
 import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
 import { runGroups, seal } from "../run-phases.ts";
 import { updateCopies } from "../update-copies.ts";
-import { awaitApi, awaitPublishedCa, describeGate, isApiLost } from "./gate.ts";
+import { awaitApi, awaitPublishedCa, describeGate, isApiError } from "./gate.ts";
 import { readSources } from "./sources.ts";
 import { enterStage, stageError } from "./stage-context.ts";
 import { search } from "./survey.ts";
@@ -56,7 +56,7 @@ async function runStage(context: RunContext, stage: Stage, isRepeated = false): 
     for (const phase of plan.phases) await runGroups(own, phase, begun === undefined ? "apply" : "recover");
     return;
   } catch (error) {
-    if (!isApiLost(error)) throw error;
+    if (!isApiError(error)) throw error;
     if (isRepeated) throw stageError(context, stage, { cause: error, isRollback: false });
   } finally {
     api.close();

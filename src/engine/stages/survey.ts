@@ -25,6 +25,7 @@ import type { Store } from "../ports/store.ts";
 import { describeGate, isApiLost } from "./gate.ts";
 import { readSources } from "./sources.ts";
 
+const missing = { isRequired: true, isMissing: true } as const;
 const everywhere = { namespace: null, name: null } as const;
 
 /** Helm keeps compressed releases in Secrets. They are large, and hold no PEM. */
@@ -59,7 +60,7 @@ export async function search(request: Search): Promise<Found> {
   const workloads = selectWorkloads(input);
   for (const name of rule.workloads.named) {
     if (!workloads.some(({ workload }) => isSameObject(workloadObject(workload), name)))
-      unchecked.push({ what: formatObjectName(name), reason: "it has no pods", isRequired: true });
+      unchecked.push({ what: formatObjectName(name), reason: "it has no pods", ...missing });
   }
   return { copies, workloads, unchecked };
 }
@@ -81,7 +82,7 @@ export async function findCopies(
       return true;
     });
     if (isRead === true && count === 0 && query.isRequired === true)
-      unchecked.push({ what: describeSelector(query), reason: "it does not exist", isRequired: true });
+      unchecked.push({ what: describeSelector(query), reason: "it does not exist", ...missing });
   };
   if (others !== "ignore") await allOf(searchedResources, (query) => scan(query, false));
   // Reading an object by name needs no permission to list, and its result replaces that of the search.
@@ -127,7 +128,8 @@ async function unlessDenied<T>(
     return await read();
   } catch (error) {
     if (!isAppError(error) || isApiLost(error)) throw error;
-    unchecked.push({ what, reason: wordsOf(error) });
+    const isForbidden = isAppError(error, "api-refused") && error.params.status === 403;
+    unchecked.push({ what, reason: wordsOf(error), ...(!isForbidden && { isRequired: true }) });
     return null;
   }
 }
@@ -142,7 +144,12 @@ export async function previewStage(
   try {
     api = await apis.connect(stage.place, stage.gate.path, signal);
     const sources = await readSources(store, stage.rule, at);
-    return toSurvey(stage, await search({ api, rule: stage.rule, sources, at, approve: async () => true }));
+    const found = await search({ api, rule: stage.rule, sources, at, approve: async () => true });
+    // Only a run is incomplete because a request failed.
+    const unchecked = found.unchecked.map((one) =>
+      one.isMissing ? one : { what: one.what, reason: one.reason },
+    );
+    return toSurvey(stage, { ...found, unchecked });
   } catch (error) {
     if (!isAppError(error)) throw error;
     return unreachedSurvey(stage, { what: describeGate(stage), reason: wordsOf(error) });

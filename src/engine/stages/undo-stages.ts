@@ -8,7 +8,7 @@ import { type RunContext, viewOf } from "../run-context.ts";
 import { handlerOf } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 import { updateCopies } from "../update-copies.ts";
-import { awaitApi, isApiLost } from "./gate.ts";
+import { awaitApi, isApiError } from "./gate.ts";
 import { enterStage, stageError } from "./stage-context.ts";
 
 export interface UndoneStages {
@@ -77,7 +77,7 @@ async function inStage(
     await action(enterStage(context, stage, api));
     return null;
   } catch (error) {
-    if (isApiLost(error) || isAppError(error, "api-refused")) return error;
+    if (isApiError(error)) return error;
     throw error;
   } finally {
     api.close();

@@ -2,7 +2,7 @@
 //
 //   read ─▶ as planned? ─▶ back up ─▶ intent ─▶ write if the resourceVersion still holds ─▶ read back ─▶ proof
 import { compareObject, hashFields, type ObjectState } from "../../core/codec/object-field.ts";
-import { type ApiObject, type Field, formatObjectName } from "../../core/model/api-object.ts";
+import { type ApiObject, type Field, type FieldRef, formatObjectName } from "../../core/model/api-object.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
@@ -43,44 +43,54 @@ async function updateAll(context: RunContext, steps: readonly UpdateObjectStep[]
   for (const step of steps) {
     if (viewOf(context).steps.get(step.id)?.proof != null) continue;
     checkSignal(context);
-    const reason = await update(context, step, sources).catch((error: unknown) => {
-      const isOfObject = isAppError(error, "api-refused") || isAppError(error, "step-failed");
-      if (!isOfObject || isApiLost(error)) throw error;
-      return wordsOf(error);
-    });
+    const reason = await update(context, step, sources);
     if (reason !== null) await journal.append({ type: "left", step: step.id, reason: String(reason) });
     tell({ type: "object-updated", object: step.object, reason });
   }
 }
 
-/** Returns why the object was not updated, or null. */
+/** Returns why the object was not updated, or null. A failed write may have been applied, so only a read decides. */
 async function update(
   context: RunContext,
   step: UpdateObjectStep,
   sources: Sources,
 ): Promise<ReasonOrText | null> {
-  const { ports, journal, lock } = context;
   const { api } = currentStage(context);
+  let failure: ReasonOrText | null = null;
   for (let attempts = 0; attempts <= maxAttempts; attempts++) {
     const object = await api.read(step.object);
     const state = compare(context, step, object);
     if (state.is === "updated") {
       const entry = { step: step.id, sha256: state.sha256 };
-      await journal.append({ type: "effect", ...entry }, { type: "proof", ...entry });
+      await context.journal.append({ type: "effect", ...entry }, { type: "proof", ...entry });
       return null;
     }
     if (state.is === "other" || object === null) return changedByOthers;
-    const fields = await compose(context, object, sources);
-    const isAsPlanned =
-      fields.length === step.fields.length &&
-      fields.every(({ pointer }, index) => pointer === step.fields[index]?.pointer);
-    if (!isAsPlanned) return changedByOthers;
-    await backUp(context, step, { object, sha256: hashFields(step.fields, fields) });
-    await ports.failpoints.hit("object.before-write");
-    await lock.fence();
-    if (await api.write(object, fields)) await ports.failpoints.hit("object.after-write");
+    if (failure !== null) return failure;
+    failure = await write(context, step, { object, sources }).catch((error: unknown) => {
+      const isOfObject = isAppError(error, "api-refused") || isAppError(error, "step-failed");
+      if (!isOfObject || isApiLost(error)) throw error;
+      return wordsOf(error);
+    });
   }
   return changedByOthers;
+}
+
+/** Returns a reason if the object no longer gives the planned change. */
+async function write(
+  context: RunContext,
+  step: UpdateObjectStep,
+  { object, sources }: { readonly object: ApiObject; readonly sources: Sources },
+): Promise<Reason | null> {
+  const { ports, lock } = context;
+  const fields = await compose(context, object, sources);
+  const pointers = (all: readonly FieldRef[]): string => JSON.stringify(all.map(({ pointer }) => pointer));
+  if (pointers(fields) !== pointers(step.fields)) return changedByOthers;
+  await backUp(context, step, { object, sha256: hashFields(step.fields, fields) });
+  await ports.failpoints.hit("object.before-write");
+  await lock.fence();
+  if (await currentStage(context).api.write(object, fields)) await ports.failpoints.hit("object.after-write");
+  return null;
 }
 
 function compare(context: RunContext, step: UpdateObjectStep, object: ApiObject | null): ObjectState {

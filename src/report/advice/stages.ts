@@ -43,7 +43,7 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
   const isRepeated = outcomes.some(
     ({ survey }) =>
       survey.workloads.some(({ verdict }) => verdict === "not-published") ||
-      (!survey.isReached && survey.unchecked.some(({ isRequired }) => isRequired)),
+      survey.unchecked.some(({ isRequired, isMissing }) => isRequired && !isMissing),
   );
   return [
     ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
