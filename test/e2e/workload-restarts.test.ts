@@ -72,6 +72,24 @@ async function instances(cluster: Cluster, app: string): Promise<readonly string
     .split("\n");
 }
 
+/** Replays every state that the Deployment has had since a resource version. */
+async function readyReplicasSince(
+  cluster: Cluster,
+  name: string,
+  version: string,
+): Promise<readonly number[]> {
+  const query = `watch=1&timeoutSeconds=2&fieldSelector=metadata.name=${name}&resourceVersion=${version}`;
+  const events = await cluster.kubectl([
+    "get",
+    "--raw",
+    `/apis/apps/v1/namespaces/apps/deployments?${query}`,
+  ]);
+  return events
+    .trim()
+    .split("\n")
+    .map((line) => Number(/"readyReplicas":(\d+)/.exec(line)?.[1] ?? 0));
+}
+
 describe("workloads that load an updated Secret", needs("cluster"), () => {
   const getCluster = useCluster(() => startCluster({ masters: 1, workers: 0 }));
 
@@ -91,26 +109,17 @@ describe("workloads that load an updated Secret", needs("cluster"), () => {
     const read = async () =>
       Promise.all(["budgeted", "single", "scratch", "bare"].map((app) => instances(cluster, app)));
     const before = await read();
-    const ready: string[] = [];
-    const watch = cluster.start(
-      [
-        "net",
-        `${cluster.directory}/local/bin/kubectl`,
-        `--kubeconfig=${cluster.directory}/kubeconfig`,
-        "-n",
-        "apps",
-        "get",
-        "deployment",
-        "budgeted",
-        "-w",
-        "-o",
-        String.raw`jsonpath={.status.readyReplicas}{"\n"}`,
-      ],
-      { onLine: (line) => ready.push(line) },
-    );
+    const version = await cluster.kubectl([
+      "-n",
+      "apps",
+      "get",
+      "deployment",
+      "budgeted",
+      "-o",
+      "jsonpath={.metadata.resourceVersion}",
+    ]);
 
     const output = await cluster.exec("m1", renew);
-    await watch.stop();
 
     const after = await read();
     expect(
@@ -120,7 +129,7 @@ describe("workloads that load an updated Secret", needs("cluster"), () => {
         .filter((pod) => before.flat().includes(pod)),
       output,
     ).toEqual([]);
-    expect(new Set(ready)).toEqual(new Set(["1", "2"]));
+    expect(new Set(await readyReplicasSince(cluster, "budgeted", version))).toEqual(new Set([1, 2]));
     expect(after.slice(2)).toEqual(before.slice(2));
 
     const [advised = ""] = /perennial renew --restart .*/.exec(output.slice(output.indexOf("Done:"))) ?? [];
