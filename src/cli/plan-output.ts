@@ -5,6 +5,7 @@ import type { Session } from "../app/session/session.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
+import { hasWork } from "../core/plan/copies/stage-plan.ts";
 import { leftOutOf } from "../core/plan/left-out.ts";
 import { hasChanges } from "../core/plan/steps.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
@@ -55,7 +56,16 @@ export function tellPlan(plan: Plan, told: Told<ShownOptions>): number {
   io.out(planAs(plan, told));
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
   if (options.out !== undefined) savePlan(plan, options.out, { options, io });
-  return options.detailedExitcode === true && hasChanges(plan) ? exitCodes.attention : exitCodes.ok;
+  return planExitCode(plan, options);
+}
+
+/** The plan of a script or a runbook has its work in the API only as a preview. */
+export function planExitCode(
+  plan: Plan,
+  { detailedExitcode }: Pick<PlanOptions, "detailedExitcode">,
+): number {
+  const isDue = hasChanges(plan) || plan.preview?.some(hasWork) === true;
+  return detailedExitcode === true && isDue ? exitCodes.attention : exitCodes.ok;
 }
 
 function planAs(plan: Plan, told: Told<ShownOptions>): string {

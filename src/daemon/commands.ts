@@ -1,6 +1,7 @@
 // What the daemon has the command line do. The real one starts processes, the simulation invents their answers.
 import type { AppError } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
+import type { StageOutcome } from "../core/model/stage.ts";
 import type { Upkeep } from "../core/model/upkeep.ts";
 import type { Language } from "../report/language.ts";
 import type { Known } from "./known.ts";
@@ -78,6 +79,8 @@ export type RunLine =
         readonly actions?: readonly Action[];
       };
     }
+  /** What the stages in the API have done and left. It follows the result. */
+  | { readonly at: number; readonly stages: readonly StageOutcome[] }
   /** The process is gone; without a result it was cut off. */
   | { readonly at: number; readonly gone: true };
 

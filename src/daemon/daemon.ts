@@ -11,7 +11,7 @@ import type { Keeping } from "./keeping.ts";
 import type { Log } from "./log.ts";
 import { createMetrics } from "./metrics.ts";
 import { overviewOf } from "./rows.ts";
-import { stateOf } from "./run-view.ts";
+import { rowOfRun, stateOf } from "./run-view.ts";
 import { searchIn } from "./search.ts";
 import type { OpenSql } from "./store/sql.ts";
 import { type Happened, openHistory } from "./store/history.ts";
@@ -65,7 +65,9 @@ export async function startDaemon(options: DaemonOptions): Promise<Service> {
       if (event.kind !== "run") return;
       const { cluster, key, what, by } = event.run.order;
       const state = stateOf(event.run);
-      log?.(state === "succeeded" ? "info" : "warn", "run-ended", { cluster, run: key, what, by, state });
+      const { isIncomplete } = rowOfRun(event.run, "en");
+      const fields = { cluster, run: key, what, by, state, ...(isIncomplete && { isIncomplete }) };
+      log?.(state === "succeeded" && !isIncomplete ? "info" : "warn", "run-ended", fields);
     },
   });
   /** What the first look finds is news only if an earlier daemon has not told it. */

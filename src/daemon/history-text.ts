@@ -26,7 +26,13 @@ export type HistoryBody =
       readonly title: Said;
       readonly note: string;
     }
-  | { readonly kind: "run"; readonly by: string; readonly title: Said; readonly state: RunRow["state"] }
+  | {
+      readonly kind: "run";
+      readonly by: string;
+      readonly title: Said;
+      readonly state: RunRow["state"];
+      readonly isIncomplete?: true;
+    }
   | {
       readonly kind: "asked";
       readonly what: "look" | "plan" | "stop" | "undo" | "resume";
@@ -36,7 +42,13 @@ export type HistoryBody =
 export function entryOf({ id, at, cluster, standing, run, body }: Kept, lang: Language): HistoryEntry {
   const { history: words } = serveWords(lang);
   const outcome =
-    body.kind === "run" ? words.outcomes[body.state] : standing === null ? "" : words.standings[standing];
+    body.kind === "run"
+      ? body.isIncomplete
+        ? words.incomplete
+        : words.outcomes[body.state]
+      : standing === null
+        ? ""
+        : words.standings[standing];
   return { id, at, cluster, standing, run, outcome, text: textOf(body, at, lang), more: moreOf(body, lang) };
 }
 
@@ -80,13 +92,13 @@ export function ofWork(event: WorkEvent, now: number): Happened {
     }
     case "run": {
       const { order } = event.run;
-      const { state } = rowOfRun(event.run, "en");
+      const { state, isIncomplete } = rowOfRun(event.run, "en");
       const title = both((lang) => rowOfRun(event.run, lang).title);
       return {
         cluster: order.cluster,
         standing: null,
         run: order.key,
-        body: { kind: "run", by: order.by, title, state },
+        body: { kind: "run", by: order.by, title, state, ...(isIncomplete && { isIncomplete }) },
       };
     }
     case "asked": {

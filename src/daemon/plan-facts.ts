@@ -2,9 +2,11 @@
 import { planCapabilities } from "../core/model/profile-ref.ts";
 import { parseAddress } from "../core/model/address.ts";
 import type { PhaseId, Plan, Step } from "../core/model/plan.ts";
+import type { Stage } from "../core/model/stage.ts";
 import { allSteps, isAuthorityStep, issueSteps } from "../core/plan/steps.ts";
 import type { Language } from "../report/language.ts";
 import { messagesFor } from "../report/messages.ts";
+import { stagePlanLines } from "../report/stage-text.ts";
 import { describePhase } from "../report/steps.ts";
 import { nodeDirectoryOf } from "../core/model/state-places.ts";
 import { partsOf } from "../core/codec/content.ts";
@@ -59,6 +61,14 @@ export interface KnownPlan {
     /** Absent in what was kept by an older version. */
     readonly wasEnds?: number | null;
   }[];
+  /** Absent if the plan has no stages in the cluster's API. */
+  readonly api?: {
+    /** The numbers of the preview. */
+    readonly objects: number;
+    readonly workloads: number;
+    /** The lines of each stage: its heading, then its preview or its rule. */
+    readonly stages: readonly Readonly<Record<Language, readonly string[]>>[];
+  };
 }
 
 export function columnOf({ kind }: Pick<Step, "kind">): Column {
@@ -121,7 +131,28 @@ export function planFacts(plan: Plan): KnownPlan {
     work: workOf(plan),
     sequence: steps.map(({ id }) => id),
     proofs: proofsOf(plan),
+    ...describeStages(plan),
   };
+}
+
+function describeStages(plan: Plan): Pick<KnownPlan, "api"> {
+  const { stages, preview = [] } = plan;
+  if (stages === undefined) return {};
+  const lines = (stage: Stage, lang: Language): readonly string[] =>
+    stagePlanLines({ ...plan, stages: [stage] }, { lang, again: [] });
+  return {
+    api: {
+      objects: preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update").length,
+      workloads: preview.flatMap(({ workloads }) => workloads).filter(({ verdict }) => verdict === "restart")
+        .length,
+      stages: stages.map((stage) => ({ en: lines(stage, "en"), zh: lines(stage, "zh") })),
+    },
+  };
+}
+
+/** True if the plan changes nothing on the nodes. */
+export function isApiOnly({ api, work }: KnownPlan): boolean {
+  return api !== undefined && work.length === 0;
 }
 
 function changesOf(plan: Plan): KnownPlan["changes"] {

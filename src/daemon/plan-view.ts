@@ -6,7 +6,7 @@ import { serveWords } from "../report/serve-words.ts";
 import { shellQuote } from "../report/shell.ts";
 import { wishWords } from "./upkeep.ts";
 import { toolCommand } from "../report/tool-command.ts";
-import type { KnownPlan } from "./plan-facts.ts";
+import { isApiOnly, type KnownPlan } from "./plan-facts.ts";
 import { planId } from "./plan-id.ts";
 import type { PlanRow, PlanState, PlanView, Start } from "./views.ts";
 import type { Span } from "./windows.ts";
@@ -54,7 +54,7 @@ export function rowOfPlan(
   lang: Language,
 ): PlanRow {
   const { plan: words } = serveWords(lang);
-  const { certificates, authorities, restarts, order, mustAllow } = facts;
+  const { order, mustAllow } = facts;
   const endsAt = earliest([facts.endsAt, servedUntil]);
   const isDead = endsAt !== null && endsAt <= now;
   return {
@@ -62,20 +62,28 @@ export function rowOfPlan(
     digest: facts.digest,
     cluster,
     state,
-    title:
-      certificates + authorities.length === 0
-        ? words.restart(restarts)
-        : words.renew(certificates, authorities),
-    api: isDead
-      ? words.apiReturns
-      : order === "outage" || mustAllow
-        ? words.apiStops
-        : order === "rolling"
-          ? words.apiStays
-          : words.apiRestarts,
+    title: planTitle(facts, lang),
+    api: isApiOnly(facts)
+      ? words.apiStays
+      : isDead
+        ? words.apiReturns
+        : order === "outage" || mustAllow
+          ? words.apiStops
+          : order === "rolling"
+            ? words.apiStays
+            : words.apiRestarts,
     madeAt: facts.madeAt,
     latestStart: endsAt === null || isDead ? null : endsAt - marginMs,
   };
+}
+
+function planTitle(facts: KnownPlan, lang: Language): string {
+  const { plan: words } = serveWords(lang);
+  const { certificates, authorities, restarts, api } = facts;
+  if (api !== undefined && isApiOnly(facts)) return words.update(api.objects, api.workloads);
+  return certificates + authorities.length === 0
+    ? words.restart(restarts)
+    : words.renew(certificates, authorities);
 }
 
 export function earliest(instants: readonly (number | null)[]): number | null {
@@ -96,9 +104,10 @@ export function viewOfPlan(source: PlanViewSource, lang: Language): PlanView {
   const { facts, path, answer, run } = kept;
   const row = rowOfPlan(kept, source, lang);
   const { mustAllow, nodes, order } = facts;
+  const failure = order === "outage" ? words.failureAtOnce : words.failure;
   return {
     ...row,
-    lead: words.lead(nodes, order),
+    lead: isApiOnly(facts) ? words.nodesUnchanged : words.lead(nodes, order),
     facts: [
       ...(kept.state === "approved" && answer?.startAt != null && answer.untilAt !== null
         ? [
@@ -109,11 +118,12 @@ export function viewOfPlan(source: PlanViewSource, lang: Language): PlanView {
           ]
         : []),
       { label: words.labels.api, text: row.api },
-      { label: words.labels.pods, text: words.pods },
-      { label: words.labels.failure, text: order === "outage" ? words.failureAtOnce : words.failure },
-      { label: words.labels.undo, text: words.undo },
+      { label: words.labels.pods, text: facts.api === undefined ? words.pods : words.podsWithStages },
+      { label: words.labels.failure, text: isApiOnly(facts) ? words.failureInApi : failure },
+      { label: words.labels.undo, text: isApiOnly(facts) ? words.undoInApi : words.undo },
     ],
     steps: facts.steps.map(({ phase, text }) => ({ phase: phaseName(phase, lang), text: text[lang] })),
+    stages: (facts.api?.stages ?? []).map(({ [lang]: [title = "", ...lines] }) => ({ title, lines })),
     changes: facts.changes,
     starts: [{ id: "now", label: words.now }, ...windows.map((span) => startOf(span, lang))],
     mustAllow: mustAllow ? words.mayStop : null,

@@ -18,6 +18,7 @@ import { decodeError } from "../core/model/decode-refusal.ts";
 import type { StoredError } from "../core/model/encode-records.ts";
 import { AppError, isAppError, messageOf } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
+import type { StageOutcome } from "../core/model/stage.ts";
 import { renderError, renderClosedError } from "../report/error-text.ts";
 import { serveWords } from "../report/serve-words.ts";
 import type { Commands, RunLine, RunOrder, RunResultLine } from "./commands.ts";
@@ -208,6 +209,7 @@ type Written =
       readonly error: StoredError | null;
       readonly at?: number;
     }
+  | { readonly type: "stages"; readonly stages: readonly StageOutcome[]; readonly at?: number }
   | ({ readonly type: "error"; readonly at?: number } & StoredError);
 
 /** Other lines are for people who read the output itself: what a rollback brings back, what is left to do by hand. */
@@ -276,6 +278,7 @@ export function linesOf(text: string, again: readonly string[]): readonly RunLin
     };
   };
   if (line.type === "error") return [errorLine(line)];
+  if (line.type === "stages") return [{ at, stages: line.stages }];
   if (line.type !== "result") return Object.hasOwn(eventTypes, line.type) ? [{ at, event: line }] : [];
   const { run, outcome, rolledBack, error } = line;
   const result: RunResultLine = { run, outcome, rolledBack };

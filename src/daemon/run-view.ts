@@ -7,10 +7,13 @@ import { inLocalTime } from "../report/time.ts";
 import { serveWords } from "../report/serve-words.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import type { RunLine, RunOrder } from "./commands.ts";
-import { type Column, columns, type KnownPlan } from "./plan-facts.ts";
+import { type Column, columns, isApiOnly, type KnownPlan } from "./plan-facts.ts";
 import { planId } from "./plan-id.ts";
 import { type RunRow, type RunView, type ShownAction } from "./views.ts";
-import { wordActions } from "../report/action-text.ts";
+import type { StageOutcome } from "../core/model/stage.ts";
+import { adviseStages, isIncomplete } from "../report/advice/stages.ts";
+import { leftLines } from "../report/stage-text.ts";
+import { actionLines, wordActions } from "../report/action-text.ts";
 import { messagesFor } from "../report/messages.ts";
 
 export interface KnownRun {
@@ -65,7 +68,12 @@ export function rowOfRun(run: KnownRun, lang: Language): RunRow {
     id: order.key,
     cluster: order.cluster,
     state,
-    title: title ?? words.renew(plan?.certificates ?? 0, plan?.authorities ?? []),
+    ...(state === "succeeded" && stageOutcomes(lines).some(isIncomplete) && { isIncomplete: true }),
+    title:
+      title ??
+      (plan !== null && isApiOnly(plan)
+        ? words.update
+        : words.renew(plan?.certificates ?? 0, plan?.authorities ?? [])),
     by: order.by,
     startedAt: order.startedAt,
     endedAt: state === "running" ? null : (last?.at ?? order.startedAt),
@@ -87,8 +95,9 @@ export function viewOfRun(run: KnownRun, lang: Language): RunView {
   // Steps and proofs are not "to come" in a run that never began, or whose end these lines do not have.
   const plan = isRefused || run.isEndedElsewhere ? null : run.plan;
   const show = tool(`runs show ${own ?? "last"}`);
+  const remaining = describeRemaining(run, lang);
   const next = !run.isEndedElsewhere
-    ? [...errors, ...(isRefused ? [words.notBegun] : [])]
+    ? [...errors, ...remaining.next, ...(isRefused ? [words.notBegun] : [])]
     : [`${words.elsewhere}${messagesFor(lang).check.colon}${show}`];
   // The members have not been asked since the run failed.
   const knowsQuorum = row.state === "running" || row.state === "succeeded";
@@ -101,7 +110,7 @@ export function viewOfRun(run: KnownRun, lang: Language): RunView {
     proofs: plan === null ? [] : proofsOf(plan, withBefore(run)),
     log: logOf(run, lang),
     next: run.after === null ? next : [],
-    actions: run.after === null ? actionsOf(run, { isRefused, show, lang }) : [],
+    actions: run.after === null ? [...actionsOf(run, { isRefused, show, lang }), ...remaining.actions] : [],
     canStop: row.state === "running",
     stop: row.state === "running" && run.process !== null ? `kill -INT ${run.process}` : null,
     resume: isOpen ? tool("resume") : null,
@@ -109,6 +118,22 @@ export function viewOfRun(run: KnownRun, lang: Language): RunView {
       own !== null && run.after === null && (isOpen || row.state === "succeeded")
         ? tool(`rollback ${own}`)
         : null,
+  };
+}
+
+function stageOutcomes(lines: readonly RunLine[]): readonly StageOutcome[] {
+  return lines.flatMap((line) => ("stages" in line ? line.stages : []));
+}
+
+/** Returns what the stages in the API have left, followed by the commands for it. */
+function describeRemaining({ order, lines }: KnownRun, lang: Language): Pick<RunView, "next" | "actions"> {
+  const outcomes = stageOutcomes(lines);
+  const again = ["-f", order.path];
+  const left = leftLines(outcomes, { lang, again, at: order.startedAt });
+  const actions = adviseStages(outcomes, toolCommand(again));
+  return {
+    next: [...left, ...actionLines(actions, lang)],
+    actions: [...left.map((text) => ({ text })), ...wordActions(actions, lang)],
   };
 }
 
@@ -295,7 +320,7 @@ function logOf({ order, plan, lines }: KnownRun, lang: Language): RunView["log"]
     const { at } = line;
     if ("error" in line) return [{ at, phase: "failed", text: line.error.said[lang] }];
     if ("gone" in line) return isEnded ? [] : [{ at, phase: "failed", text: cutOff }];
-    if ("result" in line) return [];
+    if ("result" in line || "stages" in line) return [];
     return inLocalTime(() => progress.tell(line.event)).map(({ phase, text }) => ({ at, phase, text }));
   });
 }

@@ -1,5 +1,6 @@
 // Facts, policy, runs and the time -> what a cluster needs. Pure: the same for a real cluster and an invented one.
 import type { AnyFinding, FindingCode, FindingParams } from "../core/model/finding.ts";
+import { findRemedies } from "../core/plan/copies/remedies.ts";
 import type { Upkeep } from "../core/model/upkeep.ts";
 import type { StandingDetail, StandingReason } from "../report/serve-words.ts";
 import { shellQuote } from "../report/shell.ts";
@@ -227,11 +228,22 @@ function due(state: ClusterState, known: Known, now: number): Judged | null {
     return needs({ code: "not-restarted", names: placesOf(old, "consumer") }, { code: "restart-only" });
   const copies = findingsOf(known, "replica-differs").length;
   if (copies > 0) return needs({ code: "copies-differ", count: copies });
+  const inApi = known.findings.filter((one) => findRemedies(one).length > 0);
   const broken = known.findings.filter(
-    ({ code, severity }) => severity === "critical" && !toldElsewhere.has(code),
+    (one) => one.severity === "critical" && !toldElsewhere.has(one.code) && !inApi.includes(one),
   );
   const [worst] = broken;
-  return worst === undefined ? null : needs({ code: "broken", count: broken.length, name: worst.name });
+  if (worst !== undefined) return needs({ code: "broken", count: broken.length, name: worst.name });
+  if (inApi.some((one) => findRemedies(one).includes("renew"))) return needs({ code: "api-outdated" });
+  if (!inApi.some(({ severity }) => severity === "critical")) return null;
+  // No plan of the daemon would change these.
+  return {
+    standing: "due",
+    reason: { code: "api-outdated" },
+    detail: { code: "not-selected" },
+    command: "verify",
+    action: { kind: "look" },
+  };
 }
 
 const toldElsewhere: ReadonlySet<FindingCode> = new Set([
@@ -290,7 +302,9 @@ function wayOn(
 
 /** Returns the next step of the last check if it is something else than a renewal that the daemon can run. */
 export function stepBeforeRenewal({ nextStep }: Known): NextStepJson | null {
-  return nextStep === undefined || ["none", "renew", "resume"].includes(nextStep.code) ? null : nextStep;
+  return nextStep === undefined || ["none", "renew", "resume", "update-copies"].includes(nextStep.code)
+    ? null
+    : nextStep;
 }
 
 /** Returns the leaf certificates that a run renews, and the copies that a process loads. Other copies are reported as findings. */

@@ -160,6 +160,8 @@ export interface PlanView extends PlanRow {
   /** What stops, what goes on, what happens when a step fails. */
   readonly facts: readonly { readonly label: string; readonly text: string }[];
   readonly steps: readonly { readonly phase: string; readonly text: string }[];
+  /** The later stages in the cluster's API, each with its preview or its rule. Indentation shows the nesting of the lines. */
+  readonly stages: readonly { readonly title: string; readonly lines: readonly string[] }[];
   readonly changes: readonly {
     readonly name: string;
     readonly nodes: readonly string[];
@@ -190,6 +192,8 @@ export interface RunRow {
   readonly cluster: string;
   /** `ended`: cut off, then resumed, undone or closed in a shell; its journal says which. */
   readonly state: "running" | "succeeded" | "rolled-back" | "stopped" | "ended" | "failed";
+  /** Set if the run succeeded on the nodes and left selected work in the API undone. Its command exited with 3. */
+  readonly isIncomplete?: true;
   readonly title: string;
   readonly by: string;
   readonly startedAt: number;

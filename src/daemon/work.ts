@@ -276,7 +276,12 @@ export function createWork(options: WorkOptions): Work {
       // A run has begun meanwhile: its plan needs no approval any more.
       if (plans.get(id)?.state === "running" || activeRun(file.id) !== undefined) return id;
       // The same digest: what was said to it still holds.
-      if (before !== undefined && idOfPlan(before) === id) return id;
+      if (before !== undefined && idOfPlan(before) === id) {
+        // The digest covers the rules of the stages, but not their preview.
+        const { api } = answer.plan;
+        if (api !== undefined) save({ ...before, facts: { ...before.facts, api } });
+        return id;
+      }
       if (before !== undefined) save({ ...before, state: "stale" });
       save({
         facts: answer.plan,

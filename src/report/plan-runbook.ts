@@ -5,6 +5,7 @@ import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "./escape.
 import { renderRefusal } from "./error-text.ts";
 import { withoutStores } from "./file-address.ts";
 import type { Language } from "./language.ts";
+import { describeManualStages } from "./manual-stages.ts";
 import { manualMarkdown } from "./manual-text.ts";
 import { messagesFor, type Messages } from "./messages.ts";
 import { reasonsText } from "./plan-text.ts";
@@ -76,7 +77,7 @@ function body(context: Context): readonly string[] {
     });
     return [`## ${runbook.refusedHeading}`, runbook.refused, lines.join("\n")];
   }
-  if (allSteps(plan).length === 0) return [runbook.nothing];
+  if (allSteps(plan).length === 0) return [runbook.nothing, ...apiSections(context)];
   const phases = plan.phases.filter((phase) => phase.nodes.some((node) => node.steps.length > 0));
   return [
     `## ${runbook.preconditionsHeading}`,
@@ -92,6 +93,7 @@ function body(context: Context): readonly string[] {
     ...phases.flatMap((phase, index) => phaseSections(phase, index + 1, context)),
     ...manualSections(context),
     ...closing(phases, context),
+    ...apiSections(context),
   ];
 }
 
@@ -124,6 +126,19 @@ function manualSections({ plan, messages }: Context): readonly string[] {
     ...manual.flatMap((step) => [
       `#### ${messages.plan.manual.step} \`${idText(step.id)}\``,
       ...manualMarkdown(safeData(step), messages.plan),
+    ]),
+  ];
+}
+
+function apiSections({ plan, lang, again }: Context): readonly string[] {
+  const section = describeManualStages(plan, lang, again);
+  if (section === null) return [];
+  return [
+    `## ${section.heading}`,
+    codeBlock("text", section.found.join("\n")),
+    ...section.steps.flatMap(({ text, commands }) => [
+      safeMarkdown(text),
+      ...(commands.length === 0 ? [] : [codeBlock("sh", commands.join("\n"))]),
     ]),
   ];
 }

@@ -17,6 +17,8 @@ export type StandingReason =
   /** On disk it is renewed, and a process still has the old one. */
   | { readonly code: "not-restarted"; readonly names: readonly string[] }
   | { readonly code: "copies-differ"; readonly count: number }
+  /** Objects in the API or running pods hold an outdated certificate. */
+  | { readonly code: "api-outdated" }
   | { readonly code: "broken"; readonly count: number; readonly name: string }
   | { readonly code: "ends"; readonly count: number; readonly at: number }
   | { readonly code: "authority-ends"; readonly name: string; readonly at: number }
@@ -37,6 +39,8 @@ export type StandingDetail =
   /** Certificates have expired, but the control plane works without them. */
   | { readonly code: "not-in-use" }
   | { readonly code: "restart-only" }
+  /** A run without options leaves them alone. */
+  | { readonly code: "not-selected" }
   | { readonly code: "rolling" }
   | { readonly code: "outage" }
   /** Why it gives no answer. */

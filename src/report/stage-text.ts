@@ -91,6 +91,11 @@ function ruleLines(
   ].map((line) => `- ${safeText(line)}`);
 }
 
+/** Returns what a search has found, or why it could not run. */
+export function surveyLines(survey: Survey, options: StageTextOptions): readonly string[] {
+  return survey.isReached ? previewLines(survey, options) : leftLines([withoutRun(survey)], options);
+}
+
 function previewLines(survey: Survey, options: StageTextOptions): readonly string[] {
   const words = messagesFor(options.lang).stages;
   const updates = survey.copies.filter(({ verdict }) => verdict === "update");
@@ -131,7 +136,8 @@ export function remainingNextLines(
   return actionLines(actions, lang).map(messagesFor(lang).nextStep.here);
 }
 
-function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions): readonly string[] {
+/** Returns the objects and workloads that the stages leave behind. */
+export function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions): readonly string[] {
   const { lang } = options;
   const { stages: words, check } = messagesFor(lang);
   const surveys = outcomes.map(({ survey }) => survey);

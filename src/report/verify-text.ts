@@ -80,6 +80,7 @@ function proofTable(proofs: readonly Proof[], { lang, color }: CheckTextOptions)
 }
 
 function subjectOf({ kind, subject }: Proof, { subjects }: typeof verifyEn): string {
+  if (subject === "platform-copies") return subjects.platformCopies;
   return kind === "served" || kind === "process" ? subject : subjects[kind];
 }
 
@@ -102,6 +103,8 @@ function evidenceOf({ evidence }: Worded<Proof>, words: typeof verifyEn): string
     case "counted":
       if (evidence.count === 0) return words.nothingThere;
       return words.counted(evidence.count, evidence.faulty);
+    case "outdated":
+      return words.outdated(evidence.objects, evidence.workloads);
     case "reason":
       return evidence.reason;
     case "not-asked":

@@ -1,31 +1,35 @@
-// What `verify` finds in a real API server after the cluster CA was renewed, and that its commands work with a real kubectl.
-import { readFileSync, writeFileSync } from "node:fs";
-import { delimiter, join } from "node:path";
+// What `verify` finds in a real API server after the cluster CA was renewed. test/lab/outdated-copies.test.ts runs the advised commands.
+import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
+import type { Survey } from "../../src/core/model/stage.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
-import { oldCaFindings } from "../../src/core/policy/verify/old-ca.ts";
-import { sweepApi } from "../../src/drivers/health/api-sweep.ts";
+import {
+  copyFindings,
+  copyProof,
+  oldCaFindings,
+  uncheckedFindings,
+} from "../../src/core/policy/verify/api-copies.ts";
+import { availableSince } from "../../src/core/policy/verify/old-ca.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
-import { certificatePem, type LabPair, makeAuthority, selfSigned } from "../../src/lab/lab-issuer.ts";
+import { certificatePem, type LabPair, selfSigned } from "../../src/lab/lab-issuer.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
-import { freshFolder } from "../support/fixtures.ts";
+import { authorityIn, controlPlane, pki } from "../support/control-plane.ts";
 import { base64 } from "../support/kubeconfig-text.ts";
 import { day, now } from "../support/machine-time.ts";
-import { needs, programPath } from "../support/prerequisites.ts";
-import { localShell, typeAdvice } from "../support/type-advice.ts";
+import { needs } from "../support/prerequisites.ts";
+import { planWithApi } from "../support/staged-node.ts";
 
-const oldCa = await makeAuthority("kubernetes", "ECDSA-P256", {
-  notBefore: now - 400 * day,
-  notAfter: now + 10 * day,
-});
+const root = await controlPlane();
+const { key } = authorityIn(root, "ca");
+const oldCa = selfSigned("kubernetes", key, { notBefore: now - 400 * day, notAfter: now + 10 * day });
 /** Backdated like a renewed CA, so that `notBefore` alone does not reveal a pod from a minute ago. */
-const newCa = selfSigned("kubernetes", oldCa.key, { notBefore: now - 300_000, notAfter: now + 3650 * day });
+const newCa = selfSigned("kubernetes", key, { notBefore: now - 300_000, notAfter: now + 3650 * day });
 const pem = (ca: LabPair): string => Buffer.from(certificatePem(ca)).toString();
-const current = { certificate: parseCertificate(newCa.certificateDer), node: "m1", caPath: "/x", path: "/x" };
+const context = { node: "m1", path: "/x", ca: { name: "ca", path: "/x" }, at: now };
 
 const token = { projected: { sources: [{ configMap: { name: "kube-root-ca.crt" } }] } };
 const owner = (kind: string, name: string) => [
@@ -34,7 +38,6 @@ const owner = (kind: string, name: string) => [
 
 describe("after a renewal of the cluster CA", needs("api-server"), () => {
   const made = {} as { server: RealApiServer; kube: KubeClient };
-  const caPath = join(freshFolder(), "ca.crt");
   const core = "/api/v1/namespaces/default";
   const apps = "/apis/apps/v1/namespaces/default";
 
@@ -65,32 +68,22 @@ describe("after a renewal of the cluster CA", needs("api-server"), () => {
     });
   }
 
-  async function findings(): Promise<readonly AnyFinding[]> {
-    const { kubeconfig: path, port } = made.server;
-    const access = {
-      kubeconfig: readFileSync(path),
-      user: "admin",
-      endpoint: { scheme: "https", host: "127.0.0.1", port, serverName: null },
-    } as const;
-    const sweep = await sweepApi(access, { now, logsSince: now });
-    if (sweep.state !== "seen" || sweep.value.caCopies.state !== "seen")
-      throw new Error(JSON.stringify(sweep));
-    return oldCaFindings(sweep.value.caCopies.value, { ...current, caPath, path }, now);
+  async function search(kubeconfig = made.server.kubeconfig): Promise<readonly Survey[]> {
+    return (await planWithApi(root, kubeconfig)).preview ?? [];
   }
 
-  /** Returns the findings as `verify -o json` prints them. */
-  async function report() {
-    const context = { at: now, nodes: ["m1"], root: "/" };
-    const all = (await findings()).map((one) => ({ code: one.code, ...renderFinding(one, context, "en") }));
-    return { code: 3, out: JSON.stringify({ findings: all }), err: "" };
+  async function findings(at = now): Promise<readonly AnyFinding[]> {
+    const surveys = await search();
+    return [...oldCaFindings(surveys, { ...context, at }), ...copyFindings(surveys, { ...context, at })];
   }
 
-  const withKubectl = () => ({
-    shell: localShell({ environment: { PATH: programPath("kubernetes") + delimiter + process.env["PATH"] } }),
-  });
+  function commands(finding: AnyFinding | undefined): readonly unknown[] {
+    const { actions } = renderFinding(finding!, { at: now, nodes: ["m1"], root: "/" }, "en");
+    return actions.map(({ command }) => command);
+  }
 
   beforeAll(async () => {
-    writeFileSync(caPath, pem(newCa));
+    writeFileSync(pki(root, "ca.crt"), pem(newCa));
     made.server = await startApiServer();
     made.kube = await openKubeClient({ environment: {}, context: null, kubeconfig: made.server.kubeconfig });
     const { kube } = made;
@@ -132,8 +125,32 @@ describe("after a renewal of the cluster CA", needs("api-server"), () => {
     expect(await findings()).toMatchObject([
       { code: "cluster-info-old-ca", severity: "warning", params: { notAfter: now + 10 * day } },
       { code: "pods-old-ca", severity: "warning", params: { pods: 5, isPublished: false } },
+      {
+        code: "api-copy-outdated",
+        name: "configmaps/default/kube-root-ca.crt",
+        params: { verdict: "published" },
+      },
     ]);
-    expect((await report()).out).not.toContain("rollout restart");
+    expect((await findings()).map(commands)).toEqual([
+      ["perennial renew"],
+      ["perennial verify"],
+      ["perennial verify"],
+    ]);
+  });
+
+  it("reports the copies as critical once the old certificate has expired", async () => {
+    const found = await findings(now + 11 * day);
+    expect(found.map(({ severity }) => severity)).toEqual(["critical", "critical", "critical"]);
+  });
+
+  it("reports a search without permission as not checked", async () => {
+    const surveys = await search(made.server.strangerKubeconfig);
+    expect(surveys.map(copyProof)).toMatchObject([{ outcome: "skipped", evidence: { code: "reason" } }]);
+    const secrets = uncheckedFindings(surveys, context).find(
+      (one) => one.code === "sweep-incomplete" && one.params.resource === "secrets",
+    );
+    expect(secrets?.severity).toBe("warning");
+    expect(commands(secrets)).toEqual(["kubectl --kubeconfig /x get secrets -A"]);
   });
 
   it("restarts only workloads that mount the CA and started before it was published", async () => {
@@ -151,41 +168,14 @@ describe("after a renewal of the cluster CA", needs("api-server"), () => {
         { kind: "statefulset", name: "cache", hasEmptyDir: true },
       ],
     });
-    const answer = await report();
-    expect(answer.out).toMatch(/lose the data in their emptyDir volumes: [^"]*restart statefulset\/cache"/);
-    const printed = await typeAdvice("finding pods-old-ca: kubectl", answer, withKubectl());
-    expect(printed.match(/\S+(?= restarted)/g)).toEqual([
-      "daemonset.apps/legacy",
-      "deployment.apps/client",
-      "statefulset.apps/cache",
+    expect(commands(pods)).toEqual([
+      "perennial renew --restart-workloads",
+      "perennial renew --restart pod/default/bare --restart statefulset/default/cache",
     ]);
-  });
-
-  it("updates cluster-info with the advised command", async () => {
-    await typeAdvice("finding cluster-info-old-ca: kubectl", await report(), withKubectl());
-    expect(await made.kube.get("/api/v1/namespaces/kube-public/configmaps/cluster-info")).toMatchObject({
-      data: {
-        kubeconfig: expect.stringContaining(
-          `${base64(certificatePem(newCa))}\n    server: https://lb.invalid`,
-        ),
-      },
-    });
-    expect((await findings()).map(({ code }) => code)).toEqual(["pods-old-ca"]);
   });
 });
 
-describe("the copies of a cluster CA", () => {
-  const workload = { namespace: "default", kind: "deployment", name: "client", hasEmptyDir: false } as const;
-  const clients = [{ workload, startedAt: now - 100 * day }];
-
-  it("are critical once the old certificate has expired", () => {
-    const found = oldCaFindings({ clusterInfo: pem(oldCa), published: [], clients }, current, now + 11 * day);
-    expect(found.map(({ severity }) => severity)).toEqual(["critical", "critical"]);
-  });
-
-  it("are no finding if an upgrade rewrote kube-root-ca.crt and the CA was never renewed", () => {
-    const published = [{ namespace: "default", pem: pem(oldCa), createdAt: now - 399 * day, writtenAt: now }];
-    const original = { ...current, certificate: parseCertificate(oldCa.certificateDer) };
-    expect(oldCaFindings({ clusterInfo: pem(oldCa), published, clients }, original, now)).toEqual([]);
-  });
+it("an upgrade that rewrote kube-root-ca.crt does not count as a renewal of the CA", () => {
+  const published = { namespace: "default", pem: pem(oldCa), createdAt: now - 399 * day, writtenAt: now };
+  expect(availableSince(parseCertificate(oldCa.certificateDer), published)).toBe(now - 400 * day);
 });

@@ -1,7 +1,7 @@
-// A run that renews the cluster CA ends by naming what still holds the old certificate. test/app/old-ca.test.ts runs the commands.
+// A run that renews the cluster CA ends by naming what still holds the old certificate. test/lab/outdated-copies.test.ts runs the commands.
 import { describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
-import { controlPlane, day, pki } from "../support/control-plane.ts";
+import { controlPlane, day } from "../support/control-plane.ts";
 import { treeCluster } from "../support/tree-cluster.ts";
 
 const expired = { caValiditySeconds: (5 * day) / 1000 };
@@ -12,23 +12,22 @@ const lastLines = (out: string, count: number): readonly string[] => out.trimEnd
 describe("the end of a run that renewed the cluster CA", () => {
   it.each([
     ["has expired", expired, /^The cluster is not fully recovered yet\..*kube-proxy.*kubeadm join fails/],
-    ["is still valid", {}, /^Two steps remain\..*from \w+ \d+, \d{4}.*kubeadm join will fail/],
+    ["is still valid", {}, /^One step remains\..*from \w+ \d+, \d{4}.*kubeadm join will fail/],
   ])("says what is left if the old certificate %s", async (_, options, summary) => {
     const root = await controlPlane(options);
     const { out } = await runCli([...everyCa, "--root", root]);
-    expect(lastLines(out, 3)).toEqual([
+    expect(lastLines(out, 2)).toEqual([
       expect.stringMatching(summary),
-      expect.stringContaining(`base64 -w0 ${pki(root, "ca.crt")}`),
-      expect.stringMatching(/: perennial verify$/),
+      expect.stringMatching(/on the running cluster.*: perennial renew$/),
     ]);
   });
 
   it("says the same in Chinese", async () => {
     const { out } = await runCli([...everyCa, "--root", await controlPlane(expired)], { lang: "zh" });
-    expect(lastLines(out, 3).join("\n")).toMatch(/^集群尚未完全恢复.*\n.*replace -f -\n.*perennial verify$/);
+    expect(lastLines(out, 2).join("\n")).toMatch(/^集群尚未完全恢复.*\n.*perennial renew$/);
   });
 
-  it("is a JSON line that names the node on which to run kubectl", async () => {
+  it("is a JSON line whose command repeats the cluster file", async () => {
     const cluster = treeCluster(["m1", "m2"]);
     const words = [...renewal("ca"), "--accept-outage", "--key-algorithm", "ECDSA-P256", "-o", "json"];
     const { out } = await runCli(cluster.words(...words));
@@ -36,13 +35,7 @@ describe("the end of a run that renewed the cluster CA", () => {
       type: "follow-up",
       code: "authority-in-api",
       hasExpired: false,
-      next: [
-        {
-          node: "m1",
-          command: expect.stringMatching(/^kubectl --kubeconfig \/etc\/kubernetes\/admin\.conf /),
-        },
-        { node: null, command: expect.stringMatching(/^perennial verify -f /) },
-      ],
+      next: [{ node: null, command: expect.stringMatching(/^perennial renew -f /) }],
     });
   });
 });

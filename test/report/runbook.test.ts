@@ -78,9 +78,10 @@ function hashesOf(root: string): Record<string, string> {
   );
 }
 
-/** Shell blocks of the sections, without the undo blocks. */
+/** Returns the shell blocks for the nodes, or their undo blocks. The last section is for a running cluster. */
 function commandsIn(markdown: string, isUndo = false): string {
-  const blocks = [...markdown.matchAll(/(^- \*\*Undo\*\*:\n\n)?^```sh\n([\s\S]*?)\n^```$/gm)];
+  const [forNodes = ""] = markdown.split("## Afterwards, in the cluster's API");
+  const blocks = [...forNodes.matchAll(/(^- \*\*Undo\*\*:\n\n)?^```sh\n([\s\S]*?)\n^```$/gm)];
   return blocks
     .filter((block) => (block[1] !== undefined) === isUndo)
     .map((block) => block[2] ?? "")

@@ -165,6 +165,19 @@ export function findingSamples(text: string) {
     "api-not-writable": { reason: text },
     "node-not-ready": { reason: text, since: at },
     "api-backend-old": { pod: text, apiServices: [text], runsSince: at },
+    "api-backend-expiring": {
+      backend: { namespace: text, kind: "deployment", name: text, hasEmptyDir: false },
+      notAfter: at,
+    },
+    "api-copy-outdated": {
+      object: text,
+      sources: [text],
+      notAfter: at,
+      hasKey: true,
+      managedBy: { tool: "helm", name: text },
+      verdict: "not-named",
+    },
+    "api-copies-omitted": { count: 2, verdict: "no-key" },
     "pod-crashing": { pod: text, container: text, restarts: 7 },
     "cluster-info-old-ca": { notAfter: at, caPath: text, path: text, askedOn: text },
     "pods-old-ca": {

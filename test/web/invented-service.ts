@@ -397,6 +397,12 @@ function waitingPlan(now: number): Omit<PlanView, keyof Said> {
     state: "waiting",
     madeAt: now,
     latestStart: now - dayMs,
+    stages: [
+      {
+        title: "Next stage, in the cluster's API:",
+        lines: ["  Objects to update:", "    - secrets/monitoring/etcd-client: etcd-healthcheck-client"],
+      },
+    ],
     changes: ["apiserver", "admin.conf", "etcd-server", "etcd-peer"].map((name) => ({
       name,
       nodes,

@@ -46,18 +46,26 @@ export function Plan({ id }: { readonly id: string }): JSX.Element {
         </div>
         <PlanAnswerForm key={plan.id} plan={plan} />
         <div class="plan-does">
-          <section class="part">
-            <h2>{words.order1}</h2>
-            <ol class="steps">
-              {plan.steps.map(({ phase, text }, index) => (
-                <li key={`${index} ${phase}`}>
-                  <span class="count">{index + 1}</span>
-                  <b>{phase}</b>
-                  <span>{text}</span>
-                </li>
-              ))}
-            </ol>
-          </section>
+          {plan.steps.length === 0 ? null : (
+            <section class="part">
+              <h2>{words.order1}</h2>
+              <ol class="steps">
+                {plan.steps.map(({ phase, text }, index) => (
+                  <li key={`${index} ${phase}`}>
+                    <span class="count">{index + 1}</span>
+                    <b>{phase}</b>
+                    <span>{text}</span>
+                  </li>
+                ))}
+              </ol>
+            </section>
+          )}
+          {plan.stages.map(({ title, lines }) => (
+            <section key={title} class="part">
+              <h2>{title}</h2>
+              <p class="stage">{lines.join("\n")}</p>
+            </section>
+          ))}
           <Changes changes={plan.changes} />
           <details>
             <summary>{words.printed}</summary>

@@ -32,7 +32,13 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
       </p>
       <div class="head">
         <div>
-          <Title text={words.runAnswer[run.state](cluster, place, run.after !== null)} />
+          <Title
+            text={
+              run.isIncomplete
+                ? words.incompleteAnswer(cluster)
+                : words.runAnswer[run.state](cluster, place, run.after !== null)
+            }
+          />
           <p class="facts">
             <span>{title}</span>
             <span>{words.startedBy(dates.moment(startedAt), by)}</span>

@@ -54,7 +54,7 @@ function Line({ run }: { readonly run: RunRow }): JSX.Element {
   const page = usePage();
   const { words, dates } = page;
   const { id, cluster, state, title, by, startedAt, endedAt } = run;
-  const [shape, tone] = shapes[state];
+  const [shape, tone] = run.isIncomplete ? (["due", "due"] as const) : shapes[state];
   return (
     <tr>
       <td class="together">
@@ -68,7 +68,7 @@ function Line({ run }: { readonly run: RunRow }): JSX.Element {
         {endedAt === null ? "" : `${words.clause}${words.took(words.length((endedAt - startedAt) / 1000))}`}
       </td>
       <td class="together">
-        <Icon shape={shape} tone={tone} /> {words.runStates[state]}
+        <Icon shape={shape} tone={tone} /> {run.isIncomplete ? words.incomplete : words.runStates[state]}
       </td>
     </tr>
   );

@@ -208,6 +208,8 @@ export const en = {
   runsLead: "Each run is written down step by step and can be undone.",
   noRuns: "There was no run yet.",
   run: "Run",
+  incomplete: "incomplete in the API",
+  incompleteAnswer: (cluster: string) => `${cluster}: the run ended with work left in the API`,
   runAnswer: {
     running: (cluster: string, place: string) => `${cluster}: in progress${place}`,
     succeeded: (cluster: string) => `${cluster}: done and proved`,

@@ -197,6 +197,8 @@ export const zh: Words = {
   runsLead: "每次运行都逐步记录，并且可以回滚。",
   noRuns: "还没有运行过。",
   run: "运行",
+  incomplete: "API 中有未完成的工作",
+  incompleteAnswer: (cluster) => `${cluster}：运行已结束，API 中仍有未完成的工作`,
   runAnswer: {
     running: (cluster, place) => `${cluster}：正在执行${place}`,
     succeeded: (cluster) => `${cluster}：已完成并通过验证`,

@@ -79,9 +79,11 @@ export function previewStages(
   session: Session,
   { facts, live, store }: ReadNodes,
   stages: readonly Stage[],
+  signal?: AbortSignal,
 ): Promise<readonly Survey[]> {
   const apis = openClusterApis(session, store);
-  const preview = (stage: Stage): Promise<Survey> => previewStage({ apis, store }, stage, { at: facts.at });
+  const preview = (stage: Stage): Promise<Survey> =>
+    previewStage({ apis, store }, stage, { at: facts.at, ...(signal && { signal }) });
   return Promise.all(
     stages.map(async (stage) => {
       const { place } = stage;

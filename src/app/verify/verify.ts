@@ -25,6 +25,7 @@ import { absentMembers, readEtcd, readRunning, type RunningPlace } from "../read
 import type { Session } from "../session/session.ts";
 import { type NamedPlace, type Stores, withStores, worldPorts } from "../session/session-ports.ts";
 import { type ApiAccess, openApi, swept, written } from "./verify-api.ts";
+import { verifyCopies } from "./verify-copies.ts";
 import { withNextStep } from "../check/with-next-step.ts";
 
 export interface VerifyRequest {
@@ -66,7 +67,14 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
   );
   return withStores(places.read, async (stores) => {
     const read = await readMembers(places, facts, stores);
-    const api = await askApis(nodes, { facts, stores, request });
+    const [api, copies] = await Promise.all([
+      askApis(nodes, { facts, stores, request }),
+      verifyCopies(
+        session,
+        { facts, live: nodes.map(({ live }) => live), store: storeOfNodes(stores) },
+        request,
+      ),
+    ]);
     const states = nodes.map(stateOf(facts, read, api));
     // One of several members that is asked alone cannot speak for the others.
     const together = session.cluster === null ? [] : read;
@@ -83,8 +91,9 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
         node: api.sweep.node,
         path: api.admins.get(api.sweep.node)?.path,
         at: facts.at,
-        ca: facts.authorities.get(`${api.sweep.node}/ca`),
       }),
+      // The sweep reports an API that is down.
+      ...(copies.isUnreached && !hasListedNodes(api.sweep.answer) ? [] : copies.findings),
       ...check.findings,
     ]);
     const proofs = [
@@ -93,6 +102,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
       ...etcdClusterProofs(together),
       // Without a node that can be asked as somebody there is nothing to tell of.
       ...(nodes.length === 0 ? [] : sweepProofs(api.sweep.answer, facts.at)),
+      ...copies.proofs,
     ];
     const worst = worstOf(findings);
     const outage =
@@ -180,9 +190,13 @@ async function sweepThroughAny(
   };
   for (const { name, api } of servers) {
     last = { node: name, answer: await swept(api, { at, startedAt, signal }) };
-    if (last.answer.state === "seen" && last.answer.value.nodes.state === "seen") return last;
+    if (hasListedNodes(last.answer)) return last;
   }
   return last;
+}
+
+function hasListedNodes(sweep: Looked<Sweep>): boolean {
+  return sweep.state === "seen" && sweep.value.nodes.state === "seen";
 }
 
 function stateOf(

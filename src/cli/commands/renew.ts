@@ -23,7 +23,7 @@ import type { Io } from "../io.ts";
 import { tellLeftOut } from "../left-out.ts";
 import { minReadyOf, parseBatch } from "../min-ready.ts";
 import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../options.ts";
-import { atRoot, type PlanOptions, showAndApply, tellPlan } from "../plan-output.ts";
+import { atRoot, planExitCode, type PlanOptions, showAndApply, tellPlan } from "../plan-output.ts";
 import { archiveOf, renewRequestOf } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
 import { withRunSession, withSession } from "../sessions.ts";
@@ -42,6 +42,12 @@ export async function runPlanCommand(
 ): Promise<number> {
   if (options.script === true && options.file !== undefined)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.scriptOfCluster });
+  // The plan of a runbook has no stages, so `apply` would ignore the selection.
+  const selection = firstSelection(options);
+  if (options.runbook === true && options.script !== true && options.out !== undefined && selection !== null)
+    throw new AppError("usage", {
+      reason: cliMessages(io.lang).usage.excludes("--runbook --out", selection),
+    });
   return withSession(options, io, async (session) => {
     if (options.script === true)
       return writeScript(await makePlan(names, session, { options, io }), session, { options, io });
@@ -112,6 +118,7 @@ function refuseChoice(names: readonly string[], request: RenewRequest): void {
 function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: How<PlanOptions>): number {
   const script = renderScript(plan, {
     lang: io.lang,
+    again: nodeArguments(options),
     ...(options.stateDir === undefined ? {} : { stateDirectory }),
   });
   if (options.out === undefined) io.out(script);
@@ -123,7 +130,7 @@ function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: H
       `${cliMessages(io.lang).scriptSaved(safeText(options.out), scriptCommands(options.out, isOfCopy))}\n`,
     );
   }
-  return options.detailedExitcode === true && hasChanges(plan) ? exitCodes.attention : exitCodes.ok;
+  return planExitCode(plan, options);
 }
 
 export type RenewCommandOptions = PlanOptions &

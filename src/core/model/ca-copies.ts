@@ -20,20 +20,6 @@ export interface Workload {
   readonly hasEmptyDir: boolean;
 }
 
-/** A running pod that mounts the cluster CA. */
-export interface CaClient {
-  readonly workload: Workload;
-  /** When the oldest of its running containers that mount the CA started, in ms since the epoch. */
-  readonly startedAt: number;
-}
-
-export interface CaCopies {
-  /** The CA certificates in the ConfigMap `cluster-info` as PEM, or null if there are none. */
-  readonly clusterInfo: string | null;
-  readonly published: readonly PublishedCa[];
-  readonly clients: readonly CaClient[];
-}
-
 /** A pod that is neither static, terminating nor completed, and what it loads from the API. */
 export interface PodInputs {
   readonly workload: Workload;

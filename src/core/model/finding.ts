@@ -9,6 +9,8 @@ import type { Owner } from "./owner.ts";
 import type { EtcdClient, Objection } from "./quorum.ts";
 import type { LeftAlone, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
+import type { ObjectOwner } from "./api-object.ts";
+import type { StaleCopy } from "./stage.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -314,7 +316,18 @@ export interface FindingParams {
     readonly pod: string;
     readonly apiServices: readonly string[];
     readonly runsSince: number;
+    /** The Deployment, DaemonSet or StatefulSet that controls it. */
+    readonly backend?: Workload;
   };
+  /** A platform's aggregated API server, whose in-memory certificate is due. */
+  "api-backend-expiring": { readonly backend: Workload; readonly notAfter: number };
+  /** `object` is in the form that `--copy` accepts. `managedBy` may revert an update. */
+  "api-copy-outdated": Pick<StaleCopy, "sources" | "notAfter" | "hasKey" | "verdict"> & {
+    readonly object: string;
+    readonly managedBy: ObjectOwner | null;
+  };
+  /** Further objects with this verdict, which have no finding of their own. */
+  "api-copies-omitted": Pick<StaleCopy, "verdict"> & { readonly count: number };
   "log-unauthorized": Swept & {
     readonly pod: string;
     readonly container: string;
@@ -338,6 +351,8 @@ export interface FindingParams {
     readonly path?: string;
     /** `NAMESPACE/NAME` of the pod whose log could not be read. */
     readonly pod?: string;
+    /** The resource, object or server that could not be searched for copies. */
+    readonly resource?: string;
   };
 
   // --- nodes of a cluster

@@ -14,6 +14,13 @@ export type NextStep = {
   | { readonly code: "resume"; readonly needsProbe: boolean }
   /** The planner has accepted this renewal on the same facts. `thenRequestsSigning`: an external CA has to sign the rest. */
   | ({ readonly code: "renew"; readonly thenRequestsSigning?: true } & Renewal)
+  /** The nodes need nothing, and a run would update objects in the API or restart workloads. */
+  | {
+      readonly code: "update-copies";
+      readonly renewal: Renewal;
+      readonly includesUnnamed: boolean;
+      readonly restartsWorkloads: boolean;
+    }
   /** The CA in these files was replaced. The renewal would sign everything with it, which is right only if that was intended. */
   | { readonly code: "confirm-ca"; readonly files: readonly NodeFile[]; readonly renewal: Renewal }
   /** The keys of these CAs are on no node that was read, so certificate signing requests are needed. */

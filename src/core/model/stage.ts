@@ -105,7 +105,11 @@ export interface StaleWorkload {
   /** formatObjectName of the updated objects that it loads. */
   readonly loads: readonly string[];
   readonly holdsOldCa: boolean;
+  /** How many of its pods do; absent if none. */
+  readonly oldCaPods?: number;
   readonly hasOldLoopback: boolean;
+  /** When the first of these in-memory certificates expires; absent if none is due. */
+  readonly loopbackNotAfter?: number;
   /** When the certificate in its memory expires; null if that is unknown. */
   readonly failsAt: number | null;
   /** `needs-naming`: a restart may lose data. `not-published`: a new pod would get the old CA certificate again. */

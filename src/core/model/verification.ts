@@ -1,6 +1,6 @@
 // The present state of a running node, as `verify` looked at it. Data only; what is wrong with it are findings.
 import type { NodeName } from "./address.ts";
-import type { CaCopies } from "./ca-copies.ts";
+import type { Workload } from "./ca-copies.ts";
 import type { SlotId } from "./inventory.ts";
 import type { LiveFacts, RestartDecision } from "./live.ts";
 import type { EtcdClient } from "./quorum.ts";
@@ -14,7 +14,7 @@ export type Looked<T> =
   | { readonly state: "failed"; readonly reason: ReasonOrText };
 
 /** `read-only`: the operator wants no write. `no-identity`: nothing here may ask it. `pod-ip-only`: a port-forward cannot reach it. */
-export type SkippedBecause = "read-only" | "no-identity" | "pod-ip-only";
+export type SkippedBecause = "read-only" | "no-identity" | "pod-ip-only" | "no-global-cluster";
 
 /** What the node's etcd member says. `readFailure` is null when a linearizable read succeeded: the quorum was asked. */
 export interface EtcdReport {
@@ -65,6 +65,8 @@ export interface SweptBackend {
   readonly runsSince: number;
   /** `v1beta1.metrics.k8s.io`, sorted. */
   readonly apiServices: readonly string[];
+  /** The Deployment, DaemonSet or StatefulSet that controls it. */
+  readonly backend?: Workload;
 }
 
 /** What the API knows of the rest of the cluster. */
@@ -77,7 +79,6 @@ export interface Sweep {
   readonly logsRead: number;
   /** Pods behind APIServices that run. */
   readonly apiBackends: Looked<readonly SweptBackend[]>;
-  readonly caCopies: Looked<CaCopies>;
 }
 
 export interface RunningState {
@@ -97,7 +98,7 @@ export interface RunningState {
 export interface Proof {
   /** Whose it is, when several nodes were looked at; absent for what is the whole cluster's. */
   readonly node?: NodeName;
-  readonly kind: "served" | "process" | "etcd" | "members" | "write" | "nodes" | "pods" | "logs";
+  readonly kind: "served" | "process" | "etcd" | "members" | "write" | "nodes" | "pods" | "logs" | "copies";
   readonly subject: string;
   readonly outcome: "proved" | "failed" | "skipped";
   readonly evidence: ProofEvidence;
@@ -124,5 +125,7 @@ export type ProofEvidence =
   /** Members of etcd that agree, and how many of the voters are well. */
   | { readonly code: "members"; readonly healthy: number; readonly voters: number }
   | { readonly code: "counted"; readonly count: number; readonly faulty: number }
+  /** Objects in the API and workloads that hold an outdated certificate. */
+  | { readonly code: "outdated"; readonly objects: number; readonly workloads: number }
   | { readonly code: "reason"; readonly reason: ReasonOrText }
   | { readonly code: "not-asked"; readonly because?: SkippedBecause };

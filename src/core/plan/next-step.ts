@@ -1,4 +1,5 @@
 // Decides the next step for a state. It advises a renewal only after the planner has accepted it on the same facts. Pure.
+import { sharedCapabilities } from "../model/capabilities.ts";
 import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
 import type { ApiOutage } from "../model/outage.ts";
@@ -7,6 +8,7 @@ import { isEtcdFull } from "../policy/api-outage.ts";
 import { isMendedByRenewal, obstacleOf } from "../policy/mended-by-renewal.ts";
 import { isUnreadableForUs } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
+import { findRemedies } from "./copies/remedies.ts";
 import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -100,8 +102,27 @@ function recoveryStep(situation: Known): NextStep {
     owned ??
     namesStep(situation) ??
     untracedStep(situation) ??
+    copiesStep(situation) ??
     firstCritical(findings)
   );
+}
+
+/** Returns the step for outdated copies in the API. Any other critical finding comes first, because the stage needs a working cluster. */
+function copiesStep(situation: Known): NextStep | null {
+  const { facts, findings, plan } = situation;
+  const own = findings.filter((one) => findRemedies(one).length > 0);
+  if (findings.some((one) => one.severity === "critical" && !own.includes(one))) return null;
+  // A run has no stages for a control plane in Secrets.
+  if (sharedCapabilities(facts.inventory.nodes).runsWorkloads) return null;
+  const remedies = new Set(own.flatMap(findRemedies));
+  const includesUnnamed = remedies.has("copies-all");
+  const restartsWorkloads = remedies.has("restart-workloads");
+  const renewal = candidates(situation).at(-1);
+  if (renewal === undefined || !(remedies.has("renew") || includesUnnamed || restartsWorkloads))
+    return resolve(own[0]);
+  const { refusals = [] } = plan(renewal) ?? {};
+  if (refusals.length > 0) return { code: "resolve-refusals", renewal, refusals };
+  return { code: "update-copies", renewal, includesUnnamed, restartsWorkloads };
 }
 
 function repairStep(repairs: readonly FileRepair[], situation: Known): NextStep {

@@ -94,6 +94,7 @@ apply() {
   unlock
   tell "$t_done" "$W"
   [ -z "$RESTART" ] || tell "$t_restart" "$RESTART"
+  follow_up
 }
 
 # Puts every file back, last one first; 4 and nothing changed when one of them is somebody else's by now.

@@ -1,4 +1,5 @@
 // The pods behind APIServices: extensions of the API that read the front-proxy CA, and make a certificate of their own, when they start.
+import type { Workload } from "../../core/model/ca-copies.ts";
 import type { SweptBackend } from "../../core/model/verification.ts";
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
@@ -9,6 +10,7 @@ const apiServices = "/apis/apiregistration.k8s.io/v1/apiservices";
 const answerLimit = 2 ** 20;
 
 export interface BackendPod {
+  readonly workload: Workload;
   readonly namespace: string;
   readonly name: string;
   readonly node: string;
@@ -21,12 +23,20 @@ export async function backendsOf(ask: AskApi, pods: readonly BackendPod[]): Prom
   for (const [service, names] of await servicesOf(ask)) {
     for (const pod of await podsBehind(ask, service)) byPod.set(pod, [...(byPod.get(pod) ?? []), ...names]);
   }
-  return pods.flatMap(({ namespace, name, node, runsSince }): readonly SweptBackend[] => {
+  return pods.flatMap(({ namespace, name, node, runsSince, workload }): readonly SweptBackend[] => {
     const pod = `${namespace}/${name}`;
     const names = byPod.get(pod);
     return names === undefined || runsSince === null
       ? []
-      : [{ pod, node, runsSince, apiServices: names.toSorted() }];
+      : [
+          {
+            pod,
+            node,
+            runsSince,
+            apiServices: names.toSorted(),
+            ...(workload.kind !== "pod" && { backend: workload }),
+          },
+        ];
   });
 }
 

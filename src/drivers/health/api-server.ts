@@ -32,13 +32,7 @@ export type AskApi = (method: string, path: string, body?: object, limit?: numbe
 
 /** Nothing is dialled yet. @throws Error when the kubeconfig does not embed what it takes */
 export function apiClient(
-  {
-    kubeconfig,
-    user,
-    endpoint,
-    dial,
-    accept = "application/json",
-  }: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined; readonly accept?: string },
+  { kubeconfig, user, endpoint, dial }: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
   caller?: AbortSignal,
 ): AskApi {
   const tls = { ...identityOf(parseKubeconfig(kubeconfig), user), ...verification };
@@ -48,7 +42,7 @@ export function apiClient(
     const way = await wayTo(endpoint, { dial, tls, signal });
     const options: RequestOptions = { host, port, signal, ...tls, ...way };
     return exchange(
-      request({ ...options, method, path, ...headersOf(accept, body) }),
+      request({ ...options, method, path, ...headersOf(body) }),
       body && JSON.stringify(body),
       limit,
     );
@@ -101,7 +95,8 @@ const verification = {
   checkServerIdentity: () => undefined,
 } as const satisfies ConnectionOptions;
 
-function headersOf(accept: string, body?: object): Pick<RequestOptions, "headers"> {
+function headersOf(body?: object): Pick<RequestOptions, "headers"> {
+  const accept = "application/json";
   return { headers: body ? { accept, "content-type": "application/json" } : { accept } };
 }
 

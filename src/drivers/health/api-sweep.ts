@@ -5,8 +5,8 @@ import type { Looked, Sweep, SweptContainer, SweptLog, SweptNode } from "../../c
 import type { WriteProof } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { backendsOf } from "./api-backends.ts";
-import { metadataOnly } from "../shared/kubernetes/pod-inputs.ts";
-import { readCaCopies } from "./api-ca-copies.ts";
+import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
+import type { Workload } from "../../core/model/ca-copies.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
@@ -42,11 +42,6 @@ export async function sweepApi(
   ]);
   const pods =
     podObjects.state === "seen" ? { ...podObjects, value: podObjects.value.map(podOf) } : podObjects;
-  const askMetadata = apiClient({ ...access, accept: metadataOnly }, signal);
-  const caCopies =
-    podObjects.state === "seen"
-      ? await attempted(() => readCaCopies({ ask, askMetadata }, podObjects.value), signal)
-      : ({ state: "skipped" } as const);
   const newest = pods.state === "seen" ? newestOf(pods.value) : [];
   const sinceSeconds = Math.max(1, Math.ceil((now - logsSince) / 1000));
   const apiBackends =
@@ -65,7 +60,6 @@ export async function sweepApi(
       logs: pods.state === "seen" ? logs : { state: "skipped" },
       logsRead: newest.length,
       apiBackends,
-      caCopies,
     },
   };
 }
@@ -93,6 +87,7 @@ function nodeOf(item: Json): SweptNode {
 }
 
 interface Pod {
+  readonly workload: Workload;
   readonly namespace: string;
   readonly name: string;
   readonly node: string;
@@ -114,6 +109,7 @@ function podOf(item: Json): Pod {
     .map((each) => Date.parse(textOf(objectOf(objectOf(objectOf(each)["state"])["running"])["startedAt"])))
     .filter((at) => !Number.isNaN(at));
   return {
+    workload: findWorkload(item),
     namespace,
     name,
     node: textOf(objectOf(item["spec"])["nodeName"]),

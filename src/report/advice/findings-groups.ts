@@ -6,6 +6,7 @@ import { flags } from "../flags.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, run } from "./action.ts";
 import { checkAgain, findBackup, listUnreadable, runAsRoot } from "./common.ts";
+import { adviseCopyGroup } from "./findings-api.ts";
 import {
   changeOwner,
   protectAdminCredentials,
@@ -106,6 +107,7 @@ export const groupAdvisers = {
       : [renewAnomaly(tool(`renew ${targets(subjects)}`))],
   "replica-differs": (subjects, tool) =>
     subjects.some(({ entry }) => entry.startsWith("clusters/")) ? null : [updateCopies(tool("renew"))],
+  "api-copy-outdated": adviseCopyGroup,
   "mode-too-open": (subjects) =>
     [...new Set(subjects.map(({ params }) => params.atMost))].map((mode) =>
       restrictMode(mode, paths(subjects.filter(({ params }) => params.atMost === mode))),

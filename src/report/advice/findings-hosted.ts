@@ -90,6 +90,16 @@ const nodeNotes: ReadonlySet<Action["code"]> = new Set([
   "renew-all-nodes",
 ]);
 
+/** On nodes, the API stage of a run resolves these. A run on a control plane in Secrets has no such stage. */
+const stageCodes: ReadonlySet<FindingCode> = new Set([
+  "api-backend-expiring",
+  "api-backend-old",
+  "api-copies-omitted",
+  "api-copy-outdated",
+  "cluster-info-old-ca",
+  "pods-old-ca",
+] as const);
+
 export function hasHostedAdvice(code: FindingCode): boolean {
   return code in advisers;
 }
@@ -109,5 +119,6 @@ export function adviseHosted<C extends FindingCode>(
   const target = isOfProcess ? parseObjectPath(String(params.workload)) : stored;
   const object = target && objectCommands(target, tool);
   if (adviser !== undefined && object !== null) return adviser(subject, object);
+  if (stageCodes.has(code)) return [note("update-without-stage")];
   return usual.filter((action) => !needsNode(action) && !nodeNotes.has(action.code));
 }

@@ -1,5 +1,4 @@
 // Advice for findings about running processes, and about what `verify` reads through the API.
-import type { Workload } from "../../core/model/ca-copies.ts";
 import { flags } from "../flags.ts";
 import { diagnoseJournal, kubectlAs, stopCommand } from "./commands/processes.ts";
 import { makeRoom } from "./commands/etcdctl.ts";
@@ -9,6 +8,7 @@ import { shellQuote } from "../shell.ts";
 import { plainTool, remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, onNode, run, shell, when } from "./action.ts";
 import { freeEtcdSpace, ownerProcedure, readLog, startFailedUnit, renewAllNodes } from "./common.ts";
+import { restartNamed } from "./findings-api.ts";
 import type { FindingAdvisers } from "./subject.ts";
 
 export function restartByRenewal(consumer: string, tool: Tool): Action {
@@ -44,38 +44,6 @@ export function listListeners(options: string): Action {
 
 function explainPodLog(pod: Parameters<typeof kubectlLogs>[0]): Action {
   return shell("explain-pod-log", `${kubectlLogs(pod)} | ${plainTool("diagnose -")}`);
-}
-
-/** `path` is an admin kubeconfig. The controller-manager signs the ConfigMap again automatically. */
-export function updateClusterInfo({
-  path,
-  caPath,
-}: {
-  readonly path: string;
-  readonly caPath: string;
-}): string {
-  const kubectl = kubectlAs({ path });
-  const replace = `s|\\(certificate-authority-data: \\)[A-Za-z0-9+/=]*|\\1$(base64 -w0 ${shellQuote(caPath)})|`;
-  return `${kubectl} -n kube-public get configmap cluster-info -o yaml | sed "${replace}" | ${kubectl} replace -f -`;
-}
-
-/** Returns one command for each namespace. Workloads whose restart deletes data get separate actions, and other pods are only named. */
-function restartWorkloads(path: string, workloads: readonly Workload[]): readonly Action[] {
-  const commands = (hasEmptyDir: boolean): readonly string[] => {
-    const chosen = workloads.filter((one) => one.kind !== "pod" && one.hasEmptyDir === hasEmptyDir);
-    return [...new Set(chosen.map(({ namespace }) => namespace))].map((namespace) => {
-      const names = chosen
-        .filter((one) => one.namespace === namespace)
-        .map(({ kind, name }) => shellQuote(`${kind}/${name}`));
-      return `${kubectlAs({ path })} -n ${shellQuote(namespace)} rollout restart ${names.join(" ")}`;
-    });
-  };
-  const pods = workloads.filter(({ kind }) => kind === "pod").map((one) => `${one.namespace}/${one.name}`);
-  return [
-    ...commands(false).map((command) => shell("restart-workloads", command)),
-    ...commands(true).map((command) => shell("restart-workloads-with-data", command)),
-    ...when(pods.length > 0, note("recreate-pods", { pods })),
-  ];
 }
 
 export const liveAdvisers = {
@@ -123,19 +91,20 @@ export const liveAdvisers = {
     onNode(name, run("explain-kubelet-log", diagnoseJournal("kubelet"))),
   ],
   "pod-crashing": ({ params }) => [explainPodLog(params)],
-  "api-backend-old": ({ params }) => [
+  "api-backend-old": ({ params, tool }) => [
     shell(
       "check-api-services",
       `${kubectlAs(params)} get apiservices ${params.apiServices.map(shellQuote).join(" ")}`,
     ),
-    shell("replace-pod", deletePod(params)),
+    params.backend ? restartNamed([params.backend], tool) : shell("replace-pod", deletePod(params)),
   ],
   "log-unauthorized": ({ params, node }) => [
     isMirror(params.pod, node) ? note("static-pod") : shell("restart-rejected-pod", deletePod(params)),
     explainPodLog(params),
   ],
-  "sweep-incomplete": ({ params }) => [shell("repeat-query", sweepQuestion(params))],
-  "cluster-info-old-ca": ({ params }) => [shell("update-cluster-info", updateClusterInfo(params))],
-  "pods-old-ca": ({ params: { path, workloads, isPublished }, tool }) =>
-    isPublished ? restartWorkloads(path, workloads) : [run("await-published-ca", tool("verify"))],
+  "sweep-incomplete": ({ params }) => [
+    params.resource === "globalCluster"
+      ? note("check-global-cluster")
+      : shell("repeat-query", sweepQuestion(params)),
+  ],
 } satisfies Partial<FindingAdvisers>;

@@ -4,6 +4,7 @@ import { belowRoot } from "../below-root.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, distinctActions, locate, placeOfNode, type RunOn, note } from "./action.ts";
+import { apiAdvisers } from "./findings-api.ts";
 import { clusterAdvisers } from "./findings-clusters.ts";
 import { copyAdvisers } from "./findings-copies.ts";
 import { fileAdvisers } from "./findings-files.ts";
@@ -34,6 +35,7 @@ const advisers: FindingAdvisers = {
   ...identityAdvisers,
   ...copyAdvisers,
   ...liveAdvisers,
+  ...apiAdvisers,
   ...clusterAdvisers,
 };
 

@@ -45,6 +45,13 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
         ...renewalCommands(step, tool),
         ...(step.thenRequestsSigning && !step.peers ? [requestCommand(tool)] : []),
       ].map(next);
+    case "update-copies": {
+      const options = [
+        ...(step.includesUnnamed ? [`${flags.copies} all`] : []),
+        ...(step.restartsWorkloads ? [flags.restartWorkloads] : []),
+      ];
+      return [next(tool([renewalArguments(step.renewal), ...options].join(" ")))];
+    }
     case "confirm-ca":
       return [
         note("restore-replaced-files", { files: step.files.map((file) => fileName(file, scope)) }),

@@ -23,22 +23,22 @@ export const oldCaFindingsZh: OldCaMessages = {
     `${pods} 个运行中的 Pod 挂载了集群 CA，且在 CA 续期之前启动：${notAfter === null ? "旧证书过期后" : `从 ${formatDateIso(notAfter)} 起`}，其中访问 API 的 Pod 无法连接 API`,
 };
 
-/** The last lines of a run that renewed the cluster CA. `node` is null if the command ran on the only node of the run. */
+/** The last lines of a run that renewed the cluster CA. */
 export const afterCaRenewalEn = {
   summary: (notAfter: number, hasExpired: boolean): string =>
     hasExpired
       ? `The cluster is not fully recovered yet. Running pods and the ConfigMap cluster-info still hold the old CA certificate, which expired on ${formatDate(notAfter)}: kube-proxy and other in-cluster clients cannot reach the API, changes to Services have no effect, and kubeadm join fails.`
-      : `Two steps remain. Running pods and the ConfigMap cluster-info still hold the old CA certificate: from ${formatDate(notAfter)}, kube-proxy and other in-cluster clients will not reach the API, and kubeadm join will fail.`,
-  clusterInfo: (command: string, node: string | null): string =>
-    `Update cluster-info${node === null ? "" : ` on ${node}`}: ${command}`,
-  pods: (command: string): string => `Next, get the commands that restart the affected pods: ${command}`,
+      : `One step remains. Running pods and the ConfigMap cluster-info still hold the old CA certificate: from ${formatDate(notAfter)}, kube-proxy and other in-cluster clients will not reach the API, and kubeadm join will fail.`,
+  renew: (command: string): string =>
+    `Next, on the running cluster, update cluster-info and restart the affected pods: ${command}`,
+  verify: (command: string): string => `Next, list the affected pods: ${command}`,
 };
 
 export const afterCaRenewalZh: typeof afterCaRenewalEn = {
   summary: (notAfter, hasExpired) =>
     hasExpired
       ? `集群尚未完全恢复。运行中的 Pod 和 ConfigMap cluster-info 仍持有已于 ${formatDateIso(notAfter)} 过期的旧 CA 证书：kube-proxy 等集群内客户端无法访问 API，Service 的变更不会生效，kubeadm join 会失败。`
-      : `还剩两步。运行中的 Pod 和 ConfigMap cluster-info 仍持有旧的 CA 证书：从 ${formatDateIso(notAfter)} 起，kube-proxy 等集群内客户端将无法访问 API，kubeadm join 将失败。`,
-  clusterInfo: (command, node) => `${node === null ? "" : `在 ${node} 上`}更新 cluster-info：${command}`,
-  pods: (command) => `下一步，获取重启受影响 Pod 的命令：${command}`,
+      : `还剩一步。运行中的 Pod 和 ConfigMap cluster-info 仍持有旧的 CA 证书：从 ${formatDateIso(notAfter)} 起，kube-proxy 等集群内客户端将无法访问 API，kubeadm join 将失败。`,
+  renew: (command) => `下一步，在运行中的集群上更新 cluster-info 并重启受影响的 Pod：${command}`,
+  verify: (command) => `下一步，列出受影响的 Pod：${command}`,
 };

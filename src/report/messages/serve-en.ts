@@ -24,6 +24,7 @@ const reasons = (now: number): MessagesOf<StandingReason> => {
       count === 1
         ? "1 copy of a certificate is out of date."
         : `${count} copies of certificates are out of date.`,
+    "api-outdated": () => "Objects in the API or running pods hold outdated certificates.",
     broken: ({ count, name }) =>
       count === 1
         ? `The certificate ${name} is not in order.`
@@ -48,6 +49,7 @@ const details = (now: number): MessagesOf<StandingDetail> => ({
   "pods-go-on": () => "Running pods go on. kubectl and new pods fail.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
   "restart-only": () => "One restart.",
+  "not-selected": () => "The daemon does not update them. The findings show what to do.",
   rolling: () => "The API stays up.",
   outage: () => "The API stops while it is renewed.",
   said: ({ text }) => `Why: ${text.en}`,
@@ -69,6 +71,15 @@ export const serveEn = {
   plan: {
     renew: (count: number, authorities: readonly string[]) => `Renew ${renewed(count, authorities)}`,
     restart: (names: readonly string[]) => `Restart ${joined(names)}`,
+    update: (objects: number, workloads: number) => {
+      const restart = `${workloads} ${workloads === 1 ? "workload" : "workloads"}`;
+      if (objects === 0) return `Restart ${restart}`;
+      return `Update ${objects} ${objects === 1 ? "object" : "objects"} in the API${workloads === 0 ? "" : ` and restart ${restart}`}`;
+    },
+    nodesUnchanged: "No file on the nodes changes.",
+    podsWithStages: "Keep running, except the workloads that a stage in the API restarts",
+    failureInApi: "The other objects and workloads are still processed, and the run lists what is left.",
+    undoInApi: "It can be rolled back: the objects get their previous values.",
     apiStays: "Stays up",
     apiStops: "Stops while etcd is restarted",
     apiRestarts: "Stops while it is restarted",
@@ -95,6 +106,7 @@ export const serveEn = {
   },
   run: {
     renew: (count: number, authorities: readonly string[]) => `Renewal of ${renewed(count, authorities)}`,
+    update: "Update of copies in the API",
     resume: "Rest of a run that was cut off",
     undo: "Undo of a run",
     columns: {
@@ -137,6 +149,7 @@ export const serveEn = {
       ended: "ended in a shell",
       failed: "failed",
     },
+    incomplete: "incomplete in the API",
     changed: (names: readonly string[], nodes: readonly string[]) =>
       `${shortened(names)} on ${joined(nodes)} changed, not by this daemon.`,
     appeared: (told: string) => `New: ${told}.`,

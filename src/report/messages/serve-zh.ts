@@ -17,6 +17,7 @@ export const serveZh: typeof serveEn = {
       "run-open": () => "一次运行中途中断，尚未结束。",
       "not-restarted": ({ names }) => `${names.join("、")} 仍在使用旧证书。`,
       "copies-differ": ({ count }) => `${count} 份证书副本不是最新的。`,
+      "api-outdated": () => "API 中的对象或运行中的 Pod 持有过时的证书。",
       broken: ({ count, name }) =>
         count === 1 ? `证书 ${name} 有问题。` : `${count} 张证书有问题，首先是 ${name}。`,
       ends: ({ count, at }) => `${count} 张证书将于 ${day(at)}到期。`,
@@ -38,6 +39,7 @@ export const serveZh: typeof serveEn = {
     "pods-go-on": () => "运行中的 Pod 不受影响；kubectl 和新建 Pod 会失败。",
     "not-in-use": () => "控制平面不受影响；使用过期证书的客户端会失败。",
     "restart-only": () => "只需重启一次。",
+    "not-selected": () => "守护进程不会更新它们。处理方法见检查结果。",
     rolling: () => "apiserver 不中断。",
     outage: () => "续期期间 apiserver 会中断。",
     said: ({ text }) => `原因：${text.zh}`,
@@ -52,6 +54,15 @@ export const serveZh: typeof serveEn = {
   plan: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
     restart: (names) => `重启 ${names.join("、")}`,
+    update: (objects, workloads) =>
+      [
+        ...(objects === 0 ? [] : [`更新 API 中的 ${objects} 个对象`]),
+        ...(workloads === 0 ? [] : [`重启 ${workloads} 个工作负载`]),
+      ].join("并"),
+    nodesUnchanged: "不修改节点上的任何文件。",
+    podsWithStages: "继续运行，API 阶段重启的工作负载除外",
+    failureInApi: "其余对象和工作负载照常处理，运行结束时列出未完成的部分。",
+    undoInApi: "可以回滚：对象会恢复为原来的值。",
     apiStays: "不中断",
     apiStops: "etcd 重启期间中断",
     apiRestarts: "重启期间中断",
@@ -72,6 +83,7 @@ export const serveZh: typeof serveEn = {
   },
   run: {
     renew: (count, authorities) => `续期 ${renewed(count, authorities)}`,
+    update: "更新 API 中的副本",
     resume: "继续中断的运行",
     undo: "回滚一次运行",
     columns: {
@@ -105,6 +117,7 @@ export const serveZh: typeof serveEn = {
       ended: "已在命令行结束",
       failed: "失败",
     },
+    incomplete: "API 中有未完成的工作",
     changed: (names, nodes) =>
       `${nodes.join("、")} 上的 ${names.slice(0, 4).join("、")}${names.length > 4 ? ` 等 ${names.length} 项` : ""}被改动，并非由本守护进程执行。`,
     appeared: (told) => `新问题：${told}。`,

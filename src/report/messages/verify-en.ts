@@ -20,6 +20,8 @@ export const verifyEn = {
     logs: "nobody turned away (newest logs)",
     etcd: "etcd: status, alarms, linearizable read",
     members: "etcd: the members are one healthy cluster",
+    copies: "copies in the API are current",
+    platformCopies: "copies in TKEStack's API are current",
   },
   serves: (serialHex: string, notAfter: number) => `serial ${serialHex}, until ${formatDate(notAfter)}`,
   stored: { same: "as on disk", other: "NOT what is on disk", own: "its own" },
@@ -29,12 +31,15 @@ export const verifyEn = {
   members: (healthy: number, voters: number) => `${healthy} of ${voters} voters are well`,
   wrote: "the API accepts writes",
   counted: (count: number, faulty: number) => `${count} looked at, ${faulty} not well`,
+  outdated: (objects: number, workloads: number) =>
+    objects + workloads === 0 ? "no outdated copy" : `outdated objects: ${objects}, workloads: ${workloads}`,
   joiner: ", ",
   notAsked: "-",
   skipped: {
     "read-only": "--read-only: nothing is written",
     "no-identity": "nobody to ask as: no API server here, or no usable admin.conf or etcd client",
     "pod-ip-only": "it listens on the pod IP only, which a port-forward cannot reach",
+    "no-global-cluster": "the cluster file has no globalCluster",
   } satisfies Readonly<Record<SkippedBecause, string>>,
   nothingThere: "nothing was there to look at",
   summary: (proved: number, failed: number, skipped: number) =>

@@ -13,6 +13,8 @@ export const verifyZh: typeof verifyEn = {
     logs: "最新日志中没有被拒绝的请求",
     etcd: "etcd：状态、告警、线性一致读",
     members: "etcd：各成员组成一个健康的集群",
+    copies: "API 中的副本是最新的",
+    platformCopies: "TKEStack API 中的副本是最新的",
   },
   serves: (serialHex, notAfter) => `序列号 ${serialHex}，${date(notAfter)} 到期`,
   stored: { same: "与磁盘一致", other: "与磁盘不一致", own: "自行生成" },
@@ -22,12 +24,15 @@ export const verifyZh: typeof verifyEn = {
   members: (healthy, voters) => `${voters} 个投票成员中 ${healthy} 个正常`,
   wrote: "API 可以写入",
   counted: (count, faulty) => `查看 ${count} 个，其中 ${faulty} 个有问题`,
+  outdated: (objects, workloads) =>
+    objects + workloads === 0 ? "没有过时的副本" : `过时的对象 ${objects} 个，工作负载 ${workloads} 个`,
   joiner: "，",
   notAsked: "-",
   skipped: {
     "read-only": "--read-only：不写入任何内容",
     "no-identity": "没有可用来询问的身份：此处没有 apiserver，或没有可用的 admin.conf 或 etcd 客户端证书",
     "pod-ip-only": "它只监听 Pod IP，端口转发无法访问",
+    "no-global-cluster": "集群文件中没有 globalCluster",
   },
   nothingThere: "没有可查看的对象",
   summary: (proved, failed, skipped) =>

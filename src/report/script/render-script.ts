@@ -5,6 +5,8 @@ import type { Phase, PhaseId, Plan } from "../../core/model/plan.ts";
 import { allSteps, hasLiveSteps } from "../../core/plan/steps.ts";
 import { safeData, safeText } from "../escape.ts";
 import type { Language } from "../language.ts";
+import { describeManualStages } from "../manual-stages.ts";
+import { rootArguments } from "../tool-command.ts";
 import { manualLines } from "../manual-text.ts";
 import { messagesFor } from "../messages.ts";
 import { shortDigest } from "../runbook-helpers.ts";
@@ -30,6 +32,8 @@ export interface ScriptOptions {
   readonly lang: Language;
   /** Where lock and before-images are kept; `/var/lib/perennial` below the root when not given. */
   readonly stateDirectory?: string;
+  /** The options that select the node, repeated in commands of this tool. */
+  readonly again?: readonly string[];
 }
 
 /** For plans that do more than write files: restarts, proof from the listeners, etcd's snapshot. */
@@ -43,7 +47,7 @@ export const shellLive = [
  * The script, ended by a newline.
  * @throws AppError refused, script-unsupported (names the steps that only the tool can do)
  */
-export function renderScript(plan: Plan, { lang, stateDirectory }: ScriptOptions): string {
+export function renderScript(plan: Plan, { lang, stateDirectory, again }: ScriptOptions): string {
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
   const numbers = numbersOf(plan);
   const steps = unsupportedSteps(plan, numbers);
@@ -62,6 +66,7 @@ export function renderScript(plan: Plan, { lang, stateDirectory }: ScriptOptions
     isLive ? liveTables(plan, numbers) : [],
     phases(plan, numbers),
     byHand(plan, lang),
+    followUp(plan, lang, again ?? rootArguments(plan.root)),
     [shell.scriptMain],
     ['main "$@"'],
   ];
@@ -107,6 +112,18 @@ function byHand({ manual = [] }: Plan, lang: ScriptOptions["lang"]): readonly st
   const { plan: words } = messagesFor(lang);
   const lines = manual.flatMap((step, index) => manualLines(safeData(step), index + 1, words));
   return [safeText(words.beforeList(words.manual.heading)), ...lines].map((line) => `# ${line}`);
+}
+
+/** Returns the function that `apply` calls last. Its lines are indented, so that none of them can end the here-document. */
+function followUp(plan: Plan, lang: Language, again: readonly string[]): readonly string[] {
+  const section = describeManualStages(plan, lang, again);
+  if (section === null) return ["follow_up() { :; }"];
+  const lines = [
+    ...section.found,
+    ...section.steps.flatMap(({ text, commands }) => [text, ...commands.map((command) => `  ${command}`)]),
+  ];
+  const indented = lines.map((line) => `  ${safeText(line)}`);
+  return ["follow_up() {", "  cat <<'END'", "", section.heading, ...indented, "END", "}"];
 }
 
 function values(plan: Plan, numbers: Numbers): readonly string[] {

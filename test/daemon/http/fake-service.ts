@@ -37,6 +37,7 @@ const plan: PlanView = {
   lead: "",
   facts: [],
   steps: [],
+  stages: [],
   changes: [],
   starts: [{ id: "now", label: "now" }],
   mustAllow: null,

@@ -9,6 +9,7 @@ import {
   workloadObject,
 } from "../../model/ca-copies.ts";
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
+import { isUnpublished } from "../../policy/verify/api-copies.ts";
 import { availableSince } from "../../policy/verify/old-ca.ts";
 import { changedFields, isPending, matchObject, type Source, type Sources } from "./match.ts";
 
@@ -80,7 +81,8 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
     copies.filter(({ verdict }) => verdict === "update").map((one) => [formatObjectName(one.object), one]),
   );
   // Before the renewal, every published copy is outdated without being late.
-  const late = ca === undefined || isPending(ca) ? [] : copies.filter(isPublishedClusterCa);
+  const late =
+    ca === undefined || isPending(ca) ? [] : copies.filter((one) => isUnpublished(one, clusterCaName));
   const published = new Map(running.published.map((one) => [one.namespace, one]));
   return groupByWorkload(running.pods).flatMap(({ workload, pods }): readonly FoundWorkload[] => {
     const unpublished = late.find(({ object }) => object.namespace === workload.namespace);
@@ -108,13 +110,12 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
     const reasons = { workload, loads, holdsOldCa, hasOldLoopback: loopbacks.length > 0, isNamed };
     const verdict = decideRestart(reasons, rule, unpublished === undefined);
     const failsAt = dates.length === 0 ? null : Math.min(...dates);
-    return [{ ...reasons, failsAt, verdict, pods: stale.map(({ uid }) => uid) }];
+    const details = {
+      ...(holdsOldCa && { oldCaPods: stale.filter(hasOldCa).length }),
+      ...(loopbacks.length > 0 && { loopbackNotAfter: Math.min(...loopbacks) }),
+    };
+    return [{ ...reasons, ...details, failsAt, verdict, pods: stale.map(({ uid }) => uid) }];
   });
-}
-
-function isPublishedClusterCa({ verdict, sources, object }: StaleCopy): boolean {
-  const isMounted = object.name !== "extension-apiserver-authentication";
-  return verdict === "published" && isMounted && sources.includes(clusterCaName);
 }
 
 /** The kubelet refreshes a volume at its next sync of the pod, so a container that restarts until then loads the old content again. */
@@ -128,7 +129,7 @@ function mayHoldOldCa(pod: PodInputs, ca: Source, published: PublishedCa | undef
   return pod.caLoadedAt === null ? ca.replaces !== undefined : pod.caLoadedAt < since + volumeDelayMs;
 }
 
-function decideRestart(
+export function decideRestart(
   found: Pick<FoundWorkload, "workload" | "loads" | "hasOldLoopback" | "isNamed">,
   { oldCa }: WorkloadRule,
   isPublished: boolean,

@@ -21,6 +21,7 @@ function toStep(next: NextStep): Step | null {
     case "none":
     case "verify":
     case "diagnose":
+    case "update-copies":
       return null;
     case "run-as-root":
       return { code: "as-root" };

@@ -3,9 +3,7 @@ import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding, SweptPart } from "../../model/finding.ts";
 import type { Looked, Sweep } from "../../model/verification.ts";
 import type { ReasonOrText } from "../../model/reason.ts";
-import type { AuthorityFacts } from "../facts.ts";
 import { findingOf } from "../finding-of.ts";
-import { oldCaFindings } from "./old-ca.ts";
 import { hasStoppedFailing } from "./stopped-failures.ts";
 
 /** What such a pod made for itself when it started lives for a year, and a CA that it read then may have been replaced since. */
@@ -17,24 +15,16 @@ interface Asker {
   readonly path?: string | undefined;
 }
 
-/** `at` is the time of the check in ms. `ca` is the cluster CA as the queried node stores it. */
+/** `at` is the time of the check in ms. */
 export function sweepFindings(
   sweep: Looked<Sweep>,
-  { at, ca, ...asker }: Asker & { readonly at: number; readonly ca?: AuthorityFacts | undefined },
+  { at, ...asker }: Asker & { readonly at: number },
 ): readonly AnyFinding[] {
   if (sweep.state === "skipped") return [];
   if (sweep.state === "failed") return [incomplete(asker, "nodes", sweep)];
-  const { nodes, containers, logs, apiBackends, caCopies } = sweep.value;
+  const { nodes, containers, logs, apiBackends } = sweep.value;
   const way = asker.path === undefined ? {} : { path: asker.path, askedOn: asker.node };
-  const { node, path } = asker;
   return [
-    ...(caCopies.state === "seen" && ca?.signing && path !== undefined
-      ? oldCaFindings(
-          caCopies.value,
-          { certificate: ca.signing, caPath: ca.slot.certificate.path, node, path },
-          at,
-        )
-      : []),
     ...(nodes.state === "seen" ? nodes.value : [])
       .filter(({ isReady }) => !isReady)
       .map(({ name, reason, since }) =>
@@ -52,14 +42,13 @@ export function sweepFindings(
     }),
     ...(apiBackends.state === "seen" ? apiBackends.value : [])
       .filter(({ runsSince }) => at - runsSince >= yearMs)
-      .map(({ pod, node: where, apiServices, runsSince }) =>
-        about(where, pod)("api-backend-old", "warning", { pod, apiServices, runsSince, ...way }),
+      .map(({ node: where, ...params }) =>
+        about(where, params.pod)("api-backend-old", "warning", { ...params, ...way }),
       ),
     ...failed(asker, "nodes", nodes),
     ...failed(asker, "pods", containers),
     ...failed(asker, "logs", logs),
     ...failed(asker, "apiservices", apiBackends),
-    ...failed(asker, "ca-copies", caCopies),
   ];
 }
 

@@ -7,8 +7,7 @@ import { isActive } from "./pods.ts";
 const rootCa = "kube-root-ca.crt";
 
 /** Makes the API server leave out the contents of the objects in a list. */
-export const metadataOnly =
-  "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
+const metadataOnly = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json";
 
 export async function listPodInputs(
   client: KubeClient,
@@ -39,7 +38,7 @@ function isStatic({ metadata }: Json): boolean {
   return "kubernetes.io/config.mirror" in objectOf(objectOf(metadata)["annotations"]);
 }
 
-export function parsePublished(configMap: Json): PublishedCa {
+function parsePublished(configMap: Json): PublishedCa {
   const metadata = objectOf(configMap["metadata"]);
   const writes = arrayOf(metadata["managedFields"])
     .map(objectOf)
@@ -54,7 +53,7 @@ export function parsePublished(configMap: Json): PublishedCa {
 }
 
 /** `tokens` has `NAMESPACE/NAME` of the token Secrets, which hold the CA too. */
-export function parsePodInputs(pod: Json, tokens: ReadonlySet<string>): PodInputs {
+function parsePodInputs(pod: Json, tokens: ReadonlySet<string>): PodInputs {
   const [metadata, spec, status] = [
     objectOf(pod["metadata"]),
     objectOf(pod["spec"]),
@@ -110,7 +109,7 @@ function objectsIn(pod: Json): readonly string[] {
   return [...new Set([...named("secrets", "secret"), ...named("configmaps", "configMap")])];
 }
 
-function findWorkload(pod: Json): Workload {
+export function findWorkload(pod: Json): Workload {
   const metadata = objectOf(pod["metadata"]);
   const common = {
     namespace: textOf(metadata["namespace"]),

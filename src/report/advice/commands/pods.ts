@@ -1,4 +1,5 @@
 // kubectl for what `verify` found through the API, with the kubeconfig by which it asked.
+import { formatResource, tryParseObjectName } from "../../../core/model/api-object.ts";
 import type { FindingParams, SweptPart } from "../../../core/model/finding.ts";
 import { shellQuote } from "../../shell.ts";
 import { kubectlAs } from "./processes.ts";
@@ -31,9 +32,21 @@ export function isMirror(pod: string, node: string): boolean {
 export function sweepQuestion(params: FindingParams["sweep-incomplete"]): string {
   const { pod } = params;
   if (pod !== undefined) return `${onPod("logs", { ...params, pod })} --all-containers --tail=1`;
+  const { resource } = params;
+  if (resource !== undefined) return `${kubectlAs(params)} get ${searchArguments(resource)}`;
   const resources: Partial<Record<SweptPart, string>> = {
     apiservices: "apiservices,endpoints",
     "ca-copies": "configmaps,secrets",
   };
   return `${kubectlAs(params)} get ${resources[params.what] ?? "nodes,pods"} -A`;
+}
+
+/** `searched` is a resource, an object or a server. */
+function searchArguments(searched: string): string {
+  if (searched === "kube-apiserver") return "--raw '/readyz?verbose'";
+  if (searched === "tke-platform-api") return "apiservices";
+  const object = tryParseObjectName(searched);
+  if (object === null) return `${shellQuote(searched)} -A`;
+  const scope = object.namespace === null ? [] : ["-n", object.namespace];
+  return [formatResource(object), object.name, ...scope].map(shellQuote).join(" ");
 }

@@ -178,9 +178,21 @@ export const findingActions = {
   "list-listeners": "see what listens",
   "explain-pod-log": "explain its log",
   "restart-workloads": "restart them",
-  "restart-workloads-with-data": "restart these only if you can lose the data in their emptyDir volumes",
-  "recreate-pods": (p: { readonly pods: readonly string[] }) =>
-    `recreate these yourself, because no Deployment, DaemonSet or StatefulSet controls them: ${p.pods.join(", ")}`,
+  "restart-workload": "restart it, within its disruption budget",
+  "update-api-copies": "update the copy, and restart the workloads that load it",
+  "update-known-copy": "update it, if you know the object and who can read it",
+  "review-api-copies": "review the objects and update them",
+  "name-api-copies":
+    "to include an object in every run, also in the daemon's, add it to copies in the cluster file",
+  "list-api-copies": "list all of them (in preview)",
+  "await-published-copies":
+    "wait a minute and verify again; if the finding remains, check kube-controller-manager",
+  "copy-without-key":
+    "no run gives it a private key; if a client uses this certificate, replace the certificate and its key yourself",
+  "recreate-immutable": "recreate the immutable object with the current certificate",
+  "check-global-cluster": "check the kubeconfig that globalCluster names in the cluster file",
+  "update-without-stage":
+    "update the object or restart the pods with kubectl, in the API of this control plane",
   "compare-served": "compare both certificates",
   "if-stored-is-right": "continue only if the stored certificate is the right one",
   "name-runtime": (p: Texts<"option">) => `name the container runtime with ${p.option}; run as root`,

@@ -59,5 +59,5 @@ export const findingsLive = {
   "log-unauthorized": ({ params: p }) =>
     `container ${p.container} of pod ${p.pod} was turned away, ${p.count} ${p.count === 1 ? "line" : "lines"} among its newest: ${p.line}`,
   "sweep-incomplete": ({ params: p }) =>
-    `${{ nodes: "the nodes of the cluster", pods: "the pods of the cluster", logs: "the newest lines of the pods", apiservices: "the pods behind APIServices", "ca-copies": "the copies of the cluster CA in the API" }[p.what]} could not be looked at: ${p.reason}`,
+    `${{ nodes: "the nodes of the cluster", pods: "the pods of the cluster", logs: "the newest lines of the pods", apiservices: "the pods behind APIServices", "ca-copies": "the copies of certificates in the API" }[p.what]}${p.resource === undefined ? "" : ` (${p.resource})`} could not be checked: ${p.reason}`,
 } satisfies FindingMessages<Codes>;

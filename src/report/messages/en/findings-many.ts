@@ -1,5 +1,6 @@
 // English: findings of one code told at once, so that twelve expired certificates are one line and one command.
 import { formatDay, spanEn } from "../../time.ts";
+import { manyApiCopiesEn } from "../api-copies.ts";
 import type { ManyMessages } from "../types.ts";
 import { reasonOf } from "./findings-clusters.ts";
 
@@ -49,6 +50,7 @@ export const findingsMany: ManyMessages = {
     `${views.length} departures from RFC 5280 (${distinct(views.map(({ params }) => params.anomaly))})`,
   "replica-differs": (views) =>
     `${views.length} copies hold other certificates than their originals: their clients use old certificates`,
+  "api-copy-outdated": manyApiCopiesEn,
   "mode-too-open": (views) => `${views.length} files can be read by others than root`,
   "owner-unexpected": (views) =>
     `${views.length} files do not belong to root (${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,

@@ -1,5 +1,6 @@
 // English: what is wrong and what to do next, for every finding.
 import type { FindingMessages } from "../types.ts";
+import { apiCopyFindingsEn } from "../api-copies.ts";
 import { oldCaFindingsEn } from "../old-ca.ts";
 import { findingsClusters } from "./findings-clusters.ts";
 import { findingsCopies } from "./findings-copies.ts";
@@ -19,6 +20,7 @@ export const findings: FindingMessages = {
   ...findingsCover,
   ...findingsLive,
   ...oldCaFindingsEn,
+  ...apiCopyFindingsEn,
   ...findingsClusters,
   ...findingsRuns,
   ...platformFindings,

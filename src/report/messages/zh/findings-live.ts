@@ -42,5 +42,5 @@ export const findingsLive: typeof english = {
   "log-unauthorized": ({ params: p }) =>
     `pod ${p.pod} 的容器 ${p.container} 被拒绝，最新日志中有 ${p.count} 行：${p.line}`,
   "sweep-incomplete": ({ params: p }) =>
-    `无法查看${{ nodes: "集群的节点", pods: "集群的 pod", logs: "pod 的最新日志", apiservices: "APIService 背后的 pod", "ca-copies": "集群 CA 在 API 中的副本" }[p.what]}：${p.reason}`,
+    `无法查看${{ nodes: "集群的节点", pods: "集群的 pod", logs: "pod 的最新日志", apiservices: "APIService 背后的 pod", "ca-copies": "API 中的证书副本" }[p.what]}${p.resource === undefined ? "" : `（${p.resource}）`}：${p.reason}`,
 };

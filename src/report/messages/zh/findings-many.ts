@@ -1,5 +1,6 @@
 // 中文：同一类结果合并成一条。
 import { formatDayIso as day, spanZh } from "../../time.ts";
+import { manyApiCopiesZh } from "../api-copies.ts";
 import type { ManyMessages } from "../types.ts";
 import { reasonOf } from "./findings-clusters.ts";
 
@@ -45,6 +46,7 @@ export const findingsMany: ManyMessages = {
   "certificate-anomaly": (views) =>
     `证书中有 ${views.length} 处不符合 RFC 5280（${distinct(views.map(({ params }) => params.anomaly))}）`,
   "replica-differs": (views) => `${views.length} 个副本与原件中的证书不同（使用它们就是在用旧证书）`,
+  "api-copy-outdated": manyApiCopiesZh,
   "mode-too-open": (views) => `${views.length} 个文件可被 root 以外的用户读取`,
   "owner-unexpected": (views) =>
     `${views.length} 个文件的属主不是 root（${distinct(views.map(({ params }) => `uid ${params.uid}，gid ${params.gid}`))}）`,

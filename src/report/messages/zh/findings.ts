@@ -1,5 +1,6 @@
 // 中文：每种检查结果的问题描述与下一步。
 import type { FindingMessages } from "../types.ts";
+import { apiCopyFindingsZh } from "../api-copies.ts";
 import { oldCaFindingsZh } from "../old-ca.ts";
 import { findingsClusters } from "./findings-clusters.ts";
 import { findingsCopies } from "./findings-copies.ts";
@@ -19,6 +20,7 @@ export const findings: FindingMessages = {
   ...findingsCover,
   ...findingsLive,
   ...oldCaFindingsZh,
+  ...apiCopyFindingsZh,
   ...findingsClusters,
   ...findingsRuns,
   ...platformFindings,

@@ -23,7 +23,6 @@ it.each([
       },
       logsRead: 1,
       apiBackends: { state: "skipped" },
-      caCopies: { state: "skipped" },
     };
     const sweep = { state: "seen", value } as const;
 

@@ -130,7 +130,6 @@ const sweep: Sweep = {
   containers: { state: "seen", value: [] },
   logs: { state: "seen", value: [] },
   logsRead: 0,
-  caCopies: { state: "skipped" },
   apiBackends: { state: "seen", value: [] },
 };
 
@@ -352,7 +351,6 @@ describe("verify", () => {
         ],
       },
       logsRead: 2,
-      caCopies: { state: "skipped" },
       apiBackends: {
         state: "seen",
         value: [

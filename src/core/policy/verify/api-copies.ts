@@ -1,0 +1,143 @@
+// Turns the search for outdated copies in the cluster's API into findings and proofs. Pure.
+import { fileAddress } from "../../model/address.ts";
+import { formatObjectName } from "../../model/api-object.ts";
+import type { Workload } from "../../model/ca-copies.ts";
+import type { AnyFinding, Severity } from "../../model/finding.ts";
+import type { StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
+import type { Proof } from "../../model/verification.ts";
+import { findingOf } from "../finding-of.ts";
+
+/** Any tenant can create objects with a public certificate, so each kind of object that nothing names gets at most this many findings. */
+export const maxCopyFindings = 20;
+
+const clusterInfo = "configmaps/kube-public/cluster-info";
+
+export interface SearchContext {
+  /** The node whose kubeconfig is advised for kubectl. */
+  readonly node: string;
+  readonly path: string;
+  /** The cluster CA on that node. */
+  readonly ca: { readonly name: string; readonly path: string };
+  /** The time of the check, in ms since the epoch. */
+  readonly at: number;
+}
+
+export function copyFindings(surveys: readonly Survey[], context: SearchContext): readonly AnyFinding[] {
+  const copies = surveys.flatMap((survey) => survey.copies).filter((one) => !isClusterInfo(one, context));
+  const verdicts = [...new Set(copies.map(({ verdict }) => verdict))];
+  return [
+    ...verdicts.flatMap((verdict) =>
+      staleFindings(
+        copies.filter((one) => one.verdict === verdict),
+        context,
+      ),
+    ),
+    ...surveys.flatMap(({ workloads }) => workloads).flatMap((one) => loopbackFindings(one, context)),
+  ];
+}
+
+/** Returns the findings about `cluster-info` and the pods that hold the previous certificate of the cluster CA. */
+export function oldCaFindings(surveys: readonly Survey[], context: SearchContext): readonly AnyFinding[] {
+  const { node, path, ca, at } = context;
+  const copies = surveys.flatMap((survey) => survey.copies);
+  const holders = surveys.flatMap(({ workloads }) => workloads).filter(({ holdsOldCa }) => holdsOldCa);
+  const info = copies.find((one) => isClusterInfo(one, context));
+  const late = copies.filter((one) => isUnpublished(one, ca.name));
+  const findings: AnyFinding[] = [];
+  if (info !== undefined) {
+    const params = { notAfter: info.notAfter, caPath: ca.path, path, askedOn: node };
+    findings.push(about(node, "cluster-info")("cluster-info-old-ca", severityAt(info.notAfter, at), params));
+  }
+  if (holders.length > 0) {
+    const notAfter = (late[0] ?? info)?.notAfter ?? null;
+    const lateNamespaces = new Set(late.map(({ object }) => object.namespace));
+    findings.push(
+      about(node, "pods")("pods-old-ca", severityAt(notAfter, at), {
+        pods: holders.reduce((sum, { oldCaPods = 1 }) => sum + oldCaPods, 0),
+        workloads: sortWorkloads(holders.map(({ workload }) => workload)),
+        notAfter,
+        isPublished: holders.every(({ workload }) => !lateNamespaces.has(workload.namespace)),
+        path,
+        askedOn: node,
+      }),
+    );
+  }
+  return findings;
+}
+
+export function uncheckedFindings(
+  surveys: readonly Survey[],
+  { node, path }: SearchContext,
+): readonly AnyFinding[] {
+  return surveys
+    .flatMap(({ unchecked }) => unchecked)
+    .map(({ what: resource, reason }) =>
+      about(node, "ca-copies")("sweep-incomplete", "warning", { what: "ca-copies", resource, reason, path }),
+    );
+}
+
+/** A search that was incomplete and found nothing is reported as not checked. */
+export function copyProof({ stage, copies, workloads, unchecked }: Survey): Proof {
+  const proof = { kind: "copies", subject: stage } as const;
+  const evidence = {
+    code: "outdated",
+    objects: copies.filter(({ verdict }) => verdict !== "no-key").length,
+    workloads: workloads.length,
+  } as const;
+  if (evidence.objects + evidence.workloads > 0) return { ...proof, outcome: "failed", evidence };
+  const [gap] = unchecked;
+  if (gap === undefined) return { ...proof, outcome: "proved", evidence };
+  return { ...proof, outcome: "skipped", evidence: { code: "reason", reason: gap.reason } };
+}
+
+/** `copies` have one verdict. Copies of private keys come first, because a tenant cannot forge them. */
+function staleFindings(copies: readonly StaleCopy[], { node, at }: SearchContext): readonly AnyFinding[] {
+  const severity = ({ verdict, notAfter }: StaleCopy): Severity =>
+    verdict === "no-key" ? "info" : severityAt(notAfter, at);
+  const sorted = copies.toSorted((a, b) => Number(b.hasKey) - Number(a.hasKey) || a.notAfter - b.notAfter);
+  const omitted = sorted[0]?.verdict === "update" ? [] : sorted.slice(maxCopyFindings);
+  const [earliest] = omitted.toSorted((a, b) => a.notAfter - b.notAfter);
+  const listed = sorted.slice(0, sorted.length - omitted.length).map((copy) => {
+    const { sources, notAfter, hasKey, owner: managedBy, verdict } = copy;
+    const object = formatObjectName(copy.object);
+    const params = { object, sources, notAfter, hasKey, managedBy, verdict };
+    return about(node, object)("api-copy-outdated", severity(copy), params);
+  });
+  if (earliest === undefined) return listed;
+  const params = { count: omitted.length, verdict: earliest.verdict };
+  return [...listed, about(node, "copies")("api-copies-omitted", severity(earliest), params)];
+}
+
+function loopbackFindings(
+  { workload, loopbackNotAfter: notAfter }: StaleWorkload,
+  { node, at }: SearchContext,
+): readonly AnyFinding[] {
+  if (notAfter === undefined) return [];
+  const report = about(node, `${workload.namespace}/${workload.name}`);
+  return [report("api-backend-expiring", severityAt(notAfter, at), { backend: workload, notAfter })];
+}
+
+function isClusterInfo({ object, sources }: StaleCopy, { ca }: SearchContext): boolean {
+  return formatObjectName(object) === clusterInfo && sources.includes(ca.name);
+}
+
+/** True for an object from which new pods would load the old certificate of this CA. */
+export function isUnpublished({ verdict, sources, object }: StaleCopy, authority: string): boolean {
+  const isMounted = object.name !== "extension-apiserver-authentication";
+  return verdict === "published" && isMounted && sources.includes(authority);
+}
+
+function severityAt(notAfter: number | null, at: number): Severity {
+  return notAfter !== null && notAfter < at ? "critical" : "warning";
+}
+
+/** Lists kube-system first, because other pods reach the API through kube-proxy. */
+function sortWorkloads(all: readonly Workload[]): readonly Workload[] {
+  const key = ({ namespace, kind, name }: Workload): string =>
+    `${namespace === "kube-system" ? "" : namespace} ${kind} ${name}`;
+  return all.toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
+}
+
+function about(node: string, name: string): ReturnType<typeof findingOf> {
+  return findingOf({ id: `${node}/${name}`, node, name }, fileAddress(node, ""));
+}

@@ -1,0 +1,87 @@
+// What remains to be done in the cluster's API after a plan without stages: a script, a runbook, or a run on files only.
+import { parseAddress } from "../../core/model/address.ts";
+import { formatObjectName, type ObjectName } from "../../core/model/api-object.ts";
+import { formatWorkload, workloadObject } from "../../core/model/ca-copies.ts";
+import type { Plan } from "../../core/model/plan.ts";
+import { isAuthorityStep, issueSteps, swapSteps } from "../../core/plan/steps.ts";
+import { belowRoot } from "../below-root.ts";
+import { flags } from "../flags.ts";
+import { shellQuote } from "../shell.ts";
+import { type Tool, toolCommand } from "../tool-command.ts";
+import { restartCommands, updateClusterInfo } from "./commands/api-copies.ts";
+
+/** Returns the command builder for the running cluster. A `--root` without `--probe` is a copy of its files. */
+export function runningTool(again: readonly string[]): Tool {
+  const tool = toolCommand(again.filter((word) => word !== flags.noProbe));
+  return tool.isCluster || tool.isProbe || tool.root === "/" ? tool : toolCommand([]);
+}
+
+/** Returns the options of `renew` that repeat the plan's choice of objects and workloads, but not of certificates. */
+export function stageOptions({ request }: Plan): readonly string[] {
+  const { copies, namedCopies = [], restartsWorkloads, namedWorkloads = [] } = request;
+  const each = (flag: string, names: readonly ObjectName[]): readonly string[] =>
+    names.map((name) => `${flag} ${shellQuote(formatObjectName(name))}`);
+  return [
+    ...(copies === "all" ? [`${flags.copies} all`] : []),
+    ...each(flags.copy, namedCopies),
+    ...(restartsWorkloads === true ? [flags.restartWorkloads] : []),
+    ...each(flags.restart, namedWorkloads),
+  ];
+}
+
+/** A due in-memory certificate is named, because repeating `--within` could renew the nodes' certificates again. */
+export function stageCommand(plan: Plan, tool: Tool): string {
+  const due = (plan.preview ?? [])
+    .flatMap(({ workloads }) => workloads)
+    .filter(({ hasOldLoopback, verdict }) => hasOldLoopback && verdict === "restart")
+    .map(({ workload }) => `${flags.restart} ${shellQuote(formatWorkload(workload))}`);
+  return tool(["renew", ...stageOptions(plan), ...due].join(" "));
+}
+
+export interface ManualCommands {
+  readonly clusterInfo: string | null;
+  readonly restarts: readonly string[];
+  /** Set if the cluster CA is renewed and the pods could not be listed. It shows the candidates for a restart. */
+  readonly listWorkloads: string | null;
+}
+
+/** Returns the kubectl commands for a control-plane node. */
+export function manualStageCommands(plan: Plan): ManualCommands {
+  const { preview = [], request } = plan;
+  const authority = plan.notices.find((one) => one.code === "authority-in-api")?.authority;
+  const files = findFiles(plan, authority);
+  const survey = preview.find(({ stage }) => stage === "copies");
+  const isSearched = survey?.isReached === true && survey.unchecked.length === 0;
+  const hasClusterInfo = survey?.copies.some(
+    ({ object }) => object.namespace === "kube-public" && object.name === "cluster-info",
+  );
+  const selected = (survey?.workloads ?? [])
+    .filter(({ verdict }) => verdict === "restart")
+    .map(({ workload }) => workloadObject(workload));
+  const isCaUnsearched = authority !== undefined && !isSearched;
+  const scope =
+    request.restartsWorkloads === true
+      ? "daemonsets,deployments,statefulsets -A"
+      : "daemonsets,deployments -n kube-system";
+  return {
+    clusterInfo: hasClusterInfo === true || isCaUnsearched ? updateClusterInfo(files) : null,
+    restarts: restartCommands(files.path, [...selected, ...(request.namedWorkloads ?? [])]),
+    listWorkloads: isCaUnsearched ? `kubectl --kubeconfig ${shellQuote(files.path)} get ${scope}` : null,
+  };
+}
+
+/** Returns admin.conf and the CA file that the plan writes, or else kubeadm's defaults. */
+function findFiles(
+  plan: Plan,
+  authority: string | undefined,
+): { readonly path: string; readonly caPath: string } {
+  const step = issueSteps(plan).find((one) => isAuthorityStep(one) && one.name === authority);
+  const admin = swapSteps(plan)
+    .map(({ object }) => parseAddress(object).path)
+    .find((path) => path.endsWith("/admin.conf"));
+  const caPath =
+    step === undefined ? "/etc/kubernetes/pki/ca.crt" : parseAddress(step.authorityCertificate).path;
+  // Without a preview, the root is a copy of the node's files.
+  const root = plan.preview === undefined ? "/" : plan.root;
+  return { path: belowRoot(root, admin ?? "/etc/kubernetes/admin.conf"), caPath: belowRoot(root, caPath) };
+}

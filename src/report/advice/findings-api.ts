@@ -1,0 +1,69 @@
+// Advice for outdated copies in the cluster's API, and for the workloads that hold an old certificate in memory.
+import { formatWorkload, type Workload } from "../../core/model/ca-copies.ts";
+import type { StaleCopy } from "../../core/model/stage.ts";
+import { workloadRemedy } from "../../core/plan/copies/remedies.ts";
+import { flags } from "../flags.ts";
+import { shellQuote } from "../shell.ts";
+import type { Tool } from "../tool-command.ts";
+import { type Action, note, run, when } from "./action.ts";
+import type { FindingAdvisers, Subject } from "./subject.ts";
+
+/** Up to this number, each object is reported with its own certificates and dates. */
+const maxSeparate = 5;
+
+/** Returns the command that restarts these workloads, with a warning if that may lose data. */
+export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
+  const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
+  const mayLoseData = workloads.some(({ kind, hasEmptyDir }) => kind === "pod" || hasEmptyDir);
+  return run(mayLoseData ? "restart-named-pods" : "restart-workload", tool(["renew", ...options].join(" ")));
+}
+
+/** `object` is null for several objects. */
+function adviseCopies(verdict: StaleCopy["verdict"], object: string | null, tool: Tool): readonly Action[] {
+  switch (verdict) {
+    case "update":
+      return [run("update-api-copies", tool("renew"))];
+    case "not-named":
+      return [
+        object === null
+          ? run("review-api-copies", tool(`renew ${flags.copies} all`))
+          : run("update-known-copy", tool(`renew ${flags.copy} ${shellQuote(object)}`)),
+        ...when(tool.isCluster, note("name-api-copies")),
+      ];
+    case "published":
+      return [run("await-published-copies", tool("verify"))];
+    case "no-key":
+      return [note("copy-without-key")];
+    case "immutable":
+      return [note("recreate-immutable")];
+  }
+}
+
+/** Returns null if the objects have to be reported one by one. */
+export function adviseCopyGroup(
+  subjects: readonly Subject<"api-copy-outdated">[],
+  tool: Tool,
+): readonly Action[] | null {
+  if (subjects.length <= maxSeparate) return null;
+  const verdicts = new Set(subjects.map(({ params }) => params.verdict));
+  return [...verdicts].flatMap((verdict) => adviseCopies(verdict, null, tool));
+}
+
+function restartOldCaHolders(workloads: readonly Workload[], tool: Tool): readonly Action[] {
+  const remedies = workloads.map((one) => workloadRemedy(one, "old-ca"));
+  const unnamed = workloads.filter((_, index) => remedies[index] === "restart");
+  const command = remedies.includes("restart-workloads") ? `renew ${flags.restartWorkloads}` : "renew";
+  return [
+    ...when(unnamed.length < workloads.length, run("restart-workloads", tool(command))),
+    ...when(unnamed.length > 0, restartNamed(unnamed, tool)),
+  ];
+}
+
+export const apiAdvisers = {
+  "api-copy-outdated": ({ params, tool }) => adviseCopies(params.verdict, params.object, tool),
+  "api-copies-omitted": ({ tool }) => [run("list-api-copies", tool("plan -o json"))],
+  "api-backend-expiring": ({ params, tool }) => [restartNamed([params.backend], tool)],
+  "cluster-info-old-ca": ({ tool }) => [run("update-cluster-info", tool("renew"))],
+  "pods-old-ca": ({ params: { workloads, isPublished }, tool }) =>
+    isPublished ? restartOldCaHolders(workloads, tool) : [run("await-published-ca", tool("verify"))],
+} satisfies Partial<FindingAdvisers>;

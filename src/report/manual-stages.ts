@@ -1,0 +1,62 @@
+// The last section of a script or a runbook: the work in the cluster's API, which neither of them does.
+import { formatObjectName } from "../core/model/api-object.ts";
+import type { Plan } from "../core/model/plan.ts";
+import { planCapabilities } from "../core/model/profile-ref.ts";
+import { manualStageCommands, runningTool, stageCommand, stageOptions } from "./advice/after-nodes.ts";
+import { safeText } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { manualStagesEn, manualStagesZh } from "./messages/manual-stages.ts";
+import { surveyLines } from "./stage-text.ts";
+
+export interface ManualStages {
+  readonly heading: string;
+  /** What the search of the API has found. */
+  readonly found: readonly string[];
+  readonly steps: readonly { readonly text: string; readonly commands: readonly string[] }[];
+}
+
+/** Returns null if nothing is known or suspected to remain. */
+export function describeManualStages(
+  plan: Plan,
+  lang: Language,
+  again: readonly string[],
+): ManualStages | null {
+  const { preview = [], request } = plan;
+  const words = lang === "zh" ? manualStagesZh : manualStagesEn;
+  const isRelevant =
+    preview.some(
+      ({ copies, workloads, unchecked }) => copies.length + workloads.length + unchecked.length > 0,
+    ) ||
+    stageOptions(plan).length > 0 ||
+    plan.notices.some(({ code }) => code === "authority-in-api");
+  if (!isRelevant || planCapabilities(plan).storesObjects) return null;
+  const options = { lang, again, at: Date.parse(plan.createdAt) };
+  const { clusterInfo, restarts, listWorkloads } = manualStageCommands(plan);
+  const isSearched = preview.length > 0 && preview.every(({ isReached }) => isReached);
+  const selected = preview.flatMap(({ copies }) => copies).filter(({ verdict }) => verdict === "update");
+  const objects = new Set(
+    [...selected.map(({ object }) => object), ...(isSearched ? [] : (request.namedCopies ?? []))].map(
+      formatObjectName,
+    ),
+  );
+  objects.delete("configmaps/kube-public/cluster-info");
+  const step = (text: string, commands: readonly string[]): ManualStages["steps"] =>
+    commands.length === 0 ? [] : [{ text, commands: commands.map(safeText) }];
+  const byHand = [
+    ...step(words.clusterInfo, clusterInfo === null ? [] : [clusterInfo]),
+    ...(objects.size === 0 ? [] : [{ text: words.objects([...objects].map(safeText)), commands: [] }]),
+    ...step(words.restart, restarts),
+    ...step(words.findWorkloads, listWorkloads === null ? [] : [listWorkloads]),
+  ];
+  return {
+    heading: words.heading,
+    found: [
+      ...(isSearched ? [] : [words.notSearched]),
+      ...preview.flatMap((one) => surveyLines(one, options)),
+    ],
+    steps: [
+      ...step(words.withTool, [stageCommand(plan, runningTool(again))]),
+      ...(byHand.length === 0 ? [] : [{ text: words.withoutTool, commands: [] }, ...byHand]),
+    ],
+  };
+}

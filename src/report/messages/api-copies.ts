@@ -1,0 +1,73 @@
+// English and Chinese: findings about outdated copies in the cluster's API.
+import { formatWorkload } from "../../core/model/ca-copies.ts";
+import type { StaleCopy } from "../../core/model/stage.ts";
+import { formatDate, formatDateIso } from "../time.ts";
+import { stages as stagesEn } from "./en/stages.ts";
+import type { FindingMessages, ManyMessage } from "./types.ts";
+import { stages as stagesZh } from "./zh/stages.ts";
+
+type Messages = FindingMessages<"api-copy-outdated" | "api-copies-omitted" | "api-backend-expiring">;
+type Remarks = Readonly<Record<StaleCopy["verdict"], readonly string[]>>;
+
+const remarksEn: Remarks = {
+  update: [],
+  "not-named": ["not updated unless named"],
+  published: ["not yet updated by Kubernetes"],
+  "no-key": ["stored without the private key"],
+  immutable: ["immutable"],
+};
+
+export const apiCopyFindingsEn: Messages = {
+  "api-copy-outdated": ({ params: p, at }) =>
+    [
+      `the object holds an outdated copy of ${stagesEn.copy(p.sources.join(", "), p.hasKey)}`,
+      stagesEn.expiry(p.notAfter, at),
+      ...remarksEn[p.verdict],
+      ...(p.managedBy === null ? [] : [stagesEn.owner(p.managedBy)]),
+    ].join("; "),
+  "api-copies-omitted": ({ params: { count, verdict } }) =>
+    [
+      count === 1 ? "1 more object holds an outdated copy" : `${count} more objects hold outdated copies`,
+      ...remarksEn[verdict],
+    ].join("; "),
+  "api-backend-expiring": ({ params: { backend, notAfter }, at }) =>
+    `the in-memory certificate of the API server ${formatWorkload(backend)} ${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}; a restart generates a new one`,
+};
+
+export const manyApiCopiesEn: ManyMessage<"api-copy-outdated"> = (views) =>
+  [
+    ...views.flatMap(({ params: { object, managedBy } }) =>
+      managedBy === null ? [] : [`${object}: ${stagesEn.owner(managedBy)}`],
+    ),
+    `${views.length} objects in the API hold outdated copies of certificates`,
+  ].join("; ");
+
+const remarksZh: Remarks = {
+  update: [],
+  "not-named": ["未指定时不会更新"],
+  published: ["Kubernetes 尚未更新"],
+  "no-key": ["不含对应的私钥"],
+  immutable: ["对象不可变"],
+};
+
+export const apiCopyFindingsZh: Messages = {
+  "api-copy-outdated": ({ params: p, at }) =>
+    [
+      `该对象持有过时的证书副本：${stagesZh.copy(p.sources.join("、"), p.hasKey)}`,
+      stagesZh.expiry(p.notAfter, at),
+      ...remarksZh[p.verdict],
+      ...(p.managedBy === null ? [] : [stagesZh.owner(p.managedBy)]),
+    ].join("；"),
+  "api-copies-omitted": ({ params: { count, verdict } }) =>
+    [`另有 ${count} 个对象持有过时的副本`, ...remarksZh[verdict]].join("；"),
+  "api-backend-expiring": ({ params: { backend, notAfter }, at }) =>
+    `API 服务器 ${formatWorkload(backend)} 内存中的证书${notAfter < at ? "已" : "将"}于 ${formatDateIso(notAfter)} 过期；重启后会生成新证书`,
+};
+
+export const manyApiCopiesZh: ManyMessage<"api-copy-outdated"> = (views) =>
+  [
+    ...views.flatMap(({ params: { object, managedBy } }) =>
+      managedBy === null ? [] : [`${object}：${stagesZh.owner(managedBy)}`],
+    ),
+    `API 中有 ${views.length} 个对象持有过时的证书副本`,
+  ].join("；");

@@ -1,0 +1,112 @@
+// What the daemon does about outdated copies in a cluster's API. test/lab/outdated-copies.test.ts runs it against a real API server.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import type { AnyFinding } from "../../src/core/model/finding.ts";
+import type { StaleCopy } from "../../src/core/model/stage.ts";
+import type { Commands, RunOrder } from "../../src/daemon/commands.ts";
+import { clusterFolder } from "../../src/daemon/folder.ts";
+import type { KnownPlan } from "../../src/daemon/plan-facts.ts";
+import { finding } from "../report/check-samples.ts";
+import { freshFolder } from "../support/fixtures.ts";
+import { simulated, start } from "./simulated.ts";
+
+/** Its policy renews leaf certificates without an approval. */
+const cluster = "ci-runners";
+const dayMs = 86_400_000;
+
+function outdated(verdict: StaleCopy["verdict"], severity: AnyFinding["severity"]): AnyFinding {
+  const params = {
+    object: "secrets/a/b",
+    sources: ["x"],
+    notAfter: 0,
+    hasKey: true,
+    managedBy: null,
+    verdict,
+  };
+  return { ...finding("api-copy-outdated", params), severity };
+}
+
+const apiOnly: KnownPlan = {
+  digest: `sha256:${"ab".repeat(32)}`,
+  madeAt: start,
+  cluster,
+  order: "rolling",
+  nodes: [],
+  members: 0,
+  certificates: 0,
+  authorities: [],
+  restarts: [],
+  steps: [],
+  changes: [],
+  endsAt: null,
+  mustAllow: false,
+  work: [],
+  proofs: [],
+  api: { objects: 1, workloads: 0, stages: [] },
+};
+
+/** The finding never goes away, as if a controller reverted the object after each run. */
+async function withLastingFinding(lasting: AnyFinding) {
+  const orders: RunOrder[] = [];
+  const { service, clock } = await simulated(12, ({ commands, clock: { after, now } }) => {
+    const own: Partial<Commands> = {
+      look: async (file, signal) => {
+        const answer = await commands.look(file, signal);
+        if ("silent" in answer || file.id !== cluster) return answer;
+        return { known: { ...answer.known, findings: [...answer.known.findings, lasting] } };
+      },
+      plan: async (file, ...rest) => (file.id === cluster ? { plan: apiOnly } : commands.plan(file, ...rest)),
+      start: async (order) => void orders.push(order),
+      follow: (run, tell) =>
+        after(10, () => {
+          tell({ at: now(), result: { run, outcome: "succeeded", rolledBack: false } });
+          tell({ at: now(), gone: true });
+        }),
+    };
+    return { commands: { ...commands, ...own } };
+  });
+  return {
+    service,
+    clock,
+    plans: () => service.plans("en").filter((plan) => plan.cluster === cluster),
+    approvers: () => orders.filter((order) => order.cluster === cluster).map(({ by }) => by),
+  };
+}
+
+it("never approves a plan with only API work automatically, so a reverted object causes no loop", async () => {
+  const { service, clock, plans, approvers } = await withLastingFinding(outdated("update", "warning"));
+  await clock.pass(dayMs / 4);
+  expect(service.cluster(cluster, "en")?.row.standing).toBe("due");
+  expect(approvers()).toEqual([]);
+  const answer = { start: "now", ticket: "", allowed: false };
+  await service.approve(plans()[0]!.id, answer, { user: "wei", role: "admin" });
+  await clock.pass(dayMs / 4);
+  expect(approvers()).toEqual(["wei"]);
+  expect(plans()).toMatchObject([{ state: "waiting", title: "Update 1 object in the API" }]);
+  await service.close();
+});
+
+it.each([
+  ["warning", "well", "1 warning."],
+  ["critical", "due", "The daemon does not update them. The findings show what to do."],
+] as const)("makes no plan for a copy that nothing names (%s)", async (severity, standing, detail) => {
+  const { service, plans } = await withLastingFinding(outdated("not-named", severity));
+  expect(service.cluster(cluster, "en")?.row).toMatchObject({ standing, detail });
+  expect(plans()).toEqual([]);
+  await service.close();
+});
+
+it.each([
+  ["copies: [secret/a/b]", true],
+  ["copies: all", false],
+  ["copies: [all]", false],
+  ['copies: ["secret/*/*"]', false],
+  ["upkeep: {copies: all}", false],
+])("has no setting for --copies all: `%s` is valid: %s", async (setting, isValid) => {
+  const folder = freshFolder();
+  const head = "apiVersion: perennial/v1\nkind: Cluster\nname: one\nnodes:\n- {name: m1, root: /mnt/m1}\n";
+  writeFileSync(join(folder, "one.yaml"), `${head}${setting}\n`);
+  const [file] = await clusterFolder(folder, []).list();
+  expect(file?.fault === null).toBe(isValid);
+});

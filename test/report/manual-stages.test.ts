@@ -1,0 +1,78 @@
+// The last section of a script and of a runbook: the work in the cluster's API.
+import { describe, expect, it } from "vitest";
+import { planFor } from "../../src/app/plan/plan.ts";
+import { tryParseObjectName } from "../../src/core/model/api-object.ts";
+import type { Plan } from "../../src/core/model/plan.ts";
+import type { Survey } from "../../src/core/model/stage.ts";
+import { renderRunbook } from "../../src/report/plan-runbook.ts";
+import { renderScript } from "../../src/report/script/render-script.ts";
+import { runCli } from "../support/cli.ts";
+import { controlPlane } from "../support/control-plane.ts";
+import { needs } from "../support/prerequisites.ts";
+import { renewRequest } from "../support/renew-request.ts";
+import { runScript } from "../support/script-run.ts";
+import { nodeSession } from "../support/sessions.ts";
+
+const empty: Survey = { stage: "copies", isReached: true, copies: [], workloads: [], unchecked: [] };
+const unreached: Survey = {
+  ...empty,
+  isReached: false,
+  unchecked: [{ what: "kube-apiserver", reason: "connection refused" }],
+};
+
+async function planWith(survey: Survey, flags: Partial<Plan["request"]> = {}): Promise<Plan> {
+  const request = { ...renewRequest, names: ["apiserver"] };
+  const plan = await planFor(nodeSession(await controlPlane()), { request, at: Date.now() });
+  return { ...plan, request: { ...request, ...flags }, preview: [survey] };
+}
+
+describe("a runbook", () => {
+  it("has no section about an API without outdated copies", async () => {
+    expect(renderRunbook(await planWith(empty), { lang: "en" })).not.toContain("in the cluster's API");
+  });
+
+  it.each([
+    ["en", "could not be fully searched"],
+    ["zh", "未能在 API 中完整搜索"],
+  ] as const)("reports an API that is down, and repeats every flag (%s)", async (lang, sentence) => {
+    const plan = await planWith(unreached, {
+      copies: "all",
+      namedCopies: [tryParseObjectName("secret/a/b")!],
+      restartsWorkloads: true,
+      namedWorkloads: [tryParseObjectName("sts/a/db")!],
+    });
+    const section = renderRunbook(plan, { lang, again: [] }).split("\n## ").at(-1);
+    expect(section).toContain(sentence);
+    expect(section?.match(/^(?:perennial|kubectl) .*/gm)).toEqual([
+      "perennial renew --copies all --copy secrets/a/b --restart-workloads --restart statefulsets.apps/a/db",
+      expect.stringMatching(/admin\.conf -n a rollout restart statefulsets\/db$/),
+    ]);
+  });
+
+  it("for a CA renewal on files has the commands for cluster-info and the pods", async () => {
+    const { out } = await runCli(["plan", "--runbook", "--authority", "ca", "--root", await controlPlane()]);
+    expect(
+      out
+        .split("\n## ")
+        .at(-1)
+        ?.match(/^(?:perennial|kubectl) .*/gm),
+    ).toEqual([
+      "perennial renew",
+      expect.stringMatching(/cluster-info .*base64 -w0 \/etc\/kubernetes\/pki\/ca\.crt/),
+      "kubectl --kubeconfig /etc/kubernetes/admin.conf get daemonsets,deployments -n kube-system",
+    ]);
+  });
+
+  it("is not saved as a plan that would ignore --copies all", async () => {
+    const { code, err } = await runCli(["plan", "--runbook", "--out", "plan.json", "--copies", "all"]);
+    expect([code, err]).toEqual([2, expect.stringContaining("--runbook --out and --copies all")]);
+  });
+});
+
+it("a script prints the section when it has finished, without evaluating it", needs("openssl"), async () => {
+  const survey = { ...unreached, unchecked: [{ what: "$(echo evaluated)\nEND", reason: "denied" }] };
+  const script = renderScript(await planWith(survey), { lang: "en" });
+  const { code, text } = await runScript(script, ["apply", "--yes"]);
+  expect(code).toBe(0);
+  expect(text).toMatch(/in the cluster's API\n.*\$\(echo evaluated\).*\n +perennial renew\n$/s);
+});
