@@ -37,6 +37,7 @@ export function reportStages(
   outcomes: readonly StageOutcome[],
   { options, io, isListed = false }: Told,
 ): number {
+  if (outcomes.length === 0) return exitCodes.ok;
   const how = { lang: io.lang, at: io.now(), again: nodeArguments(options) };
   const remaining = remainingLines(outcomes, how);
   if (options.output === "json") {
