@@ -28,6 +28,8 @@ const versionsOfScenario = {
   recovery: allVersions,
   maintenance: allVersions,
   "single-node": allVersions,
+  tkestack: ["1.34", "1.20"],
+  "workload-restarts": ["1.34", "1.20"],
   tos: ["1.20"],
 };
 

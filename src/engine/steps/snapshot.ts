@@ -4,6 +4,8 @@ import type { SnapshotStep } from "../../core/model/live-step.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { Snapshot } from "../../core/model/run.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import { isAuthorityStep, issueSteps } from "../../core/plan/steps.ts";
 import { isEtcdDenial } from "../etcd-denial.ts";
 import { withEtcd } from "../etcd-target.ts";
 import { runFolder } from "../journal.ts";
@@ -85,7 +87,7 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
     }
     const { instances } = await live.processes.look("etcd", signal ? { signal } : {});
     const isRunning = instances.some(({ state }) => state === "running");
-    if (isRunning || step.dataDirectory === null)
+    if ((isRunning && !hasExpiredCa(context, step)) || step.dataDirectory === null)
       throw new AppError(
         "snapshot-failed",
         { step: step.id, reason: wordsOf(error), ...(isAlone(context, isRunning) ? { isAlone: true } : {}) },
@@ -93,6 +95,17 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
       );
   }
   return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
+}
+
+/** Such a member accepts no new client until it is restarted with the renewed CA, so only its files can be saved. */
+function hasExpiredCa({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
+  return issueSteps(plan).some(
+    (step) =>
+      isAuthorityStep(step) &&
+      step.authorityCertificate === access.authorityCertificate &&
+      step.old !== null &&
+      isExpired(step.old, ports.clock.now()),
+  );
 }
 
 /** A member that runs and does not answer may wait for others, which a plan of one node does not know. */
