@@ -98,7 +98,11 @@ export function previewStages(
 }
 
 function whyDown(live: readonly LiveFacts[], node: string): ReasonOrText | null {
-  const process = live.find(({ inventory }) => inventory.node === node)?.processes.get("kube-apiserver");
+  const own = live.find(({ inventory }) => inventory.node === node);
+  const process = own?.processes.get("kube-apiserver");
   if (process?.state === "exited" || process?.state === "absent") return "no API server is running";
-  return process?.ailment ?? null;
+  const [listener] =
+    own?.inventory.processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
+  const served = listener && own?.served.get(listener.id);
+  return served?.state === "unreachable" ? served.reason : (process?.ailment ?? null);
 }

@@ -9,7 +9,7 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { adopt, type AdoptionContext, hasOriginal, locate, readCertificates } from "./adopt.ts";
 import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./backup-copies.ts";
 import { hasClusterIssuer } from "./cluster-clients.ts";
-import type { Looking } from "./context.ts";
+import { type Discovery, type Looking, pathIn } from "./context.ts";
 import { namesIn } from "./names-in.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
@@ -27,7 +27,7 @@ const fileName = /\.(?:crt|cer|cert|pem|key|pub|csr|srl|conf|cnf|ya?ml|json|env|
 
 /** Returns the slots with such certificates marked `isUntraced`, followed by those that had no slot. */
 export async function withUntracedLeaves(
-  discovery: Looking,
+  discovery: Discovery,
   context: AdoptionContext & { readonly isControlPlane: boolean },
   slots: readonly CertificateSlot[],
 ): Promise<readonly CertificateSlot[]> {
@@ -39,7 +39,9 @@ export async function withUntracedLeaves(
     ...context.authorities.map(({ certificate }) => certificate.path),
   ]);
   const listed = new Set(paths);
-  const tracedFiles = new Set(traced.map(fileOf));
+  // The profile knows who uses its kubeconfigs. One without a slot belongs to a component that does not run on this node.
+  const declared = discovery.profile.kubeconfigs.map(({ path }) => pathIn(discovery, path));
+  const tracedFiles = new Set([...traced.map(fileOf), ...declared]);
   const own = paths.filter((path) => !tracedFiles.has(path) && !isOfOtherNode(path, view.node, listed));
   const inFiles = (await Promise.all(own.map((path) => slotsInFile(discovery, path)))).flat();
   if (inFiles.length === 0) return slots;
