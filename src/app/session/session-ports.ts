@@ -61,7 +61,12 @@ export async function withPlan<T>(
   const live = hasLiveSteps(plan) ? await livePorts(all, plan, session.choice) : null;
   const nodes = placesOf(session, own);
   // A member is asked with a certificate that its own node's authority signs, whether the plan has steps there or not.
-  return withStores(all, async (stores) => {
+  // Later stages read certificates and kubeconfigs of further nodes, which are neither locked nor written to.
+  const read = placesOf(session, [
+    ...all.map(({ name }) => name),
+    ...(plan.stages ?? []).flatMap(nodesOfStage),
+  ]);
+  return withStores(read, async (stores) => {
     const ports = portsOf(session, { nodes, stores, live });
     const archives = await archivesOfPlan(plan, ports.failpoints);
     return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);
@@ -94,7 +99,7 @@ export function nodesOf(plan: Plan): readonly NodeName[] {
       .map(({ address }) => parseAddress(address))
       .flatMap(({ store, node }) => (store === "answer" ? [] : [node])),
     ...plan.phases.flatMap(({ nodes }) => nodes.map(({ node }) => node)),
-    ...(plan.stages ?? []).flatMap(nodesOfStage),
+    ...(plan.stages ?? []).map(({ node }) => node),
   ];
 }
 

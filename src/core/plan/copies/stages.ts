@@ -47,7 +47,9 @@ export interface StageInput {
 export function draftStages(input: StageInput): readonly Stage[] {
   const { facts, request } = input;
   const servers = findServers(input);
-  const [first] = servers;
+  // Backups go to a node that the run writes to anyway.
+  const changed = new Set([...input.replaced].map((slot) => facts.slots.get(slot)?.slot.node));
+  const first = servers.find(({ node }) => changed.has(node)) ?? servers[0];
   if (first === undefined || request.copies === "none") return [];
   const sources = { authorities: listAuthorities(input), leaves: listLeaves(input) };
   const { platform, apiCopies = [] } = facts.inventory.nodes.find(({ node }) => node === first.node) ?? {};
