@@ -28,11 +28,11 @@ export interface ReplaceOptions {
   readonly client: KubeClient;
   readonly timer: Timer;
   readonly signal: AbortSignal | undefined;
-  /** The limit of each wait. A rollout that makes progress has no limit as a whole. */
-  readonly timeoutMs?: number;
 }
 
 const pollMs = 500;
+/** The limit of each wait. A rollout that makes progress has no limit as a whole. */
+const timeoutMs = 180_000;
 
 /** Returns null when the new pods are Ready, and otherwise why not. @throws AppError `endpoint-unreachable`; the signal's reason */
 export async function replacePods(
@@ -50,7 +50,7 @@ export async function replacePods(
 }
 
 function describeRestart(
-  { client, timer, signal, timeoutMs = 180_000 }: ReplaceOptions,
+  { client, timer, signal }: ReplaceOptions,
   { workload, markedAt }: RestartRequest,
   state: WorkloadState,
 ): WorkloadRestart {

@@ -5,7 +5,7 @@ import { parseCertificate } from "../../../core/pki/certificate.ts";
 import { anyCertificate, chainShown } from "../network/chain-shown.ts";
 import { tlsOver } from "../network/dial.ts";
 import type { Asking, KubeClient } from "./client.ts";
-import { containersOf, podName } from "./pods.ts";
+import { containersOf, podName, podUid, selectorOf } from "./pods.ts";
 
 const serverName = "apiserver-loopback-client";
 const handshakeMs = 5000;
@@ -28,9 +28,7 @@ export async function readLoopbacks(
     const spec = objectOf(
       (await client.get(`/api/v1/namespaces/${namespace}/services/${name}`, asking))?.["spec"],
     );
-    const labelSelector = Object.entries(objectOf(spec["selector"]))
-      .map(([label, value]) => `${label}=${textOf(value)}`)
-      .join(",");
+    const labelSelector = selectorOf({ matchLabels: spec["selector"] });
     if (labelSelector === "") continue;
     const target =
       arrayOf(spec["ports"])
@@ -46,7 +44,7 @@ export async function readLoopbacks(
         name: podName(pod),
         port: resolvePort(pod, target),
       });
-      dates.set(textOf(objectOf(pod["metadata"])["uid"]), served ?? startedAt + lifetimeMs);
+      dates.set(podUid(pod), served ?? startedAt + lifetimeMs);
     }
   }
   return dates;

@@ -91,6 +91,6 @@ export const stages = {
     `In the API: ${count(objects, "object")} to update, ${count(workloads, "workload")} to restart.`,
   found: "--copies all found these objects:",
   keyWarning:
-    "Whoever can read an object that gets a private key can use that identity. Its old key may be stolen: check that you know each object.",
+    "Any user who can read an object that gets a private key can use that identity. Its old key may be stolen: check that you know each object.",
   question: "Update them? Type yes: ",
 };
