@@ -1,4 +1,4 @@
-// The sections of docs/benchmarks.md about real clusters. The rounds come from scripts/bench-cluster.ts.
+// The sections of docs/development/benchmarks.md about real clusters. The rounds come from scripts/bench-cluster.ts.
 
 const recoveries = {
   "recover-one": {

@@ -1,4 +1,4 @@
-// Expired to proven in a lab of one host (docs/lab.md): real etcd, stand-ins beside it, at Kubernetes' own pace.
+// Expired to proven in a lab of one host (docs/development/lab.md): real etcd, stand-ins beside it, at Kubernetes' own pace.
 // OUTPUTS: data for scripts/bench-page.mjs; the lab is gone afterwards.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

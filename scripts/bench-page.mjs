@@ -1,4 +1,4 @@
-// docs/benchmarks.md from what was measured; each part says when and on which machine.
+// docs/development/benchmarks.md from what was measured; each part says when and on which machine.
 import { clusterSections } from "./bench-cluster-page.mjs";
 
 /**
@@ -162,7 +162,7 @@ function rollPart({ roll }) {
     table("s", 1, times),
     "",
     isOfOld ? ["Drawn is the harder of the two: an etcd whose members have to be stopped.", ""] : [],
-    "![Writes, healthy members and restarts during a rolling renewal of three masters](roll-under-load.svg)",
+    "![Writes, healthy members and restarts during a rolling renewal of three masters](../images/roll-under-load.svg)",
   );
 }
 

@@ -1,6 +1,6 @@
-// A rolling renewal of three masters over SSH under a constant write load (docs/lab.md): what fails, how long nothing is written, how
+// A rolling renewal of three masters over SSH under a constant write load (docs/development/lab.md): what fails, how long nothing is written, how
 // many members are well, and the time of the whole against the sum of its restarts. As root, with etcd and sshd; else nothing is said.
-// OUTPUTS: data for scripts/bench-page.mjs, docs/roll-under-load.svg; labs that are gone afterwards
+// OUTPUTS: data for scripts/bench-page.mjs, docs/images/roll-under-load.svg; labs that are gone afterwards
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -175,7 +175,7 @@ function ratio(ours, theirs) {
   return { ours, theirs, ratio: ours / theirs };
 }
 
-/** `docs/roll-under-load.svg`, of the harder of the two. */
+/** `docs/images/roll-under-load.svg`, of the harder of the two. */
 export function drawRoll(rolls, folder) {
   writeFileSync(join(folder, "roll-under-load.svg"), rollSvg(rolls.old ?? rolls.today));
 }

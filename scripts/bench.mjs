@@ -1,11 +1,11 @@
-// `npm run bench [-- PART...]`: ratios of interleaved runs, written to docs/benchmarks.md. Run it with nothing else running.
+// `npm run bench [-- PART...]`: ratios of interleaved runs, written to docs/development/benchmarks.md. Run it with nothing else running.
 // A part is written down as soon as it is measured, and keeps what was measured earlier where its means are missing here.
 // The parts on real clusters need the programs that `npm run test:e2e` installs, and read these variables:
 //   HA_DIR                          a running cluster to use (test/e2e/cluster/README.md)
 //   PERENNIAL_BENCH_CLUSTER_ROUNDS  the number of rounds; the default is 3
 //   PERENNIAL_BENCH_METHOD          `perennial` or `manual`, to measure only one of them
 //   PERENNIAL_BENCH_APPEND=1        adds the rounds to the recorded ones
-// OUTPUTS: docs/benchmarks.json, docs/benchmarks.md, docs/roll-under-load.svg
+// OUTPUTS: docs/development/benchmarks.json, docs/development/benchmarks.md, docs/images/roll-under-load.svg
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus, release, tmpdir } from "node:os";
@@ -23,7 +23,7 @@ import { run } from "./run.mjs";
 import { ensureDependencies } from "./setup.mjs";
 
 const root = resolve(import.meta.dirname, "..");
-const docs = join(root, "docs");
+const docs = join(root, "docs/development");
 const perennial = join(root, "bin/perennial");
 const kept = join(docs, "benchmarks.json");
 
@@ -145,7 +145,7 @@ function parsingRows({ ours, full, theirs }) {
 async function rolling() {
   const rolls = await rollRounds(perennial);
   if (rolls === null) return null;
-  drawRoll(rolls, docs);
+  drawRoll(rolls, join(root, "docs/images"));
   return rollData(rolls);
 }
 

@@ -17,6 +17,7 @@ export const { version } = JSON.parse(readFileSync(join(root, "package.json"), "
 const shipped = [
   "bin",
   "profiles",
+  "deploy",
   "docs",
   "LICENSE",
   "README.md",

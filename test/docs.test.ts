@@ -93,7 +93,7 @@ const optionPattern = /(?<![\w-])--[a-z][a-z-]+/g;
 /** Options in what is said of this tool; those of other programs are theirs. */
 function optionsIn(text: string): readonly string[] {
   const foreign =
-    /`(?:kubeadm |crictl |ETCDCTL_API=3 |etcdctl |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader))[^`]*`/g;
+    /`(?:kubeadm |crictl |ETCDCTL_API=3 |etcdctl |openssl |npm |--(?:tls|etcd|kubeconfig|advertise|service|initial|listen|requestheader|kubelet|config))[^`]*`/g;
   return [...new Set(text.replace(foreign, "").match(optionPattern))];
 }
 
@@ -103,13 +103,13 @@ describe("the documents", () => {
   });
 
   it("list every profile", () => {
-    const page = read("docs/profiles/README.md");
+    const page = read("docs/distributions/README.md");
     const ids = readdirSync(join(root, "profiles"));
     expect(ids.filter((id) => !page.includes(`\`${id}\``))).toEqual([]);
   });
 
   it("are all reachable from the index or the README", () => {
-    const index = `${read("docs/README.md")}${read("docs/adr/README.md")}`;
+    const index = `${read("docs/README.md")}${read("docs/development/adr/README.md")}`;
     const missing = documents
       .filter((name) => name.startsWith("docs/") && !name.endsWith("README.md"))
       .filter((name) => !index.includes(name.split("/").at(-1) ?? name));
@@ -118,7 +118,7 @@ describe("the documents", () => {
 
   it("name every command on the page of commands, and no other", async () => {
     const known = await help("");
-    for (const readme of ["docs/commands.md", "docs/commands.zh.md"]) {
+    for (const readme of ["docs/reference/cli.md", "docs/zh/reference/cli.md"]) {
       const table = [...prose(readme).matchAll(/^\| (`.*?) \|/gm)].map(([, cell = ""]) => cell);
       const named = table.flatMap((cell) => [...cell.matchAll(/`([a-z][a-z ]*)`/g)].map(([, name]) => name));
       const ours = named.filter(
@@ -133,10 +133,17 @@ describe("the documents", () => {
     const known = new Set(helps.flatMap((text) => text.match(optionPattern) ?? []));
     const ours = [
       ...top.slice(0, 2),
-      ...markdownBelow("docs/operations"),
-      ...["files", "cluster-file", "first-session", "commands", "guarantees", "beside-kubeadm"].map(
-        (name) => `docs/${name}.md`,
-      ),
+      ...markdownBelow("docs/guides"),
+      ...[
+        "reference/state-directory",
+        "reference/cluster-file",
+        "quickstart",
+        "reference/cli",
+        "guarantees",
+        "reference/kubeadm-comparison",
+        "install",
+        "daemon/setup",
+      ].map((name) => `docs/${name}.md`),
       "SECURITY.md",
     ];
     for (const document of ours) {
@@ -146,7 +153,7 @@ describe("the documents", () => {
   });
 
   it("name every exit code on the page of commands, and no other", () => {
-    for (const readme of ["docs/commands.md", "docs/commands.zh.md"]) {
+    for (const readme of ["docs/reference/cli.md", "docs/zh/reference/cli.md"]) {
       const rows = [...prose(readme).matchAll(/^\| (\d+) \|/gm)].map(([, code]) => Number(code));
       expect(rows, readme).toEqual(Object.values(exitCodes));
       expect(prose(readme), readme).toMatch(/^\| 130[,、] ?143 \|/m);
@@ -162,16 +169,16 @@ describe("the documents", () => {
       ),
     });
     const pages = [
-      "README",
-      "docs/first-session",
-      "docs/commands",
-      "docs/guarantees",
-      "docs/beside-kubeadm",
-      "docs/cluster-file",
-      "docs/operations/external-ca",
-      "docs/operations/renew-one-node",
+      "quickstart",
+      "reference/cli",
+      "guarantees",
+      "reference/kubeadm-comparison",
+      "reference/cluster-file",
+      "guides/external-ca",
+      "guides/renew-certificates",
     ];
-    for (const page of pages) expect(shape(`${page}.zh.md`), page).toEqual(shape(`${page}.md`));
+    expect(shape("README.zh.md")).toEqual(shape("README.md"));
+    for (const page of pages) expect(shape(`docs/zh/${page}.md`), page).toEqual(shape(`docs/${page}.md`));
   });
 
   it("name no place of the machine they were written on, and no registry", () => {
@@ -184,7 +191,7 @@ describe("the documents", () => {
       /^<!-- session: .* -->\n<!-- \/session -->$/m.test(read(document)),
     );
     expect(empty).toEqual([]);
-    expect(read("docs/first-session.md")).toMatch(/^<!-- session: check -->\n```console\n\$ /m);
+    expect(read("docs/quickstart.md")).toMatch(/^<!-- session: check -->\n```console\n\$ /m);
   });
 
   it("show sessions whose commands still exit as they say", { ...needs("openssl"), timeout: 900_000 }, () => {

@@ -80,7 +80,7 @@ export interface Known extends Capabilities {
   readonly proofs: { readonly proved: number; readonly failed: number; readonly skipped: number };
 }
 
-/** The parts of `verify -o json` that are read; docs/json.md describes them. */
+/** The parts of `verify -o json` that are read; docs/reference/json.md describes them. */
 export interface LookDocument {
   readonly perennial: StoredCapabilities & {
     readonly at: string;

@@ -65,7 +65,7 @@ export interface Overview {
   readonly counts: { readonly plans: number; readonly runs: number };
 }
 
-/** One piece of advice. Those of findings and errors also have the fields of `actions[]` in docs/json.md. */
+/** One piece of advice. Those of findings and errors also have the fields of `actions[]` in docs/reference/json.md. */
 export interface ShownAction {
   readonly text: string;
   readonly command?: string;

@@ -1,4 +1,4 @@
-// Alerting rules: those for `check -o prometheus`, which docs/alerts.yaml has too, and those that need the daemon. The one place for both.
+// Alerting rules: those for `check -o prometheus`, which deploy/alerts.yaml has too, and those that need the daemon. The one place for both.
 import { shellQuote } from "./shell.ts";
 import type { Language } from "./language.ts";
 

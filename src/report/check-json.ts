@@ -29,7 +29,7 @@ export interface CheckJsonOptions {
   readonly again?: readonly string[];
 }
 
-/** The object behind `check -o json` and `-o yaml`; documented in docs/json.md. */
+/** The object behind `check -o json` and `-o yaml`; documented in docs/reference/json.md. */
 export function checkToJson(result: CheckResult, { version, exitCode, again }: CheckJsonOptions) {
   const { at, cluster, profile, nodes, root, worst } = result;
   const context = again ? { ...result, again } : result;

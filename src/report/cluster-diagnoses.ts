@@ -36,7 +36,7 @@ function contextOf({ at, nodes, failed }: ClusterDiagnoses, again: readonly stri
   return { at, nodes: names, root: "/", again };
 }
 
-/** Of a lone node its diagnoses, of a cluster one object around those of its nodes. Documented in docs/json.md. */
+/** Of a lone node its diagnoses, of a cluster one object around those of its nodes. Documented in docs/reference/json.md. */
 export function clusterDiagnosesToJson(found: ClusterDiagnoses, options: DiagnoseJsonOptions): unknown {
   const { version, exitCode, again } = options;
   const [lone] = found.nodes;

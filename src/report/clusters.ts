@@ -46,7 +46,7 @@ export interface ClustersJsonOptions {
   readonly exitCode: number;
 }
 
-/** Of one file the answer itself; of a folder `clusters[]`, each with its `file`. Documented in docs/json.md. */
+/** Of one file the answer itself; of a folder `clusters[]`, each with its `file`. Documented in docs/reference/json.md. */
 export function clustersToJson(parts: readonly ClusterPart[], options: ClustersJsonOptions): unknown {
   const { isFolder, kind, version, at, exitCode } = options;
   const [first] = parts;

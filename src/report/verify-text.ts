@@ -41,7 +41,7 @@ function hasWritten(proofs: readonly Proof[]): boolean {
   return proofs.some(({ kind, outcome }) => kind === "write" && outcome === "proved");
 }
 
-/** The object of `check -o json` with `proofs[]` beside it; documented in docs/json.md. */
+/** The object of `check -o json` with `proofs[]` beside it; documented in docs/reference/json.md. */
 export function verifyToJson({ check, proofs }: Verified, options: CheckJsonOptions): object {
   return { ...checkToJson(check, options), proofs: proofs.map(proofToJson) };
 }

@@ -43,15 +43,12 @@ describe("a profile file", () => {
     }
   });
 
-  it.each(["writing-a-profile.md", "writing-a-profile.zh.md"])(
-    "is accepted for the examples of %s",
-    async (page) => {
-      const text = readFileSync(join(repository, "docs/profiles", page), "utf8");
-      const examples = [...text.matchAll(/^```yaml\n(id: [^]*?)^```/gm)];
-      expect(examples).toHaveLength(2);
-      for (const [, example] of examples) await loadProfile(write({ "mine.yaml": example! }));
-    },
-  );
+  it.each(["docs", "docs/zh"])("is accepted for the examples of %s", async (page) => {
+    const text = readFileSync(join(repository, page, "distributions/writing-a-profile.md"), "utf8");
+    const examples = [...text.matchAll(/^```yaml\n(id: [^]*?)^```/gm)];
+    expect(examples).toHaveLength(2);
+    for (const [, example] of examples) await loadProfile(write({ "mine.yaml": example! }));
+  });
 
   it("extends a file relative to itself, and its digest follows that file", async () => {
     const child = "id: child\nextends: ../base.yaml\nparams: { kubeletDir: /data/kubelet }\n";

@@ -9,7 +9,7 @@ import { builtCli, runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 
-const folder = join(import.meta.dirname, "../../docs/serve");
+const folder = join(import.meta.dirname, "../../deploy");
 const read = (name: string): string => readFileSync(join(folder, name), "utf8");
 
 async function knownOptions(): Promise<readonly string[]> {

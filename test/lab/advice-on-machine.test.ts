@@ -226,7 +226,7 @@ describe("a machine with systemd", needs("systemd"), () => {
   });
 
   it("runs the daemon by the unit that is shipped, and restarts it for its first users", async () => {
-    const unit = readFileSync(join(import.meta.dirname, "../../docs/serve/perennial.service"), "utf8");
+    const unit = readFileSync(join(import.meta.dirname, "../../deploy/perennial.service"), "utf8");
     node.put(
       "/etc/systemd/system/perennial.service",
       unit.replace(/^ExecStart=.*/m, "$& --web-config /etc/perennial/web.yaml"),

@@ -10,8 +10,8 @@ import { needs } from "../support/prerequisites.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-it("are those of docs/alerts.yaml for check alone", () => {
-  const [comment, ...rules] = readFileSync(join(root, "docs/alerts.yaml"), "utf8").split("\n");
+it("are those of deploy/alerts.yaml for check alone", () => {
+  const [comment, ...rules] = readFileSync(join(root, "deploy/alerts.yaml"), "utf8").split("\n");
   expect(comment).toMatch(/^# /);
   expect(rules.join("\n")).toBe(renderAlertRules("check", "en"));
 });
@@ -174,7 +174,7 @@ it("tell without the daemon of an unread cluster file and of a missed copy", nee
       },
     ],
   }));
-  writeFileSync(path, JSON.stringify({ rule_files: [join(root, "docs/alerts.yaml")], tests }));
+  writeFileSync(path, JSON.stringify({ rule_files: [join(root, "deploy/alerts.yaml")], tests }));
   expect(spawnSync("promtool", ["test", "rules", path]).status).toBe(0);
 });
 

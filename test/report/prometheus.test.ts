@@ -69,11 +69,11 @@ it("has each series once: of a file with two uses, and of clusters with one name
 });
 
 // https://github.com/enix/x509-certificate-exporter/issues/25: one error, and all series are gone.
-it.each(["metrics.md", "metrics.zh.md"])(
+it.each(["guides/monitoring.md", "zh/guides/monitoring.md"])(
   "the unit of %s keeps the last metrics when check gives none",
   (page) => {
     const folder = freshFolder();
-    const text = readFileSync(join(import.meta.dirname, "../../docs/operations", page), "utf8");
+    const text = readFileSync(join(import.meta.dirname, "../../docs", page), "utf8");
     const line = /ExecStart=\/bin\/sh -c '(.*)'/.exec(text)![1]!.replaceAll("/var/lib/node_exporter", folder);
     const run = (body: string): number | null =>
       spawnSync("sh", ["-c", `perennial() { ${body}; }; ${line}`]).status;

@@ -1,4 +1,4 @@
-// Addresses of files, API objects and database rows, and their spelling in profiles, plans, journals and JSON (docs/adr/0031).
+// Addresses of files, API objects and database rows, and their spelling in profiles, plans, journals and JSON (docs/development/adr/0031).
 import type { ObjectName } from "./api-object.ts";
 import type { Capabilities } from "./capabilities.ts";
 import { AppError } from "./errors.ts";

@@ -9,7 +9,7 @@ import type { FoundCommand } from "./commands.ts";
 import { certificatesOf } from "./issuer-here.ts";
 import { findKey } from "./pem-copies.ts";
 
-/** For each command. docs/unlisted-certificates.md states these numbers. */
+/** For each command. docs/guides/other-certificates.md states these numbers. */
 const limits = { configurations: 8, bytes: 256 * 1024, paths: 64 };
 
 /** Returns the processes with these certificates added, followed by the programs that name no other file of the cluster. */

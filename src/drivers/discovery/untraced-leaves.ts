@@ -16,7 +16,7 @@ import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 /** These are searched with their subdirectories. */
 export const certificateTrees: readonly string[] = ["/etc/kubernetes", "/etc/etcd", "/etc/ssl/etcd"];
 
-/** docs/unlisted-certificates.md states these numbers. */
+/** docs/guides/other-certificates.md states these numbers. */
 const limits = { levels: 4, entries: 512 };
 
 /** The kubelet keeps its previous certificates, home directories have those of other clusters, and the rest belongs to the system. */

@@ -75,7 +75,7 @@ export const cliEn = {
   leftOutUnread: (count: number) =>
     `left out, not renewed: ${count} ${count === 1 ? "certificate" : "certificates"} whose files are unreadable: run as root (sudo)`,
   askOutside: (command: string, then: string) =>
-    `have them signed where the CA's key is kept: ${command}, then ${then} (docs/operations/external-ca.md)`,
+    `have them signed where the CA's key is kept: ${command}, then ${then} (docs/guides/external-ca.md)`,
   askedAlready: (command: string) => `requests for them were made; once they are signed: ${command}`,
   requests: {
     heading: (count: number, folder: string) =>
@@ -185,7 +185,7 @@ export const cliEn = {
   clusters: { heading: (file: string) => `CLUSTER FILE ${file}` },
   init: {
     head: [
-      "The nodes of a cluster and the way to each, as far as this machine knows (docs/cluster-file.md).",
+      "The nodes of a cluster and the way to each, as far as this machine knows (docs/reference/cluster-file.md).",
       "Correct it and add what is missing: perennial -f FILE works on every node that stands here.",
     ],
     ssh: [

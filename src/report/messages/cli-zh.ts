@@ -59,7 +59,7 @@ export const cliZh: typeof cliEn = {
   leftOut: (slot, reason) => `未包括、没有续期：${slot}：${reason}`,
   leftOutUnread: (count) => `未包括、没有续期：${count} 个证书的文件无法读取：请用 root（sudo）执行`,
   askOutside: (command, then) =>
-    `请在保存 CA 私钥的地方签发：${command}，然后 ${then}（docs/operations/external-ca.zh.md）`,
+    `请在保存 CA 私钥的地方签发：${command}，然后 ${then}（docs/zh/guides/external-ca.md）`,
   askedAlready: (command) => `其请求已生成；签发之后执行：${command}`,
   requests: {
     heading: (count, folder) => `${folder} 中有 ${count} 个请求；没有改动任何在用文件。`,
@@ -143,7 +143,7 @@ export const cliZh: typeof cliEn = {
   clusters: { heading: (file) => `集群文件 ${file}` },
   init: {
     head: [
-      "集群的节点和到达方式，就本机所知（docs/cluster-file.zh.md）。",
+      "集群的节点和到达方式，就本机所知（docs/zh/reference/cluster-file.md）。",
       "请核对并补全：perennial -f FILE 会处理此处列出的每个节点。",
     ],
     ssh: [

@@ -12,7 +12,7 @@ export const errorActions = {
     "reload the page and try again; a script sends csrf of GET /api/session as the header X-CSRF-Token",
   "retry-later": (p: Texts<"seconds">) => `try again in ${p.seconds} s`,
   "localhost-only": "without users, the daemon serves localhost only",
-  "read-api-page": "nothing was changed; docs/operations/serve.md shows each request",
+  "read-api-page": "nothing was changed; docs/daemon/setup.md shows each request",
   "reload-removed": "it may have been removed since the page was loaded: reload it",
   "reopen-plans": "open the list of plans again; nothing was changed",
   "use-plan-id":
@@ -24,13 +24,12 @@ export const errorActions = {
   "reload-last-run": "reload the page: it shows how the last run ended",
   "await-run": "wait until it has ended, or stop it on its page",
   "correct-web-config":
-    "docs/operations/serve.md describes every key; a running daemon keeps its current users and certificate",
-  "correct-settings":
-    "docs/operations/serve.md describes every key; a running daemon keeps its current settings",
+    "docs/daemon/setup.md describes every key; a running daemon keeps its current users and certificate",
+  "correct-settings": "docs/daemon/setup.md describes every key; a running daemon keeps its current settings",
   "compare-public-keys": "these two lines of output have to be equal",
   "listen-locally": "for this machine alone, add --listen 127.0.0.1:9793",
   "add-web-config":
-    "for other users, add --web-config FILE with tls_server_config and basic_auth_users (docs/operations/serve.md)",
+    "for other users, add --web-config FILE with tls_server_config and basic_auth_users (docs/daemon/setup.md)",
   "restart-daemon": "restart the daemon; runs continue meanwhile",
   "run-in-terminal": "for details, run it in a terminal",
   "rename-cluster": (p: Texts<"path">) =>
@@ -80,7 +79,7 @@ export const errorActions = {
   "return-lab-keys": "put the keys back while this command runs, then remove them again",
   "known-names": (p: { readonly known: readonly string[] }) => `known here: ${p.known.join(", ")}`,
   "declare-in-profile":
-    "a path must be that of a PEM certificate or a kubeconfig on the node, from its root directory; other layouts can be declared in a profile file, which you pass with --profile: see docs/profiles/writing-a-profile.md",
+    "a path must be that of a PEM certificate or a kubeconfig on the node, from its root directory; other layouts can be declared in a profile file, which you pass with --profile: see docs/distributions/writing-a-profile.md",
   "list-root": "see what is there",
   "correct-reach": "the cluster file sets how a node is reached, and root: for a directory of files",
   "name-nodes":
@@ -120,12 +119,12 @@ export const errorActions = {
     "write it in a plain form, compare, move the new file over the old one, and repeat the command",
   "list-parameters": "check the values of --set; to list the parameters",
   "correct-profile":
-    "correct the file (docs/profiles/writing-a-profile.md describes the keys), then check it",
+    "correct the file (docs/distributions/writing-a-profile.md describes the keys), then check it",
   "restore-profile":
     "restore the file or correct its path; in a cluster file and in extends, a relative path starts at that file's directory",
   "export-admin-kubeconfig": "on a kubeadm control-plane node, as root",
   "read-cluster-file-page":
-    "docs/cluster-file.md describes every key; to write a file for this node's cluster",
+    "docs/reference/cluster-file.md describes every key; to write a file for this node's cluster",
   "run-on-that-node":
     "run this tool on that node, or copy its files here and set root: DIR in the cluster file",
   "correct-node":

@@ -75,7 +75,7 @@ export const findingActions = {
   "platform-keys-in-config-map":
     "private keys are stored in the ConfigMap tke/certs of the global cluster: any user who may read ConfigMaps there can read etcd",
   "read-platform-page":
-    "docs/profiles/tkestack.md lists what is renewed, what is left alone and what is done by hand",
+    "docs/distributions/tkestack.md lists what is renewed, what is left alone and what is done by hand",
   "add-manager": "if the cluster file lacks it, add it there (roles: [worker])",
   "keep-token-kubeconfig": (p: Texts<"path">) =>
     `do not copy admin.conf over ${p.path}; its token is the one in /etc/kubernetes/known_tokens.csv, which does not expire`,

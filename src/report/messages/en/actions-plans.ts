@@ -15,7 +15,7 @@ export const planActions = {
   "bind-kubelet-client": "if requests for pod logs are Forbidden afterwards, create its binding",
   "install-again": "put the new certificate in the place of this one, then install it",
   "sign-unchanged":
-    "have the request signed as it is, with its subject and extensions (openssl x509 -req -copy_extensions copyall); see docs/operations/external-ca.md",
+    "have the request signed as it is, with its subject and extensions (openssl x509 -req -copy_extensions copyall); see docs/guides/external-ca.md",
   "sign-again": "have the request signed again, unless the clock of this node is wrong",
   "read-clock": "compare this node's time with a correct clock and with another node",
   "set-clock": "if it is wrong, set it before anything is renewed",
@@ -36,7 +36,7 @@ export const planActions = {
     "use a context that may patch and delete pods in that namespace (--context); for a Job, generate and apply its manifests again",
   "move-etcd-data": "take a snapshot of etcd, restore it onto a persistent volume, then repeat this command",
   "name-start-command": (p: Texts<"option">) =>
-    `repeat the command with ${p.option} (and .stop=, .status=) to specify how it is started; see docs/operations/master-is-dead.md`,
+    `repeat the command with ${p.option} (and .stop=, .status=) to specify how it is started; see docs/guides/recover-single-node.md`,
   "unmask-unit": "or unmask its unit, then repeat the command",
   "start-yourself": "or start it yourself, as root, then repeat the command",
   "stop-etcd":

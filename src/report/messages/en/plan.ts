@@ -155,7 +155,7 @@ const notices: MessagesOf<Notice> = {
   "authority-for-decades": (n) =>
     `CA ${n.authority} would live until ${formatDate(n.newNotAfter)}: a key that is stolen stays good for as long, and 32-bit programs fail from 2038 on`,
   "authority-in-api": (n) =>
-    `no step writes to the API: ConfigMap cluster-info in kube-public and pods that run keep the old certificate of CA ${n.authority}; from ${formatDate(n.notAfter)} on no node can join and these pods cannot reach the API; docs/operations/renew-authority.md says what to type`,
+    `no step writes to the API: ConfigMap cluster-info in kube-public and pods that run keep the old certificate of CA ${n.authority}; from ${formatDate(n.notAfter)} on no node can join and these pods cannot reach the API; docs/guides/renew-ca.md says what to type`,
   "key-pair-missing": (n) => `${n.path} is missing and is never recreated, because every token depends on it`,
   "process-from-record": (n) =>
     `${n.consumer} does not run; it is started as it was seen to run on ${formatDate(n.recordedAt)}: ${n.command}`,

@@ -60,7 +60,7 @@ export const findingActions: typeof english = {
   "read-rotation-log": "查看轮换失败的原因",
   "platform-keys-in-config-map":
     "私钥存放在 global 集群的 ConfigMap tke/certs 中：能读取那里的 ConfigMap 就能读取 etcd",
-  "read-platform-page": "docs/profiles/tkestack.md 说明了哪些会续期、哪些保持不变、哪些需要手动处理",
+  "read-platform-page": "docs/distributions/tkestack.md 说明了哪些会续期、哪些保持不变、哪些需要手动处理",
   "add-manager": "如果集群文件中没有它，请添加（roles: [worker]）",
   "keep-token-kubeconfig": (p) =>
     `不要用 admin.conf 覆盖 ${p.path}；它的令牌来自 /etc/kubernetes/known_tokens.csv，不会过期`,

@@ -14,7 +14,7 @@ export const planActions: typeof english = {
   "bind-kubelet-client": "如果之后读取 Pod 日志时返回 Forbidden，请为它创建绑定",
   "install-again": "用新证书替换这一份，然后安装",
   "sign-unchanged":
-    "请按请求原样签发，保留其主题和扩展（openssl x509 -req -copy_extensions copyall）；见 docs/operations/external-ca.zh.md",
+    "请按请求原样签发，保留其主题和扩展（openssl x509 -req -copy_extensions copyall）；见 docs/zh/guides/external-ca.md",
   "sign-again": "请重新签发该请求，除非是本节点的时钟不准",
   "read-clock": "请把本节点的时间与准确的时钟及其他节点核对",
   "set-clock": "如果时间不对，请先校准再续期",
@@ -33,7 +33,7 @@ export const planActions: typeof english = {
     "请使用有权 patch 和删除该命名空间中 Pod 的上下文（--context）；使用 Job 时，请重新生成并应用其清单",
   "move-etcd-data": "请为 etcd 做快照并恢复到持久卷上，然后重新执行本命令",
   "name-start-command": (p) =>
-    `请加上 ${p.option}（以及 .stop=、.status=）指定启动方式后重新执行；见 docs/operations/master-is-dead.zh.md`,
+    `请加上 ${p.option}（以及 .stop=、.status=）指定启动方式后重新执行；见 docs/zh/guides/recover-single-node.md`,
   "unmask-unit": "或取消屏蔽其 unit，然后重新执行",
   "start-yourself": "或以 root 身份自行启动它，然后重新执行",
   "stop-etcd": "或在其节点上停止 etcd，改为复制其文件，然后重新执行本命令，它会再次启动 etcd",

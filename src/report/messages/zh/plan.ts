@@ -180,7 +180,7 @@ export const plan: typeof english = {
     "authority-for-decades": (n) =>
       `CA ${n.authority} 的有效期将到 ${date(n.newNotAfter)}：私钥一旦泄露，在此之前一直可用；2038 年起 32 位程序也会出错`,
     "authority-in-api": (n) =>
-      `本计划不写入 API：kube-public 中的 ConfigMap cluster-info 与正在运行的 Pod 仍持有 CA ${n.authority} 的旧证书；从 ${date(n.notAfter)} 起新节点无法加入，这些 Pod 也连不上 API；处理命令见 docs/operations/renew-authority.zh.md`,
+      `本计划不写入 API：kube-public 中的 ConfigMap cluster-info 与正在运行的 Pod 仍持有 CA ${n.authority} 的旧证书；从 ${date(n.notAfter)} 起新节点无法加入，这些 Pod 也连不上 API；处理命令见 docs/zh/guides/renew-ca.md`,
     "key-pair-missing": (n) => `${n.path} 缺失，且绝不会重新生成：所有 token 都依赖它`,
     "process-from-record": (n) =>
       `${n.consumer} 未在运行；将按 ${date(n.recordedAt)} 记录的命令行启动：${n.command}`,
