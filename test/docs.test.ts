@@ -1,4 +1,4 @@
-// The documents against the repository: links, the command line's help, the terminal sessions, and what no text may mention.
+// Checks the documentation against the repository: links, paths in messages, translations, flags and terminal sessions.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -17,6 +17,19 @@ function markdownBelow(folder: string): readonly string[] {
 }
 
 const documents = [...top, ...markdownBelow("docs"), ...markdownBelow("profiles")];
+
+/** English pages for users. Each one needs a Chinese page at the same path below docs/zh. */
+const userPages = markdownBelow("docs").filter((name) => !/^docs\/(?:zh|development)\//.test(name));
+
+const chinesePage = (page: string): string => page.replace("docs/", "docs/zh/");
+
+function sourcesBelow(...directories: readonly string[]): readonly string[] {
+  return directories.flatMap((directory) =>
+    readdirSync(join(root, directory), { recursive: true, encoding: "utf8" })
+      .filter((name) => /\.(?:tsx?|sh|yaml|json|service)$/.test(name))
+      .map((name) => `${directory}/${name}`),
+  );
+}
 
 function read(document: string): string {
   return readFileSync(join(root, document), "utf8");
@@ -39,14 +52,51 @@ function anchorsOf(document: string): readonly string[] {
   );
 }
 
-function brokenLinks(document: string): readonly string[] {
-  return [...prose(document).matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, link = ""]) => {
-    if (link.startsWith("https://")) return [];
-    const [path = "", anchor] = link.split("#");
-    const target = path === "" ? document : join(dirname(document), path);
-    if (!existsSync(join(root, target))) return [`${document}: ${link}`];
-    return anchor === undefined || anchorsOf(target).includes(anchor) ? [] : [`${document}: ${link}`];
+interface Link {
+  readonly text: string;
+  /** Relative to the repository's root. */
+  readonly target: string;
+  readonly anchor: string | undefined;
+}
+
+function localLinks(document: string): readonly Link[] {
+  return [...prose(document).matchAll(/\]\(([^)\s]+)\)/g)].flatMap(([, text = ""]) => {
+    if (text.startsWith("https://")) return [];
+    const [path = "", anchor] = text.split("#");
+    return [{ text, target: path === "" ? document : join(dirname(document), path), anchor }];
   });
+}
+
+/** Returns the documentation paths in a source file, except those that are part of a URL or of a longer path. */
+function documentationPaths(source: string): readonly Link[] {
+  return [...read(source).matchAll(/(?<![\w/.-])(docs\/[\w/-]+\.md)(?:#([\p{L}\p{N}_-]+))?/gu)].map(
+    ([text, target = "", anchor]) => ({ text, target, anchor }),
+  );
+}
+
+function isBroken({ target, anchor }: Link): boolean {
+  return !existsSync(join(root, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
+}
+
+function brokenLinks(
+  files: readonly string[],
+  linksIn: (file: string) => readonly Link[],
+): readonly string[] {
+  return files.flatMap((file) =>
+    linksIn(file)
+      .filter(isBroken)
+      .map(({ text }) => `${file}: ${text}`),
+  );
+}
+
+/** Returns what a translation must keep: the heading levels, the number of rows of each table, and the sessions. */
+function shape(document: string): object {
+  const text = prose(document);
+  return {
+    headings: text.match(/^#+(?= )/gm)?.join(" "),
+    tables: text.match(/(?:^\|.*\n)+/gm)?.map((table) => table.split("\n").length - 1),
+    sessions: [...text.matchAll(/^ *<!-- session: ([a-z-]+?)(?:-zh)? -->$/gm)].map(([, name]) => name),
+  };
 }
 
 const commands = [
@@ -72,8 +122,6 @@ const commands = [
   "profile list",
   "profile show",
   "profile lint",
-  "diagnose",
-  "collect",
   "lab up",
   "lab expire",
   "lab status",
@@ -99,7 +147,13 @@ function optionsIn(text: string): readonly string[] {
 
 describe("the documents", () => {
   it("link to files and headings that exist", () => {
-    expect(documents.flatMap(brokenLinks)).toEqual([]);
+    expect(brokenLinks(documents, localLinks)).toEqual([]);
+  });
+
+  it("exist at every path that a message, a comment or a deployment file names", () => {
+    const sources = sourcesBelow("src", "web", "deploy");
+    expect(sources.flatMap(documentationPaths).length).toBeGreaterThan(0);
+    expect(brokenLinks(sources, documentationPaths)).toEqual([]);
   });
 
   it("list every profile", () => {
@@ -108,12 +162,13 @@ describe("the documents", () => {
     expect(ids.filter((id) => !page.includes(`\`${id}\``))).toEqual([]);
   });
 
-  it("are all reachable from the index or the README", () => {
-    const index = `${read("docs/README.md")}${read("docs/development/adr/README.md")}`;
-    const missing = documents
-      .filter((name) => name.startsWith("docs/") && !name.endsWith("README.md"))
-      .filter((name) => !index.includes(name.split("/").at(-1) ?? name));
-    expect(missing).toEqual([]);
+  it.each([
+    { indexes: ["docs/README.md", "docs/development/adr/README.md"], isChinese: false },
+    { indexes: ["docs/zh/README.md"], isChinese: true },
+  ])("are all linked from $indexes", ({ indexes, isChinese }) => {
+    const linked = new Set([...indexes, ...indexes.flatMap(localLinks).map(({ target }) => target)]);
+    const pages = markdownBelow("docs").filter((name) => name.startsWith("docs/zh/") === isChinese);
+    expect(pages.filter((page) => !linked.has(page))).toEqual([]);
   });
 
   it("name every command on the page of commands, and no other", async () => {
@@ -134,6 +189,7 @@ describe("the documents", () => {
     const ours = [
       ...top.slice(0, 2),
       ...markdownBelow("docs/guides"),
+      ...markdownBelow("docs/daemon"),
       ...[
         "reference/state-directory",
         "reference/cluster-file",
@@ -142,7 +198,8 @@ describe("the documents", () => {
         "guarantees",
         "reference/kubeadm-comparison",
         "install",
-        "daemon/setup",
+        "concepts",
+        "reference/environment",
       ].map((name) => `docs/${name}.md`),
       "SECURITY.md",
     ];
@@ -160,25 +217,17 @@ describe("the documents", () => {
     }
   });
 
-  it("say the same in both languages: headings, tables and sessions match in number", () => {
-    const shape = (document: string): object => ({
-      headings: read(document).match(/^##+ /gm)?.length,
-      rows: prose(document).match(/^\|/gm)?.length,
-      sessions: [...read(document).matchAll(/^<!-- session: ([a-z-]+?)(?:-zh)? -->$/gm)].map(
-        ([, name]) => name,
-      ),
-    });
-    const pages = [
-      "quickstart",
-      "reference/cli",
-      "guarantees",
-      "reference/kubeadm-comparison",
-      "reference/cluster-file",
-      "guides/external-ca",
-      "guides/renew-certificates",
-    ];
-    expect(shape("README.zh.md")).toEqual(shape("README.md"));
-    for (const page of pages) expect(shape(`docs/zh/${page}.md`), page).toEqual(shape(`docs/${page}.md`));
+  it.each([["README.md", "README.zh.md"], ...userPages.map((page) => [page, chinesePage(page)])])(
+    "translate %s with the same headings, tables and sessions",
+    (english = "", chinese = "") => {
+      expect(existsSync(join(root, chinese)), `${chinese} exists`).toBe(true);
+      expect(shape(chinese)).toEqual(shape(english));
+    },
+  );
+
+  it("have no Chinese page without an English one", () => {
+    const expected = new Set(userPages.map(chinesePage));
+    expect(markdownBelow("docs/zh").filter((page) => !expected.has(page))).toEqual([]);
   });
 
   it("name no place of the machine they were written on, and no registry", () => {

@@ -1,4 +1,4 @@
-// `check` as metrics, for node_exporter's textfile folder: the names and labels of enix/x509-certificate-exporter (docs/metrics.md), so that its
+// `check` as metrics, for node_exporter's textfile folder: the names and labels of enix/x509-certificate-exporter, so that its
 // dashboard and rules work unchanged, with `cluster` and `node` added; `perennial_*` for what it does not have.
 import { type Address, resolveAddress } from "../core/model/address.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";

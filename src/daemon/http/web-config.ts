@@ -1,4 +1,4 @@
-// The web config file: the format of Prometheus' exporter-toolkit (docs/web-configuration.md there), and which user may do what.
+// The web config file: the format of Prometheus' exporter-toolkit (see its page "Web configuration"), and which user may do what.
 import type { ClusterFault } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { child, toInteger, type YamlMap } from "../../core/kubeconfig/yaml-tree.ts";
