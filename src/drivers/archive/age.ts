@@ -1,4 +1,4 @@
-// The age format (age-encryption.org/v1), with the library of that name. It takes a while to load: only who encrypts waits for it.
+// Encrypts streams in the age format (age-encryption.org/v1). The library is slow to load, so it is imported on first use.
 import type * as Age from "age-encryption";
 
 export function loadAge(): Promise<typeof Age> {
@@ -7,14 +7,14 @@ export function loadAge(): Promise<typeof Age> {
 
 export interface Encrypted {
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** The size of the whole for so many plain bytes. */
+  /** Returns the size of the encrypted output for a plaintext of the given size. */
   sizeFor(plainBytes: number): number;
-  /** Decrypts what is read back; possible until `forget`, with the file's key, which only memory has. */
+  /** Decrypts the output to verify it. Uses the file key, which is kept only in memory and is erased by `forget`. */
   decrypted(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>>;
   forget(): void;
 }
 
-/** Encrypts a stream for the recipients. The key of the file is wrapped for each of them alone. */
+/** Encrypts a stream for the recipients. The file key is wrapped separately for each recipient. */
 export async function encrypted(
   plain: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
@@ -23,7 +23,7 @@ export async function encrypted(
   const fileKey = new Uint8Array(16);
   const encrypter = new Encrypter();
   for (const recipient of recipients) encrypter.addRecipient(recipient);
-  // Takes note of the key, and writes no stanza of its own into the header.
+  // This extra recipient captures the file key and adds no stanza to the header.
   encrypter.addRecipient({
     wrapFileKey(key) {
       fileKey.set(key);
@@ -43,7 +43,7 @@ export async function encrypted(
   };
 }
 
-/** Pulled chunk by chunk: no more is in memory than is worked on. */
+/** Wraps the chunks in a stream that pulls them on demand, which keeps memory use low. */
 function streamOf(chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   return new ReadableStream({

@@ -1,4 +1,5 @@
-// Encrypted archives on disk. INPUTS: the run's folder. OUTPUTS: one file, 0600; until it is complete it is `.perennial-RUN-0-NAME`.
+// Writes a run's directory to an encrypted archive with mode 0600. The file is named `.perennial-RUN-0-NAME` until it is
+// complete.
 import { createHash } from "node:crypto";
 import { constants, linkSync, renameSync, rmSync } from "node:fs";
 import { open } from "node:fs/promises";
@@ -67,7 +68,7 @@ async function* counted(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGen
   }
 }
 
-/** Resolves to the hash of what was written. */
+/** Writes the encrypted chunks to a new file, syncs it and returns their SHA-256. */
 async function writeFile(
   path: string,
   { chunks }: Encrypted,
@@ -91,7 +92,7 @@ async function writeFile(
   return hash.digest("hex");
 }
 
-/** What is on the disk, and what it decrypts to. */
+/** Reads the archive back and returns its size, its hash and the hash of its decrypted content. */
 async function readBack(
   path: string,
   made: Encrypted,
@@ -112,7 +113,7 @@ async function readBack(
     }
   } catch (error) {
     if (signal?.aborted === true || error instanceof AppError) throw error;
-    // The library refuses what was changed; its words say no more.
+    // The library rejects modified data, and its message adds no useful detail.
     throw new AppError("archive-damaged", { path }, { cause: error });
   }
   return { sha256: hash.digest("hex"), plain: plain.digest("hex"), bytes };
@@ -127,7 +128,10 @@ async function publish({ temporary, file }: WrittenArchive, own: readonly string
   await syncFolder(dirname(file));
 }
 
-/** link(2) does not replace what came in between; FAT and some servers of files have none. */
+/**
+ * Moves the file with link(2), which never overwrites a file created meanwhile. Falls back to a rename on FAT and network file
+ * systems without hard links.
+ */
 function linkOrRename(temporary: string, file: string): void {
   try {
     linkSync(temporary, file);
@@ -140,7 +144,7 @@ function linkOrRename(temporary: string, file: string): void {
   }
 }
 
-/** A crash behind the renaming leaves our own file there. */
+/** Throws if the file exists and its hash is not in `own`. A crash after the rename leaves the run's own archive there. */
 async function refuseForeign(file: string, own: readonly string[]): Promise<void> {
   const found = lookAtName(file);
   if (!found) return;
@@ -150,7 +154,7 @@ async function refuseForeign(file: string, own: readonly string[]): Promise<void
   if (!own.includes(hash.digest("hex"))) refusePlace(file, "exists");
 }
 
-/** Some servers of files know no fsync of a directory. */
+/** Syncs a directory. Some network file systems do not support this, which is not an error. */
 async function syncFolder(path: string): Promise<void> {
   const folder = await writing(path, "sync-directory", () => open(path, "r"));
   try {

@@ -1,4 +1,4 @@
-// The entries of an archive, and their bytes as a stream. INPUTS: the files of a run's folder.
+// Lists the entries of an archive from a run's directory and streams them in tar format.
 import { createHash } from "node:crypto";
 import { type BigIntStats, constants } from "node:fs";
 import { lstat, open, readdir } from "node:fs/promises";
@@ -23,7 +23,10 @@ export interface Entry extends TarEntry {
       };
 }
 
-/** Folders come before what is in them, with the mode and owner that they have. @throws AppError `store-unreadable` */
+/**
+ * Lists the entries of the archive. Each directory comes before its content and keeps its mode and owner. @throws AppError
+ * `store-unreadable`
+ */
 export async function entriesOf(request: ArchiveRequest): Promise<readonly Entry[]> {
   const top = await folderAt(request, "");
   const entries: Entry[] = [top];
@@ -38,7 +41,10 @@ export async function entriesOf(request: ArchiveRequest): Promise<readonly Entry
   return entries;
 }
 
-/** Those above a part. Of what is no file here they are like the folder of all, but for those that are known. */
+/**
+ * Returns the parent directories of a part. If the part is not on the local disk, they get the recorded attributes, or else those
+ * of the top directory.
+ */
 async function foldersOf(request: ArchiveRequest, part: ArchivePart, top: Entry): Promise<readonly Entry[]> {
   const names = part.path.split("/").slice(0, -1);
   const paths = names.map((_, index) => names.slice(0, index + 1).join("/"));
@@ -82,7 +88,10 @@ async function entriesOfPart(request: ArchiveRequest, part: ArchivePart): Promis
 
 const ownFile = { mode: 0o600, uid: 0, gid: 0 } as const;
 
-/** A double holds no ns of our time: what is left of a ms is taken for itself, and never rounded up to the next. */
+/**
+ * Converts milliseconds to nanoseconds, rounding down. The fraction is converted separately because a double is not precise
+ * enough for a timestamp in nanoseconds.
+ */
 function nsOf(ms: number): bigint {
   const whole = Math.floor(ms);
   return BigInt(whole) * 1_000_000n + BigInt(Math.floor((ms - whole) * 1e6));
@@ -125,7 +134,10 @@ function attributesOf({ mode, uid, gid, mtimeNs }: BigIntStats): Omit<TarEntry, 
   return { mode: Number(mode), uid: Number(uid), gid: Number(gid), mtimeNs };
 }
 
-/** The whole archive, chunk by chunk. @throws AppError `store-unreadable`, `store-mismatch` for what is not what was promised */
+/**
+ * Streams the entries as a tar archive. @throws AppError `store-unreadable`, or `store-mismatch` if an entry does not have the
+ * expected size or hash
+ */
 export async function* tarOf(
   entries: readonly Entry[],
   signal: AbortSignal | undefined,
@@ -150,7 +162,7 @@ async function* contentOf(
     signal?.throwIfAborted();
     hash.update(chunk);
     count += chunk.length;
-    // More than the header says would make everything behind it unreadable.
+    // Writing more bytes than the header declares would corrupt the rest of the archive.
     if (count > sizeBytes) break;
     yield chunk;
   }
@@ -172,7 +184,7 @@ function chunksOfContent(
   return content.form === "file" ? chunksOf(content.file) : content.read(signal);
 }
 
-/** A file in pieces, none of which is used again by the next. @throws AppError `store-unreadable` */
+/** Reads a file in chunks. Each chunk has its own buffer, so the caller may keep it. @throws AppError `store-unreadable` */
 export async function* chunksOf(path: string): AsyncGenerator<Uint8Array> {
   const file = await attempt(path, () => open(path, O_RDONLY | O_NOFOLLOW));
   try {

@@ -1,4 +1,4 @@
-// age recipients as an operator gives them: `age1...`, or a file with one in each line. INPUTS: such files. OUTPUTS: none.
+// Reads and validates age recipients. Each argument is a public key (`age1...`) or a file with one key per line.
 import { readFileSync, statSync } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import type { RecipientProblem } from "../../core/model/faults.ts";
@@ -8,7 +8,10 @@ import { loadAge } from "./age.ts";
 
 const limitBytes = 256 * 1024;
 
-/** Each is encrypted to once, for trial: what cannot be is found out here. @throws AppError `recipient-invalid` */
+/**
+ * Returns the distinct recipients in the arguments, after validating each with a trial encryption. @throws AppError
+ * `recipient-invalid`
+ */
 export async function readRecipients(given: readonly string[]): Promise<readonly string[]> {
   const all = given.flatMap((text) => (isFile(text) ? fromFile(text) : [{ text: text.trim(), from: "" }]));
   for (const one of all) await tryRecipient(one);
@@ -17,11 +20,11 @@ export async function readRecipients(given: readonly string[]): Promise<readonly
 
 interface Given {
   readonly text: string;
-  /** `FILE:LINE`, or empty. */
+  /** The source of the recipient as `FILE:LINE`; empty if it was passed directly. */
   readonly from: string;
 }
 
-/** What looks like a key of any kind is taken for one, whatever lies in the working directory. */
+/** Checks whether an argument is a path. Anything that looks like a key is treated as one, even if a file has that name. */
 function isFile(text: string): boolean {
   return problemOf(text.trim()) === "not-a-recipient";
 }
@@ -37,7 +40,7 @@ function fromFile(path: string): readonly Given[] {
   return found;
 }
 
-/** Somebody may have misspelt a recipient: what is no file either is said to be that. */
+/** Reads a recipients file. A missing file is reported as `not-a-recipient`, because the argument may be a mistyped key. */
 function textOf(path: string): string {
   const fail = (problem: RecipientProblem, cause?: unknown): never => {
     throw new AppError("recipient-invalid", { given: path, from: "", problem }, { cause });
@@ -56,7 +59,8 @@ function textOf(path: string): string {
 async function tryRecipient({ text, from }: Given): Promise<void> {
   const problem = problemOf(text) ?? (await whyNot(text));
   if (problem === null) return;
-  // A secret key is not repeated, nor is a line that may be anything. No cause: the library's messages quote what they were given.
+  // Never echo a secret key or an unrecognized line of a file. The cause is omitted because the library's errors quote their
+  // input.
   const isShown = problem !== "identity" && (from === "" || problem !== "not-a-recipient");
   throw new AppError("recipient-invalid", { given: isShown ? text : "", from, problem });
 }
@@ -73,7 +77,10 @@ async function whyNot(text: string): Promise<"damaged" | null> {
   }
 }
 
-/** null for what has the form of one. In Bech32 the last `1` ends the prefix, so that `age1NAME1...` is a plugin's. */
+/**
+ * Returns why the text is not a supported recipient, or null if its format is valid. In Bech32 the last `1` ends the prefix, so
+ * `age1NAME1...` belongs to a plugin.
+ */
 function problemOf(text: string): RecipientProblem | null {
   if (/AGE-SECRET-KEY-|AGE-PLUGIN-|PRIVATE KEY/i.test(text)) return "identity";
   if (/^(ssh-|ecdsa-)/.test(text)) return "ssh";

@@ -1,29 +1,29 @@
-// Headers of tar archives: POSIX.1-1988 ustar, with a pax record (POSIX.1-2001) for what has no room there. The same entries give the
-// same bytes; owners are numbers only, since names mean other people on another machine.
+// Builds tar headers in ustar format (POSIX.1-1988), with pax records (POSIX.1-2001) for values that do not fit. The output is
+// deterministic. Owners are numeric only, because a name can refer to a different user on another machine.
 export interface TarEntry {
-  /** Folders end with `/`. */
+  /** The path in the archive. Directories end with `/`. */
   readonly path: string;
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;
-  /** ns since the epoch. */
+  /** The modification time in nanoseconds since the epoch. */
   readonly mtimeNs: bigint;
-  /** 0 for folders. */
+  /** The size of the content; 0 for directories. */
   readonly sizeBytes: number;
 }
 
 const blockBytes = 512;
 const second = 1_000_000_000n;
 
-/** Two blocks of zeros end an archive. */
+/** The end-of-archive marker: two blocks of zeros. */
 export const tarEnd: Uint8Array = new Uint8Array(2 * blockBytes);
 
-/** Zeros that fill the last block of a file. */
+/** Returns the zeros that pad a file of this size to a whole number of blocks. */
 export function tarPadding(sizeBytes: number): Uint8Array {
   return new Uint8Array((blockBytes - (sizeBytes % blockBytes)) % blockBytes);
 }
 
-/** What stands in front of the bytes of an entry. */
+/** Returns the header blocks of an entry, including a pax header if one is needed. */
 export function tarHeader(entry: TarEntry): Uint8Array {
   const name = splitName(entry.path);
   const records = [
@@ -45,7 +45,7 @@ export function tarHeader(entry: TarEntry): Uint8Array {
   ]);
 }
 
-/** The size of a whole archive. */
+/** Returns the size in bytes of a tar archive with these entries. */
 export function tarSize(entries: readonly TarEntry[]): number {
   const sizes = entries.map(
     (entry) => tarHeader(entry).length + entry.sizeBytes + tarPadding(entry.sizeBytes).length,
@@ -53,12 +53,12 @@ export function tarSize(entries: readonly TarEntry[]): number {
   return sizes.reduce((sum, size) => sum + size, tarEnd.length);
 }
 
-/** A number field has one octal digit less than bytes. */
+/** Returns the largest value of a numeric field. The last byte is a terminator and the others are octal digits. */
 function largest(fieldBytes: number): number {
   return 8 ** (fieldBytes - 1) - 1;
 }
 
-/** At most 100 bytes, or up to 155 more before a `/` (the slash itself is in neither part); null when there is no such place. */
+/** Splits a path at a slash into a ustar prefix (up to 155 bytes) and name (up to 100 bytes). Returns null if it does not fit. */
 function splitName(path: string): { readonly prefix: string; readonly name: string } | null {
   if (Buffer.byteLength(path) <= 100) return { prefix: "", name: path };
   for (let at = path.indexOf("/"); at !== -1 && at < path.length - 1; at = path.indexOf("/", at + 1)) {
@@ -68,12 +68,12 @@ function splitName(path: string): { readonly prefix: string; readonly name: stri
   return null;
 }
 
-/** Seconds with nine decimals. */
+/** Formats nanoseconds as seconds with nine decimals. */
 function decimal(ns: bigint): string {
   return `${ns / second}.${String(ns % second).padStart(9, "0")}`;
 }
 
-/** `LENGTH KEY=VALUE\n`, where the length counts itself. */
+/** Formats a pax record, `LENGTH KEY=VALUE\n`. The length includes its own digits. */
 function paxRecord(key: string, value: string): string {
   const rest = Buffer.byteLength(` ${key}=${value}\n`);
   const digits = String(rest + String(rest).length).length;

@@ -1,4 +1,4 @@
-// Where an encrypted archive may go. INPUTS: the directory's state. OUTPUTS: none that stays; `tryPlace` makes a file and removes it.
+// Validates the destination of an encrypted archive. Only `tryPlace` writes: it creates a test file and removes it.
 import { accessSync, closeSync, constants, lstatSync, openSync, rmSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -9,7 +9,7 @@ import { diskSpaceAt } from "../shared/files/disk-space.ts";
 
 export type ArchivePlace = Pick<ArchiveChoice, "directory" | "name">;
 
-/** A directory that is there, or a file that is not, in one that is. @throws AppError `archive-target` */
+/** Resolves a path to an archive destination: an existing directory, or a new file in one. @throws AppError `archive-target` */
 export function placeOf(path: string): ArchivePlace {
   const full = resolve(path);
   const found = look(full);
@@ -21,7 +21,7 @@ export function placeOf(path: string): ArchivePlace {
   return place;
 }
 
-/** Changes nothing. @throws AppError `archive-target` */
+/** Checks, without writing, that the directory is writable and the file does not exist. @throws AppError `archive-target` */
 export function checkPlace({ directory, name }: ArchivePlace): void {
   const found = look(directory);
   if (!found) refusePlace(directory, "missing");
@@ -30,7 +30,10 @@ export function checkPlace({ directory, name }: ArchivePlace): void {
   attemptIn(directory, () => accessSync(directory, constants.W_OK | constants.X_OK));
 }
 
-/** Only writing tells what a server of files lets us write. @throws AppError `archive-target`, `archive-full` */
+/**
+ * Checks the free space and creates a test file, because only a real write shows whether a network file system allows it. @throws
+ * AppError `archive-target`, `archive-full`
+ */
 export function tryPlace(place: ArchivePlace, neededBytes: number): void {
   checkPlace(place);
   const { directory } = place;
@@ -43,24 +46,24 @@ export function tryPlace(place: ArchivePlace, neededBytes: number): void {
   refuseFull(directory, neededBytes);
 }
 
-/** @throws AppError `archive-full` */
+/** Throws if the directory's file system is known to have less than `neededBytes` free. @throws AppError `archive-full` */
 export function refuseFull(directory: string, neededBytes: number): void {
   const { freeBytes } = diskSpaceAt(directory);
   if (freeBytes !== null && freeBytes < neededBytes)
     throw new AppError("archive-full", { path: directory, needed: neededBytes, free: freeBytes });
 }
 
-/** Links are followed: they lead to what is mounted elsewhere. */
+/** Returns the status of a path, or undefined if it is missing. Follows symbolic links, which may point to another mount. */
 function look(path: string): Stats | undefined {
   return attemptIn(path, () => unlessBelowFile(() => statSync(path, { throwIfNoEntry: false })));
 }
 
-/** A link that leads nowhere has the name, too. */
+/** Returns the status of a path without following symbolic links, so a dangling link counts as existing. Undefined if missing. */
 export function lookAtName(path: string): Stats | undefined {
   return attemptIn(path, () => unlessBelowFile(() => lstatSync(path, { throwIfNoEntry: false })));
 }
 
-/** Below a file there is nothing. Node.js 26 says so, too; older ones throw. */
+/** Treats ENOTDIR as a missing path. Node.js 26 does this itself; older versions throw. */
 function unlessBelowFile<T>(ask: () => T): T | undefined {
   try {
     return ask();
