@@ -1,7 +1,8 @@
-// The shell code that runs on the far side: it says that it is there, reads frames and runs each in a subshell. POSIX sh: dash, bash, busybox.
-// INPUTS: its standard input. OUTPUTS: those of the scripts; marks on both streams.
+// Generates the shell loop that runs scripts on a host. It reads frames (a script and its input) from stdin, runs each in a
+// subshell, and prints markers on stdout and stderr to delimit the output. The code is POSIX sh and works in dash, bash and
+// busybox.
 
-/** What every script may count on besides builtins. */
+/** The programs that every script may use in addition to shell builtins. */
 export const neededTools = [
   "base64",
   "cat",
@@ -20,28 +21,29 @@ export const neededTools = [
   "sync",
 ] as const;
 
-/** Programs lie there that `sudo` and logins without a terminal leave out of PATH. */
+/** Directories appended to PATH, because `sudo` and non-interactive logins can omit them. */
 const usualFolders = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin:/opt/bin";
 
 /**
- * Says `WORD-TAG`, then runs one line, if it begins with the word. Without quotes, `!`, backslashes and line ends, so that it
- * means the same between single quotes in sh, csh and fish. The mark is put together there: an echo of the command is none.
- * TMOUT, which hardened nodes export, would end bash's `read` after some minutes.
+ * Returns bootstrap code that prints the marker `WORD-TAG`, reads one line and runs it if it starts with the word. The code has
+ * no single quotes, `!`, backslashes or newlines, so it can be single-quoted in sh, csh and fish. The marker is assembled on the
+ * host, so an echo of the command is not mistaken for it. TMOUT is unset because hardened nodes export it, and it would make
+ * bash's `read` time out.
  */
 export function bootCode(word: string, tag: string): string {
   return `unset TMOUT; w=${word}; echo $w-${tag}; read -r l; case $l in $w*) eval "\${l#$w}";; esac`;
 }
 
-/** The line for {@link bootCode} that becomes root; sudo asks with `WORD-ask` on standard error. */
+/** Returns the input line for {@link bootCode} that switches to root. sudo prompts with `WORD-ask` on stderr. */
 export function sudoLine(word: string): string {
   return `${word}exec sudo -S -p '${word}-ask' sh -c '${bootCode(word, "root")}'\n`;
 }
 
 /**
- * The line for {@link bootCode} that becomes the loop. It says `WORD-ready PID GROUP DD:TOOLS`: DD is 1 when dd reads exactly
- * so many bytes of a pipe, TOOLS are those that are missing; and a
- * mark on standard error, where noise may be later than on standard output. Names begin with `P` so that no exported variable of the login
- * has them: a value given to one of those would be in the environment of every program.
+ * Returns the input line for {@link bootCode} that starts the loop. The loop prints `WORD-ready PID GROUP DD:TOOLS`, where DD is
+ * 1 if dd can read an exact byte count from a pipe and TOOLS lists the missing programs. It also prints a marker on stderr, where
+ * login output can arrive later. Variable names start with `P` to avoid the login's exported variables, whose values would reach
+ * the environment of every program.
  */
 export function loopLine(word: string, tools: readonly string[] = neededTools): string {
   return `${word}${loop(word, tools).join(" ")}\n`;
@@ -58,16 +60,17 @@ function loop(word: string, tools: readonly string[]): readonly string[] {
     `PATH="\${PATH:+$PATH:}${usualFolders}"; export PATH;`,
     `${m}=;`,
     `for ${t} in ${tools.join(" ")}; do command -v "$${t}" >/dev/null 2>&1 || ${m}="$${m} $${t}"; done;`,
-    // Base64 means the same to `printf %s` and to any `echo`. Neither as a program: its arguments are for all to see.
+    // `printf %s` and any `echo` print base64 unchanged. Only builtins are used: the arguments of a program are visible to all
+    // users.
     String.raw`case $(command -v printf) in printf) ${q}='printf %s\n';; *) ${q}=echo;`,
     `case $(command -v echo) in echo) ;; *) ${m}="$${m} printf";; esac;; esac;`,
     `${d}=$(echo abcdef | { dd bs=4 count=1 iflag=fullblock 2>/dev/null; cat; } 2>/dev/null);`,
     `case $${d} in abcdef) ${d}=1;; *) ${d}=0;; esac;`,
     `${g}=; [ -r /proc/$$/stat ] && read -r ${g} </proc/$$/stat;`,
-    // proc_pid_stat(5): pid, (name), state, parent, process group. The name is that of a shell.
+    // proc_pid_stat(5): pid, (name), state, parent, process group. The name is a shell's, so it has no spaces.
     `set -- $${g}; ${g}=\${5:-0}; set --;`,
     `$${q} "${word}-ready" >&2; $${q} "${word}-ready $$ $${g} $${d}:$${m}";`,
-    // A frame that was cut has no line end, or no end.
+    // A truncated frame lacks its newline or its final `end`.
     `while read -r ${n} ${s} ${i} ${e}; do`,
     `[ "$${e}" = end ] || break;`,
     `case $${s} in @*) ${takeBytes(s, c)};`,
@@ -84,7 +87,7 @@ function loop(word: string, tools: readonly string[]): readonly string[] {
   ];
 }
 
-/** Shell code: of a variable that holds `@COUNT`, another gets the next so many bytes; one byte less ends the loop. */
+/** Returns shell code that reads COUNT bytes into the variable `to`, where `from` holds `@COUNT`. A short read exits the loop. */
 function takeBytes(from: string, to: string): string {
   return (
     `P_c=\${${from}#@}; ${to}=$(dd bs="$P_c" count=1 iflag=fullblock 2>/dev/null); ` +
@@ -99,8 +102,8 @@ export interface Frame {
 }
 
 /**
- * A frame: a line with lengths, the bytes, and a line, when dd may read them: the script as it is, since it costs no program then but dd.
- * Otherwise one line.
+ * Encodes a script and its input as a frame for the loop. With `byLength`, the frame is a line with the lengths, the bytes and an
+ * end line. The script is then sent verbatim, so reading it needs only dd. Otherwise the frame is one line with both in base64.
  */
 export function encodeFrame(word: string, { number, script, input }: Frame, byLength: boolean): string {
   const code = Buffer.from(`${script}\n#${word}`);

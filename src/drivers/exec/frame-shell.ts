@@ -1,5 +1,5 @@
-// One long-lived shell that runs frames, one at a time: what it said, and what ends a frame too early. How it is begun: open-frame-shell.ts.
-// INPUTS: a process whose standard streams lead to a shell. OUTPUTS: those of the scripts.
+// A long-lived shell that runs frames (a script and its input) one at a time, with a timeout and an output limit. See
+// open-frame-shell.ts for how it is started.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import type { ShellResult } from "../shared/ssh/host.ts";
 import { encodeFrame } from "./frame-loop.ts";
@@ -14,28 +14,28 @@ export interface FrameOptions {
 
 export type FrameEnd =
   | { readonly kind: "done"; readonly result: ShellResult }
-  /** The far side no longer answers. */
+  /** The shell exited or the connection was lost. */
   | { readonly kind: "lost"; readonly words: string }
   | { readonly kind: "late" | "too-much" | "aborted" };
 
 export interface FrameShell {
   readonly word: string;
-  /** The loop's own numbers over there; group 0 is not known. */
+  /** The process ID of the loop on the host. `group` is its process group, or 0 if unknown. */
   readonly pid: number;
   readonly group: number;
   isAlive(): boolean;
-  /** With another end than `done` the shell must not be used again. */
+  /** Runs a script. Unless the outcome is `done`, the shell must not be used again. */
   run(script: string, options: FrameOptions): Promise<FrameEnd>;
-  /** Lets the loop read its end; true when it went by itself in that time. */
+  /** Closes the shell's input. Returns true if the shell exited within `graceMs`. */
   end(graceMs: number): Promise<boolean>;
-  /** Ends this side of it at once. */
+  /** Kills the local process immediately and destroys its streams. */
   drop(): void;
 }
 
-/** Of what a shell says on stderr. */
+/** The maximum number of bytes kept from a shell's stderr. */
 export const stderrLimit = 4096;
 
-/** This side of a shell. */
+/** The local process of a shell, with readers for its output. */
 export interface ShellStreams {
   readonly word: string;
   readonly child: ChildProcessWithoutNullStreams;
@@ -44,7 +44,7 @@ export interface ShellStreams {
   readonly err: ReturnType<typeof readMarks>;
 }
 
-/** What the loop said of itself when it had begun. */
+/** The details that the loop reports when it starts. */
 export interface LoopReady {
   readonly pid: number;
   readonly group: number;
@@ -112,7 +112,7 @@ export function frameShell({ word, child, out, err, ended }: ShellStreams, ready
   };
 }
 
-/** A shell that waits for nothing keeps no process alive that has ended otherwise. */
+/** References or unreferences the process and its streams, so that an idle shell does not keep Node.js running. */
 function holdLoop(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
   const verb = isHeld ? "ref" : "unref";
   child[verb]();

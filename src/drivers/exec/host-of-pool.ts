@@ -1,4 +1,5 @@
-// A Host whose scripts run in a pool of shells: defaults, and how a frame's end is told (contract of Host, 3 to 6).
+// Implements `Host` on a pool of shells. Applies the default limits and turns frame outcomes into errors (`Host` contract, 3 to
+// 6).
 import type { Duplex } from "node:stream";
 import { AppError } from "../../core/model/errors.ts";
 import type { Host, ShellOptions, ShellResult, StreamTarget } from "../shared/ssh/host.ts";
@@ -6,9 +7,9 @@ import type { PoolEnd, ShellPool } from "./shell-pool.ts";
 
 export interface HostRest {
   connect(target: StreamTarget, signal?: AbortSignal): Promise<Duplex>;
-  /** What is left when the shells have gone. */
+  /** Releases the remaining resources after the shells have been closed. */
   close(): Promise<void>;
-  /** Why the connection was lost, when that is known. */
+  /** Returns why the connection was lost, or an empty string if that is unknown. */
   lostWords?(): string;
 }
 
@@ -78,7 +79,7 @@ export function hostOfPool(name: string, pool: ShellPool, rest: HostRest): Host 
   };
 }
 
-/** The first line with anything in it, without what a terminal would obey. */
+/** Returns the first non-empty line, reduced to printable ASCII and at most 300 characters so that it is safe for a terminal. */
 export function firstLine(text: string): string {
   const line = text
     .split(/[\r\n]+/)

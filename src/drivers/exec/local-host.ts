@@ -1,5 +1,4 @@
-// This machine as a Host: the same loop and frames as on the far side of an SSH connection, in a shell of our own.
-// INPUTS: the scripts' own. OUTPUTS: the scripts' own; no process outlives `close`.
+// Implements `Host` for the local machine, with the same shell loop and frames as over SSH. No shell outlives `close`.
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
@@ -15,16 +14,18 @@ import { send } from "../shared/processes.ts";
 
 export interface LocalHostOptions {
   readonly name: string;
-  /** The shell and what stands before `-c`; default `sh`. */
+  /** The shell program and its arguments before `-c`. Defaults to `sh`. */
   readonly shell?: readonly [string, ...string[]];
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** How many scripts run at once; default 2. */
+  /** The maximum number of concurrent scripts. Defaults to 2. */
   readonly shells?: number;
 }
 
 const openingMs = 10_000;
 
-/** A new word for marks: no script and no noise has it, and it is a name in a shell. */
+/**
+ * Generates a random token for output markers. It does not occur in scripts or their output, and is a valid shell variable name.
+ */
 export function newWord(): string {
   return `p${randomBytes(9).toString("hex")}`;
 }
@@ -37,7 +38,7 @@ export function localHost(options: LocalHostOptions): Host {
     let group = 0;
     const start = (code: string) => {
       const [program, ...args] = shell;
-      // A group of its own: what a terminal's Ctrl-C ends is not for it to decide, and all of it can be killed.
+      // A separate process group does not receive the terminal's Ctrl-C and can be killed as a whole.
       const child = spawn(program, [...args, "-c", code], { stdio: "pipe", env, detached: true });
       group = child.pid ?? 0;
       return child;

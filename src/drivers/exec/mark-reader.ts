@@ -1,17 +1,20 @@
-// Reads a stream up to a mark, wherever chunks are cut; what no call waits for is dropped, so noise costs no memory.
+// Reads a stream up to a marker, across chunk boundaries. Data that no caller waits for is discarded, so it uses no memory.
 import type { Readable } from "node:stream";
 
 export interface MarkWait {
-  /** Gets what comes before the mark, in pieces. */
+  /** Receives the data before the marker, in chunks. */
   readonly sink?: (piece: Buffer) => void;
-  /** The rest of the mark's line belongs to it. */
+  /** Whether to also read the rest of the marker's line. */
   readonly isLine?: boolean;
 }
 
 export interface MarkReader {
-  /** The rest of the mark's line, or "" when it has none; null when the stream ended before. A new wait takes the place of an old one. */
+  /**
+   * Waits for a marker. Returns the rest of its line with `isLine`, otherwise "", or null if the stream ends first. A new call
+   * replaces a pending one.
+   */
   until(mark: string, wait?: MarkWait): Promise<string | null>;
-  /** What may yet become a mark, and is in no sink. */
+  /** Returns the buffered text that was not passed to the sink because it may be the start of a marker. */
   carried(): string;
 }
 
@@ -20,7 +23,7 @@ interface Waiting extends MarkWait {
   readonly settle: (rest: string | null) => void;
 }
 
-/** A line that begins with a mark is not longer. */
+/** The maximum length of a line that starts with a marker. */
 const longestLine = 4096;
 const lineEnd = 10;
 
@@ -68,7 +71,7 @@ export function readMarks(stream: Readable): MarkReader {
   });
   stream.on("end", finish);
   stream.on("close", finish);
-  // The stream's end tells it.
+  // An error is reported as the end of the stream.
   stream.on("error", finish);
 
   return {

@@ -1,5 +1,4 @@
-// How a shell for frames is begun: its login, sudo where it is asked for, the loop.
-// INPUTS: a process whose standard streams lead to a shell.
+// Starts a shell that runs frames: waits for the login, switches to root with sudo if requested, and starts the loop.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { bootCode, loopLine, neededTools, sudoLine } from "./frame-loop.ts";
 import {
@@ -11,7 +10,7 @@ import {
 } from "./frame-shell.ts";
 import { readMarks } from "./mark-reader.ts";
 
-/** Why no shell came about; the caller names the error. */
+/** The reason why a shell could not be started. The caller converts it to an `AppError`. */
 export type OpeningFault =
   | { readonly kind: "ended"; readonly code: number | null; readonly words: string }
   | { readonly kind: "late"; readonly words: string }
@@ -34,15 +33,15 @@ export class OpeningFailed extends Error {
 
 export interface OpeningOptions {
   readonly word: string;
-  /** Starts the shell with the code as its `-c`. */
+  /** Starts the shell process with `code` as the argument of `-c`. */
   readonly start: (code: string) => ChildProcessWithoutNullStreams;
   readonly timeoutMs: number;
   readonly sudo: null | { readonly password: (() => Promise<string>) | null };
-  /** Default {@link neededTools}. */
+  /** The programs that the host must have. Defaults to {@link neededTools}. */
   readonly tools?: readonly string[];
 }
 
-/** Keeps the last bytes, as text. */
+/** Returns a sink that keeps the last `limit` bytes and provides them as text. */
 function keepLast(limit: number): { readonly sink: (piece: Buffer) => void; text(): string } {
   let kept = Buffer.alloc(0);
   return {
@@ -54,8 +53,8 @@ function keepLast(limit: number): { readonly sink: (piece: Buffer) => void; text
 }
 
 /**
- * Opens a shell, becomes root through sudo when asked to, and starts the loop.
- * @throws OpeningFailed; whatever the password's source throws
+ * Opens a shell, switches to root with sudo if requested, and starts the loop. @throws OpeningFailed, or any error of the
+ * password callback
  */
 export async function openFrameShell(options: OpeningOptions): Promise<FrameShell> {
   const child = options.start(bootCode(options.word, "up"));
@@ -67,7 +66,7 @@ export async function openFrameShell(options: OpeningOptions): Promise<FrameShel
       resolve(null);
     });
   });
-  // What cannot be written is told by the end of the other streams.
+  // A write error is detected when stdout and stderr close.
   child.stdin.on("error", () => undefined);
   const opening = {
     ...options,
@@ -117,7 +116,10 @@ async function begin(opening: Opening): Promise<LoopReady> {
   return { pid: Number(pid), group: Number(group), byLength: dd === "1" };
 }
 
-/** The prompt is sudo's own: what a login prints is over. */
+/**
+ * Switches to root with sudo and supplies the password once if prompted. The login's output has ended by now, so a prompt can
+ * only come from sudo.
+ */
 async function becomeRoot(
   { word, out, err, child, said, ended }: Opening,
   password: (() => Promise<string>) | null,

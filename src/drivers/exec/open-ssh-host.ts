@@ -1,6 +1,6 @@
-// Another machine as a Host, over the system's OpenSSH: one master connection, a few long-lived shells, forwarded listeners.
-// INPUTS: the user's SSH configuration, agent, known hosts; passwords when asked for. OUTPUTS: a runtime folder and ssh processes until
-// `close`; on the far side nothing but what scripts leave.
+// Implements `Host` for a remote machine with the system's OpenSSH client: one master connection, a few long-lived shells and
+// port forwards. Uses the user's SSH configuration, agent and known hosts. Keeps a local runtime directory and ssh processes
+// until `close`. Leaves nothing on the remote machine except what the scripts write.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Host, StreamTarget } from "../shared/ssh/host.ts";
@@ -20,19 +20,19 @@ import { startMaster, type SshMaster } from "./ssh-master.ts";
 export interface OpenSshHostOptions {
   readonly name: string;
   readonly reach: SshReach;
-  /** A file for `ssh -F`, in place of the user's and the system's configuration. */
+  /** The configuration file for `ssh -F`, which replaces the user and system configuration. */
   readonly sshConfig?: string;
-  /** Where the 0700 folder for sockets is made; default XDG_RUNTIME_DIR, else the temporary folder. */
+  /** The parent of the private (0700) socket directory. Defaults to XDG_RUNTIME_DIR, or else the temporary directory. */
   readonly runtimeFolder?: string;
-  /** Asked once, when sudo wants it; kept in memory. */
+  /** Provides the sudo password. Called at most once, when sudo prompts; the result is kept in memory. */
   readonly sudoPassword?: () => Promise<string>;
-  /** Given, ssh may ask for the password of the login; asked once, kept in memory. Without it ssh asks no question (BatchMode). */
+  /** Provides the login password. Called at most once; the result is kept in memory. If absent, ssh runs with BatchMode. */
   readonly sshPassword?: () => Promise<string>;
-  /** How many scripts run at once; default 2. */
+  /** The maximum number of concurrent scripts. Defaults to 2. */
   readonly shells?: number;
-  /** For a login, and again for a shell; default 30 s. */
+  /** The timeout for the login and, separately, for starting each shell. Defaults to 30 s. */
   readonly connectTimeoutMs?: number;
-  /** Default `ssh`. */
+  /** The SSH client program. Defaults to `ssh`. */
   readonly sshProgram?: string;
 }
 
@@ -52,16 +52,16 @@ const withCommandByHand = [
   "sudo-refused",
 ] as const;
 
-/** Where it is typed, that counts. */
+/** Returns a callback that reads the sudo password file, if one is configured. The `sudoPassword` option takes precedence. */
 function passwordIn({ sudoPasswordFile }: SshReach): OpenSshHostOptions["sudoPassword"] {
   if (sudoPasswordFile === undefined) return undefined;
   return () => Promise.resolve(readSecretFile(sudoPasswordFile));
 }
 
 /**
- * Nothing is dialled before the first call. A connection that was lost is made anew by the next call.
- * @throws AppError from its calls: ssh-missing, host-key-unknown, host-key-changed, login-refused, host-unreachable, host-unfit,
- * sudo-refused, host-lost, command-failed, endpoint-unreachable
+ * Creates a `Host` that connects over SSH on first use. After a lost connection, the next call reconnects. Its methods throw
+ * AppError ssh-missing, host-key-unknown, host-key-changed, login-refused, host-unreachable, host-unfit, sudo-refused, host-lost,
+ * command-failed or endpoint-unreachable.
  */
 export function openSshHost(options: OpenSshHostOptions): Host {
   const { name, reach, connectTimeoutMs: timeoutMs = 30_000 } = options;
@@ -106,7 +106,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
     known.folder.remove();
   }
 
-  /** A master that has gone without our noticing is made anew: no frame was sent yet. */
+  /** Opens a shell, reconnecting once if the master connection has died unnoticed. This is safe because no frame was sent yet. */
   async function open(isAgain = false): Promise<FrameShell> {
     const known = await connection();
     try {
@@ -126,7 +126,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
     return openFrameShell({ word: newWord(), start, timeoutMs: withinMs, sudo });
   }
 
-  /** The command for a look by hand goes the way that the cluster file describes. */
+  /** Adds the ssh arguments from the cluster file to an error, so that the suggested manual command connects in the same way. */
   function withWay(error: unknown): unknown {
     const code = withCommandByHand.find((one) => isAppError(error, one));
     if (code === undefined || !isAppError(error, code)) return error;
@@ -136,7 +136,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
 
   function explained(error: OpeningFailed): unknown {
     const found = withWay(shellFault(name, error));
-    // A password is not tried again: accounts are locked that way.
+    // Never retry a rejected password: that can lock the account.
     if (isAppError(found, "sudo-refused")) refusal = found;
     return found;
   }
@@ -150,7 +150,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
     return isTerminated;
   }
 
-  /** The shell's process group, if the process still is the one that runs our loop. */
+  /** Kills the shell's process group on the host, unless its PID now belongs to another process. */
   async function killThere(known: Connection, { word, pid, group }: FrameShell): Promise<boolean> {
     if (group < 2 || !known.master.isAlive()) return false;
     const killer = await openOver(known, terminateMs);
@@ -185,12 +185,12 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   });
 }
 
-/** ssh itself failed, not what it ran. */
+/** Checks whether ssh itself failed (exit code 255) rather than the remote command. */
 function isSshFailure({ fault }: OpeningFailed): boolean {
   return fault.kind === "ended" && fault.code === 255;
 }
 
-/** MaxSessions of the far side. */
+/** Checks whether the server refused another session because of its MaxSessions limit. */
 function isSessionRefused({ fault }: OpeningFailed): boolean {
   return fault.kind === "ended" && /Session open refused|session request failed/i.test(fault.words);
 }

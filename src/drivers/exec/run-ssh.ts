@@ -1,15 +1,15 @@
-// Starts the system's ssh: no shell, no terminal, never asking anybody by itself.
-// INPUTS: the user's SSH configuration, agent and known hosts. OUTPUTS: what ssh writes there itself.
+// Runs the system's ssh without a shell or terminal, so that it never prompts the user. ssh reads the user's configuration, agent
+// and known hosts, and may update the known hosts.
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { AppError } from "../../core/model/errors.ts";
 
 export interface SshProgram {
-  /** What the operator calls the host. */
+  /** The operator's name for the host, used in errors. */
   readonly host: string;
   readonly program: string;
 }
 
-/** The terminal is taken away with the session, and whatever would open a window. */
+/** Returns the environment without the variables that would let ssh open a password dialog. `detached` removes the terminal. */
 function quietEnvironment(): Record<string, string | undefined> {
   const { DISPLAY, SSH_ASKPASS, ...env } = process.env;
   void DISPLAY;
@@ -34,7 +34,7 @@ export interface SshAnswer {
   readonly stderr: string;
 }
 
-/** A short command of ssh. @throws AppError ssh-missing */
+/** Runs a short ssh command and returns its exit code and output. Kills it after 10 s. @throws AppError ssh-missing */
 export function askSsh(ssh: SshProgram, args: readonly string[]): Promise<SshAnswer> {
   return new Promise((resolve, reject) => {
     const child = startSsh(ssh, args);

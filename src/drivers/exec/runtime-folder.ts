@@ -1,12 +1,15 @@
-// The 0700 folder for the sockets of one host, short enough for their names, and what killed runs have left beside it.
-// INPUTS: XDG_RUNTIME_DIR, the temporary folder. OUTPUTS: one new folder; folders of the same user whose process has gone are removed.
+// Creates the private (0700) directory for one host's SSH sockets, with a path short enough for a socket address. Also removes
+// the same user's directories that killed processes left behind.
 import { chmodSync, lstatSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import { isGone } from "../shared/processes.ts";
 
-/** sun_path of macOS with its NUL; ssh appends a dot and 16 characters to the name of its socket `m` while it makes it. */
+/**
+ * The maximum length of the parent path. sun_path has 104 bytes on macOS, including the NUL, and ssh appends a dot and 16
+ * characters to the socket name `m` while creating it.
+ */
 const longestBase = 104 - 1 - "/perennial-ssh-4194304-XXXXXX/m".length - 17;
 const prefix = "perennial-ssh-";
 
@@ -15,7 +18,10 @@ export interface RuntimeFolder {
   remove(): void;
 }
 
-/** @throws AppError value-invalid when the folder's path is too long for a socket */
+/**
+ * Creates a socket directory in `wanted` or the default location. @throws AppError value-invalid if the path is too long for a
+ * socket
+ */
 export function makeRuntimeFolder(wanted: string | undefined): RuntimeFolder {
   const base = wanted ?? defaultBase();
   if (Buffer.byteLength(base) > longestBase) {
@@ -35,7 +41,7 @@ function defaultBase(): string {
   const runtime = process.env["XDG_RUNTIME_DIR"];
   const folders = [...(runtime === undefined ? [] : [runtime]), tmpdir(), "/tmp"];
   const fits = (path: string): boolean => path.length <= longestBase && isOwn(path);
-  // Left over from `su`, XDG_RUNTIME_DIR is another user's.
+  // After `su`, XDG_RUNTIME_DIR can belong to another user.
   return folders.find((path) => (path === runtime ? fits(path) : path.length <= longestBase)) ?? "/tmp";
 }
 

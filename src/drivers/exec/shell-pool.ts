@@ -1,14 +1,14 @@
-// Gives each script a shell of its own for as long as it runs; some run at once, the others wait in the order they came.
+// A pool of shells. Each running script has a shell to itself; when all are busy, scripts wait in order of arrival.
 import type { FrameEnd, FrameOptions, FrameShell } from "./frame-shell.ts";
 
 export interface PoolOptions {
-  /** At most so many shells at once. */
+  /** The maximum number of shells. */
   readonly size: number;
-  /** Whatever it throws, its caller gets. Never called twice at once. */
+  /** Opens a shell. Never called concurrently. Its errors are passed to the caller of `run`. */
   readonly open: () => Promise<FrameShell>;
-  /** True for a failure that only says that there cannot be one more shell; the pool is smaller from then on. */
+  /** Checks whether an error only means that the host allows no more shells. The pool then shrinks permanently. */
   readonly isFull: (error: unknown) => boolean;
-  /** Ends what runs in a shell over there, and the shell; true when that is certain. */
+  /** Kills a shell and its running script on the host. Returns true if that is confirmed. */
   readonly terminate: (shell: FrameShell) => Promise<boolean>;
 }
 
@@ -16,7 +16,7 @@ export type PoolEnd = FrameEnd & { readonly isTerminated?: boolean };
 
 export interface ShellPool {
   run(script: string, options: FrameOptions): Promise<PoolEnd>;
-  /** Ends every shell; those that run a script lose it. */
+  /** Closes all shells. Running scripts lose their shell. */
   close(): Promise<void>;
 }
 
@@ -64,13 +64,13 @@ export function shellPool({ size, open, isFull, terminate }: PoolOptions): Shell
     return shell;
   }
 
-  /** A shell, with the permit to use it. */
+  /** Waits for a permit, then returns an idle or new shell. */
   async function take(): Promise<FrameShell> {
     await permit();
     try {
       return findIdle() ?? (await openOne());
     } catch (error) {
-      // The permit is not given back: there is no shell for it.
+      // Keep the permit, which shrinks the pool to the host's limit.
       if (all.size > 0 && isFull(error)) return take();
       giveBack();
       throw error;

@@ -1,4 +1,4 @@
-// Arguments of the system's OpenSSH client, always as an array.
+// Builds argument arrays for the system's OpenSSH client.
 import type { Reach } from "../../core/model/cluster.ts";
 import { hostPort } from "../../core/model/live.ts";
 import type { StreamTarget } from "../shared/ssh/host.ts";
@@ -7,16 +7,16 @@ export type SshReach = Extract<Reach, { readonly kind: "ssh" }>;
 
 export interface SshPlace {
   readonly reach: SshReach;
-  /** `-F`; undefined: the user's and the system's. */
+  /** The file for `ssh -F`; undefined to use the user and system configuration. */
   readonly sshConfig: string | undefined;
   readonly controlPath: string;
 }
 
-/** No terminal, no window, no agent lent. */
+/** Disables the terminal, X11 forwarding and agent forwarding. */
 const quiet = ["-T", "-x", "-a"] as const;
 const connectSeconds = 10;
 
-/** The way to the host as the user's configuration and the operator's words give it. */
+/** Returns the connection options that the operator specified: configuration file, user, port, identity and jump host. */
 function way({ reach, sshConfig }: Pick<SshPlace, "reach" | "sshConfig">): readonly string[] {
   return [
     ...(sshConfig === undefined ? [] : ["-F", sshConfig]),
@@ -28,12 +28,12 @@ function way({ reach, sshConfig }: Pick<SshPlace, "reach" | "sshConfig">): reado
 }
 
 /**
- * How long the connection lives with nothing over it: a busy machine may take seconds to start the ssh of the first shell, and finds no
- * connection any more if it was too slow. Only a tool that was killed leaves one for so long.
+ * How long an idle master connection stays open. A busy machine can take seconds to start the first shell, and the connection
+ * must still exist then. It stays idle for this long only if Perennial was killed.
  */
 const idleSeconds = 15;
 
-/** The connection all others share. It goes into the background once logged in, and away when nothing has used it for some seconds. */
+/** Returns the arguments for the shared master connection. It goes to the background after login and exits when idle. */
 export function masterArguments(place: SshPlace, usesPassword: boolean): readonly string[] {
   return [
     ...way(place),
@@ -57,7 +57,7 @@ export function masterArguments(place: SshPlace, usesPassword: boolean): readonl
   ];
 }
 
-/** What goes over the master, or nowhere: without it there is no other way to any machine. */
+/** Returns options that use only the master connection. `ProxyCommand=false` prevents a fallback to a new connection. */
 function shared({ controlPath }: SshPlace): readonly string[] {
   return [
     ...quiet,
@@ -69,7 +69,10 @@ function shared({ controlPath }: SshPlace): readonly string[] {
   ];
 }
 
-/** `code` runs as `sh -c`; see bootCode for why it can stand between single quotes of any login shell. */
+/**
+ * Returns the arguments that run `code` with `sh -c` on the host. See `bootCode` for why single quotes are safe in any login
+ * shell.
+ */
 export function shellArguments(place: SshPlace, code: string): readonly string[] {
   return [...shared(place), "--", place.reach.host, `exec sh -c '${code}'`];
 }
@@ -79,7 +82,7 @@ export function controlArguments(place: SshPlace, command: "exit" | "check"): re
 }
 
 export interface Forward {
-  /** The unix socket on this machine. */
+  /** The path of the local Unix socket. */
   readonly path: string;
   readonly target: StreamTarget;
 }
@@ -95,12 +98,12 @@ export function forwardArguments(place: SshPlace, forwards: readonly Forward[]):
   ];
 }
 
-/** The same way by hand. */
+/** Returns the ssh arguments with which an operator can connect to the host manually. */
 export function wayByHand(place: Pick<SshPlace, "reach" | "sshConfig">): readonly string[] {
   return [...way(place), place.reach.host];
 }
 
-/** What the configuration makes of the host's name. */
+/** Returns the arguments for `ssh -G`, which prints the effective configuration for the host. */
 export function configurationArguments(place: SshPlace): readonly string[] {
   return [...way(place), "-G", "--", place.reach.host];
 }
@@ -114,7 +117,7 @@ function targetOf(target: StreamTarget): string {
   return hostPort(target);
 }
 
-/** ssh's misc.c, parse_fwd_field: a backslash takes the next character as it is. */
+/** Escapes a path for `-L`, where a backslash quotes the next character (OpenSSH misc.c, parse_fwd_field). */
 function escaped(path: string): string {
   return path.replace(/[\\:]/g, String.raw`\$&`);
 }

@@ -1,4 +1,5 @@
-// Why a login did not come about, from ssh's own messages. The last one decides: what a server's banner says comes before.
+// Converts ssh and sudo failures to errors, based on their messages. The last matching ssh message wins, because earlier lines
+// can come from the server's banner.
 import { AppError } from "../../core/model/errors.ts";
 import type { HostFault } from "../../core/model/faults.ts";
 import { firstLine } from "./host-of-pool.ts";
@@ -17,7 +18,7 @@ const faults: readonly (readonly [RegExp, HostFault])[] = [
   [/Unable to negotiate|no matching|Protocol major versions differ/i, "negotiation"],
 ];
 
-/** What the end of a connection makes ssh say, after the message that counts: that of a proxy or jump host, too. */
+/** Matches the messages that ssh, a proxy or a jump host prints when the connection closes. They follow the real cause. */
 const aftermath =
   /UNKNOWN port|^Killed by signal|^Connection to .* closed|closed by|Connection reset|kex_exchange_identification|Broken pipe/i;
 
@@ -37,7 +38,7 @@ export function loginFault(host: string, log: SshLog): AppError {
 
 const refusal = /Permission denied|Too many authentication failures|No supported authentication/i;
 
-/** `user@host: Permission denied (publickey,password).` */
+/** Builds the error for a line such as `user@host: Permission denied (publickey,password).` */
 function refused(host: string, line: string): AppError<"login-refused"> {
   const methods = /\(([\w@.,-]+)\)\.?$/.exec(line)?.[1]?.split(",") ?? [];
   return new AppError("login-refused", { host, methods, detail: firstLine(line) });
@@ -53,7 +54,7 @@ function keyFault(host: string, log: SshLog): AppError {
   return new AppError("host-key-changed", { ...known, file, line: Number(line) });
 }
 
-/** Why the login gave no shell that runs the loop. */
+/** Converts a failure to start the shell loop into an `AppError`. */
 export function shellFault(host: string, failure: OpeningFailed): AppError {
   const { fault } = failure;
   const cause = { cause: failure };

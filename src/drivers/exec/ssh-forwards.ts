@@ -1,4 +1,5 @@
-// Listeners of the far side through the master: one unix socket here for each of them, and whether the far side could connect.
+// Connects to remote listeners through the SSH master connection, with one local Unix socket per listener. Reads ssh's log to
+// find out whether the remote connection succeeded.
 import { connect as connectSocket, type Socket } from "node:net";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -26,7 +27,7 @@ export interface ForwardsOptions {
 }
 
 const verdictMs = 10_000;
-/** A master that opens a channel says so at once; one that says nothing speaks another dialect than we read. */
+/** How long to wait for ssh to log a new channel. It does so immediately, so silence means that its log format is unknown. */
 const channelMs = 3000;
 
 export function openForwards({ ssh, place, folder, master }: ForwardsOptions): Forwards {
@@ -34,7 +35,7 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
   let turn: Promise<unknown> = Promise.resolve();
   let count = 0;
 
-  // A node's listeners are asked for together, by one process. A failure does not say whose it is, so each is then asked for alone.
+  // Request a node's forwards with one ssh process. A failure does not identify the forward, so each is then retried separately.
   const open = gatherCalls(async (forwards: readonly Forward[]) => {
     const all = await askSsh(ssh, forwardArguments(place, forwards));
     if (all.code === 0 || forwards.length === 1) return forwards.map(() => all);
@@ -58,12 +59,14 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
     return path;
   }
 
-  /** One after the other until the channel is begun: the log does not say whose it is. */
+  /**
+   * Connects to a forwarded socket. Calls are serialized until the channel is logged, because the log does not name the socket.
+   */
   async function begin(path: string, signal: AbortSignal | undefined): Promise<Begun> {
     const mine = turn.then(async (): Promise<Begun> => {
       const next = master.log.nextChannel();
       const socket = await connected(connectSocket({ path }), signal);
-      // Not before: a timer of a connection that was given up would keep this process from ending.
+      // Start the timer only now: a timer for an abandoned connection would keep the process running.
       const begun = await within(next, channelMs, null);
       return { socket, verdict: begun?.verdict ?? null };
     });
@@ -104,7 +107,7 @@ function fault(target: StreamTarget, verdict: ChannelVerdict): AppError<"endpoin
   return new AppError("endpoint-unreachable", params);
 }
 
-/** As sshd and the far system say it. */
+/** Maps the messages of sshd and the remote operating system to failure reasons. */
 const faults: readonly (readonly [RegExp, EndpointFault])[] = [
   [/administratively prohibited|refused by peer/i, "not-forwarded"],
   [/refused/i, "refused"],

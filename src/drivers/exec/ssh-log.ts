@@ -1,25 +1,25 @@
-// What the master connection's ssh writes: its messages, the host key it saw, and how each forwarded channel fared.
-// Texts as OpenSSH 7.4 to 10 have them with -vv: sshconnect.c, sshconnect2.c, channels.c.
+// Parses the master connection's log: its messages, the host key and the outcome of each forwarded channel. The patterns match
+// `ssh -vv` in OpenSSH 7.4 to 10 (sshconnect.c, sshconnect2.c, channels.c).
 import type { Readable } from "node:stream";
 
 export type ChannelVerdict = { readonly isOpen: true } | { readonly isOpen: false; readonly words: string };
 
 export interface SshLog {
-  /** Messages for people, the newest last; at most the last 100. */
+  /** Returns the last 100 messages that are not debug output, oldest first. */
   messages(): readonly string[];
-  /** Of the connection begun last: that of a jump host comes first. */
+  /** Returns the host key of the most recent connection. The connection to a jump host precedes the one to the target. */
   key(): { readonly keyType: string; readonly fingerprint: string };
-  /** Host and port of the connection begun last, as `ssh-keygen -R` takes them. */
+  /** Returns the host and port of the most recent connection, in the format of `ssh-keygen -R`. */
   address(): string;
   isOver(): boolean;
-  /** Resolves when the next forwarded channel is begun. A new wait takes the place of an old one. */
+  /** Waits until ssh starts opening the next forwarded channel. A new call replaces a pending one. */
   nextChannel(): Promise<{ readonly verdict: Promise<ChannelVerdict> }>;
-  /** Called for every line. */
+  /** Registers a listener for every line of the log. */
   onLine(listener: (line: string) => void): void;
   readonly ended: Promise<void>;
 }
 
-/** What -vv adds. */
+/** Matches the debug output that -vv adds. */
 const chatter = /^(debug[123]: |OpenSSH_|Transferred: |Bytes per second: |Authenticated to )/;
 const keptMessages = 100;
 const longestLine = 500;

@@ -1,5 +1,5 @@
-// The one connection to a host that everything else goes over: logging in, forwarding, and its end.
-// INPUTS: the user's SSH configuration, agent and known hosts. OUTPUTS: sockets in the runtime folder; a process that `stop` ends.
+// Starts and stops the SSH master connection that all shells and forwards to a host share. Uses the user's SSH configuration,
+// agent and known hosts, and creates its socket in the runtime directory.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { AppError } from "../../core/model/errors.ts";
 import { firstLine } from "./host-of-pool.ts";
@@ -14,7 +14,7 @@ import { send } from "../shared/processes.ts";
 export interface SshMaster {
   readonly log: SshLog;
   isAlive(): boolean;
-  /** What ssh said last. */
+  /** Returns ssh's last message. */
   words(): string;
   stop(): Promise<void>;
 }
@@ -30,7 +30,10 @@ export interface MasterOptions {
 
 const stopMs = 3000;
 
-/** @throws AppError ssh-missing, host-key-unknown, host-key-changed, login-refused, host-unreachable */
+/**
+ * Logs in to the host and leaves the master connection running in the background. @throws AppError ssh-missing, host-key-unknown,
+ * host-key-changed, login-refused, host-unreachable
+ */
 export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   const { ssh, place, password } = options;
   const askpass = password ? await askpassOf(options) : null;
@@ -47,7 +50,7 @@ export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   child.stdin.destroy();
   child.stdout.destroy();
   if (code !== 0) {
-    // A proxy may hold the stream a moment longer than ssh.
+    // A proxy can keep the stream open briefly after ssh exits.
     await within(log.ended, stopMs, undefined);
     throw loginFault(ssh.host, log);
   }
@@ -79,7 +82,7 @@ interface Answering {
   readonly password: () => Promise<string>;
 }
 
-/** Gives the password once, when it is asked for; rejects when there is none to give. */
+/** Writes the password once, when the askpass helper requests it. Rejects if the password is unavailable and never resolves. */
 function answer({ child, log, askpass, password }: Answering): Promise<never> {
   return new Promise((_, reject) => {
     let isGiven = false;
@@ -91,7 +94,7 @@ function answer({ child, log, askpass, password }: Answering): Promise<never> {
   });
 }
 
-/** The exit code: 0 when it went into the background. */
+/** Waits for ssh's exit code, which is 0 if it logged in and went to the background. */
 function ended(
   { ssh, timeoutMs }: MasterOptions,
   child: ChildProcessWithoutNullStreams,

@@ -1,31 +1,31 @@
-// A login password for ssh without a terminal: a program of ours that ssh asks. It reads the password from the standard input that ssh
-// has from us, so that the password is in no argument, environment or file. Only the prompt of the host itself is answered:
-// a jump host, a key's passphrase and an unknown host key get a no.
-// OUTPUTS: an executable file without secrets in the runtime folder.
+// Creates the SSH_ASKPASS helper that supplies a login password without a terminal. The helper is a script in the runtime
+// directory. It reads the password from ssh's stdin, so the password never appears in an argument, environment variable or file.
+// It responds only to the target host's password prompt, not to prompts for a jump host, a key passphrase or an unknown host key.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 export interface Askpass {
   readonly env: Readonly<Record<string, string>>;
-  /** A line of standard error: now the program waits for the password. */
+  /** The line that the helper prints on stderr when it waits for the password. */
   readonly mark: string;
 }
 
 export interface AskpassOptions {
   readonly folder: string;
   readonly word: string;
-  /** As `ssh -G` has them. */
+  /** The login user. Like `hostname`, it is the value that `ssh -G` prints. */
   readonly user: string;
   readonly hostname: string;
-  /** `HostKeyAlias`: ssh shows it in place of the host's name; empty without one. */
+  /** The `HostKeyAlias`, which ssh shows instead of the host name; empty if unset. */
   readonly alias: string;
-  /** False when another host on the way may ask for a password of its own, in the same words. */
+  /** False if the connection uses a proxy or jump host, which may show an identical password prompt. */
   readonly isDirect: boolean;
 }
 
 /**
- * ssh's prompts, as patterns of `case` (sshconnect2.c): `user@host's password: `, cut after 30 and 128 characters; `(user@host) Password: ` for what the
- * server's PAM asks, from 8.5 on; before, only PAM's own words, which say nothing of the host.
+ * Returns `case` patterns for ssh's password prompts (sshconnect2.c). Password authentication shows `user@host's password: `,
+ * with the names truncated to 30 and 128 characters. PAM shows `(user@host) Password: ` since OpenSSH 8.5; before that, its
+ * prompt does not name the host.
  */
 function promptsOf({ user, hostname, alias, isDirect }: AskpassOptions): string {
   const shown = alias === "" ? hostname.toLowerCase() : alias;
@@ -49,7 +49,7 @@ export function makeAskpass(options: AskpassOptions): Askpass {
     "",
   ];
   writeFileSync(path, code.join("\n"), { mode: 0o700, flag: "wx" });
-  // Before 8.4 there is no REQUIRE: without a terminal and with some DISPLAY the program is asked as well.
+  // OpenSSH before 8.4 has no SSH_ASKPASS_REQUIRE. It uses the helper if there is no terminal and DISPLAY is set.
   return {
     env: { SSH_ASKPASS: path, SSH_ASKPASS_REQUIRE: "force", DISPLAY: process.env["DISPLAY"] ?? ":" },
     mark,

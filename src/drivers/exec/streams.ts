@@ -1,16 +1,16 @@
-// Sockets that lead to a host's listeners: waiting for one, and its name in messages.
+// Helpers for sockets that connect to a host's listeners.
 import type { Socket } from "node:net";
 import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
 import type { StreamTarget } from "../shared/ssh/host.ts";
 
 const connectMs = 10_000;
 
-/** The target as messages name it. */
+/** Converts a stream target to the form that error messages use. */
 export function plainTarget(target: StreamTarget): GrpcTarget {
   return target.kind === "unix" ? target : { kind: "plain", host: target.host, port: target.port };
 }
 
-/** Resolves once connected; else the socket is destroyed and the system's error thrown. */
+/** Waits up to 10 s for a socket to connect. On failure, destroys the socket and rejects with the underlying error. */
 export function connected(socket: Socket, signal: AbortSignal | undefined): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const settle = (then: () => void): void => {

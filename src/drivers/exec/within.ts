@@ -1,6 +1,9 @@
-// An event that is waited for only so long.
+// Waits for a promise with a timeout.
 
-/** `otherwise` when it takes longer, ms. The timer goes with the wait: one that is left would keep this process from ending. */
+/**
+ * Returns the promise's value, or `otherwise` after `ms` milliseconds. Clears the timer so that it does not keep the process
+ * running.
+ */
 export function within<T, L>(value: Promise<T>, ms: number, otherwise: L): Promise<T | L> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<L>((resolve) => {
