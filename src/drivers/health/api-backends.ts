@@ -1,4 +1,4 @@
-// The pods behind APIServices: extensions of the API that read the front-proxy CA, and make a certificate of their own, when they start.
+// Finds the pods behind APIServices. These API extensions read the front-proxy CA and generate their own certificate at startup.
 import type { Workload } from "../../core/model/ca-copies.ts";
 import type { SweptBackend } from "../../core/model/verification.ts";
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
@@ -17,7 +17,7 @@ export interface BackendPod {
   readonly runsSince: number | null;
 }
 
-/** Pods that run, by the endpoints of each Service that an APIService names. @throws Error with what the API refuses */
+/** Returns the running pods that are endpoints of an APIService's Service. @throws Error if the API server rejects a request */
 export async function backendsOf(ask: AskApi, pods: readonly BackendPod[]): Promise<readonly SweptBackend[]> {
   const byPod = new Map<string, string[]>();
   for (const [service, names] of await servicesOf(ask)) {
@@ -40,7 +40,7 @@ export async function backendsOf(ask: AskApi, pods: readonly BackendPod[]): Prom
   });
 }
 
-/** `NAMESPACE/NAME` of each Service, with the APIServices that it stands for. An API server without aggregation has none. */
+/** Maps each Service (`NAMESPACE/NAME`) to the APIServices that use it. Empty if the API server has no aggregation layer. */
 async function servicesOf(ask: AskApi): Promise<ReadonlyMap<string, readonly string[]>> {
   const probe = await ask("GET", `${apiServices}?limit=1`, undefined, answerLimit);
   if (probe.status === 404) return new Map();
@@ -55,7 +55,7 @@ async function servicesOf(ask: AskApi): Promise<ReadonlyMap<string, readonly str
   return services;
 }
 
-/** Ready or not: one that is not may be so because of its age. */
+/** Lists the pods behind a Service. Includes pods that are not Ready, because an outdated certificate may be the cause. */
 async function podsBehind(ask: AskApi, service: string): Promise<readonly string[]> {
   const [namespace = "", name = ""] = service.split("/");
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/endpoints/${encodeURIComponent(name)}`;

@@ -1,4 +1,4 @@
-// Reads the ClusterConfiguration that kubeadm keeps in the API.
+// Reads the ClusterConfiguration that kubeadm stores in the kubeadm-config ConfigMap.
 import { objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { apiClient } from "./api-server.ts";
 
@@ -7,7 +7,10 @@ const timeoutMs = 3000;
 /** The size limit of a ConfigMap. */
 const maxCharacters = 1024 * 1024;
 
-/** Returns null if the ConfigMap cannot be read, whatever the cause: a renewal must not depend on the API. */
+/**
+ * Returns kubeadm's ClusterConfiguration as text, or null if it cannot be read for any reason: a renewal must not depend on the
+ * API.
+ */
 export async function fetchClusterConfiguration(
   login: Parameters<typeof apiClient>[0],
 ): Promise<string | null> {

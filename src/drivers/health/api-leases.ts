@@ -1,6 +1,6 @@
-// Who leads: schedulers and controller-managers elect one of themselves, who renews an object of the API every two seconds.
-//
-// From 1.14 on a Lease, before an annotation of an Endpoints object (client-go tools/leaderelection/resourcelock).
+// Reads and releases the leader election locks of the scheduler and controller manager. The leader renews its lock every two
+// seconds. The lock is a Lease (1.14 and later) or an annotation on an Endpoints object (client-go
+// tools/leaderelection/resourcelock).
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError, type ReasonOrText } from "../../core/model/reason.ts";
 import type { LeaderLease, LeaseRelease, LeasesQuestion } from "../../engine/ports/live.ts";
@@ -17,7 +17,7 @@ const releaseMs = 3000;
 const releaseAttempts = 3;
 const objectLimit = 2 ** 20;
 
-/** As `ApiServer.leases`. */
+/** Returns the leader leases of the consumers, or why they could not be read. Implements `ApiServer.leases`. */
 export async function leaderLeases(
   { consumers, ...access }: LeasesQuestion & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
@@ -32,7 +32,10 @@ export async function leaderLeases(
   }
 }
 
-/** Implements `ApiServer.releaseLease`. A request that fails is repeated, because the API server may have come back only moments ago. */
+/**
+ * Releases the leader lease of a stopped process. Implements `ApiServer.releaseLease`. Failed requests are retried, because the
+ * API server may have just restarted.
+ */
 export async function releaseLease(
   release: LeaseRelease & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
@@ -83,7 +86,10 @@ async function annotated(ask: AskApi, consumer: string): Promise<ReturnType<type
   return text === "" ? {} : objectOf(JSON.parse(text));
 }
 
-/** False where every pod of it is told not to: what is left of an earlier election says nothing then. */
+/**
+ * Returns false if all pods of the component have `--leader-elect=false`. A lease left by an earlier election is then
+ * meaningless.
+ */
 async function elects(ask: AskApi, consumer: string): Promise<boolean> {
   const list = await objectAt(ask, `${pods}?labelSelector=component%3D${consumer}`);
   const commands = arrayOf(list?.["items"]).map((pod) =>

@@ -1,7 +1,7 @@
-// What the API server knows of nodes: the condition Ready, and when each kubelet was heard last.
-//
-// From 1.14 on a kubelet that is alive renews a lease in kube-node-lease every 10 s and writes its status only when that changes, at the latest
-// every 5 minutes; before, it writes its status every 10 s (KEP-589). Both times are taken, as text: who wants to know whether it lives looks twice.
+// Reads the status of nodes from the API server: the Ready condition and each kubelet's last heartbeat. Since 1.14, a kubelet
+// renews a lease in kube-node-lease every 10 s and writes its status on changes, or at least every 5 minutes. Older kubelets
+// write their status every 10 s (KEP-589). The heartbeat combines both timestamps as text; callers compare two readings to see
+// whether the kubelet is alive.
 import type { NodeReport } from "../../core/model/readiness.ts";
 import { type RegisteredNode, registeredNodeFromJson } from "../../core/model/registered-node.ts";
 import type { NodesQuestion } from "../../engine/ports/live.ts";
@@ -19,7 +19,7 @@ const objectLimit = 2 ** 20;
 
 type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
 
-/** As `ApiServer.nodeReports`. */
+/** Returns the readiness and heartbeat of one node, or of all nodes if `name` is null. Implements `ApiServer.nodeReports`. */
 export async function nodeReports(
   { name, ...access }: NodesQuestion & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
@@ -44,7 +44,10 @@ export async function nodeReports(
   }
 }
 
-/** Implements `ApiServer.isRejectedByKubelet`. A kubelet that cannot be reached has rejected nothing. */
+/**
+ * Checks whether a kubelet rejects the API server's credentials with 401. Returns false if the kubelet is unreachable. Implements
+ * `ApiServer.isRejectedByKubelet`.
+ */
 export async function isRejectedByKubelet(
   {
     node,
@@ -64,7 +67,7 @@ export async function isRejectedByKubelet(
   }
 }
 
-/** Lists the nodes of the cluster; null if the API server does not respond or denies it. */
+/** Lists the nodes of the cluster. Returns null if the API server does not respond or denies the request. */
 export async function listRegisteredNodes(
   access: Omit<NodesQuestion, "name">,
   signal: AbortSignal,
@@ -77,7 +80,10 @@ export async function listRegisteredNodes(
   }
 }
 
-/** null where there is no such thing: before 1.14 no leases, and no group of their kind. @throws Error with what the API refuses */
+/**
+ * Fetches one object, or all if `name` is null. Returns null on 404, as for node leases before 1.14. @throws Error if the API
+ * server rejects the request
+ */
 async function objectsAt(ask: AskApi, path: string, name: string | null): Promise<readonly Json[] | null> {
   const one = name === null ? `${path}?limit=1` : `${path}/${encodeURIComponent(name)}`;
   const answer = await ask("GET", one, undefined, objectLimit);

@@ -1,14 +1,14 @@
-// Lists of the API, page by page.
+// Lists Kubernetes API objects with pagination.
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
 import { type AskApi, complaint } from "./api-server.ts";
 
-/** Characters of one answer; a list of pods is some kilobytes each. */
+/** The maximum number of characters in one response. Each pod takes a few kilobytes. */
 const pageLimit = 16 * 2 ** 20;
 const pageSize = 250;
 const mostPages = 40;
 
-/** In pages, so that a cluster of thousands of pods is no burden to its API server. */
+/** Lists the objects at an API path, page by page to limit the load on the API server. Throws if there are more than 10,000. */
 export async function listObjects(
   ask: AskApi,
   path: string,

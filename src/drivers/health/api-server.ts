@@ -1,4 +1,4 @@
-// The API server written to: an object of our own is created and deleted, with the administrator's identity.
+// Implements the `ApiServer` port with the credentials of a kubeconfig. Verifies writes by creating and deleting a ConfigMap.
 import { type RequestOptions, request } from "node:https";
 import { parseKubeconfig, type Kubeconfig, type KubeconfigSource } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
@@ -7,12 +7,12 @@ import type { Dial } from "../shared/network/dial.ts";
 import { type Answer, exchange, failureText, wayTo } from "./probes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 
-/** For creating and deleting together. */
+/** The timeout of one request, and of the whole write check. */
 const deadlineMs = 10_000;
 const namespace = "kube-system";
 const collection = `/api/v1/namespaces/${namespace}/configmaps`;
 
-/** `dial`: the way to the server; default from this machine. */
+/** Creates the `ApiServer` port. Connects through `dial` if given, otherwise directly from this machine. */
 export function openApiServer(dial?: Dial): ApiServer {
   return {
     writeFailure: (proof, signal) => writeFailure({ ...proof, dial }, signal),
@@ -27,10 +27,12 @@ export function openApiServer(dial?: Dial): ApiServer {
   };
 }
 
-/** One request to the server, with the identity of the kubeconfig. `limit`: characters of the answer that are kept. */
+/**
+ * Sends one request to the API server with the kubeconfig's credentials. `limit` is the number of response characters to keep.
+ */
 export type AskApi = (method: string, path: string, body?: object, limit?: number) => Promise<Answer>;
 
-/** Nothing is dialled yet. @throws Error when the kubeconfig does not embed what it takes */
+/** Creates an API client without connecting. @throws Error if the kubeconfig does not embed the CA, client certificate and key */
 export function apiClient(
   { kubeconfig, user, endpoint, dial }: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
   caller?: AbortSignal,
@@ -72,7 +74,7 @@ interface Identity {
   readonly key: string;
 }
 
-/** Only what is embedded: kubeadm embeds, and a path would be one of the node, not of a root elsewhere. */
+/** Returns the user's embedded credentials. kubeadm embeds them, and a file path would be valid only on the node itself. */
 function identityOf(kubeconfig: Kubeconfig, name: string): Identity {
   const user = kubeconfig.users.find((each) => each.name === name);
   const context = kubeconfig.contexts.find((each) => each.user === name);
@@ -89,7 +91,10 @@ function identityOf(kubeconfig: Kubeconfig, name: string): Identity {
   };
 }
 
-/** Signed by the authority and valid; which certificate it is has been compared, and loopback need not be among its names. */
+/**
+ * TLS options that verify the chain and validity but not the host name. The served certificate has already been compared, and the
+ * loopback address need not be among its names.
+ */
 const verification = {
   servername: "kubernetes",
   checkServerIdentity: () => undefined,
@@ -109,7 +114,10 @@ function configMap(name: string): object {
   };
 }
 
-/** `Status` objects say why in `message` (k8s.io/apimachinery/pkg/apis/meta/v1, Status). */
+/**
+ * Describes a failed request with its HTTP status and the `message` of its `Status` object
+ * (k8s.io/apimachinery/pkg/apis/meta/v1).
+ */
 export function complaint(what: string, { status, body }: Answer): ReasonOrText {
   const message = /"message":\s*"((?:[^"\\]|\\.){0,200})/.exec(body)?.[1] ?? "";
   return makeReason("{} is answered with {}", what, message === "" ? status : `${status}: ${message}`);

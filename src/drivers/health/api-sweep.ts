@@ -1,4 +1,5 @@
-// The rest of the cluster as the API knows it: nodes that are not ready, containers in a crash loop, refusals in the newest logs.
+// Scans the cluster through the API for nodes that are not Ready, crash-looping containers and authentication errors in recent
+// logs.
 import { setTimeout as sleep } from "node:timers/promises";
 import { byServer } from "../../core/policy/diagnose/ends-of-connection.ts";
 import type { Looked, Sweep, SweptContainer, SweptLog, SweptNode } from "../../core/model/verification.ts";
@@ -13,7 +14,7 @@ import { listObjects } from "./api-objects.ts";
 import { type AskApi, apiClient, complaint } from "./api-server.ts";
 import { type Answer, failureText } from "./probes.ts";
 
-/** Logs are read of so many containers, the newest first, so many lines of each. */
+/** The maximum number of containers whose logs are read, newest first. */
 const mostLogs = 30;
 const tailLines = 200;
 const logLimit = 128 * 1024;
@@ -23,12 +24,15 @@ const retryDelaysMs = [250, 750, 1500, 2500];
 
 export interface SweepOptions {
   readonly signal?: AbortSignal;
-  /** ms since the epoch: lines from before are old news. */
+  /** The time before which log lines are ignored, in milliseconds since the epoch. */
   readonly logsSince: number;
   readonly now: number;
 }
 
-/** @throws the signal's reason; what the API refuses is an answer */
+/**
+ * Reads the cluster's nodes, containers, recent logs and API extensions. API errors are part of the result. @throws the signal's
+ * reason
+ */
 export async function sweepApi(
   access: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
   { signal, logsSince, now }: SweepOptions,
@@ -91,9 +95,9 @@ interface Pod {
   readonly namespace: string;
   readonly name: string;
   readonly node: string;
-  /** ms; when the oldest of its containers that run began; null while none does. */
+  /** The start time of the oldest running container, in milliseconds since the epoch; null if none is running. */
   readonly runsSince: number | null;
-  /** ms; when the youngest of its containers began. */
+  /** The start time of the newest container, in milliseconds since the epoch. */
   readonly startedAt: number;
   readonly containers: readonly SweptContainer[];
 }
@@ -125,7 +129,10 @@ function podOf(item: Json): Pod {
   };
 }
 
-/** During the back-off, the kubelet of 1.34 mostly reports a container as terminated, and not as waiting. */
+/**
+ * Checks whether a container is in a crash loop. During the back-off, the 1.34 kubelet mostly reports it as terminated, not
+ * waiting.
+ */
 function isCrashLooping(status: Json): boolean {
   const state = objectOf(status["state"]);
   if (objectOf(state["waiting"])["reason"] === "CrashLoopBackOff") return true;
@@ -133,7 +140,7 @@ function isCrashLooping(status: Json): boolean {
   return exitCode !== 0 && Number(status["restartCount"]) >= 2;
 }
 
-/** Running now, or the last life that ended. */
+/** Returns the start time of the running container, or of its last terminated instance. */
 function startOf(status: Json): number {
   const at = (state: unknown, how: string): number =>
     Date.parse(textOf(objectOf(objectOf(state)[how])["startedAt"])) || 0;
@@ -144,7 +151,10 @@ interface Target extends SweptContainer {
   readonly path: string;
 }
 
-/** The pods that began last, and those of kube-system before others: they live off the API. */
+/**
+ * Selects the containers whose logs are read, newest pods first. Pods in kube-system have priority because they depend on the
+ * API.
+ */
 function newestOf(pods: readonly Pod[]): readonly Target[] {
   const rank = ({ namespace }: Pod): number => (namespace === "kube-system" ? 0 : 1);
   return pods
@@ -159,8 +169,8 @@ function newestOf(pods: readonly Pod[]): readonly Target[] {
 }
 
 /**
- * One after the other: it is a favour that is asked, not a load. The log of a container that has not begun is refused with 400;
- * anything else that is refused is why nothing can be said.
+ * Reads the logs sequentially to limit the load. Skips containers that have not started (400) or are gone (404). Any other error
+ * makes the whole result a failure.
  */
 async function readLogs(
   ask: AskApi,

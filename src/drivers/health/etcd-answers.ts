@@ -1,66 +1,66 @@
-// What etcd answers, read the same way from protocol buffers and from the gateway's JSON
-// (etcd api/etcdserverpb/rpc.proto; the numbers below are its field numbers, the names its JSON names).
+// Decodes etcd responses from either protocol buffers or the gateway's JSON. Field numbers and JSON names come from etcd's
+// api/etcdserverpb/rpc.proto.
 import type { ProtoMessage } from "../shared/network/protobuf.ts";
 
-/** Every answer's `ResponseHeader`. */
+/** The `ResponseHeader` of an etcd response. */
 export interface EtcdHeader {
   readonly clusterId: bigint;
-  /** The member that answered. */
+  /** The ID of the member that responded. */
   readonly memberId: bigint;
-  /** Of the key-value store; 0 where etcd leaves it out. */
+  /** The revision of the key-value store; 0 if etcd omits it. */
   readonly revision: bigint;
   readonly raftTerm: bigint;
 }
 
-/** `etcdserverpb.Member`. */
+/** A member of an etcd cluster (`etcdserverpb.Member`). */
 export interface EtcdMember {
   readonly id: bigint;
-  /** Empty until the member has started for the first time. */
+  /** The member's name; empty until it has started for the first time. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** Never true before 3.4. */
+  /** Whether the member is a non-voting learner. Always false before etcd 3.4. */
   readonly isLearner: boolean;
 }
 
-/** Older servers do not send it: nothing can be concluded, not even zero. */
+/** A value that etcd reports only since 3.4. For older servers it is unknown, which is not the same as zero. */
 export type SinceMinor4<T> = T | "not-before-3.4";
 
-/** `etcdserverpb.StatusResponse`. */
+/** The status of an etcd member (`etcdserverpb.StatusResponse`). */
 export interface EtcdStatus {
   readonly header: EtcdHeader;
-  /** `3.4.23`. */
+  /** The etcd version, such as `3.4.23`. */
   readonly version: string;
   readonly dbSizeBytes: bigint;
-  /** Member id of the leader this member knows; 0 for none. */
+  /** The member ID of the leader according to this member; 0 if there is none. */
   readonly leader: bigint;
   readonly raftIndex: bigint;
   readonly raftTerm: bigint;
   readonly raftAppliedIndex: SinceMinor4<bigint>;
-  /** Entries not yet applied: raftIndex - raftAppliedIndex, never negative. */
+  /** The number of entries not yet applied: `raftIndex - raftAppliedIndex`, never negative. */
   readonly lag: SinceMinor4<bigint>;
   readonly errors: SinceMinor4<readonly string[]>;
   readonly dbSizeInUseBytes: SinceMinor4<bigint>;
   readonly isLearner: SinceMinor4<boolean>;
 }
 
-/** `etcdserverpb.AlarmMember`; a kind that is not known here is its number or name. */
+/** An active alarm (`etcdserverpb.AlarmMember`). For an unknown alarm type, `kind` is its raw number or name. */
 export interface EtcdAlarm {
   readonly memberId: bigint;
   readonly kind: string;
 }
 
-/** `fields` by number or by name. */
+/** The protobuf number and JSON name of a field. */
 export type FieldName = readonly [number: number, json: string];
 
-/** One message of an answer, whatever form it came in. Absent fields have proto3's zero values. */
+/** A reader for one response message in either encoding. Absent fields have proto3 zero values. */
 export interface AnswerReader {
   has(field: FieldName): boolean;
   integer(field: FieldName): bigint;
   text(field: FieldName): string;
   texts(field: FieldName): readonly string[];
   messages(field: FieldName): readonly AnswerReader[];
-  /** An enum's number or name. */
+  /** Returns an enum value as its number or name, depending on the encoding. */
   name(field: FieldName): string;
 }
 
@@ -75,7 +75,10 @@ export function protoReader(message: ProtoMessage): AnswerReader {
   };
 }
 
-/** 64-bit integers are JSON strings there, smaller ones and enums may be either (proto3 JSON mapping). */
+/**
+ * Wraps a JSON response in a reader. In proto3 JSON, 64-bit integers are strings; smaller integers and enums may be strings or
+ * numbers.
+ */
 export function jsonReader(value: unknown): AnswerReader {
   const at = ([, name]: FieldName): unknown =>
     typeof value === "object" && value !== null
@@ -109,7 +112,7 @@ function integerOf(value: unknown): bigint {
 
 const header: FieldName = [1, "header"];
 
-/** ResponseHeader: cluster_id 1, member_id 2, revision 3, raft_term 4. */
+/** Decodes the ResponseHeader of a response. */
 export function readHeader(answer: AnswerReader): EtcdHeader {
   const [found] = answer.messages(header);
   return {
@@ -120,7 +123,7 @@ export function readHeader(answer: AnswerReader): EtcdHeader {
   };
 }
 
-/** Member: ID 1, name 2, peerURLs 3, clientURLs 4, isLearner 5; MemberListResponse: members 2. */
+/** Decodes the members of a MemberListResponse. */
 export function readMembers(answer: AnswerReader): readonly EtcdMember[] {
   return answer.messages([2, "members"]).map((member) => ({
     id: member.integer([1, "ID"]),
@@ -131,7 +134,7 @@ export function readMembers(answer: AnswerReader): readonly EtcdMember[] {
   }));
 }
 
-/** AlarmMember: memberID 1, alarm 2 (NOSPACE 1, CORRUPT 2); AlarmResponse: alarms 2. */
+/** Decodes the alarms of an AlarmResponse. */
 export function readAlarms(answer: AnswerReader): readonly EtcdAlarm[] {
   const names: Readonly<Record<string, string>> = { "1": "NOSPACE", "2": "CORRUPT" };
   return answer.messages([2, "alarms"]).map((alarm) => {
@@ -140,11 +143,11 @@ export function readAlarms(answer: AnswerReader): readonly EtcdAlarm[] {
   });
 }
 
-/** StatusResponse: version 2, dbSize 3, leader 4, raftIndex 5, raftTerm 6, and from 3.4 the four that follow (7 to 10). */
+/** Decodes a StatusResponse. Fields 7 to 10 exist since etcd 3.4. */
 export function readStatus(answer: AnswerReader): EtcdStatus {
   const version = answer.text([2, "version"]);
   const applied: FieldName = [7, "raftAppliedIndex"];
-  // A zero is not sent either, so the version decides; a vendor's number may be anything, so the field does as well.
+  // Zero values are omitted too, so check the version. Vendors can use any version number, so also check for the field.
   const sends = isFrom34(version) || answer.has(applied);
   const since34 = <T>(read: () => T): SinceMinor4<T> => (sends ? read() : "not-before-3.4");
   const raftIndex = answer.integer([5, "raftIndex"]);
@@ -163,7 +166,9 @@ export function readStatus(answer: AnswerReader): EtcdStatus {
   };
 }
 
-/** The two are read one after the other, so the applied one may have overtaken. */
+/**
+ * Returns the number of unapplied entries. etcd reads the two indexes one after the other, so the applied index can be higher.
+ */
 function lagOf(index: bigint, applied: bigint): bigint {
   return index > applied ? index - applied : 0n;
 }

@@ -1,5 +1,5 @@
-// What to copy of a stopped etcd, when no snapshot can be taken. INPUTS: names and sizes below the data directory, and the
-// newest raft snapshot for the hint on v2 keys. OUTPUTS: none. etcd must be down: of a running one the files do not fit together.
+// Lists the files for a cold copy: a file-level backup of etcd, used when no snapshot can be taken. Also checks the newest raft
+// snapshot for v2 keys. etcd must be stopped, because the files of a running member are inconsistent.
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -7,38 +7,38 @@ import { errnoOf } from "../shared/files/directory-handles.ts";
 import { decodeMessage } from "../shared/network/protobuf.ts";
 
 export interface ColdFile {
-  /** Where it lies now. */
+  /** The current path of the file. */
   readonly path: string;
-  /** Where it belongs below a data directory: `member/wal/0000000000000000-0000000000000000.wal`. */
+  /** The path relative to a data directory, such as `member/wal/0000000000000000-0000000000000000.wal`. */
   readonly name: string;
   readonly sizeBytes: number;
 }
 
 export interface ColdCopy {
-  /** Sorted by name. */
+  /** The files to copy, sorted by name. */
   readonly files: readonly ColdFile[];
-  /** What a member cannot start without and which is not there. */
+  /** The required parts that are missing. A member cannot start without them. */
   readonly missing: readonly ("member/snap/db" | "member/wal")[];
   readonly v2Keys: V2Keys;
 }
 
 /**
- * Whether keys of the v2 API (flannel, calico of old) are in there, which no v3 snapshot holds. A hint only: the newest raft
- * snapshot (`*.snap`) holds the whole v2 store as JSON, cluster data below `/0`, users' keys below `/1`; what was written
- * since then is in the WAL alone. `unknown`: no raft snapshot yet, a very large one, or one that is not as expected.
+ * Whether the data has v2 API keys (used by old flannel and Calico), which a v3 snapshot does not include. This is only a hint
+ * from the newest raft snapshot (`*.snap`); later writes are only in the WAL. That snapshot holds the v2 store as JSON, with
+ * cluster data under `/0` and user keys under `/1`. `unknown` means that it is missing, too large or malformed.
  */
 export type V2Keys = "present" | "none-in-raft-snapshot" | "unknown";
 
 export interface ColdCopyOptions {
-  /** etcd's --wal-dir, when it has one; a link at member/wal needs none. */
+  /** The value of etcd's --wal-dir, if set. Not needed if member/wal is a symbolic link. */
   readonly walDir?: string;
-  /** False where only names and sizes are asked for; default true. */
+  /** Whether to check for v2 keys. Defaults to true. */
   readonly looksForV2?: boolean;
 }
 
 const limitBytes = 64 * 2 ** 20;
 
-/** @throws AppError store-unreadable */
+/** Lists the files of a data directory that a cold copy needs. Copies nothing. @throws AppError store-unreadable */
 export async function coldCopy(dataDir: string, options: ColdCopyOptions = {}): Promise<ColdCopy> {
   const snapDir = join(dataDir, "member/snap");
   const walDir = options.walDir ?? join(dataDir, "member/wal");
@@ -90,19 +90,19 @@ async function v2KeysIn(file: ColdFile | undefined): Promise<V2Keys> {
   return v2KeysOf(await look(file.path, () => readFile(file.path)));
 }
 
-/** `snapshot`: the bytes of a raft snapshot. */
+/** Checks the bytes of a raft snapshot for v2 user keys. */
 export function v2KeysOf(snapshot: Uint8Array): V2Keys {
   try {
     // snappb.Snapshot: crc 1, data 2, which is a raftpb.Snapshot: data 1, metadata 2.
     const store = decodeMessage(decodeMessage(snapshot).bytes(2)).text(1);
     return keysOfUsers(JSON.parse(store)) > 0 ? "present" : "none-in-raft-snapshot";
   } catch {
-    // A hint: a torn or foreign snapshot is for etcd to judge, the copy is made of it all the same.
+    // This is only a hint. A damaged or unrecognized snapshot is still copied, and etcd decides whether it is usable.
     return "unknown";
   }
 }
 
-/** `{"Root":{"Children":{"0":{...},"1":{"Children":{...}}}}}` (etcd api/v2store/store.go, Save). */
+/** Counts the user keys in `{"Root":{"Children":{"0":{...},"1":{"Children":{...}}}}}` (etcd api/v2store/store.go, Save). */
 function keysOfUsers(store: unknown): number {
   const users = childOf(childOf(store, "Root"), "1");
   if (users === undefined) throw new TypeError("no v2 store");

@@ -1,4 +1,4 @@
-// The endpoints of one etcd member: asked in order until one answers.
+// Tries the endpoints of one etcd member in order until one responds.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
@@ -7,17 +7,17 @@ import { type Etcd, type EtcdOptions, openEtcd } from "./etcd.ts";
 
 type Ask<T> = (etcd: Etcd) => Promise<T>;
 
-/** An endpoint that has said nothing for so long does not hold up the next one. */
+/** How long a read-only request waits for an endpoint before it also tries the next one. */
 const silenceMs = 500;
 
-/** The first that answers, else the first one's error. */
+/** Sends a request to one endpoint at a time and returns the first response. If all are unreachable, throws the first error. */
 export function firstAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
   return askInTurn(target, options, { ask, patienceMs: null });
 }
 
 /**
- * As {@link firstAnswer}, for questions that change nothing: the next endpoint is asked while the one before is still silent. A member
- * without a quorum takes connections on all of them and never says a word: their deadlines pass side by side.
+ * Sends a read-only request and returns the first response, trying the next endpoint while the previous one is still pending. A
+ * member without quorum accepts connections on all endpoints but never responds, so the timeouts must run in parallel.
  */
 export function firstToAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
   return askInTurn(target, options, { ask, patienceMs: silenceMs });
@@ -25,11 +25,13 @@ export function firstToAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: 
 
 interface Asking<T> {
   readonly ask: Ask<T>;
-  /** null: an endpoint has its turn only once those before have failed. */
+  /** The delay before the next endpoint is also tried; null to wait until the previous ones have failed. */
   readonly patienceMs: number | null;
 }
 
-/** What the member itself refuses is its answer, and an abort is meant for all: no other endpoint is waited for. */
+/**
+ * The final outcome of a request. An error from the member itself or an abort is final too, so other endpoints are not awaited.
+ */
 type Answer<T> = { readonly value: T } | { readonly refusal: unknown };
 
 async function askInTurn<T>(

@@ -1,5 +1,5 @@
-// etcd's JSON gateway: the second way, for when gRPC is not let through. It may be switched off, and it dials etcd with the
-// *server's* certificate, so one without clientAuth makes it answer 503 (etcd issue 9785) while etcd itself is well.
+// Calls etcd's JSON gateway, the fallback when gRPC is blocked. The gateway may be disabled. It connects to etcd with the server
+// certificate, so if that lacks clientAuth, it returns 503 although etcd is healthy (etcd issue 9785).
 import { AppError } from "../../core/model/errors.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { endpointOf, type GrpcTarget } from "../shared/network/grpc-connect.ts";
@@ -7,12 +7,12 @@ import { grpcStatus } from "../shared/network/grpc-status.ts";
 import { requestHttp, type HttpAnswer } from "../shared/network/http-request.ts";
 import { jsonReader, type AnswerReader } from "./etcd-answers.ts";
 
-/** 3.4 and later, 3.3 and 3.4, 3.1 and 3.2. */
+/** The gateway's path prefixes: `/v3` for etcd 3.4 and later, `/v3beta` for 3.3 and 3.4, `/v3alpha` for 3.1 and 3.2. */
 export const gatewayPrefixes = ["/v3", "/v3beta", "/v3alpha"] as const;
 export type GatewayPrefix = (typeof gatewayPrefixes)[number];
 
 export interface GatewayRequest {
-  /** Behind the prefix: `/maintenance/status`. */
+  /** The path after the prefix, such as `/maintenance/status`. */
   readonly path: string;
   readonly body: Readonly<Record<string, unknown>>;
   readonly deadlineMs: number;
@@ -26,8 +26,8 @@ export interface GatewayAnswer {
 }
 
 /**
- * Asks under each prefix until one is known there.
- * @throws AppError endpoint-unreachable, rpc-failed (UNIMPLEMENTED when there is no gateway)
+ * Sends a request with each prefix until one does not return 404. @throws AppError endpoint-unreachable, rpc-failed
+ * (UNIMPLEMENTED if there is no gateway)
  */
 export async function askGateway(target: GrpcTarget, request: GatewayRequest): Promise<GatewayAnswer> {
   const { body, ...rest } = request;

@@ -1,24 +1,24 @@
-// etcd's /health: whether the process answers, and what it says of itself. Liveness only, never a gate for quorum.
+// Queries etcd's /health endpoint. The result is used only for liveness, never to decide whether there is quorum.
 import { requestHttp, type HttpRequest } from "../shared/network/http-request.ts";
 import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
 
 export interface EtcdHealth {
   readonly through: "/health";
-  /** etcd's own word: `true` needs a leader and, from 3.3, no alarm and a read that went through. */
+  /** Whether etcd reports itself healthy. This requires a leader and, since 3.3, no alarms and a successful read. */
   readonly isHealthy: boolean;
-  /** From 3.5; else empty. */
+  /** The reason that etcd reports; empty before 3.5. */
   readonly reason: string;
   readonly httpStatus: number;
 }
 
-/** @throws AppError endpoint-unreachable */
+/** Requests /health and parses the response. @throws AppError endpoint-unreachable */
 export async function askHealth(
   target: GrpcTarget,
   options: Pick<HttpRequest, "deadlineMs" | "signal" | "dial">,
 ): Promise<EtcdHealth> {
   const { status, body } = await requestHttp(target, { ...options, method: "GET", path: "/health" });
   const { health, reason } = wordsOf(body);
-  // `"true"` in all versions so far, `true` in some proxies' copies.
+  // All etcd versions so far send the string `"true"`; some proxies send a boolean.
   const isHealthy = status === 200 && (health === "true" || health === true);
   return {
     through: "/health",

@@ -1,4 +1,4 @@
-// The engine's etcd port over the client: several endpoints tried in order, data saved into files and read back.
+// Implements the engine's etcd port: health checks, leader transfer, and verified snapshots and cold copies.
 import { createHash } from "node:crypto";
 import { constants } from "node:fs";
 import { copyFile, mkdir, open, rename, rm } from "node:fs/promises";
@@ -19,16 +19,18 @@ export const readDeadlineMs = 5000;
 const snapshotDeadlineMs = 30_000;
 const v2FileName = "etcd-v2-keys.json";
 
-/** How a member on another machine is reached. */
+/** The connection and file operations for an etcd member on a remote machine. */
 export interface FarMember {
   readonly dial: Dial;
-  /** Where its files are copied is the driver's to say; absent for a member whose files nothing reaches. */
+  /** Copies the member's data files to a location that the driver chooses. Absent if its files are not accessible. */
   readonly coldCopy?: EtcdMember["coldCopy"];
   readonly copied?: NonNullable<EtcdMember["copied"]>;
   readonly size?: NonNullable<EtcdMember["size"]>;
 }
 
-/** `dataRoot` is the directory that is `/` for the node: data directories are below it. */
+/**
+ * Creates the etcd port for a local member, or a remote one if `far` is given. Data directories are resolved under `dataRoot`.
+ */
 export function openEtcdMember(dataRoot: string, far?: FarMember): EtcdMember {
   const within = (deadlineMs: number): EtcdOptions => ({ deadlineMs, dial: far?.dial });
   return {
@@ -82,7 +84,7 @@ async function saveV2Keys(
   return { hasV2Data: false, v2File: v2FileName };
 }
 
-/** Taken beside its place: one that is there already goes only when its successor is complete. */
+/** Writes `PATH.new` and renames it, so that an existing file is replaced only by a complete one. */
 async function written<T>(
   path: string,
   write: (file: Awaited<ReturnType<typeof createSnapshotFile>>) => Promise<T>,
@@ -102,7 +104,7 @@ async function written<T>(
   }
 }
 
-/** Survives a loss of power once it resolves. */
+/** Renames a file or directory and syncs its parent, so that the change survives a power loss. */
 async function moveIntoPlace(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);
@@ -112,7 +114,7 @@ async function moveIntoPlace(from: string, to: string): Promise<void> {
   }
 }
 
-/** Zero for what is not there: the copy itself says what is missing. */
+/** Returns the size of the member's data. Missing files count as zero; the copy reports them later. */
 async function sizeOf(dataDirectory: string): Promise<DataSize> {
   const { files } = await listColdFiles(dataDirectory, { looksForV2: false }).catch((error: unknown) => {
     if (isAppError(error, "store-unreadable")) return { files: [] };
@@ -148,7 +150,7 @@ async function coldCopy(dataDirectory: string, folder: string, signal?: AbortSig
   return { bytes, sha256, hasV2Data: v2Keys === "present" };
 }
 
-/** 0600, synced, compared by hash; returns it (hex). */
+/** Copies a file with mode 0600, syncs it and verifies it. Returns the SHA-256 of the copy in hex. */
 async function copyOne(from: string, to: string): Promise<string> {
   try {
     await mkdir(dirname(to), { recursive: true, mode: 0o700 });
@@ -170,8 +172,8 @@ async function copyOne(from: string, to: string): Promise<string> {
 }
 
 /**
- * Whether the copy of a log is what it was when it was read: the same up to a point, and zeros behind it, where a member without a leader writes
- * a line now and then.
+ * Checks whether a WAL file was only appended to since it was copied: the copy matches up to some offset and has only zeros after
+ * it. A member without a leader still writes occasional records.
  */
 async function hasOnlyGrown(from: string, to: string): Promise<boolean> {
   if (!from.endsWith(".wal")) return false;
@@ -194,7 +196,7 @@ async function hasOnlyGrown(from: string, to: string): Promise<boolean> {
   }
 }
 
-/** How many bytes two buffers have in common from their beginning. */
+/** Returns the length of the common prefix of two buffers. */
 function sameBytes(one: Buffer, other: Buffer, size: number): number {
   if (one.subarray(0, size).equals(other.subarray(0, size))) return size;
   let at = 0;

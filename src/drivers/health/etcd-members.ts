@@ -1,4 +1,4 @@
-// The members of etcd's cluster as the node's own member lists them.
+// Lists the members of an etcd cluster, as reported by the node's own member.
 import { isAppError } from "../../core/model/errors.ts";
 import type { Looked } from "../../core/model/verification.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
@@ -7,12 +7,12 @@ import { firstToAnswer } from "./etcd-endpoints.ts";
 import { readDeadlineMs } from "./etcd-member.ts";
 
 export interface ListedMember {
-  /** Empty until it has started for the first time. */
+  /** The member's name; empty until it has started for the first time. */
   readonly name: string;
   readonly peerUrls: readonly string[];
 }
 
-/** A member that cannot be asked is an answer as well. */
+/** Lists the members of the etcd cluster. Returns a `failed` result instead of throwing if the query fails. */
 export async function etcdMembers(
   target: EtcdTarget,
   signal: AbortSignal,

@@ -1,11 +1,14 @@
-// What one etcd member says of itself and of the others, in one reading: for gates, which judge it.
+// Reads one etcd member's status and its view of the cluster, for the gates to evaluate.
 import { isAppError } from "../../core/model/errors.ts";
 import type { MemberReading, MemberStatus } from "../../core/model/quorum.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { Etcd } from "./etcd.ts";
 
-/** Members, status and a linearizable read at the same time; alarms after it, since they go through raft. */
+/**
+ * Fetches the status and member list and tries a linearizable read, in parallel. Fetches alarms only if that read succeeds,
+ * because they go through raft.
+ */
 export async function readStatusOf(
   etcd: Etcd,
   options: { readonly signal?: AbortSignal },
@@ -38,7 +41,7 @@ async function alarmsOf(
   return alarms.map(({ memberId, kind }) => ({ memberId: memberId.toString(), kind }));
 }
 
-/** Why there was no answer, in etcd's own words or the system's; null when there was one. */
+/** Runs a request and returns why it failed, as reported by etcd or the system. Returns null on success. */
 export async function failureOf(ask: () => Promise<unknown>): Promise<ReasonOrText | null> {
   try {
     await ask();

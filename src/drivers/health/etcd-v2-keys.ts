@@ -1,13 +1,13 @@
-// Keys of etcd's v2 API (flannel and calico of old), which no v3 snapshot holds: the answer to one question, as it came.
+// Exports the keys of etcd's v2 API (used by old flannel and Calico) as raw JSON. A v3 snapshot does not include them.
 import { isAppError } from "../../core/model/errors.ts";
 import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
 import { type HttpRequest, requestHttp } from "../shared/network/http-request.ts";
 
 export type V2Answer =
-  /** Not served, as by default from 3.4 on, or nothing is in it. */
+  /** The v2 API has no keys or is disabled, which is the default since 3.4. */
   | { readonly state: "none" }
   | { readonly state: "keys"; readonly json: string }
-  /** Served, and not to be had. */
+  /** The v2 API is enabled but rejected the request. */
   | { readonly state: "refused" };
 
 const path = "/v2/keys/?recursive=true&sorted=true";
@@ -23,7 +23,7 @@ export async function v2Keys(
     if (status !== 200) return { state: "refused" };
     return isEmpty(body) ? { state: "none" } : { state: "keys", json: body };
   } catch (error) {
-    // The member has just given a snapshot: this address takes gRPC alone.
+    // The member has just served a snapshot, so this address accepts only gRPC.
     if (isAppError(error, "endpoint-unreachable")) return { state: "none" };
     throw error;
   }

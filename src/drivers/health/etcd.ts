@@ -1,4 +1,4 @@
-// One etcd member, asked over gRPC, and over its JSON gateway where gRPC is not let through.
+// A client for one etcd member. Uses gRPC and falls back to the JSON gateway if gRPC is blocked.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotFault } from "../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -27,13 +27,13 @@ import { readBoltHead, boltHeadBytes } from "../shared/etcd/bolt-meta.ts";
 export type { EtcdAlarm, EtcdHeader, EtcdMember, EtcdStatus } from "./etcd-answers.ts";
 export type { EtcdHealth } from "./etcd-health.ts";
 
-/** The way an answer came. */
+/** The transport that delivered a response. */
 export type Through = "grpc" | `gateway ${GatewayPrefix}`;
 
 export interface EtcdOptions {
-  /** Time for one question by one way; a snapshot may pause that long between two pieces. */
+  /** The timeout of one request on one transport. For a snapshot, it is the longest pause between two chunks. */
   readonly deadlineMs: number;
-  /** Default: from this machine. */
+  /** Opens the connection. Defaults to connecting directly from this machine. */
   readonly dial?: Dial | undefined;
 }
 
@@ -42,39 +42,45 @@ export interface AskOptions {
 }
 
 /**
- * Questions to the one member that listens at the target. Each throws AppError endpoint-unreachable, rpc-failed or
- * protobuf-malformed; the gateway is tried only when what listens does not speak gRPC, and when both fail the error is
- * gRPC's with the gateway's as its cause. An aborted question throws the signal's reason.
+ * A client for one etcd member. Each method throws AppError endpoint-unreachable, rpc-failed or protobuf-malformed, or the
+ * signal's reason if aborted. The gateway is tried only if the listener does not support gRPC. If both fail, the gRPC error is
+ * thrown with the gateway's error as its cause.
  */
 export interface Etcd {
   readonly endpoint: string;
-  /** Cluster/MemberList, from this member's own state: `linearizable` of 3.5 (field 1) is not asked for. */
+  /** Lists the members from this member's local state (Cluster/MemberList, without the `linearizable` option of 3.5). */
   memberList(
     options?: AskOptions,
   ): Promise<Answered<{ readonly header: EtcdHeader; readonly members: readonly EtcdMember[] }>>;
-  /** Maintenance/Status. Answers without a quorum as well: see `leader`. */
+  /** Returns the member's status (Maintenance/Status). Also works without quorum; check `leader`. */
   status(options?: AskOptions): Promise<Answered<EtcdStatus>>;
-  /** Maintenance/Alarm with GET: all members' alarms that are raised. Goes through raft: needs a quorum, adds an entry to the log. */
+  /** Lists the active alarms of all members (Maintenance/Alarm, GET). Needs quorum and adds an entry to the raft log. */
   alarms(options?: AskOptions): Promise<Answered<{ readonly alarms: readonly EtcdAlarm[] }>>;
-  /** KV/Range of one key, not serializable: succeeds only with a quorum. A refusal for want of rights comes after that proof. */
+  /**
+   * Verifies quorum with a linearizable read of one key (KV/Range). A permission error also verifies it, since etcd checks that
+   * later.
+   */
   linearizableRead(options?: AskOptions): Promise<Answered<{ readonly wasPermitted: boolean }>>;
   /**
-   * Maintenance/Snapshot, gRPC only. The last 32 bytes are the SHA-256 of all before, as `etcdctl snapshot save` writes them.
-   * @throws AppError snapshot-damaged at the end, when they are not
+   * Streams a snapshot (Maintenance/Snapshot, gRPC only). As with `etcdctl snapshot save`, the last 32 bytes are the SHA-256 of
+   * the rest. @throws AppError snapshot-damaged at the end if the hash does not match
    */
   snapshot(options?: AskOptions): AsyncIterable<Uint8Array>;
-  /** Maintenance/MoveLeader, gRPC only; the leader must be asked. @throws AppError etcd-not-supported before 3.3 */
+  /**
+   * Transfers leadership (Maintenance/MoveLeader, gRPC only). Must be sent to the leader. @throws AppError etcd-not-supported
+   * before 3.3
+   */
   moveLeader(targetId: bigint, options?: AskOptions): Promise<void>;
-  /** Every key of the v2 API. */
+  /** Fetches all keys of the v2 API. */
   v2Keys(options?: AskOptions): Promise<V2Answer>;
-  /** GET /health. */
+  /** Requests /health. */
   health(options?: AskOptions): Promise<EtcdHealth>;
   close(): void;
 }
 
 export type Answered<T> = T & { readonly through: Through };
 
-/** Nothing is dialled before the first question. */
+/** Creates a client for one etcd member. It connects on the first request. */
 export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions): Etcd {
   const grpc = openGrpc(target, { deadlineMs, dial });
   const ask = (question: Question, options: AskOptions = {}) =>
@@ -109,7 +115,7 @@ interface Question {
   readonly body: Readonly<Record<string, unknown>>;
 }
 
-/** What `etcdctl endpoint health` reads; it need not exist. */
+/** The key that `etcdctl endpoint health` reads. It need not exist. */
 const key = "health";
 
 const questions = {
@@ -161,20 +167,23 @@ async function askEitherWay(
       return { through: `gateway ${prefix}`, answer };
     } catch (second) {
       options.signal?.throwIfAborted();
-      // etcd's own word, by whichever way it came, says more than that gRPC does not get through.
+      // An error from etcd itself is more informative than the gRPC transport error.
       if (isAppError(second, "rpc-failed") && second.params.message.startsWith("etcdserver: ")) throw second;
       throw new AppError(error.code, error.params, { cause: second });
     }
   }
 }
 
-/** Something listens there and lets us in, but it is no gRPC server, or something between us and it is none. */
+/** Checks whether the connection was accepted, but the listener or a proxy does not support gRPC. */
 function isNoGrpc(error: unknown): error is AppError<"endpoint-unreachable"> {
   if (!isAppError(error, "endpoint-unreachable")) return false;
   return ["not-http2", "not-grpc", "closed"].includes(error.params.reason);
 }
 
-/** etcd checks rights after the read index is confirmed by a quorum (etcdserver/v3_server.go, Range). */
+/**
+ * Runs the read and treats a permission error as success: etcd checks permissions after a quorum has confirmed the read index
+ * (etcdserver/v3_server.go, Range).
+ */
 async function readOneKey(
   ask: () => Promise<{ readonly through: Through }>,
 ): Promise<Answered<{ readonly wasPermitted: boolean }>> {
@@ -192,19 +201,19 @@ function wayOf(method: string): Through {
   return prefix ? `gateway ${prefix}` : "grpc";
 }
 
-/** `etcdserver: permission denied`, and without a user `etcdserver: user name is empty`. */
+/** Checks whether etcd denied a request for lack of permission or of a user. */
 function isMissingRight(error: unknown): error is AppError<"rpc-failed"> {
   if (!isAppError(error, "rpc-failed")) return false;
   return /^etcdserver: (permission denied|user name is empty)$/.test(error.params.message);
 }
 
-/** SnapshotResponse: blob 3. */
+/** Streams the `blob` (field 3) of each SnapshotResponse. */
 async function* blobsOf(grpc: GrpcConnection, options?: AskOptions): AsyncGenerator<Uint8Array> {
   const pieces = grpc.serverStream("/etcdserverpb.Maintenance/Snapshot", encodeMessage([]), options);
   for await (const piece of pieces) yield decodeMessage(piece).bytes(3);
 }
 
-/** MoveLeaderRequest: targetID 1. */
+/** Sends a MoveLeaderRequest, whose field 1 is `targetID`. */
 async function moveLeader(grpc: GrpcConnection, targetId: bigint, options?: AskOptions): Promise<void> {
   const what = "MoveLeader";
   try {
@@ -219,31 +228,31 @@ async function moveLeader(grpc: GrpcConnection, targetId: bigint, options?: AskO
   }
 }
 
-/** SHA-256 of all bytes before (etcd server/etcdserver/api/v3rpc/maintenance.go, Snapshot). */
+/** The size of the SHA-256 that etcd appends to a snapshot (etcd server/etcdserver/api/v3rpc/maintenance.go, Snapshot). */
 const trailerBytes = 32;
 
-/** Where a snapshot goes: a file, or what stands for one. Its `write`s come one after the other. */
+/** The destination of a snapshot, usually a file. Calls to `write` never overlap. */
 export interface SnapshotSink {
-  /** What errors name. */
+  /** The name used in errors. */
   readonly name: string;
   write(bytes: Uint8Array): Promise<void>;
-  /** Nothing more comes; resolves once the bytes would survive a loss of power. */
+  /** Finishes writing. Resolves once the data would survive a power loss. */
   sync(): Promise<void>;
-  /** The bytes as they are stored, from the first. */
+  /** Reads the stored data from the beginning. */
   readBack(): AsyncIterable<Uint8Array>;
 }
 
 export interface SnapshotReceipt {
-  /** Of the whole file, trailer included. */
+  /** The size of the whole file, including the trailing hash. */
   readonly sizeBytes: number;
-  /** Of the whole file, hex: what `sha256sum` prints. */
+  /** The SHA-256 of the whole file in hex, as `sha256sum` prints it. */
   readonly sha256: string;
   readonly pageSizeBytes: number;
-  /** The store's revision just before: the snapshot holds at least that. null when the member would not say. */
+  /** The store's revision just before the snapshot, which contains at least that revision. Null if the status request failed. */
   readonly revisionAtLeast: bigint | null;
 }
 
-/** Passes a snapshot on and checks it at its end. @throws AppError snapshot-damaged */
+/** Yields the chunks of a snapshot and verifies it after the last one. @throws AppError snapshot-damaged */
 export async function* verifiedSnapshot(
   blobs: AsyncIterable<Uint8Array>,
   source: string,
@@ -257,9 +266,9 @@ export async function* verifiedSnapshot(
 }
 
 /**
- * Takes a snapshot, syncs it and reads it back: hash at its end, bbolt's head, every byte as it was sent.
- * What was written so far is the caller's to remove when this throws.
- * @throws AppError snapshot-damaged, and what `snapshot` and the sink throw
+ * Writes a snapshot to the sink, syncs it and reads it back. Verifies the trailing hash, the bbolt header, and that the stored
+ * bytes are those received. On failure, the caller must remove the partial output. @throws AppError snapshot-damaged, and the
+ * errors of `snapshot` and the sink
  */
 export async function snapshotTo(
   etcd: Etcd,
@@ -286,7 +295,9 @@ export async function snapshotTo(
   return { ...found, revisionAtLeast };
 }
 
-/** A member that does not tell its state may still give its data: that is worth more. */
+/**
+ * Returns the current revision, or null if the status request fails. The member may still serve the snapshot, which matters more.
+ */
 async function revisionOf(etcd: Etcd, options: { readonly signal?: AbortSignal }): Promise<bigint | null> {
   try {
     return (await etcd.status(options)).header.revision;
@@ -301,7 +312,7 @@ interface SnapshotCheck {
   finish(): Omit<SnapshotReceipt, "revisionAtLeast">;
 }
 
-/** Holds back the last 32 bytes, which are not part of what is hashed, and keeps the head. */
+/** Starts an incremental snapshot check. It hashes all but the last 32 bytes and keeps the bbolt header. */
 function startCheck(source: string): SnapshotCheck {
   const content = createHash("sha256");
   const whole = createHash("sha256");

@@ -1,25 +1,28 @@
-// Asks an HTTP server what time it is: the `Date` of its answer, whatever the answer is (RFC 9110 section 6.6.1).
+// Reads an HTTP server's clock from the `Date` header of any response (RFC 9110 section 6.6.1).
 import { request as requestPlain, type IncomingMessage } from "node:http";
 import { request as requestTls } from "node:https";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 
 const deadlineMs = 2000;
-/** What listens on this machine answers at once, or hangs because its certificates have ended: behind it others may be, but not far away. */
+/**
+ * The shorter timeout for a listener on this machine. It either responds immediately or hangs because its certificates have
+ * expired. If it is a proxy, its backends are nearby.
+ */
 const ownDeadlineMs = 600;
 
 export interface PeerTime {
-  /** `https://HOST:PORT`. */
+  /** The server's origin, such as `https://HOST:PORT`. */
   readonly endpoint: string;
-  /** ms since the epoch, to the second. */
+  /** The server's time in milliseconds since the epoch, with a resolution of one second. */
   readonly at: number;
-  /** What this machine's clock said in the middle of question and answer. */
+  /** The local time halfway between the request and the response. */
   readonly askedAt: number;
 }
 
 /**
- * null when no server answers in time, or without a date: a server that is down says nothing of the clock. The peer is not verified: with
- * a wrong clock it could not be, and all that it can bring about is a refusal.
+ * Returns the server's time, or null on a failure, a timeout or a response without a date. The server's certificate is not
+ * verified: that would fail with a wrong clock, and a false time can only cause a refusal.
  */
 export async function askTime(server: string): Promise<PeerTime | null> {
   const url = httpUrl(server);
@@ -58,7 +61,7 @@ function dateOf(url: URL): Promise<string | null> {
         if (isOwn(socket)) setTimeout(() => asked.destroy(), ownDeadlineMs).unref();
       }),
     );
-    // Whatever it is, it is no time.
+    // Any error means that the time is unknown.
     asked.on("error", () => resolve(null));
     asked.end();
   });

@@ -1,4 +1,4 @@
-// Looks at listeners: the certificate presented, and whether a process reports that it is healthy.
+// Probes listeners for the certificate that they serve and for their health status.
 import { createHash } from "node:crypto";
 import {
   request as requestPlain,
@@ -27,23 +27,23 @@ import { type Dial, dialFailure, tlsOver } from "../shared/network/dial.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
 
 const usualDeadlineMs = 3000;
-/** Of the way through another host, before the look begins. */
+/** The timeout for connecting through another host. The probe's own timeout starts afterwards. */
 const wayDeadlineMs = 15_000;
 const bodyLimit = 4096;
 const healthAttempts = 3;
 
 export interface ClientPair {
   readonly certificatePem: Uint8Array;
-  /** Overwritten after use. */
+  /** The private key, which is overwritten after use. */
   readonly keyPem: Uint8Array;
 }
 
 export type ClientPairs = () => AsyncIterable<ClientPair>;
 
 export interface ProbesOptions {
-  /** Of each look, ms; default 3000. A dial has 15 s of its own before it. */
+  /** The timeout of each probe in milliseconds. Defaults to 3000. Connecting through `dial` has a separate timeout of 15 s. */
   readonly deadlineMs?: number;
-  /** The way to the listeners; default from this machine. */
+  /** Opens connections to the listeners. Defaults to connecting directly from this machine. */
   readonly dial?: Dial;
   /** Client certificates to try, in order, when a server rejects an anonymous health check. */
   readonly clients?: ClientPairs | undefined;
@@ -69,7 +69,7 @@ async function served(
 ): Promise<ServedFacts> {
   if (signal?.aborted === true) return { state: "unreachable", reason: "interrupted" };
   const options: ConnectionOptions = {
-    // What it has to be is compared by the caller.
+    // The caller compares the certificate with the expected one.
     ...anyCertificate,
     minVersion: "TLSv1.2",
     ...(serverName === null ? {} : { servername: serverName }),
@@ -89,8 +89,8 @@ async function served(
 }
 
 /**
- * Comes before the listener's own time begins: many channels opened at once over a slow link, or from a machine that is busy, are
- * no ailment of the listener. Rejects with what the dial rejects with; `endpoint-unreachable`, `timeout` once its own time is over.
+ * Connects through `dial` with a separate timeout, so that a slow link or a busy machine does not make the listener seem
+ * unhealthy. Rejects with the error of `dial`, or with `endpoint-unreachable` (reason `timeout`).
  */
 async function reach(
   dial: Dial,
@@ -111,7 +111,7 @@ async function leafShown(
   socket: TLSSocket,
   { deadline, either }: { readonly deadline: AbortSignal; readonly either: AbortSignal },
 ): Promise<ServedFacts> {
-  // Of the whole handshake: a server that says a byte now and then is no answer either.
+  // The deadline covers the whole handshake, so a server that sends bytes slowly also times out.
   either.addEventListener("abort", () => socket.destroy(new Error("interrupted")), { once: true });
   try {
     const [leaf = new Uint8Array()] = await chainShown(socket);
@@ -136,7 +136,7 @@ function factsOf(der: Uint8Array): ServedFacts {
   };
 }
 
-/** What a server presents is foreign bytes: OpenSSL may take what we do not. */
+/** Parses a served certificate, or returns null if it is malformed. OpenSSL can accept certificates that this parser rejects. */
 function leafOf(der: Uint8Array): Certificate | null {
   try {
     return parseCertificate(new Uint8Array(der));
@@ -154,8 +154,9 @@ interface HealthRequest {
 }
 
 /**
- * Only 200 is healthy. An API server with `--anonymous-auth=false` responds with 401 before it runs any check, even without etcd, so
- * the request is repeated with each client certificate until one is accepted.
+ * Returns why an endpoint is unhealthy, or null if it responds with 200. An API server with `--anonymous-auth=false` responds
+ * with 401 before it runs any check, even without etcd, so the request is repeated with each client certificate until one is
+ * accepted.
  */
 async function ailment(
   { clients, ...request }: HealthRequest & Pick<ProbesOptions, "clients">,
@@ -238,7 +239,7 @@ async function checkOnce(
   }
 }
 
-/** `/readyz` and `/healthz` list what they ask for: `[-]etcd failed: reason withheld`. */
+/** Extracts the first failed check from a `/readyz` or `/healthz` response, such as `[-]etcd failed: reason withheld`. */
 function firstComplaint(body: string): string {
   const line = body.split("\n").find((text) => text.startsWith("[-]")) ?? body.split("\n")[0] ?? "";
   return line === "" ? "" : `: ${line.slice(0, 200)}`;
@@ -261,7 +262,9 @@ async function get(
   return exchange(scheme === "https" ? requestTls({ ...options, ...tls }) : requestPlain(options));
 }
 
-/** How one request gets its connection: its own, from this machine or through the dial. Rejects with what the dial rejects with. */
+/**
+ * Returns the options that give one HTTP request its own connection, either direct or through `dial`. Rejects if `dial` fails.
+ */
 export async function wayTo(
   { host, port }: Pick<Endpoint, "host" | "port">,
   {
@@ -281,7 +284,7 @@ export interface Answer {
   readonly body: string;
 }
 
-/** Sends the request; the body's beginning (`limit` characters) is kept, the rest is read and dropped. */
+/** Sends the request and returns the status and the first `limit` characters of the body. The rest is read and discarded. */
 export function exchange(request: ClientRequest, body?: string, limit = bodyLimit): Promise<Answer> {
   return new Promise((resolve, reject) => {
     request.once("error", reject);
@@ -298,7 +301,7 @@ export function exchange(request: ClientRequest, body?: string, limit = bodyLimi
   });
 }
 
-/** Why a server did not answer, for people: the system's code, the deadline, or the words of the TLS library. */
+/** Describes why a request failed: a timeout, the system's error code or the TLS library's message. */
 export function failureText(error: unknown, deadline?: AbortSignal): ReasonOrText {
   if (deadline?.aborted === true) return "no answer in time";
   if (error instanceof ReasonError) return error.reason;

@@ -1,5 +1,5 @@
-// The data of a stopped etcd member on a host, copied there: nothing of it travels but names, sizes and hashes, until somebody reads the copy.
-// INPUTS: the data directory. OUTPUTS: a folder of a run below the host's own state directory, 0700 with files of 0600.
+// Copies the data of a stopped etcd member on a remote host into the run's directory on that host (0700, files 0600). Until the
+// copy is read, only names, sizes, hashes and a small raft snapshot are transferred.
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -11,19 +11,20 @@ import { v2KeysOf } from "./etcd-cold-copy.ts";
 
 export interface RemoteColdCopyOptions {
   readonly host: Host;
-  /** The host's own, absolute: `/var/lib/perennial`. */
+  /** The absolute path of the state directory on the host, such as `/var/lib/perennial`. */
   readonly stateDirectory: string;
 }
 
-/** A database of 8 GiB is read three times and written once. */
+/** The timeout of a copy. It allows for reading an 8 GiB database three times and writing it once. */
 const copyMs = 30 * 60 * 1000;
 const lookMs = 60_000;
-/** Of a raft snapshot that is fetched for the hint on v2 keys; larger ones count as without. */
+/** The largest raft snapshot that is fetched to check for v2 keys. Larger ones are assumed to have none. */
 const snapshotLimitBytes = 8 * 2 ** 20;
 
 /**
- * The same copy, hash and refusals as on this machine; the part of `folder` from `runs/` on is its place below the host's state
- * directory. Rejects with `snapshot-failed`, or what the host rejects with. TypeError for a folder that is no run's.
+ * Returns a `coldCopy` function that copies on the host, with the same hash and checks as a local copy. The part of `folder` from
+ * `runs/` on is resolved under the host's state directory. The function rejects with `snapshot-failed`, a host error, or a
+ * TypeError if `folder` does not belong to a run.
  */
 export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions): EtcdMember["coldCopy"] {
   return async (dataDirectory, folder, signal) => {
@@ -44,7 +45,7 @@ export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions):
   };
 }
 
-/** The sizes of the files that a copy would hold; zero for what is not there. */
+/** Returns a function that measures the files of a cold copy on the host. Missing files count as zero. */
 export function remoteSize(host: Host): NonNullable<EtcdMember["size"]> {
   return async (dataDirectory, signal) => {
     const look = `cd ${quote(dataDirectory)}/member 2>/dev/null || exit 0
@@ -62,11 +63,14 @@ for file in snap/db snap/*.snap wal/*.wal; do [ ! -f "$file" ] || stat -L -c '%s
   };
 }
 
-/** As base64 it is 6 MB: well below what a script may print, and few enough ways to the host and back. */
+/** The size of one transferred chunk. Its base64 (6 MB) is well below a script's output limit and needs few round trips. */
 const pieceBytes = 4 * 2 ** 20;
 const pieceMs = 120_000;
 
-/** The files of such a copy, each hashed anew on the host; see EtcdMember. Rejects with `store-mismatch`, or what the host rejects with. */
+/**
+ * Returns a function that lists the files of a cold copy on the host, hashes them again and provides readers for them. The
+ * function rejects with `store-mismatch` or a host error.
+ */
 export function remoteCopied({
   host,
   stateDirectory,
@@ -107,7 +111,7 @@ async function* pieces(
   }
 }
 
-/** `runs/RUN/etcd-data` of any state directory, below the host's. */
+/** Maps a run's directory, such as `.../runs/RUN/etcd-data`, to the same path under the host's state directory. */
 function placeOf(stateDirectory: string, folder: string): string {
   const [, inner] = /^.*\/(runs\/.+)$/.exec(posix.normalize(folder)) ?? [];
   if (inner === undefined) throw new TypeError(`not a folder of a run: ${folder}`);
@@ -126,7 +130,7 @@ function fileIn(line: string): CopiedFile {
   return { sha256, bytes: Number(bytes), name };
 }
 
-/** As the local copy: the hash of the list that `sha256sum` would print. */
+/** Returns the total size and the hash of the files' `sha256sum` listing, as for a local copy. */
 function savedOf(files: readonly CopiedFile[]): Omit<Saved, "hasV2Data"> {
   const list = files.map(({ sha256, name }) => `${sha256}  ${name}\n`).join("");
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);

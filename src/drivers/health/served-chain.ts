@@ -1,4 +1,4 @@
-// The certificates that a listener shows in its handshake, as they come. INPUTS: the network. OUTPUTS: a handshake, no request.
+// Fetches the certificate chain that a listener presents. Performs a TLS handshake and sends no request.
 import { isIP } from "node:net";
 import { connect } from "node:tls";
 import { AppError } from "../../core/model/errors.ts";
@@ -9,8 +9,8 @@ import { unreachable } from "../shared/network/grpc-connect.ts";
 const usualDeadlineMs = 5000;
 
 /**
- * DER of the leaf and of what was sent to lead upwards from it, in that order. `serverName`: asked for by SNI (RFC 6066), default the host when it is a name.
- * @throws AppError endpoint-unreachable
+ * Returns the served certificates as DER, leaf first. `serverName` is sent as SNI (RFC 6066) and defaults to the host unless that
+ * is an IP address. @throws AppError endpoint-unreachable
  */
 export async function servedChain(
   { host, port, serverName }: Pick<Endpoint, "host" | "port" | "serverName">,

@@ -1,4 +1,4 @@
-// A snapshot as a new file: 0600 before its first byte, synced with its folder. OUTPUTS: one file, which must not exist.
+// Writes a snapshot to a new file that has mode 0600 from the start, and syncs the file and its directory.
 import { constants } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -12,7 +12,7 @@ export interface SnapshotFile extends SnapshotSink {
   close(): Promise<void>;
 }
 
-/** @throws AppError store-write-failed, also from each write and sync */
+/** Creates a snapshot file, which must not exist yet. @throws AppError store-write-failed, as do `write` and `sync` */
 export async function createSnapshotFile(path: string): Promise<SnapshotFile> {
   const file = await attempt(path, "create", () => open(path, O_CREAT | O_EXCL | O_NOFOLLOW | O_RDWR, 0o600));
   return {
@@ -28,7 +28,7 @@ export async function createSnapshotFile(path: string): Promise<SnapshotFile> {
   };
 }
 
-/** Names in it survive a loss of power once it resolves. */
+/** Syncs a directory so that its entries survive a power loss. */
 export async function syncFolder(path: string): Promise<void> {
   const folder = await open(path, "r");
   try {
