@@ -1,4 +1,4 @@
-// One table of container runtimes that are asked by their command lines: how to list, stop and remove, how to read the answers.
+// Controls container runtimes through their command-line clients: crictl, docker, nerdctl and ctr.
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
 import { parseCrictl, parseCtr, parseInspect, parseTasks } from "./parse-listings.ts";
@@ -7,17 +7,17 @@ import { complaintOf, type CommandResult, type RunCommand } from "./commands.ts"
 
 export type CommandLineName = "crictl" | "docker" | "nerdctl" | "ctr";
 
-/** Runs the program with these arguments behind the leading ones; a non-zero exit is thrown by `ask`, returned by `run`. */
+/** Runs the client with the given arguments after the leading ones. `ask` throws on a non-zero exit code; `run` returns it. */
 interface Console {
   readonly ask: (args: readonly string[]) => Promise<string>;
   readonly run: (args: readonly string[]) => Promise<CommandResult>;
 }
 
 interface CommandLine {
-  /** Leading arguments: which daemon, which namespace. */
+  /** Returns the leading arguments, which select the daemon and namespace. */
   readonly leading: (socket: string) => readonly string[];
   list(console: Console): Promise<PodListing>;
-  /** `waits`: one command that does all and returns at the end; `signals`: one a signal, and we wait. */
+  /** How to stop containers. With `waits`, one command blocks until they stop. With `signals`, each command sends one signal. */
   readonly stop:
     | {
         readonly by: "waits";
@@ -28,14 +28,14 @@ interface CommandLine {
         readonly args: (id: string, signal: "SIGTERM" | "SIGKILL") => readonly string[];
       };
   readonly removes: boolean;
-  /** Each of these is tried, whatever becomes of those before. */
+  /** Returns the commands that remove the containers. Each is run even if an earlier one fails. */
   remove(ids: readonly string[]): readonly (readonly string[])[];
   stopSandboxes(ids: readonly string[]): readonly (readonly string[])[];
 }
 
 const kill = (id: string, signal: string): readonly string[] => ["tasks", "kill", "-s", signal, id];
 
-/** docker's words, which nerdctl shares. A sandbox is a container like others there. */
+/** The commands shared by docker and nerdctl, which treat a sandbox as an ordinary container. */
 const dockerWords = {
   removes: true,
   stop: {
@@ -46,7 +46,7 @@ const dockerWords = {
   stopSandboxes: (ids) => [["stop", "-t", "5", ...ids]],
 } as const satisfies Partial<CommandLine>;
 
-/** What the CRI plugin made is the CRI plugin's to remove. */
+/** Disables removal, because only the CRI plugin may remove the containers that it created. */
 const removesNothing = {
   removes: false,
   remove: () => [],
@@ -55,7 +55,7 @@ const removesNothing = {
 const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
   crictl: {
     removes: true,
-    // The default deadline of 2 s is too short for a disk under pressure; stop adds its own grace to it.
+    // The default timeout of 2 s is too short for a disk under pressure. `stop` adds its grace period to it.
     leading: (socket) => ["-r", `unix://${socket}`, "-t", "20s"],
     list: async ({ ask }) =>
       parseCrictl(await ask(["ps", "-a", "-o", "json"]), await ask(["pods", "-o", "json"])),
@@ -63,7 +63,7 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
       by: "waits",
       args: (ids, graceSeconds) => ["stop", "-t", String(graceSeconds), ...ids],
     },
-    // The first id that is gone ends crictl 1.2x: one command each.
+    // crictl 1.2x exits at the first ID that no longer exists, so use one command per ID.
     remove: (ids) => ids.map((id) => ["rm", id]),
     stopSandboxes: (ids) => ids.map((id) => ["stopp", id]),
   },
@@ -79,7 +79,7 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
     ...dockerWords,
     ...removesNothing,
     leading: (socket) => ["-a", `unix://${socket}`, "-n", "k8s.io"],
-    // Old ones know no --filter.
+    // Old versions do not support --filter.
     list: async (console) => inspectAll(console, ["ps", "-a", "-q", "--no-trunc"]),
   },
   ctr: {
@@ -90,7 +90,7 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
       const infos: string[] = [];
       for (const id of ids) {
         const { code, stdout } = await run(["containers", "info", id]);
-        // Removed since it was listed.
+        // A failure means that the container was removed after it was listed.
         if (code === 0) infos.push(stdout);
       }
       return parseCtr(infos, await ask(["tasks", "ls"]));
@@ -101,7 +101,7 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
   },
 };
 
-/** What was removed between the list and the look is missing in the answer, and makes the exit code 1. */
+/** Lists containers and inspects them. If one is removed in between, `inspect` omits it and exits with 1, which is tolerated. */
 async function inspectAll({ ask, run }: Console, list: readonly string[]): Promise<PodListing> {
   const ids = words(await ask(list));
   if (ids.length === 0) return { containers: [], sandboxes: [] };
@@ -120,11 +120,11 @@ export interface CommandLineOptions {
   readonly program: string;
   readonly socket: string;
   readonly run: RunCommand;
-  /** Between two looks at a task that is being stopped, ms. */
+  /** The polling interval while a task is stopping, in milliseconds. */
   readonly pollMs: number;
 }
 
-/** Beside the grace a stop asks for. */
+/** The timeout of a command, in addition to any grace period. */
 const commandTimeoutMs = 30_000;
 
 export function commandLineRuntime(name: CommandLineName, options: CommandLineOptions): PodRuntime {
@@ -148,7 +148,7 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
     };
   }
 
-  /** An effect under way is left to finish, so the signal only counts before each. */
+  /** Runs all commands, then throws if any failed. The signal is checked only between commands, so a running command finishes. */
   async function each(commands: readonly (readonly string[])[], signal?: AbortSignal): Promise<void> {
     const failures: string[] = [];
     for (const args of commands) {
@@ -175,7 +175,7 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
     await waitForTasks(left, 10);
   }
 
-  /** Those of `ids` that still run when `seconds` are over. */
+  /** Waits up to `seconds` for the tasks to exit and returns the IDs of those still running. */
   async function waitForTasks(ids: readonly string[], seconds: number): Promise<readonly string[]> {
     const until = performance.now() + seconds * 1000;
     for (;;) {
@@ -199,7 +199,7 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
   };
 }
 
-/** A task that ended by itself in between cannot be signalled; the wait that follows tells the difference. */
+/** Ignores the failure to signal a task that has already exited. The following wait detects tasks that are still running. */
 function ignoreGone(error: unknown): void {
   if (!(error instanceof AppError)) throw error;
 }

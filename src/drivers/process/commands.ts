@@ -1,5 +1,5 @@
-// Programs and the operator's lines on a node, through its host: arguments as they are, a deadline, the C locale.
-// INPUTS: the program's own. OUTPUTS: the program's own; of a line also a log file (0600) on the node.
+// Runs programs and operator-supplied command lines on a node, with a timeout and the C locale. Arguments are passed verbatim.
+// The output of a command line goes to a log file (0600) on the node.
 import { basename } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { plainEnvironment, runLine } from "../../core/shell/shell.gen.ts";
@@ -9,11 +9,14 @@ import { assign, quote, travelling } from "../shared/ssh/quote.ts";
 export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
-  /** The first 4 KiB. */
+  /** The first 4 KiB of standard error. */
   readonly stderr: string;
 }
 
-/** A non-zero exit is a result; too late and too much are `command-failed`, a lost connection what the host rejects with. */
+/**
+ * Runs a program and returns its result, even for a non-zero exit code. Rejects with `command-failed` on a timeout or too much
+ * output, and with the host's error if the connection is lost.
+ */
 export type RunCommand = (
   program: string,
   args: readonly string[],
@@ -44,14 +47,14 @@ async function named(
 }
 
 export interface LineOptions {
-  /** For errors: `kubelet.start`. */
+  /** The name used in errors, such as `kubelet.start`. */
   readonly name: string;
   readonly timeoutMs: number;
-  /** Absolute path on the node; written anew. */
+  /** The absolute path of the log file on the node. It is overwritten. */
   readonly log: string;
 }
 
-/** The end of what it said stands in place of standard error. What the line leaves in the background lives on. */
+/** Runs a shell command line on the host and returns the end of its output as `stderr`. Its background processes keep running. */
 export async function runLineOn(
   host: Host,
   line: string,
@@ -62,7 +65,7 @@ export async function runLineOn(
   return { code, stdout: "", stderr };
 }
 
-/** What a failed program said, in one line. */
+/** Returns the last non-empty line of a failed program's stderr, or else its exit code. */
 export function complaintOf({ code, stderr }: CommandResult): string {
   const line = stderr
     .split("\n")

@@ -1,4 +1,4 @@
-// What stands behind one consumer: a static pod, a systemd unit, a plain process, a user's commands.
+// The common interface of the drivers for static pods, systemd units, plain processes and user-defined commands.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Startability } from "../../core/model/live.ts";
 import type {
@@ -11,13 +11,13 @@ import type {
 
 export type ConsumerObservation = Omit<ProcessObservation, "consumer">;
 
-/** The port for one consumer (engine/ports/node-processes.ts); same contract. */
+/** Controls the process of one consumer, with the same contract as `NodeProcesses` (engine/ports/node-processes.ts). */
 export interface ConsumerDriver {
   look(options?: LookOptions): Promise<ConsumerObservation>;
   stop(options: StopOptions): Promise<readonly string[]>;
   revive(options: ReviveOptions): Promise<void>;
   startability(): Promise<Startability>;
-  /** Called before somebody else stops it: what it takes to start it again is kept, or `process-not-stopped` thrown. */
+  /** Records how to start the process again, before another driver stops it. Throws `process-not-stopped` if that fails. */
   remember?(): Promise<void>;
 }
 
@@ -25,7 +25,7 @@ export function newestFirst(instances: readonly ProcessInstance[]): readonly Pro
   return [...instances].sort((a, b) => (b.startedAt ?? 0) - (a.startedAt ?? 0));
 }
 
-/** Asks until the answer is true or the time is over, once at least; the last answer. */
+/** Polls a condition, at least once, until it holds or the time runs out. Returns the last result. */
 export async function waitUntil(
   holds: () => Promise<boolean>,
   options: { readonly seconds: number; readonly pollMs: number; readonly signal?: AbortSignal | undefined },

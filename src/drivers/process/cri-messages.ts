@@ -1,5 +1,5 @@
-// The messages of the Container Runtime Interface that are spoken here (kubernetes/cri-api, pkg/apis/runtime/v1/api.proto;
-// v1alpha2 has the same numbers).
+// Encodes and decodes the Container Runtime Interface messages that Perennial uses (kubernetes/cri-api,
+// pkg/apis/runtime/v1/api.proto). v1alpha2 has the same field numbers.
 import { decodeMessage, encodeMessage, type ProtoMessage } from "../shared/network/protobuf.ts";
 import {
   isSandbox,
@@ -10,7 +10,7 @@ import {
   type PodSandbox,
 } from "./pod-runtime.ts";
 
-/** ListContainersRequest and ListPodSandboxRequest: everything in this namespace. */
+/** Encodes a ListContainersRequest or ListPodSandboxRequest for one namespace. */
 export function listRequest(kind: "containers" | "sandboxes", namespace: string): Uint8Array {
   const entry = encodeMessage([
     [1, "bytes", podLabels.namespace],
@@ -21,12 +21,12 @@ export function listRequest(kind: "containers" | "sandboxes", namespace: string)
   return encodeMessage([[1, "bytes", filter]]);
 }
 
-/** RemoveContainerRequest, StopPodSandboxRequest, RemovePodSandboxRequest. */
+/** Encodes a request that has only an ID: RemoveContainerRequest, StopPodSandboxRequest or RemovePodSandboxRequest. */
 export function idRequest(id: string): Uint8Array {
   return encodeMessage([[1, "bytes", id]]);
 }
 
-/** StopContainerRequest; the timeout is in seconds, 0 would be SIGKILL at once. */
+/** Encodes a StopContainerRequest. A grace period of 0 means an immediate SIGKILL. */
 export function stopRequest(id: string, graceSeconds: number): Uint8Array {
   return encodeMessage([
     [1, "bytes", id],
@@ -34,7 +34,7 @@ export function stopRequest(id: string, graceSeconds: number): Uint8Array {
   ]);
 }
 
-/** ContainerStatusRequest, verbose: only then the pid is told. */
+/** Encodes a verbose ContainerStatusRequest, because only the verbose response includes the PID. */
 export function statusRequest(id: string): Uint8Array {
   return encodeMessage([
     [1, "bytes", id],
@@ -45,7 +45,7 @@ export function statusRequest(id: string): Uint8Array {
 /** ContainerState: CREATED 0, RUNNING 1, EXITED 2, UNKNOWN 3. */
 const running = 1n;
 
-/** ListContainersResponse; `startedAt` is the time of creation, moments before the start. */
+/** Decodes a ListContainersResponse. `startedAt` is the creation time, which is shortly before the start. */
 export function parseContainers(bytes: Uint8Array): readonly PodContainer[] {
   return decodeMessage(bytes)
     .messages(1)
@@ -63,7 +63,7 @@ export function parseContainers(bytes: Uint8Array): readonly PodContainer[] {
     }));
 }
 
-/** ListPodSandboxResponse. */
+/** Decodes a ListPodSandboxResponse. */
 export function parseSandboxes(bytes: Uint8Array): readonly PodSandbox[] {
   return decodeMessage(bytes)
     .messages(1)
@@ -76,14 +76,14 @@ export function parseSandboxes(bytes: Uint8Array): readonly PodSandbox[] {
     }));
 }
 
-/** ContainerStatusResponse: when it started, and its pid as containerd and CRI-O tell it. */
+/** Decodes the start time and PID from a ContainerStatusResponse. */
 export function parseStatus(bytes: Uint8Array): Pick<PodContainer, "startedAt" | "pid"> {
   const response = decodeMessage(bytes);
   const info = new Map(entriesIn(response, 2)).get("info");
   return { startedAt: millisecondsOf(response.message(1)?.int(5) ?? 0n), pid: pidIn(info) };
 }
 
-/** The text is the runtime's own, for people; JSON with a pid is what two of them write. */
+/** Extracts the PID from the verbose info. Its format depends on the runtime; containerd and CRI-O write JSON with a `pid`. */
 function pidIn(info: string | undefined): number | null {
   const [, pid] = /"pid"\s*:\s*(\d+)/.exec(info ?? "") ?? [];
   return pid === undefined || pid === "0" ? null : Number(pid);

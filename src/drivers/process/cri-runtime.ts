@@ -1,4 +1,4 @@
-// The container runtime by its own interface: gRPC over a unix socket, as the kubelet speaks it.
+// Controls a container runtime through the CRI: gRPC over a Unix socket, as the kubelet does.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { makeReason } from "../../core/model/reason.ts";
@@ -16,7 +16,9 @@ import {
 } from "./cri-messages.ts";
 import { systemNamespace, type PodContainer, type PodRuntime } from "./pod-runtime.ts";
 
-/** v1 from containerd 1.6, CRI-O 1.20 and cri-dockerd; v1alpha2 before, and in dockershim. */
+/**
+ * The CRI versions to try. containerd 1.6+, CRI-O 1.20+ and cri-dockerd support v1; older runtimes and dockershim use v1alpha2.
+ */
 const versions = ["v1", "v1alpha2"] as const;
 type Version = (typeof versions)[number];
 
@@ -28,19 +30,19 @@ type Method =
   | "RemoveContainer"
   | "StopPodSandbox";
 
-/** One call on an open connection. */
+/** Makes one call on an open connection. */
 type Call = (method: Method, request: Uint8Array, extraMs?: number) => Promise<Uint8Array>;
 
 const deadlineMs = 20_000;
-/** Taking a sandbox down runs CNI plugins. */
+/** The extra timeout for calls that stop or remove something. Stopping a sandbox runs CNI plugins. */
 const effectMs = 120_000;
 
-/** `dial`: the way to the socket; default on this machine. */
+/** Creates a client for the CRI socket. Connects through `dial` if given, otherwise on this machine. */
 export function criRuntime(socket: string, dial?: Dial): PodRuntime {
   const through = `cri unix://${socket}`;
   let version: Version | null = null;
 
-  /** A connection for as long as the action takes: a runtime may be restarted between two of them. */
+  /** Runs an action on a new connection, because the runtime may restart between actions. */
   async function connected<T>(action: (call: Call) => Promise<T>, signal?: AbortSignal): Promise<T> {
     signal?.throwIfAborted();
     const connection = openGrpc({ kind: "unix", path: socket }, { deadlineMs, dial });
@@ -60,7 +62,7 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
     }
   }
 
-  /** Every id is tried; an effect under way is left to finish, so calls carry no signal. */
+  /** Applies the call to all IDs, then throws if any failed. The calls get no signal, so they finish once started. */
   async function each(
     ids: readonly string[],
     signal: AbortSignal | undefined,
@@ -116,7 +118,7 @@ async function versionOf(connection: GrpcConnection, signal?: AbortSignal): Prom
   });
 }
 
-/** Start time and pid of what runs; a container that is gone by now keeps what the list said of it. */
+/** Adds the start time and PID to running containers. A container that has disappeared keeps its listed values. */
 async function withStatus(containers: readonly PodContainer[], call: Call): Promise<readonly PodContainer[]> {
   return Promise.all(
     containers.map(async (container) => {
@@ -132,7 +134,7 @@ async function withStatus(containers: readonly PodContainer[], call: Call): Prom
   );
 }
 
-/** One code for every runtime, with the server's own words. */
+/** Converts a gRPC error to `command-failed`, the code that all runtimes use, and keeps the server's message. */
 function explained(error: unknown, command: string): unknown {
   if (isAppError(error, "rpc-failed")) {
     return new AppError("command-failed", { command, reason: error.params.message }, { cause: error });

@@ -1,5 +1,5 @@
-// Takes the manifest of a static pod out and puts it back, by a script that is brought to the node, started there and waited for. It lives on without us.
-// INPUTS: the manifest, the script's status file. OUTPUTS: script and status in the node's work folder, the holding folder.
+// Restarts a static pod by moving its manifest away and back. A script on the node does this, so it finishes even if Perennial
+// dies. The script and its status file are in the node's work directory; the manifest is kept in a holding directory meanwhile.
 import { AppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { common, containers, manifestBounce, manifestPlace } from "../../core/shell/shell.gen.ts";
@@ -11,7 +11,7 @@ import type { PodRuntime } from "./pod-runtime.ts";
 export interface ManifestPlace {
   readonly host: Host;
   readonly consumer: string;
-  /** Absolute paths on the node. */
+  /** The absolute path of the manifest on the node. `workFolder` is absolute too. */
   readonly manifest: string;
   readonly workFolder: string;
 }
@@ -22,31 +22,34 @@ export interface BounceOptions extends ManifestPlace {
   /** Selects containers by the name of the pod, because another pod may have a container of the same name. */
   readonly selectsByPod?: boolean;
   readonly runtime: PodRuntime;
-  /** How the pod's processes are known in /proc where no command line can be asked (ScriptValues). */
+  /** The markers that identify the pod's processes in /proc if no runtime client is available. See `ScriptValues`. */
   readonly marks: readonly string[];
-  /** The kubelet's fileCheckFrequency (default 20 s) and a margin. */
+  /** How long to wait for the kubelet: its fileCheckFrequency (20 s by default) plus a margin. */
   readonly patienceSeconds: number;
   readonly graceSeconds: number;
   readonly timeoutSeconds: number;
   readonly pollMs: number;
-  /** Path of a command line on the node; null when it is not installed. */
+  /** Returns the path of a program on the node, or null if it is not installed. */
   readonly find: (name: string) => string | null;
   readonly signal?: AbortSignal;
 }
 
-/** Where all of it lies, and where the script has come to. */
+/** The state of the manifest and of the restart script. */
 interface Look {
   readonly held: string;
   readonly hasFolder: boolean;
   readonly isThere: boolean;
-  /** The script's own word; empty when there never was one. */
+  /** The status that the script last wrote; empty if it never ran. */
   readonly word: string;
   readonly isAlive: boolean;
 }
 
 const askMs = 30_000;
 
-/** true when it put a manifest back. @throws AppError `process-not-revived` when another manifest stands in its place */
+/**
+ * Moves a displaced manifest back and returns whether there was one. @throws AppError `process-not-revived` if that fails or a
+ * different manifest is in its place
+ */
 export async function restoreManifest(place: ManifestPlace): Promise<boolean> {
   const answer = (await ask(place, "restore")).trim();
   if (answer === "restored") return true;
@@ -61,7 +64,7 @@ export async function restoreManifest(place: ManifestPlace): Promise<boolean> {
   );
 }
 
-/** Takes the manifest out, waits, puts it back; one that is on its way already is waited for instead. */
+/** Restarts a static pod by moving its manifest away and back. If such a restart is already running, waits for it instead. */
 export async function bounceManifest(options: BounceOptions): Promise<void> {
   const { consumer, manifest, runtime, signal, pollMs } = options;
   signal?.throwIfAborted();
@@ -83,9 +86,9 @@ export async function bounceManifest(options: BounceOptions): Promise<void> {
       { seconds, pollMs, signal },
     );
   };
-  // The script has its own limit and ends before; the margin is for a slow machine.
+  // The script has its own timeout and exits first. The margin is for slow machines.
   await poll(({ isAlive }) => !isAlive, options.timeoutSeconds + 15);
-  // The guard outlives a script that was killed: it looks once a second, puts the manifest back and says so.
+  // If the script was killed, its guard process notices within a second, restores the manifest and updates the status.
   if (!isLast(seen.word)) await poll(() => false, 3);
   if (!isLast(seen.word)) await restoreManifest(options);
   const reason = explain(seen.word, { manifest, held: seen.held, status: statusOf(options) });
@@ -183,7 +186,7 @@ function explain(
   }
 }
 
-/** The script cannot speak gRPC: for the CRI it takes whichever command line there is, and only looks at its processes without any. */
+/** Chooses the runtime client for the script, which cannot use gRPC. Without a client, the script only watches /proc. */
 function commandLineOf(
   runtime: PodRuntime,
   find: (name: string) => string | null,
@@ -199,32 +202,32 @@ function commandLineOf(
 
 export interface ScriptValues {
   readonly manifest: string;
-  /** Where it waits meanwhile: dot-named or in a dot-named folder, on the same file system. */
+  /** The temporary path of the manifest, on the same file system. Its name or its directory's name starts with a dot. */
   readonly held: string;
   readonly status: string;
-  /** `crictl`, `docker`, `nerdctl`, `ctr`, or `proc`: only looked at, by name and marks. */
+  /** The runtime client: `crictl`, `docker`, `nerdctl` or `ctr`. With `proc`, processes are only watched, by name and `marks`. */
   readonly runtime: string;
-  /** Absolute path of its command line; empty for `proc`. */
+  /** The absolute path of the runtime client; empty for `proc`. */
   readonly program: string;
   readonly socket: string;
   readonly container: string;
-  /** "" when unknown: sandboxes are not looked at then. */
+  /** The pod's name. If it is empty, sandboxes are not checked. */
   readonly pod: string;
   /** `@POD`, to select containers by their pod. */
   readonly selector?: string;
   /**
-   * For `proc`, words: `pid=PID@START` of a process that ran, or a part of its control group's path: the pod's uid, the ids of its
-   * containers. "" when nothing of the pod was there.
+   * Space-separated markers that identify the pod's processes for `proc`. Each is `pid=PID@START` or a part of a cgroup path (the
+   * pod's UID or a container ID). Empty if the pod had no containers.
    */
   readonly marks: string;
-  /** For the kubelet to notice and to end the containers by itself, seconds. */
+  /** The seconds to wait for the kubelet to notice the change and stop the containers itself. */
   readonly patience: number;
   readonly grace: number;
-  /** After so many seconds the manifest goes back whatever is. */
+  /** The seconds after which the manifest is restored unconditionally. */
   readonly limit: number;
 }
 
-/** The whole text: values first, each as one quoted word. */
+/** Returns the text of the restart script, which starts with the values as quoted assignments. */
 export function manifestBounceScript(values: ScriptValues): string {
   return `#!/bin/sh\n# Takes the manifest of a static pod out and puts it back.\n${assign({ ...values })}\n\n${[common, containers, manifestBounce].join("\n\n")}\n`;
 }

@@ -1,5 +1,5 @@
-// The processes of a node, here or elsewhere: which driver stands behind each consumer.
-// INPUTS: the node's runtimes, systemd, /proc. OUTPUTS: those of the drivers, all of them on the node.
+// Implements `NodeProcesses` for a local or remote node. Inspects the node's container runtimes, systemd and /proc to choose a
+// driver for each consumer.
 import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { CommandsByProcess, ProcessCommands } from "../../core/model/live.ts";
@@ -20,69 +20,74 @@ import { userCommands } from "./user-commands.ts";
 import { nodePrograms } from "../../core/shell/shell.gen.ts";
 import { assign, quote, travelling } from "../shared/ssh/quote.ts";
 
-/** A process whose name the profile knows. */
+/** A process that the profile names. */
 export interface Consumer {
-  /** `etcd`, `kube-apiserver`, `kube-controller-manager`, `kube-scheduler`, `kubelet`. */
+  /** The consumer's name, such as `etcd`, `kube-apiserver` or `kubelet`. */
   readonly name: string;
-  /** As seen on the node; null: no static pod, but a systemd unit or a process of its own. */
+  /** The path of the static pod manifest on the node; null if the consumer is not a static pod. */
   readonly manifest: string | null;
-  /** Its pod came through the API: there is no manifest, and the kubelet starts it again all the same. */
+  /** Set if the pod was created through the API. It has no manifest, but the kubelet still restarts it. */
   readonly isFromApi?: true;
-  /** Container in the manifest; default the name. */
+  /** The container's name in the manifest. Defaults to `name`. */
   readonly container?: string;
-  /** `etcd-m1`: the manifest's metadata.name and the node's. Default: whichever pod has such a container. */
+  /** The pod's name (metadata.name plus the node name), such as `etcd-m1`. By default, any pod with the container matches. */
   readonly pod?: string;
-  /** Default `NAME.service`. */
+  /** The systemd unit. Defaults to `NAME.service`. */
   readonly unit?: string;
-  /** Of a process outside pods: flags with the node's own files, to tell it from another node's. */
+  /** For a process outside pods, the flags that name this node's files. They distinguish it from another node's process. */
   readonly flags?: readonly OwnFlag[];
-  /** From its profile. Those of `--process` take precedence. */
+  /** The control commands from the profile. Those from `--process` take precedence. */
   readonly commands?: ProcessCommands;
 }
 
-/** How the processes of a node are looked for and restarted, wherever the node is. */
+/** Options for finding and restarting the processes of a local or remote node. */
 export interface ProcessesOptions {
-  /** The way to the node; nothing is asked before the first call. */
+  /** The host that runs commands on the node. It is not contacted before the first call. */
   readonly host: Host;
-  /** The directory that is `/` for the node; default `/`. */
+  /** The node's root directory. Defaults to `/`. */
   readonly root?: string;
   readonly consumers: readonly Consumer[];
-  /** Absolute folder on the node for scripts, their status and launch records; 0700. */
+  /** The absolute path of the node's private (0700) directory for scripts, status files and launch records. */
   readonly workFolder: string;
   /** The kubelet's `container-runtime-endpoint` flag, else `containerRuntimeEndpoint` of its configuration, else null. */
   readonly runtimeEndpoint: string | null;
-  /** `--runtime`. */
+  /** The only container runtime to use (`--runtime`). */
   readonly runtime?: RuntimeName;
   readonly sockets?: RuntimeSockets;
   readonly commands?: CommandsByProcess;
-  /** Kubelets of 1.22 and 1.23 lose a static pod that comes back too soon (kubernetes/kubernetes#104648): restart them instead. */
+  /**
+   * Whether to restart the kubelet instead of moving the manifest. Kubelets 1.22 and 1.23 lose a static pod whose manifest
+   * returns too soon (kubernetes/kubernetes#104648).
+   */
   readonly avoidManifestMove?: boolean;
-  /** The kubelet's fileCheckFrequency, seconds; default 20. */
+  /** The kubelet's fileCheckFrequency in seconds. Defaults to 20. */
   readonly fileCheckSeconds?: number;
-  /** SIGTERM to SIGKILL inside `revive`, seconds; default 60, which etcd needs. */
+  /** The seconds between SIGTERM and SIGKILL in `revive`. Defaults to 60, which etcd needs. */
   readonly graceSeconds?: number;
-  /** Default 500 ms. */
+  /** The polling interval in milliseconds. Defaults to 500. */
   readonly pollMs?: number;
-  /** Path of a program there, null when it is not installed; default asks the node. */
+  /** Returns the path of a program on the node, or null if it is not installed. By default, the node is queried. */
   readonly find?: (name: string) => string | null;
 }
 
-/** What the node has. */
+/** The runtimes, programs and init system available on the node. */
 interface Ground {
   readonly runtimes: RuntimeChoice;
   readonly find: (name: string) => string | null;
-  /** sd_booted(3): otherwise systemctl is only an installed program. */
+  /** Whether systemd is running (sd_booted(3)). systemctl can be installed without it. */
   readonly hasSystemd: boolean;
-  /** ms since the epoch; null when it is not known. */
+  /** The boot time in milliseconds since the epoch; null if unknown. */
   readonly bootAt: number | null;
 }
 
-/** The kubelet's back-off for a container begins with 10 s and doubles: it is never longer than the kubelet has run. */
+/**
+ * The kubelet uptime below which a container's back-off is short. It starts at 10 s and doubles, so it never exceeds the uptime.
+ */
 const shortBackOffMs = 120_000;
-/** More than the check itself, for the kubelet to act on what it saw. */
+/** The extra time after the kubelet's file check for it to act on a change. */
 const patienceMarginSeconds = 5;
 
-/** Rejects as the port says, and with what the host rejects with. */
+/** Creates the `NodeProcesses` port for a node. Its methods reject with the port's errors or the host's errors. */
 export function openProcesses(options: ProcessesOptions): NodeProcesses {
   const { host, root = "/", workFolder, consumers, runtimeEndpoint: endpoint, sockets = {} } = options;
   const pollMs = options.pollMs ?? 500;
@@ -94,7 +99,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
 
   function ground(): Promise<Ground> {
     const mine = (known ??= lookAround());
-    // What could not be asked may be asked next time.
+    // Do not cache a failure, so that the next call retries.
     mine.catch(() => {
       if (known === mine) known = null;
     });
@@ -165,7 +170,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
       ground: processes,
       pollMs,
       isFromApi: consumer.isFromApi === true,
-      // Without a manifest there is nothing to move: the kubelet starts what was stopped.
+      // Without a manifest there is nothing to move: the kubelet restarts the stopped containers.
       insteadOfBounce:
         manifest === null ? async () => {} : options.avoidManifestMove === true ? restartKubelet : null,
       bounce: {
@@ -218,7 +223,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
   }
 
   return {
-    // A static pod; a unit or a process of its own stays stopped until it is started, and so does what has a command for that.
+    // True only for pods without a custom start command. Units and plain processes stay stopped until they are started.
     returnsByItself,
     startsSoon,
     startability: async (consumer) => (await driver(consumer)).startability(),
@@ -230,8 +235,8 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
 }
 
 /**
- * Kubelets that wait up to 10 s for the API server before most of what they do, until it has answered once (kubernetes/kubernetes#99336:
- * since 1.18.16, 1.19.8, 1.20.3 and 1.21.0, until 1.18.19, 1.19.11, 1.20.7 and 1.21.1).
+ * Checks whether this kubelet version delays most operations by up to 10 s until the API server has responded once
+ * (kubernetes/kubernetes#99336). Introduced in 1.18.16, 1.19.8, 1.20.3 and 1.21.0; fixed in 1.18.19, 1.19.11, 1.20.7 and 1.21.1.
  */
 function waitsForApi(version: string): boolean {
   const [, minor = "", patch = ""] = /^Kubernetes v1\.(\d+)\.(\d+)/.exec(version) ?? [];
@@ -246,21 +251,21 @@ const slowPatches: Readonly<Record<string, readonly [first: number, last: number
   21: [0, 0],
 };
 
-// What has to be known of a host before its processes are looked for: its programs, its runtimes' sockets, systemd, when it came up.
+// The facts about a host that are needed to find its processes: installed programs, runtime sockets, systemd and boot time.
 
 export interface NodeGround {
-  /** Path of a program of {@link knownPrograms}; null when it is not installed. */
+  /** Returns the path of one of the {@link knownPrograms}, or null if it is not installed. */
   readonly find: (name: string) => string | null;
   readonly isSocket: (path: string) => boolean;
-  /** sd_booted(3). */
+  /** Whether systemd is running (sd_booted(3)). */
   readonly hasSystemd: boolean;
-  /** ms since the epoch; null when /proc does not say. */
+  /** The boot time in milliseconds since the epoch; null if /proc does not report it. */
   readonly bootAt: number | null;
 }
 
 const knownPrograms = ["crictl", "docker", "nerdctl", "ctr", "systemctl"] as const;
 
-/** One round trip. Rejects with what the host rejects with, and `command-failed` for an answer that is none. */
+/** Inspects the node in one round trip. Rejects with the host's error, or `command-failed` if the output is incomplete. */
 async function lookAtNode(host: Host, root: string, sockets: readonly string[]): Promise<NodeGround> {
   const own = assign({ programs: knownPrograms.join(" "), ROOT: root === "/" ? "" : root });
   const words = `${own}\nset -- ${sockets.map(quote).join(" ")}\n`;

@@ -1,9 +1,10 @@
-// What crictl, docker, nerdctl and ctr print, as pods. Unknown fields are skipped; a wrong shape is `command-failed`.
+// Parses the output of crictl, docker, nerdctl and ctr into pod listings. Ignores unknown fields; invalid JSON is
+// `command-failed`.
 import { AppError } from "../../core/model/errors.ts";
 import { isSandbox, podLabels, podOf, type Labels, type PodListing } from "./pod-runtime.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 
-/** `crictl ps -a -o json` and `crictl pods -o json`: the CRI messages in protobuf's JSON form. */
+/** Parses `crictl ps -a -o json` and `crictl pods -o json`, which print CRI messages in protobuf's JSON format. */
 export function parseCrictl(ps: string, pods: string): PodListing {
   const containers = objects(parseJson("crictl ps", ps)["containers"]).map((item) => {
     const labels = labelsOf(item["labels"]);
@@ -27,7 +28,7 @@ export function parseCrictl(ps: string, pods: string): PodListing {
   return { containers, sandboxes };
 }
 
-/** `docker inspect ID...`; nerdctl prints the same, with containerd's labels. */
+/** Parses `docker inspect ID...`. nerdctl prints the same format with containerd's labels. */
 export function parseInspect(output: string): PodListing {
   const items = objects(parseJsonValue("inspect", output)).map((item) => ({
     item,
@@ -58,7 +59,7 @@ export function parseInspect(output: string): PodListing {
   };
 }
 
-/** `ctr containers info ID`, one text a container, and `ctr tasks ls`. */
+/** Parses `ctr containers info ID` (one output per container) and `ctr tasks ls`. */
 export function parseCtr(infos: readonly string[], tasks: string): PodListing {
   const running = new Map(parseTasks(tasks).map((task) => [task.id, task.pid]));
   const items = infos.map((info) => parseJson("ctr containers info", info));
@@ -88,7 +89,7 @@ export function parseCtr(infos: readonly string[], tasks: string): PodListing {
   };
 }
 
-/** Lines of `ctr tasks ls` that run: `TASK PID STATUS`. A paused task holds its files and ports, so it counts. */
+/** Returns the live tasks in `ctr tasks ls` (`TASK PID STATUS`). A paused task counts, because it holds its files and ports. */
 export function parseTasks(output: string): readonly { readonly id: string; readonly pid: number }[] {
   return output.split("\n").flatMap((line) => {
     const [id = "", pid = "", status = ""] = line.trim().split(/\s+/);
@@ -132,13 +133,13 @@ function pidOf(value: unknown): number | null {
   return typeof value === "number" && value > 0 ? value : null;
 }
 
-/** Protobuf's JSON writes an int64 as text. */
+/** Converts nanoseconds to milliseconds. Protobuf's JSON format writes an int64 as a string. */
 function nanosecondsToMs(value: unknown): number | null {
   const nanoseconds = typeof value === "string" && /^\d+$/.test(value) ? BigInt(value) : null;
   return nanoseconds === null || nanoseconds === 0n ? null : Number(nanoseconds / 1_000_000n);
 }
 
-/** Go prints a time that never was as year 1. */
+/** Parses a timestamp. Returns null for Go's zero time, which is printed as year 1. */
 function dateToMs(value: unknown): number | null {
   const ms = typeof value === "string" ? Date.parse(value) : Number.NaN;
   return Number.isNaN(ms) || ms <= 0 ? null : ms;

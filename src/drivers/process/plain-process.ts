@@ -1,6 +1,6 @@
-// A consumer without a supervisor: found in the node's /proc by the name it was started with, stopped by signals, started again as it was.
-// INPUTS: /proc. OUTPUTS: signals; on the node a script (0700: an environment may hold secrets) that starts it again, which never leaves it
-// and is written whenever the process is seen to run; a log in the work folder; a new process.
+// Controls a consumer that has no supervisor: finds it in /proc by name, stops it with signals and starts it again in the same
+// way. Whenever the process is seen running, a launch script is saved in the node's work directory, next to its log. The script
+// has mode 0700 and never leaves the node, because the environment can hold secrets.
 import { AppError } from "../../core/model/errors.ts";
 import type { Startability } from "../../core/model/live.ts";
 import { common, plainProcess as functions } from "../../core/shell/shell.gen.ts";
@@ -11,41 +11,41 @@ import { parseStat } from "../shared/processes.ts";
 import { assign, travelling } from "../shared/ssh/quote.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 
-/** A flag with a file of the node's own: who names another one is another node's process on the same machine. */
+/** A flag that names one of this node's files. A process with a different value belongs to another node on the same machine. */
 export interface OwnFlag {
-  /** Without dashes. */
+  /** The flag's name without leading dashes. */
   readonly name: string;
   readonly path: string;
 }
 
-/** Where processes are looked for. */
+/** The host and proc file system in which to search for processes. */
 export interface ProcessGround {
   readonly host: Host;
-  /** `/proc`, or the one of another root, which holds the node's own processes alone. */
+  /** The path of the proc file system: `/proc`, or the one under another root, which lists only that node's processes. */
   readonly proc: string;
 }
 
 export interface PlainProcessOptions extends ProcessGround {
   readonly consumer: string;
-  /** Base name of its argv[0]. */
+  /** The base name of the process's argv[0]. */
   readonly name: string;
   readonly flags: readonly OwnFlag[];
-  /** Absolute path on the node; 0700, created. */
+  /** The absolute path of the work directory on the node. It is created with mode 0700. */
   readonly workFolder: string;
   readonly pollMs: number;
 }
 
-/** One life of a process. */
+/** One instance of a process, identified by its PID and start time. */
 export interface Life {
   readonly pid: number;
-  /** Clock ticks since the system came up. */
+  /** The start time in clock ticks since boot. */
   readonly start: string;
   readonly startedAt: number | null;
 }
 
 const through = "process";
 const askMs = 30_000;
-/** USER_HZ: what the kernel tells user space in, whatever its own. */
+/** USER_HZ, the tick rate that the kernel reports to user space regardless of its internal rate. */
 const ticksPerSecond = 100;
 
 export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
@@ -67,7 +67,7 @@ export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
   const unstopped = (ids: readonly string[], reason: string): AppError =>
     new AppError("process-not-stopped", { consumer, through, ids, reason });
 
-  /** Nothing is stopped that could not be started again. */
+  /** Records how the process was started, or throws. A process that could not be started again must not be stopped. */
   async function remember(life: Life): Promise<void> {
     const answer = await ask("remember", life);
     if (answer === "remembered") return;
@@ -94,7 +94,8 @@ export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
     const [life, second] = await running();
     if (second) return { state: "cannot", why: "ambiguous" };
     if (life) {
-      // Kept whenever it is seen to run: dead, it can be started again only by that. Who looks may not be allowed to write it.
+      // Record the launch now, because a dead process can only be restarted from its record. A read-only user may be unable to
+      // write it.
       const answer = await ask("remember", life);
       return answer.startsWith(`failed ${proc}/`)
         ? { state: "cannot", why: "launch-unreadable" }
@@ -107,7 +108,7 @@ export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
     return { state: "recorded", command, recordedAt: Number(seconds) * 1000 };
   }
 
-  /** Version 0.1.0 kept JSON of a process of this machine: what died since then is started by it all the same. */
+  /** Converts the JSON launch record of version 0.1.0, so that a process that has died since then can still be started. */
   async function adoptOldRecord(): Promise<void> {
     const text = await ask("old_record");
     if (text === "") return;
@@ -160,7 +161,7 @@ async function answerOf(host: Host, values: string, call: string, input?: Uint8A
   return Buffer.from(stdout).toString("utf8").trim();
 }
 
-/** Those of these processes that run. */
+/** Returns the running processes among the given PIDs. */
 export async function livesOf(
   { host, proc }: ProcessGround,
   pids: readonly number[],
@@ -170,8 +171,9 @@ export async function livesOf(
 }
 
 /**
- * `boot BTIME NOW UPTIME` and `process PID own|unsaid STAT`, then `done`; null for an answer that is none. Where one names the node's own files only
- * such ones count, and a child that was forked has its parent's words until it runs a program of its own.
+ * Parses the lines `boot BTIME NOW UPTIME`, `process PID own|unsaid STAT` and `done`. Returns null if the output is incomplete.
+ * If any process names this node's files, only such processes count. Children of a match are skipped, because a forked child has
+ * its parent's command line until it calls exec.
  */
 function livesIn(answer: string): readonly Life[] | null {
   const lines = answer.split("\n");
@@ -191,7 +193,7 @@ function livesIn(answer: string): readonly Life[] | null {
   return ours.filter(({ parent }) => !pids.has(parent));
 }
 
-/** With its start a pid is no other process's. */
+/** Returns `PID@START`, which stays unique even if the PID is reused. */
 export function idOf({ pid, start }: Life): string {
   return `${pid}@${start}`;
 }

@@ -1,4 +1,4 @@
-// What every container runtime can say of the pods of a node, and the few things it is asked to do.
+// The common interface of container runtimes: listing, stopping and removing the containers and sandboxes of a node.
 
 export type RuntimeName = "cri" | "crictl" | "docker" | "nerdctl" | "ctr";
 
@@ -6,12 +6,12 @@ export const runtimeNames: readonly RuntimeName[] = ["cri", "crictl", "docker", 
 
 export interface PodContainer {
   readonly id: string;
-  /** `io.kubernetes.container.name`. */
+  /** The container's name, from the label `io.kubernetes.container.name`. */
   readonly name: string;
   readonly namespace: string;
   readonly pod: string;
   readonly podUid: string;
-  /** null where the runtime does not say. */
+  /** The ID of the container's sandbox; null if the runtime does not report it. */
   readonly sandboxId: string | null;
   readonly state: "running" | "exited";
   readonly startedAt: number | null;
@@ -25,7 +25,10 @@ export interface PodSandbox {
   readonly pod: string;
   readonly podUid: string;
   readonly isReady: boolean;
-  /** `kubernetes.io/config.source`: `file` for static pods, `api` for the others; null where the runtime does not say. */
+  /**
+   * The `kubernetes.io/config.source` annotation: `file` for static pods, `api` for others, null if the runtime does not report
+   * it.
+   */
   readonly source: string | null;
 }
 
@@ -35,28 +38,29 @@ export interface PodListing {
 }
 
 /**
- * Contract: `list` is fresh, complete for `kube-system`, and throws `AppError` when the runtime does not answer. The others take ids that
- * may be gone already, try every one of them, and may reject; the caller lists again and believes the list.
+ * A client for a container runtime. `list` is never cached, is complete for `kube-system`, and throws `AppError` if the runtime
+ * does not respond. The other methods accept IDs that no longer exist, try every ID, and may reject. The caller lists again to
+ * determine the outcome.
  */
 export interface PodRuntime {
   readonly name: RuntimeName;
   readonly through: string;
-  /** For the script that acts without us: the socket's path, and the program that it finds there. */
+  /** The path of the runtime's socket, which the restart script on the node also uses. */
   readonly socket: string;
   /**
-   * False for tools that know nothing of the CRI plugin behind whose back they would remove: it keeps listing what they
-   * took away, and fails at removing it until it is restarted (containerd 1.6: "get container info ... not found").
-   * Gone means stopped there, and the kubelet removes.
+   * Whether this client may remove containers. False for clients that bypass the CRI plugin: the plugin would keep listing a
+   * removed container and fail to remove it until restarted (containerd 1.6: "get container info ... not found"). Such clients
+   * only stop containers, and the kubelet removes them.
    */
   readonly removes: boolean;
   list(signal?: AbortSignal): Promise<PodListing>;
-  /** SIGTERM, `graceSeconds`, SIGKILL. */
+  /** Stops containers with SIGTERM, followed by SIGKILL after `graceSeconds`. */
   stop(ids: readonly string[], graceSeconds: number, signal?: AbortSignal): Promise<void>;
   remove(ids: readonly string[], signal?: AbortSignal): Promise<void>;
   stopSandboxes(ids: readonly string[], signal?: AbortSignal): Promise<void>;
 }
 
-/** Labels that the kubelet gives (pkg/kubelet/types/labels.go), dockershim's and containerd's own beside them. */
+/** The container labels set by the kubelet (pkg/kubelet/types/labels.go), dockershim and containerd. */
 export const podLabels = {
   container: "io.kubernetes.container.name",
   pod: "io.kubernetes.pod.name",
@@ -72,7 +76,7 @@ export const systemNamespace = "kube-system";
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** What of a container or sandbox stands in its labels. */
+/** Returns the pod's namespace, name and UID from the labels of a container or sandbox. */
 export function podOf(labels: Labels): Pick<PodContainer, "namespace" | "pod" | "podUid"> {
   return {
     namespace: labels[podLabels.namespace] ?? "",
@@ -81,7 +85,10 @@ export function podOf(labels: Labels): Pick<PodContainer, "namespace" | "pod" | 
   };
 }
 
-/** Sandboxes are containers too for docker and containerd: they never are a consumer. */
+/**
+ * Checks whether the labels belong to a sandbox. docker and containerd list sandboxes as containers, but they are never
+ * consumers.
+ */
 export function isSandbox(labels: Labels): boolean {
   return (
     labels[podLabels.dockerType] === "podsandbox" ||
@@ -90,7 +97,7 @@ export function isSandbox(labels: Labels): boolean {
   );
 }
 
-/** Only what lives in kube-system. */
+/** Filters a listing to the kube-system namespace. */
 export function ofSystem(listing: PodListing): PodListing {
   return {
     containers: listing.containers.filter(({ namespace }) => namespace === systemNamespace),

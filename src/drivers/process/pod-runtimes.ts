@@ -1,4 +1,4 @@
-// The container runtimes that may be on a node, in the order in which they are asked.
+// Finds the container runtimes that may be on a node, in the order in which they are tried.
 import { join } from "node:path";
 import type { Dial } from "../shared/network/dial.ts";
 import { commandLineRuntime, type CommandLineName } from "./command-line-runtimes.ts";
@@ -6,7 +6,7 @@ import { criRuntime } from "./cri-runtime.ts";
 import { runtimeNames, type PodRuntime, type RuntimeName } from "./pod-runtime.ts";
 import type { RunCommand } from "./commands.ts";
 
-/** Where the CRI is served when the kubelet does not say. */
+/** The CRI sockets to try if the kubelet does not specify one. */
 const usualCriSockets: readonly string[] = [
   "/run/containerd/containerd.sock",
   "/var/run/dockershim.sock",
@@ -16,21 +16,21 @@ const usualCriSockets: readonly string[] = [
 
 interface SocketChoice {
   readonly root: string;
-  /** `containerRuntimeEndpoint`, `unix:///...` or a bare path; null when the kubelet does not say. */
+  /** The kubelet's `containerRuntimeEndpoint`, as `unix:///...` or a bare path; null if unset. */
   readonly endpoint: string | null;
-  /** Instead of the usual sockets: of the CRI, of docker, of containerd (nerdctl, ctr). */
+  /** Overrides for the default sockets of the CRI, docker and containerd (nerdctl, ctr). */
   readonly sockets: RuntimeSockets;
 }
 
 export interface PodRuntimesOptions extends SocketChoice {
-  /** Only this one. */
+  /** The only runtime to consider; null for all. */
   readonly only: RuntimeName | null;
   readonly run: RunCommand;
-  /** Path of a program, null when it is not installed. */
+  /** Returns the path of a program, or null if it is not installed. */
   readonly find: (name: string) => string | null;
   readonly pollMs: number;
   readonly isSocket: (path: string) => boolean;
-  /** The way to a socket; default on this machine. */
+  /** Opens a connection to a socket. Defaults to connecting on this machine. */
   readonly dial?: Dial;
 }
 
@@ -42,13 +42,13 @@ export interface RuntimeSockets {
 
 export interface PodRuntimes {
   readonly candidates: readonly PodRuntime[];
-  /** What is not there, for an error. */
+  /** The runtimes that are unavailable and why, for error messages. */
   readonly absent: readonly string[];
 }
 
 /**
- * Nothing is dialled here. A socket that the kubelet names and that is there is the only one: whatever else runs on the machine
- * (a cluster in containers, a colleague's rig) has pods of the same names, which are not ours to stop.
+ * Returns clients for the available runtimes, without connecting. If the kubelet's configured socket exists, only that runtime is
+ * used: another one (for example, a cluster in containers) can have pods of the same names, which must not be stopped.
  */
 export function findPodRuntimes(options: PodRuntimesOptions): PodRuntimes {
   const { find, run, pollMs } = options;
@@ -74,7 +74,7 @@ export function findPodRuntimes(options: PodRuntimesOptions): PodRuntimes {
   }
 }
 
-/** Every path that is asked for, as the programs that run there have it. */
+/** Returns all socket paths to check for, as seen by programs on the host. */
 export function possibleSockets({ root, ...asked }: SocketChoice): readonly string[] {
   const { told, cri, containerd, docker } = pathsIn({ root, ...asked });
   return distinct([...told, ...cri, containerd, docker]);
@@ -96,7 +96,7 @@ function findSockets({ isSocket, ...asked }: PodRuntimesOptions): Record<Runtime
   const told = paths.told.filter(isSocket);
   const isTold = told.length > 0;
   const cri = isTold ? told : distinct(paths.cri).filter(isSocket);
-  // What the kubelet talks to serves containerd's own interface on the same socket; dockershim and cri-dockerd stand before docker.
+  // containerd serves its native API on its CRI socket. dockershim and cri-dockerd are front ends for docker.
   const ofContainerd = isTold ? cri.filter((path) => /containerd/.test(path)) : [containerd].filter(isSocket);
   const isDockers = !isTold || cri.some((path) => /docker/.test(path));
   return {
@@ -108,7 +108,7 @@ function findSockets({ isSocket, ...asked }: PodRuntimesOptions): Record<Runtime
   };
 }
 
-/** Windows pipes and TCP are not for a control-plane node. */
+/** Returns the Unix socket path of an endpoint, if any. Control-plane nodes do not use Windows pipes or TCP. */
 function socketsIn(endpoint: string): readonly string[] {
   const path = endpoint.replace(/^unix:(\/\/)?/, "");
   return path.startsWith("/") ? [path] : [];

@@ -31,10 +31,13 @@ export interface ReplaceOptions {
 }
 
 const pollMs = 500;
-/** The limit of each wait. A rollout that makes progress has no limit as a whole. */
+/** The timeout of each wait. A rollout that makes progress has no overall timeout. */
 const timeoutMs = 180_000;
 
-/** Returns null when the new pods are Ready, and otherwise why not. @throws AppError `endpoint-unreachable`; the signal's reason */
+/**
+ * Restarts a workload's pods. Returns null once the new pods are Ready, or else the reason for the failure. @throws AppError
+ * `endpoint-unreachable`, or the signal's reason
+ */
 export async function replacePods(
   options: ReplaceOptions,
   request: RestartRequest,
@@ -67,7 +70,7 @@ function describeRestart(
   };
 }
 
-/** Nothing would recreate the pod, so its containers are restarted in place. */
+/** Restarts the containers of a pod in place, because no controller would recreate it. */
 async function restartPod(options: ReplaceOptions, request: RestartRequest): Promise<ReasonOrText | null> {
   const { client } = options;
   const { namespace, name } = request.workload;
@@ -114,7 +117,10 @@ async function restartController(
   return awaitProgress(restart, async () => (await status.lack?.(name)) ?? null);
 }
 
-/** A rollout ignores disruption budgets, and a paused Deployment has none. */
+/**
+ * Checks whether pods must be evicted instead of rolled out. A rollout ignores disruption budgets, and a paused Deployment does
+ * not roll out.
+ */
 async function needsEviction({ client, state }: WorkloadRestart): Promise<boolean> {
   const { path, object, pods } = state;
   if (pods.length === 0 || (await chooseRestartMethod(client, state)) === "in-place") return false;
@@ -134,7 +140,10 @@ async function needsEviction({ client, state }: WorkloadRestart): Promise<boolea
   return false;
 }
 
-/** A pod that is not Ready does not count towards a budget, which could nevertheless forbid its eviction. It is deleted. */
+/**
+ * Evicts a pod and waits until it is gone. A pod that is not Ready is deleted instead: it does not count towards a budget, which
+ * could still forbid its eviction.
+ */
 async function evict(restart: WorkloadRestart, pod: Json): Promise<void> {
   const { client, state } = restart;
   const path = podPath(state.path, pod);
@@ -145,7 +154,7 @@ async function evict(restart: WorkloadRestart, pod: Json): Promise<void> {
   if (!isGone) throw restart.failure(makeReason("pod {} did not terminate", podName(pod)));
 }
 
-/** Returns false while a budget forbids it. Before 1.22, the API knows only v1beta1. */
+/** Requests an eviction and returns false while a budget forbids it. Before 1.22, the API supports only v1beta1. */
 async function requestEviction(
   client: KubeClient,
   path: string,
@@ -170,7 +179,7 @@ async function requestEviction(
   }
 }
 
-/** Returns what is missing once the rollout has not reached a new state for the whole timeout. */
+/** Waits for the rollout. Returns null when it completes, or the pending condition if it makes no progress within the timeout. */
 async function awaitProgress(
   restart: WorkloadRestart,
   readMissing: () => Promise<ReasonOrText | null>,

@@ -54,7 +54,7 @@ export function readTemplateSpec({ spec }: Json): Json {
   return objectOf(objectOf(objectOf(spec)["template"])["spec"]);
 }
 
-/** The pods count as well as the template: they can have been created from an older one. */
+/** Finds the etcd containers in the template and in the pods, which may have been created from an older template. */
 function findEtcd({ object, pods }: WorkloadState): readonly EtcdContainer[] {
   return [
     ...findEtcdContainers(readTemplateSpec(object), readClaimNames(object)),
@@ -62,7 +62,9 @@ function findEtcd({ object, pods }: WorkloadState): readonly EtcdContainer[] {
   ];
 }
 
-/** Whether a new pod can only run on the node of the old one. Without the right to list nodes, only the template can show that. */
+/**
+ * Checks whether a new pod can only run on the old pod's node. Without permission to list nodes, only the template can show that.
+ */
 async function staysOnNode(client: KubeClient, { path, object, pods }: WorkloadState): Promise<boolean> {
   if (path.kind === "daemonsets") return true;
   const template = readTemplateSpec(object);

@@ -37,7 +37,7 @@ export async function restartContainers(restart: WorkloadRestart): Promise<void>
   await restartInTurn(restart, (pod) => restartContainersOfPod(restart, pod));
 }
 
-/** Like {@link restartContainers}, for a pod that no controller would recreate. */
+/** Restarts the containers of a pod that has no controller, in the same way as {@link restartContainers}. */
 export async function restartLonePod(restart: WorkloadRestart, pod: Json): Promise<void> {
   await refreshVolumes(restart);
   await restartContainersOfPod(restart, pod);
@@ -51,7 +51,10 @@ async function refreshVolumes({ client, timer, state, annotations, signal }: Wor
   signal?.throwIfAborted();
 }
 
-/** Pods that are not Ready serve nothing and go first, together. A Ready pod is restarted only while all the others are Ready. */
+/**
+ * Calls `restartPod` for each pod. Pods that are not Ready serve nothing and go first, in parallel. A Ready pod is restarted only
+ * while all the others are Ready.
+ */
 export async function restartInTurn(
   restart: WorkloadRestart,
   restartPod: (pod: Json) => Promise<void>,
@@ -123,7 +126,10 @@ function toPatch({ index, from, to }: ImageChange): readonly Json[] {
   ];
 }
 
-/** A container that has never started is left out: it reads the current Secrets when it starts. */
+/**
+ * Returns the image changes that restart a pod's containers. Skips containers that never started: they will read the current
+ * Secrets.
+ */
 function planImageChanges({ state }: WorkloadRestart, pod: Json): readonly ImageChange[] {
   const unrestartable = findUnrestartable(state);
   const statuses = containersOf(pod["status"]);

@@ -32,7 +32,7 @@ export async function rollOut(restart: WorkloadRestart): Promise<void> {
   await shortenTermination(restart);
 }
 
-/** True if a rollout removes an old pod only after its replacement is Ready. */
+/** Checks whether a rollout removes an old pod only after its replacement is Ready. */
 export function keepsAllAvailable(deployment: Json): boolean {
   const { replicas = 1, strategy } = objectOf(deployment["spec"]);
   const { type, rollingUpdate } = objectOf(strategy);
@@ -44,7 +44,7 @@ export function keepsAllAvailable(deployment: Json): boolean {
   );
 }
 
-/** Whether an old pod can keep its replacement from being scheduled. */
+/** Checks whether an old pod can keep its replacement from being scheduled. */
 function canBlockOwnPods(deployment: Json): boolean {
   if (objectOf(objectOf(deployment["spec"])["strategy"])["type"] === "Recreate") return false;
   const { affinity, containers, hostNetwork } = readTemplateSpec(deployment);
@@ -57,12 +57,13 @@ function canBlockOwnPods(deployment: Json): boolean {
   );
 }
 
-/** Holds the Deployment's own `maxUnavailable`, as JSON, while a rollout runs with another value. */
+/** The annotation that holds the Deployment's original `maxUnavailable`, as JSON, while a rollout runs with another value. */
 const savedMaxUnavailable = "perennial/max-unavailable";
 
 /**
- * With up to three replicas the default strategy removes an old pod only after its replacement is Ready. Without a spare node, anti-affinity
- * or a host port keeps that replacement Pending forever. If the scheduler reports this, one pod may be unavailable until all are replaced.
+ * Allows one unavailable pod during the rollout if the scheduler reports that an old pod blocks its replacement. With up to three
+ * replicas, the default strategy removes an old pod only after its replacement is Ready. Without a spare node, anti-affinity or a
+ * host port would keep that replacement Pending forever.
  */
 async function makeRoom(restart: WorkloadRestart): Promise<void> {
   const { client, state } = restart;
@@ -83,19 +84,25 @@ async function makeRoom(restart: WorkloadRestart): Promise<void> {
   }
 }
 
-/** Percentages are rounded down (kubernetes/kubernetes pkg/controller/deployment/util, ResolveFenceposts). */
+/**
+ * Converts `maxUnavailable` to a count. Percentages round down (kubernetes/kubernetes pkg/controller/deployment/util,
+ * ResolveFenceposts).
+ */
 function countUnavailable(value: unknown, replicas: number): number {
   return typeof value === "string"
     ? Math.floor((Number.parseInt(value, 10) * replicas) / 100)
     : Number(value);
 }
 
-/** Other causes, such as a cordoned node, do not go away with the old pod: removing it would only cause an outage. */
+/**
+ * Checks whether another pod prevents scheduling. For other causes, such as a cordoned node, removing the old pod would only
+ * cause an outage.
+ */
 function isBlockedByPod(pod: Json): boolean {
   return /anti-affinity|free ports/.test(readSchedulingFailure(pod));
 }
 
-/** The scheduler's message for a pod that it cannot place; empty otherwise. */
+/** Returns the scheduler's message for an unschedulable pod, or an empty string. */
 export function readSchedulingFailure(pod: Json): string {
   const { reason, message } = findCondition(pod, "PodScheduled");
   return isActive(pod) && reason === "Unschedulable" ? textOf(message) : "";
@@ -108,7 +115,7 @@ function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
   };
 }
 
-/** Restores a `maxUnavailable` that a rollout changed, also after that run was killed. Returns whether there was one. */
+/** Restores a `maxUnavailable` that a rollout changed, even if that run was killed. Returns whether anything was restored. */
 export async function restoreStrategy(client: KubeClient, workload: ObjectPath): Promise<boolean> {
   const path = resourceOf(workload);
   const { annotations } = objectOf((await client.get(path))?.["metadata"]);

@@ -1,5 +1,5 @@
-// Programs of a control plane that run outside of containers, with the words that they were started with. Of this machine they are read without
-// a shell, since `check` waits for it. INPUTS: /proc (proc(5)). OUTPUTS: none.
+// Lists the control-plane processes that run outside containers, with their command lines, from /proc (proc(5)). On the local
+// machine this uses no shell, to keep `check` fast.
 import { readdirSync, readlinkSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseRunning } from "../../core/kubeconfig/running-commands.ts";
@@ -10,7 +10,7 @@ import type { Host } from "../shared/ssh/host.ts";
 import { travelling } from "../shared/ssh/quote.ts";
 import { readOrEmpty } from "../shared/processes.ts";
 
-/** Those of others, and of containers, are left out; empty where there is no /proc. */
+/** Lists the local Kubernetes and etcd processes that run outside containers. Returns an empty list if there is no /proc. */
 export function runningCommands(proc: string): readonly RunningCommand[] {
   return entriesOf(proc).flatMap((entry): readonly RunningCommand[] => {
     const folder = join(proc, entry);
@@ -38,7 +38,7 @@ function entriesOf(proc: string): readonly string[] {
   }
 }
 
-/** Only root sees where the processes of others are. */
+/** Returns a process's working directory, or "" if it is unreadable. Only root can read it for other users' processes. */
 function folderOf(process: string): string {
   try {
     return readlinkSync(join(process, "cwd"));
@@ -47,13 +47,13 @@ function folderOf(process: string): string {
   }
 }
 
-/** A process in a container of another node has a root directory of its own. Whose root we may not see is not told apart. */
+/** Checks whether a process has a different root directory, as in another node's container. False if its root is not readable. */
 function hasOtherRoot(folder: string): boolean {
   const [theirs, ours] = [placeOf(join(folder, "root")), placeOf("/")];
   return theirs !== null && theirs !== ours;
 }
 
-/** Device and inode; null when it is not known. */
+/** Returns the device and inode of a path, or null if it cannot be read. */
 function placeOf(path: string): string | null {
   try {
     const { dev, ino } = statSync(path);
@@ -63,7 +63,7 @@ function placeOf(path: string): string | null {
   }
 }
 
-/** The kubelet puts pods below `kubepods`, whatever its cgroup driver and version. */
+/** Checks whether a process is in a pod. The kubelet puts pods under `kubepods` with every cgroup driver and version. */
 function isInPod(folder: string): boolean {
   return /kubepods/.test(readOrEmpty(join(folder, "cgroup")));
 }
@@ -81,7 +81,9 @@ function environmentIn(text: string): Readonly<Record<string, string>> {
   );
 }
 
-/** The same of a host, by the function that `perennial collect` has. Rejects with what the host rejects with. */
+/**
+ * Lists the Kubernetes and etcd processes outside containers on a host, with the shell function that `perennial collect` uses.
+ */
 export async function runningCommandsOn(host: Host): Promise<readonly RunningCommand[]> {
   const { code, stdout, stderr } = await host.sh(`${travelling(running)}running\nexit 0\n`);
   if (code !== 0) throw new AppError("command-failed", { command: "sh", reason: `${host.name}: ${stderr}` });

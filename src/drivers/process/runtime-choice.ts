@@ -1,4 +1,4 @@
-// Which of the runtimes on a node is the kubelet's: several are often installed, one of them runs the pods.
+// Determines which container runtime the kubelet uses. Several are often installed, but only one runs the pods.
 import { AppError } from "../../core/model/errors.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -11,8 +11,9 @@ export interface ChosenRuntime {
 
 export interface RuntimeChoice {
   /**
-   * The runtime chosen before, as long as it answers; else the first that lists what is wanted. When none does: the first that lists any pod of
-   * kube-system, or the first that answers. Throws `process-unknowable` when none answers.
+   * Returns a runtime and its listing. Keeps the previously chosen runtime while it responds; otherwise chooses the first whose
+   * listing satisfies `wanted`. Falls back to the first that lists any kube-system pod, then to the first that responds. Throws
+   * `process-unknowable` if none responds.
    */
   choose(
     consumer: string,
@@ -21,7 +22,7 @@ export interface RuntimeChoice {
   ): Promise<ChosenRuntime>;
 }
 
-/** `absent`: what was not tried, and why, for the error. */
+/** Creates a chooser for the candidate runtimes. `absent` explains, for error messages, which runtimes were not tried. */
 export function openRuntimeChoice(
   candidates: readonly PodRuntime[],
   absent: readonly string[] = [],
@@ -36,7 +37,7 @@ export function openRuntimeChoice(
       for (const runtime of order) {
         const answer = await ask(runtime, tried, signal);
         if (answer === null) continue;
-        // Between two lives it lists nothing: another way to the same containers may see the next one first, and does less.
+        // Keep this runtime even if it lists nothing during a restart. A less capable client could see the new container first.
         if (runtime === preferred) return answer;
         answers.push(answer);
         if (!wanted(answer.listing)) continue;

@@ -1,5 +1,5 @@
-// A consumer that the kubelet runs from a manifest: found, stopped and removed through the container runtime.
-// OUTPUTS: containers and sandboxes of that one pod; its manifest, by the script of manifest-bounce.ts.
+// Controls a consumer that runs as a static pod. Finds, stops and removes its containers through the container runtime, and
+// restarts it by moving its manifest (manifest-bounce.ts).
 import { AppError } from "../../core/model/errors.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
@@ -12,26 +12,26 @@ import type { RuntimeChoice } from "./runtime-choice.ts";
 
 export interface StaticPodOptions {
   readonly consumer: string;
-  /** Name of the container; usually the consumer's. */
+  /** The container's name, usually the same as the consumer's. */
   readonly container: string;
-  /** The pod came through the API; the newest one counts. */
+  /** Whether the pod was created through the API. If so, only the newest matching pod is used. */
   readonly isFromApi?: boolean;
-  /** Name of the pod when known (`etcd-m1`): others with such a container are not looked at. */
+  /** The pod's name, such as `etcd-m1`, if known. Other pods with the same container name are then ignored. */
   readonly pod: string | null;
   readonly runtimes: RuntimeChoice;
   readonly pollMs: number;
-  /** How the manifest goes out and in. */
+  /** The options for moving the manifest away and back. */
   readonly bounce: Omit<BounceOptions, "runtime" | "pod" | "marks" | "timeoutSeconds" | "signal">;
   readonly ground: ProcessGround;
-  /** Instead of the manifest, where out-and-in is not safe; null where it is. */
+  /** The restart method to use if moving the manifest is unsafe; otherwise null. */
   readonly insteadOfBounce: ((options: { readonly timeoutSeconds: number }) => Promise<void>) | null;
 }
 
-/** Between the end of the processes and their disappearance from the list. */
+/** How long stopped containers may take to disappear from the listing. */
 const goneSeconds = 30;
 /**
- * A container that ends by itself while it is being stopped has the runtime complain first and list it as running for a moment
- * longer (containerd: "ttrpc: closed"): so many looks, then it is asked once more.
+ * The number of polls after a failed stop before it is retried. If a container exits while being stopped, the runtime reports an
+ * error and briefly still lists it as running (containerd: "ttrpc: closed").
  */
 const looksAfterComplaint = 20;
 
@@ -76,7 +76,7 @@ export function staticPod(options: StaticPodOptions): ConsumerDriver {
       };
     },
     stop,
-    // The kubelet's to start, and its manifest is there: that is how it was found.
+    // The kubelet starts the pod, and the manifest exists because the pod was discovered from it.
     startability: () => Promise.resolve({ state: "can" }),
     async revive({ timeoutSeconds, signal }) {
       const { runtime, listing } = await find(signal);
@@ -103,7 +103,7 @@ export function staticPod(options: StaticPodOptions): ConsumerDriver {
   };
 }
 
-/** What is left of earlier pods of the same kind is the kubelet's to remove. */
+/** Returns the matching containers of the newest non-static pod. The kubelet cleans up older pods. */
 function ofNewestPod({ containers, sandboxes }: PodListing, container: string): readonly PodContainer[] {
   const ofFiles = new Set(sandboxes.filter(({ source }) => source === "file").map(({ podUid }) => podUid));
   const found = containers.filter(({ name, podUid }) => name === container && !ofFiles.has(podUid));
@@ -112,8 +112,8 @@ function ofNewestPod({ containers, sandboxes }: PodListing, container: string): 
 }
 
 /**
- * What tells the pod's processes from those of another control plane on the machine: who they are now, and for later ones what the
- * kubelet and the runtimes put into the path of their control groups (systemd has no dashes in a name).
+ * Returns markers that distinguish the pod's processes from another control plane on the machine: the current PIDs and, for later
+ * processes, the IDs in their cgroup paths. The systemd cgroup driver replaces dashes with underscores.
  */
 async function marksOf(
   found: readonly PodContainer[],
@@ -130,7 +130,7 @@ async function marksOf(
     ...found.map(({ id }) => id),
     ...sandboxes.filter(({ podUid }) => uids.has(podUid)).map(({ id }) => id),
   ];
-  // A short or strange one would be found everywhere, or be more than a word of the shell.
+  // Drop IDs that are short enough to match anything, or that are not a single shell word.
   return [
     ...lives.map((life) => `pid=${idOf(life)}`),
     ...new Set(groups.filter((mark) => /^[\w-]{12,}$/.test(mark))),
@@ -152,10 +152,10 @@ interface StopPods {
 }
 
 /**
- * Containers first, with grace, since stopping a sandbox gives none; then at once the sandbox, before the kubelet has put a
- * successor into it, and what is left of the containers. An empty sandbox is left to the kubelet, which stops it once more before it makes
- * another: one that is gone by then is an error to it (1.20), and the pod waits for its next turn. The uid of a static pod is a hash of its manifest: a successor has the same
- * one, so only what was listed, or lives in a sandbox that was listed, is removed.
+ * Stops the pods and waits until they are gone. Containers are stopped first, because stopping a sandbox gives no grace period.
+ * The sandbox is stopped right after, before the kubelet starts a new container in it. Removing the sandbox is left to the
+ * kubelet: 1.20 treats a missing one as an error and delays the pod until its next sync. A static pod's UID is a hash of its
+ * manifest, so its successor has the same UID. Only listed containers and those in listed sandboxes are therefore removed.
  */
 async function stopPods(target: StopPods): Promise<void> {
   const { runtime, listing, uids, signal } = target;
@@ -168,7 +168,8 @@ async function stopPods(target: StopPods): Promise<void> {
   };
   const running = containers.filter(({ state }) => state === "running").map(({ id }) => id);
   await stopContainers(target, running);
-  // Side by side: a container that the kubelet finds exited counts for its back-off, 10 s and more where it was restarted lately.
+  // Run both in parallel: an exited container that the kubelet sees counts towards its back-off, 10 s or more after a recent
+  // restart.
   await Promise.all([
     attempt(() => runtime.stopSandboxes(sandboxes)),
     ...(runtime.removes ? [attempt(() => runtime.remove(containers.map(({ id }) => id)))] : []),
@@ -201,7 +202,7 @@ async function stopPods(target: StopPods): Promise<void> {
   throw new AppError("process-not-stopped", { consumer, through: runtime.through, ids: left, reason });
 }
 
-/** Throws while one of them is still running: removing what was not stopped would be a SIGKILL without a SIGTERM. */
+/** Stops the containers and throws if any is still running, because removing it would send SIGKILL without SIGTERM. */
 async function stopContainers(target: StopPods, ids: readonly string[]): Promise<void> {
   const { runtime, consumer, graceSeconds, pollMs, signal } = target;
   let left = ids;

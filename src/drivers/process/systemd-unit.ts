@@ -1,17 +1,16 @@
-// A consumer that systemd runs: the kubelet, an etcd without a manifest.
-// INPUTS: systemctl show, /proc/stat. OUTPUTS: systemctl stop, restart.
+// Controls a consumer that runs as a systemd unit, such as the kubelet or an etcd without a manifest, through systemctl.
 import { AppError } from "../../core/model/errors.ts";
 import type { ConsumerDriver, ConsumerObservation } from "./consumer-driver.ts";
 import { complaintOf, type CommandResult, type RunCommand } from "./commands.ts";
 
 export interface SystemdOptions {
   readonly consumer: string;
-  /** `kubelet.service`. */
+  /** The unit's name, such as `kubelet.service`. */
   readonly unit: string;
-  /** Path of systemctl. */
+  /** The path of systemctl. */
   readonly program: string;
   readonly run: RunCommand;
-  /** When the system came up, ms since the epoch. */
+  /** The boot time in milliseconds since the epoch. */
   readonly bootAt: number;
 }
 
@@ -24,11 +23,11 @@ export interface UnitState {
   readonly isMasked: boolean;
   readonly activeState: string;
   readonly mainPid: number;
-  /** µs since the system came up; 0 when it never started. */
+  /** The start time of the main process in microseconds since boot; 0 if it never started. */
   readonly startedMicroseconds: number;
 }
 
-/** `NAME=VALUE` lines of `systemctl show`; old systemd leaves out what it does not know. */
+/** Parses the `NAME=VALUE` lines of `systemctl show`. Old systemd versions omit unknown properties. */
 export function parseUnit(output: string): UnitState {
   const values = new Map(
     output.split("\n").flatMap((line): [string, string][] => {
@@ -46,7 +45,7 @@ export function parseUnit(output: string): UnitState {
   };
 }
 
-/** Whether there is such a unit. Throws `command-failed` when systemd does not answer. */
+/** Checks whether the unit exists. Throws `command-failed` if systemd does not respond. */
 export async function hasUnit(options: Omit<SystemdOptions, "bootAt">): Promise<boolean> {
   return (await showUnit(options)).isLoaded;
 }
@@ -63,7 +62,7 @@ async function showUnit(
   return parseUnit(result.stdout);
 }
 
-/** systemctl says why, and then where to look. */
+/** Returns systemctl's error message without the trailing "See ... for details." line. */
 function reasonOf(result: CommandResult): string {
   return complaintOf({ ...result, stderr: result.stderr.replace(/^See .* for details\.$/m, "") });
 }
@@ -97,7 +96,7 @@ export function systemdUnit(options: SystemdOptions): ConsumerDriver {
       if (instances.length === 0) throw new AppError("process-not-found", { consumer, through });
       signal?.throwIfAborted();
       const ids = instances.map(({ id }) => id);
-      // systemd's own TimeoutStopSec decides when it kills; it may be longer than our grace.
+      // systemd kills the process after TimeoutStopSec, which can be longer than the grace period.
       const result = await act(["stop", unit], graceSeconds + 120);
       const after = await look();
       if (after.instances.length === 0) return ids;
@@ -106,7 +105,8 @@ export function systemdUnit(options: SystemdOptions): ConsumerDriver {
     },
     async revive({ timeoutSeconds, signal }) {
       signal?.throwIfAborted();
-      // A unit that failed too often is not started again until its count is forgotten; no such failure is no fault.
+      // A unit that hit its start limit stays down until it is reset. The exit code is ignored, because the unit may not have
+      // failed.
       await act(["reset-failed", unit], 15);
       signal?.throwIfAborted();
       const result = await act(["restart", unit], timeoutSeconds);
