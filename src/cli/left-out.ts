@@ -30,6 +30,8 @@ interface Told {
   readonly advice?: readonly string[];
   /** Why certificates were left out because their files cannot be replaced. */
   readonly unwritable?: readonly AppError[];
+  /** True if other nodes have a copy of a CA that is due. */
+  readonly isCaShared?: boolean;
 }
 
 /** The line of `-o json`, before anything is done. */
@@ -48,7 +50,9 @@ export function tellLeftOut(plan: Decided, code: number, told: Told): number {
   const words = cliMessages(io.lang);
   const level = due.hasEnded ? "error" : "warning";
   io.err(`${level}: ${words.authorityDue(due.authorities.map(safeText), due.hasEnded)}\n`);
-  io.err(`hint: ${renewAuthorities(due.authorities, toolCommand(nodeArguments(options)), due.members)}\n`);
+  io.err(
+    `hint: ${renewAuthorities(due.authorities, toolCommand(nodeArguments(options)), told.isCaShared === true || due.members !== undefined)}\n`,
+  );
   // Who named authorities has got what was asked for.
   const isMissed = due.hasEnded && (plan.request.authorities ?? []).length === 0;
   return ended === exitCodes.ok && isMissed ? exitCodes.attention : ended;

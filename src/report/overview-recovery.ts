@@ -5,7 +5,7 @@ import { isMendedByRenewal, isNeverMade, obstacleOf } from "../core/policy/mende
 import { isUnreadableForUs } from "../core/policy/unreadable.ts";
 import { safeText } from "./escape.ts";
 import type { DiagnoseMessages } from "./diagnose-messages.ts";
-import type { NextStep } from "../core/model/next-step.ts";
+import type { NextStep, Peers } from "../core/model/next-step.ts";
 
 /** What there is to be done, and what it is about. */
 export interface Situation {
@@ -51,7 +51,9 @@ export function recoveryOf(
   if (findings.some(({ code }) => code === "clock-ahead"))
     return { sentences: [recovery.compareClock], restarts: false };
   if (has("clock-wrong")) return { sentences: [recovery.clock], restarts: false };
-  if (has("authority-expired")) return { sentences: [recovery.authority], restarts: false };
+  const scope =
+    next.code === "renew" && next.peers !== undefined ? [describePeers(next.peers, recovery)] : [];
+  if (has("authority-expired")) return { sentences: [...scope, recovery.authority], restarts: false };
   if (findings.some(isUnreadableForUs) || findings.some(isRenamed)) return null;
   const { here, elsewhere } = renewals(findings);
   const mended = new Set([...here, ...elsewhere].map(({ slot }) => slot));
@@ -62,7 +64,6 @@ export function recoveryOf(
         ({ slot, name }) => isNeverMade(name) || (name !== "front-proxy-ca" && !mended.has(slot)),
       ),
     );
-  const peers = next.code === "renew" ? next.peers : undefined;
   const renewed = countOf(here);
   const requested = isWorker ? 0 : countOf(elsewhere);
   const leftOut = findings.flatMap(({ code, severity, slot, unwritten }) =>
@@ -77,13 +78,7 @@ export function recoveryOf(
   const sentences = [
     ...(isRecreatable(findings) ? [recovery.copyAuthority] : []),
     ...(isLacking ? [recovery.files] : []),
-    ...(peers === undefined
-      ? []
-      : [
-          "members" in peers
-            ? recovery.together(peers.members)
-            : recovery.perhapsTogether(safeText(peers.endpoint)),
-        ]),
+    ...scope,
     ...(renewed > 0 ? [recovery.renew(renewed, isCluster)] : []),
     ...(renewed > 0 && leftOut.length > 0
       ? [recovery.leftOut(leftOut.slice(0, maxNamed), leftOut.length)]
@@ -109,4 +104,11 @@ function isRecreatable(findings: readonly AnyFinding[]): boolean {
 
 function countOf(findings: readonly AnyFinding[]): number {
   return new Set(findings.map(({ slot, name, node }) => slot ?? `${node}/${name}`)).size;
+}
+
+function describePeers(peers: Peers, recovery: DiagnoseMessages["recovery"]): string {
+  if ("members" in peers) return recovery.together(peers.members);
+  return "nodes" in peers
+    ? recovery.withWorkers(peers.nodes)
+    : recovery.perhapsTogether(safeText(peers.endpoint));
 }

@@ -32,7 +32,14 @@ async function etcdData(names: readonly string[]): Promise<string> {
   );
   const status = { addresses: [{ type: "InternalIP", address: "192.0.2.21" }] };
   const worker = JSON.stringify({ kind: "Node", metadata: { name: "w1" }, status });
-  etcdctl(`--endpoints=127.0.0.1:${members[0]!.port}`, "put", "/registry/minions/w1", worker);
+  const endpoint = `--endpoints=127.0.0.1:${members[0]!.port}`;
+  etcdctl(
+    endpoint,
+    "put",
+    "/registry/minions/m1",
+    JSON.stringify({ kind: "Node", metadata: { name: "m1" } }),
+  );
+  etcdctl(endpoint, "put", "/registry/minions/w1", worker);
   // etcd commits to its database up to 100 ms after it has responded.
   await vi.waitUntil(() => readFileSync(join(members[0]!.dataDir, database)).includes(worker), 60_000);
   await Promise.all(members.map((member) => member.stop()));
@@ -80,8 +87,25 @@ describe("the first of three control-plane nodes", needs("etcd", "etcdctl"), () 
 });
 
 describe("a single control-plane node behind a load balancer", needs("etcd", "etcdctl"), () => {
+  let root: string;
+  beforeAll(async () => {
+    root = firstNodeWith(await etcdData(["m1"]));
+  });
+
   it("is advised to renew itself", async () => {
-    const root = firstNodeWith(await etcdData(["m1"]));
     expect((await runCli(["--root", root], expired)).out).toContain(`Next: perennial renew --root ${root}\n`);
   });
+
+  it.each([[[]], [["check"]], [["plan"]], [["renew", "--yes"]]])(
+    "is advised by %j to renew an expired CA on its workers too",
+    async (command) => {
+      const { out, err } = await runCli([...command, "--root", root], { now: Date.UTC(2040, 0, 1) });
+      const renewals = `${out}${err}`.replaceAll(/ *\\?\n +/g, " ").match(/perennial renew .*--authority.*/g);
+      expect(renewals, out + err).not.toBeNull();
+      expect(
+        renewals?.filter((renewal) => !renewal.includes("-f cluster.yaml")),
+        out + err,
+      ).toEqual([]);
+    },
+  );
 });

@@ -27,7 +27,7 @@ describe("on one screen", () => {
     expect(code).toBe(3);
     expect(out).toContain(
       "CRITICAL 12 certificates expired between Nov 01, 2024 and Nov 01, 2025: admin.conf, apiserver, apiserver-etcd-client, apiserver-kubelet-client, controller-manager.conf, etcd-healthcheck-client, etcd-peer, etcd-server, front-proxy-client, kubelet.conf, root/.kube/config, scheduler.conf\n" +
-        `    -> renew all control-plane nodes in one run: perennial init --root ${root} && perennial renew -f cluster.yaml\n`,
+        `    -> renew all nodes in one run: perennial init --root ${root} && perennial renew -f cluster.yaml\n`,
     );
     expect(out).toContain(
       "WARNING root/.kube/config: the copy holds a certificate that ended Nov 01, 2024, its original admin.conf one that ended Nov 01, 2025; clients of the copy use an old one\n",

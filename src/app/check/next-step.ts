@@ -1,15 +1,13 @@
 // Adds the planner's verdict to the result of a check: the next step, and the refusals that a renewal by name would meet.
-import { sharedCapabilities } from "../../core/model/capabilities.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
-import type { NextStep, NodeAccess, NodeFile, Peers } from "../../core/model/next-step.ts";
+import type { NextStep, NodeAccess, NodeFile } from "../../core/model/next-step.ts";
 import { nextStep, type Situation } from "../../core/plan/next-step.ts";
 import { type ClusterScope, trialPlanner, withRefusals } from "../../core/plan/trial-renewal.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { isLikelyClusterWide, memberCountBeyondNode } from "../../core/policy/several-members.ts";
 import { wayByHand } from "../../drivers/exec/ssh-arguments.ts";
 import { type Session, theOnlyPlace } from "../session/session.ts";
-import { sharedApi } from "./shared-api.ts";
+import { findPeers } from "./peers.ts";
 import type { ReadableNode } from "../session/place.ts";
 import type { ProfileChoice } from "../read/gather.ts";
 
@@ -61,18 +59,6 @@ function clusterScope(session: Session | null, findings: readonly AnyFinding[]):
       code === "node-unreachable" ? { node, reason: "", error: params.error } : [],
     ),
   };
-}
-
-async function findPeers(
-  source: NextStepInput["collected"],
-  facts: Facts,
-  findings: readonly AnyFinding[],
-): Promise<Peers | null> {
-  if (sharedCapabilities(facts.inventory.nodes).runsWorkloads || !isLikelyClusterWide(findings)) return null;
-  const members = memberCountBeyondNode(facts);
-  if (members !== null) return { members };
-  const endpoint = source === undefined ? null : await sharedApi(source.node, source.choice, facts);
-  return endpoint === null ? null : { endpoint };
 }
 
 /** Adds to each file of a repair how commands reach its node. */

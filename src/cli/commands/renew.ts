@@ -32,6 +32,7 @@ import { adviceForOutside, runRequests } from "./requests.ts";
 import { resumeFirst } from "./runs.ts";
 import { failingAsData, type RunCommandOptions } from "../run-output.ts";
 import { whileReading } from "../live-line.ts";
+import { isDueCaShared, markSharedCaRefusals } from "../../app/plan/ca-scope.ts";
 import { keysAhead } from "../../app/plan/keys-ahead.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
 
@@ -81,7 +82,7 @@ async function makePlan(
   const request = { ...renewRequestOf(names, options), ...(archive ? { archive } : {}) };
   const { signed, batch } = options;
   if (signed !== undefined) refuseChoice(names, request);
-  return whileReading(io, (onWait) =>
+  const plan = await whileReading(io, (onWait) =>
     planFor(session, {
       onWait,
       ...(onNextStep && signed === undefined && { onNextStep }),
@@ -96,6 +97,7 @@ async function makePlan(
       ...(batch === undefined ? {} : { batch: parseBatch(batch) }),
     }),
   );
+  return markSharedCaRefusals(session, plan, io.now());
 }
 
 /** What is installed is what came back. @throws AppError `usage` */
@@ -164,7 +166,8 @@ export async function runRenew(
     const waiting = (): ReturnType<typeof waitingRequests> => waitingRequests(session);
     const advice = await adviceForOutside(leftOutOf(plan), waiting, { options, io });
     const told = { options: atRoot(options, session), io };
-    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice, unwritable });
+    const isCaShared = await isDueCaShared(session, plan, io.now());
+    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice, unwritable, isCaShared });
     if (code === exitCodes.ok) await printWorkerNextStep(plan, session, told);
     return exitCode;
   };

@@ -47,12 +47,12 @@ export interface Renewal {
   readonly addSans: RenewRequest["addSans"];
   readonly withinSeconds: number;
   readonly skipsUnreachable: boolean;
-  /** Set if one node was read and other control-plane nodes have to be renewed in the same run, with a cluster file. */
+  /** Set if one node was read and other nodes have to be renewed in the same run, with a cluster file. */
   readonly peers?: Peers;
 }
 
-/** The evidence for other control-plane nodes: the number of etcd's members, or an API endpoint that is not this node's. */
-export type Peers = { readonly members: number } | { readonly endpoint: string };
+/** The evidence for other nodes: the number of etcd's members, the number of registered nodes, or an API endpoint that is not this node's. */
+export type Peers = { readonly members: number } | { readonly nodes: number } | { readonly endpoint: string };
 
 export interface NodeFile {
   readonly node: NodeName;

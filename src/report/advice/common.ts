@@ -95,9 +95,9 @@ export function renewControlPlane(tool: Tool, authorities: readonly string[]): A
   return run("renew-control-plane", `${tool("init")} && ${renewTogether(authorities)}`);
 }
 
-/** `members` is set for one node of an etcd cluster that was read without a cluster file. */
-export function renewCas(names: readonly string[], tool: Tool, members?: number): readonly Action[] {
-  if (members !== undefined) return renewAllNodes(tool, names);
+/** `isShared` is true if one node was read without a cluster file and other nodes have the CAs too. */
+export function renewCas(names: readonly string[], tool: Tool, isShared = false): readonly Action[] {
+  if (isShared) return renewAllNodes(tool, names);
   return [run("renew-ca", renewAuthorities(names, tool))];
 }
 

@@ -106,7 +106,7 @@ function renewCa(
   tool: Tool,
 ): readonly Action[] {
   return [
-    ...renewCas([name], tool, members),
+    ...renewCas([name], tool, members !== undefined),
     ...when(key === undefined, note("add-ca-key", { option: flags.authorityKey })),
   ];
 }

@@ -82,7 +82,10 @@ function finish(
     ? adviseHosted(first.code, toSubject(first, scope), usual)
     : (adviseDamagedReadOnly(findings, scope.tool) ?? usual);
   return distinctActions(
-    locate(withoutRefusedRenewals(actions, findings, scope), placeOfFindings(findings, scope)),
+    locate(
+      widenToCluster(withoutRefusedRenewals(actions, findings, scope), scope),
+      placeOfFindings(findings, scope),
+    ),
   );
 }
 
@@ -105,17 +108,10 @@ function adviseDamagedReadOnly(findings: readonly AnyFinding[], tool: Tool): rea
 function withoutRefusedRenewals(
   actions: readonly Action[],
   findings: readonly AnyFinding[],
-  { tool, clusterRenewal }: Scope,
+  { tool }: Scope,
 ): readonly Action[] {
   if (!actions.some(({ isRenewal }) => isRenewal)) return actions;
-  if (findings.some(isRenewable))
-    return clusterRenewal === undefined
-      ? actions
-      : actions.map((action) =>
-          action.code === "renew" || action.code === "recreate"
-            ? renewControlPlane(tool, clusterRenewal.authorities)
-            : action,
-        );
+  if (findings.some(isRenewable)) return actions;
   const instead = [
     ...findings.flatMap(({ unwritten }) => (unwritten === undefined ? [] : adviseObstacle(unwritten, tool))),
     ...mergedRefusals(findings.flatMap(({ refusals = [] }) => refusals)).flatMap((refusal) =>
@@ -123,6 +119,16 @@ function withoutRefusedRenewals(
     ),
   ];
   return [...actions.filter(({ isRenewal }) => isRenewal !== true), ...instead];
+}
+
+/** Replaces renewals of this node alone if the next step renews all nodes. */
+function widenToCluster(actions: readonly Action[], { tool, clusterRenewal }: Scope): readonly Action[] {
+  if (clusterRenewal === undefined) return actions;
+  return actions.map((action) =>
+    ["renew", "recreate", "renew-ca"].includes(action.code)
+      ? renewControlPlane(tool, clusterRenewal.authorities)
+      : action,
+  );
 }
 
 function placeOfFindings(findings: readonly AnyFinding[], { nodes }: Scope): RunOn {

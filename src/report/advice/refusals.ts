@@ -149,7 +149,8 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
     note("shorten-validity", { option: `${flags.validity} ${atMostDays}d` }),
   ],
   "authority-ending": ({ authorities = [] }, tool) => renewCas(authorities, tool),
-  "authority-expired": ({ authorities = [], members }, tool) => renewCas(authorities, tool, members),
+  "authority-expired": ({ authorities = [], members, isShared = members !== undefined }, tool) =>
+    renewCas(authorities, tool, isShared),
   "authority-not-usable": copyCaPair,
   "authority-key-mismatch": () => [note("compare-ca-pair")],
   "key-encrypted": ({ address }) => [decryptKey(address)],

@@ -315,6 +315,8 @@ export const diagnoseEn = {
       `Not covered by that renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
     together: (members: number) =>
       `Together: renew all masters in one run: etcd has ${members} members and needs a majority`,
+    withWorkers: (nodes: number) =>
+      `Scope: renew all ${nodes} nodes in one run, because every kubelet has a copy of the CA`,
     perhapsTogether: (api: string) => `Together: renew all masters in one run, if others serve ${api} too`,
     elsewhere: (count: number) =>
       `Recovery: ${count} ${count === 1 ? "certificate is" : "certificates are"} signed by a CA whose key is not on this node: make requests, have them signed where it is kept`,

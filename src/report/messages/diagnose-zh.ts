@@ -264,6 +264,8 @@ export const diagnoseZh: typeof diagnoseEn = {
     leftOut: (names, count) =>
       `此次续期不包括：${names.join("、")}${count > names.length ? ` 等 ${count} 个证书` : ""}`,
     together: (members) => `续期范围：所有 master 一起；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
+    withWorkers: (nodes) =>
+      `续期范围：每个 kubelet 都保存有 CA 的副本，须在一次运行中为全部 ${nodes} 个节点续期`,
     perhapsTogether: (api) => `续期范围：若还有其他 master 提供 ${api}，须在一次运行中全部续期`,
     elsewhere: (count) => `恢复办法：${count} 个证书的 CA 私钥不在节点上：生成签名请求，在保存私钥的地方签发`,
     compareClock: "先确认时钟准确：如果偏快，校准后证书就仍然有效",

@@ -4,12 +4,9 @@ import { shellQuote } from "../../shell.ts";
 import { toolCommand } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
 
-/**
- * All in one run: certificates that hang on two of them are renewed once. `members` is set on a lone node whose etcd has others beside it:
- * they come back only together, so their nodes are written down first. A file that is there already is gone on with.
- */
-export function renewAuthorities(names: readonly string[], tool: Tool, members?: number): string {
-  if (members !== undefined) return `${tool("init")}; ${renewTogether(names)}`;
+/** Returns the command that renews the CAs in one run. If other nodes have them too (`isShared`), it writes a cluster file first. */
+export function renewAuthorities(names: readonly string[], tool: Tool, isShared = false): string {
+  if (isShared) return `${tool("init")}; ${renewTogether(names)}`;
   const words = [...new Set(names)].map((name) => `${flags.authority} ${shellQuote(name)}`);
   return tool(["renew", ...words].join(" "));
 }
