@@ -181,7 +181,7 @@ function lastBegunFirst(context: RunContext, undos: readonly Prepared[]): readon
   const nodes = [...new Set(undos.map(({ group }) => nodeOfGroup(context, group)))];
   const begunAt = new Map<NodeName, number>();
   for (const { seq, body } of context.journal.entries()) {
-    if (body.type !== "intent" && body.type !== "bounce-begun") continue;
+    if (body.inStage !== undefined || (body.type !== "intent" && body.type !== "bounce-begun")) continue;
     const node = nodeOf(context, body.step);
     if (!begunAt.has(node)) begunAt.set(node, seq);
   }
