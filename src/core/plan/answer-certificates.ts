@@ -1,4 +1,4 @@
-// The certificates in a file that a CA team hands back: PEM with anything around it, or one DER certificate.
+// Reads the certificates in a file returned by an external CA: PEM with any surrounding text, or one DER certificate.
 import { AppError, attempt, isAppError } from "../model/errors.ts";
 import { reasonOf } from "../model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../model/reason.ts";
@@ -8,16 +8,19 @@ import { parsePem } from "../pki/pem.ts";
 import { type ClosedForm, inputOf, tidied, unwrapped } from "../policy/inspect-input.ts";
 
 export interface AnswerContent {
-  /** By their number among the certificates of the file; null for one that cannot be read. */
+  /** The certificates in file order. An entry is null if it cannot be parsed. */
   readonly certificates: readonly (Certificate | null)[];
-  /** What in it could not be read. */
+  /** Problems found while parsing the file. */
   readonly faults: readonly ReasonOrText[];
 }
 
-/** More than any bundle of answers and intermediates; the rest of a larger file is not looked at, and said so. */
+/** More than any realistic bundle holds. Further certificates in a file are ignored, and a problem is reported. */
 const maxCertificates = 500;
 
-/** Never throws on content. A file without certificates (a request, a note) has none and no faults. */
+/**
+ * Parses a file returned by an external CA. Never throws on bad content. A PEM or text file without certificates, such as a CSR
+ * or a note, yields neither certificates nor problems.
+ */
 export function answerCertificates(saved: Uint8Array): AnswerContent {
   const input = inputOf(saved);
   if (input.state === "closed") return closedAnswer(input.form);
@@ -35,7 +38,7 @@ function hasCertificate({ certificates }: AnswerContent): boolean {
   return certificates.some((certificate) => certificate !== null);
 }
 
-/** A picture or a note beside the answers is no fault. */
+/** Reports a container format that has to be unpacked. Images, PDFs and unknown binary files are ignored. */
 function closedAnswer(form: ClosedForm): AnswerContent {
   const isNote = form === "image" || form === "pdf" || form === "binary";
   return {
@@ -80,7 +83,10 @@ function fromDer(bytes: Uint8Array): AnswerContent {
     : { certificates: [certificate], faults: [] };
 }
 
-/** The certificate that a plan names. @throws AppError `step-failed` when it is not there */
+/**
+ * Returns the signed certificate that a plan identifies by its index in the file and its hash.
+ * @throws AppError `step-failed` if the file no longer holds that certificate
+ */
 export function answerAt(
   bytes: Uint8Array | undefined,
   place: { readonly file: string; readonly index: number; readonly sha256: string },
@@ -93,7 +99,7 @@ export function answerAt(
   });
 }
 
-/** SEQUENCE { OID 1.2.840.113549.1.7.2 ... } (RFC 5652, section 3): the .p7b of Microsoft's CA. */
+/** Detects DER PKCS#7, such as a Microsoft CA's .p7b: SEQUENCE { OID 1.2.840.113549.1.7.2 ... } (RFC 5652, section 3). */
 function isSignedData(bytes: Uint8Array): boolean {
   const oid = Buffer.from(bytes.subarray(0, 20)).indexOf("06092a864886f70d010702", "hex");
   return oid >= 2 && oid <= 6;

@@ -1,12 +1,13 @@
-// The order of a plan: of a lone node its files, then its processes; of several rolling while etcd has its quorum, an outage when it has none. Pure.
+// Orders the phases of a plan. A single node replaces its files and then restarts its processes. Several nodes use the rolling
+// order while etcd has a quorum, and the outage order otherwise. Pure.
 //
-//   all      snapshot ─▶ back-up on every node ─▶ archive ─▶ issue, stage on every node ─▶ swap and prove where certificates are handed out
-//   rolling  per master: gate, swap, prove, bounces, gate; hosts of etcd alone before those of API servers ─▶ workers
-//   outage   swap and prove on every master ─▶ kubelets ─▶ etcd everywhere ─▶ gate for the quorum ─▶ API servers ─▶ schedulers
-//            ─▶ workers ─▶ enough kubelets report ─▶ controller-managers get their kubeconfigs, and start
-//   alone    swap, prove, bounces
-//   all      proof from what runs, on every master ─▶ how many nodes are ready, where there are workers
-//   workers  batch by batch: swap, prove, kubelet, proof, ready
+//   first    snapshot ─▶ back-up ─▶ archive ─▶ issue ─▶ stage ─▶ swap and prove on nodes that distribute certificates
+//   rolling  per control-plane node: gate, swap, prove, restarts, gate (dedicated etcd nodes first) ─▶ workers
+//   outage   swap and prove on all control-plane nodes ─▶ kubelets ─▶ etcd ─▶ quorum gate ─▶ API servers ─▶ schedulers
+//            ─▶ workers ─▶ wait for enough ready nodes ─▶ controller-managers get their kubeconfigs and restart
+//   single   swap, prove, restarts
+//   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were changed
+//   workers  in batches: swap, prove, restart the kubelet, verify, wait until the node is ready
 import { inOrderOfStarts, judge, kindOf } from "../policy/consumers.ts";
 import type { NodeName } from "../model/address.ts";
 import type { CodedError } from "../model/errors.ts";
@@ -34,15 +35,15 @@ import {
   nodeReady,
 } from "./readiness.ts";
 
-/** What is known of the nodes beside their files. */
+/** The planner's input other than stored files: running processes, etcd's state, and the operator's cluster options. */
 export interface ManyPart {
-  /** True for a lone node: of the others nothing is known, and etcd is not asked before it is stopped. */
+  /** True for a single-node plan: nothing is known about other nodes, and etcd's health is not checked before it is stopped. */
   readonly isAlone?: true;
-  /** Of the nodes that may be dialled. */
+  /** The running processes of each node that may be probed. */
   readonly live: readonly LiveFacts[];
-  /** False when the operator said `--no-snapshot`. */
+  /** False with `--no-snapshot`. */
   readonly takesSnapshot: boolean;
-  /** etcd's members as they answered when the plan was made. */
+  /** The state of etcd's members at planning time. */
   readonly members: readonly MemberReading[];
   /** Voters on nodes that the plan does not include; listed only if etcd has no quorum and the operator did not accept that. */
   readonly outsideMembers?: readonly OutsideMember[];
@@ -53,16 +54,16 @@ export interface ManyPart {
     readonly reason: ReasonOrText;
     readonly error?: CodedError;
   }[];
-  /** True when the operator does without them. */
+  /** True if the operator chose to continue without the unreachable nodes. */
   readonly skipsUnreachable: boolean;
-  /** Nodes that the cluster file calls workers and nothing else. */
+  /** Nodes whose only role in the cluster file is worker. */
   readonly workers?: readonly NodeName[];
-  /** How many nodes have to report before controller-managers are started; null waits for none. */
+  /** The number or share of nodes that must be ready before controller-managers start. Null disables the wait. */
   readonly minReady?: MinReady | null;
   readonly batch?: BatchSize;
 }
 
-/** Seconds that a gate waits: a member that has just come back needs an election and its peers. */
+/** The timeout of a gate. A restarted member needs time to reach its peers and for an election. */
 const gateSeconds = 90;
 
 export function clusterOf(facts: Facts, part: ManyPart, installs: readonly Install[] = []): PlanCluster {
@@ -74,7 +75,7 @@ export function clusterOf(facts: Facts, part: ManyPart, installs: readonly Insta
   return { order, members, acceptOutage: part.acceptOutage };
 }
 
-/** What a plan says of its workers; nothing when it has no steps for any. */
+/** Returns the batch size and the number of tolerated failures for workers, or an empty object if no worker has steps. */
 export function batchesOf(
   { batch = defaultBatch }: ManyPart,
   phases: readonly Phase[],
@@ -84,7 +85,7 @@ export function batchesOf(
   return { workers: { batch: batchOf(batch, workers), tolerated: toleratedOf(workers) } };
 }
 
-/** No quorum now, or none any more once connections are made anew: a quorum of members holds certificates that have expired. */
+/** Checks whether etcd has no quorum, or would lose it on reconnecting because too few members have valid certificates. */
 function needsOutage(facts: Facts, { live, members }: ManyPart): boolean {
   if (members.length > 0 && quorumLack(members).length > 0) return true;
   const etcds = live.flatMap(({ inventory }) =>
@@ -96,12 +97,12 @@ function needsOutage(facts: Facts, { live, members }: ManyPart): boolean {
 
 export interface Parts {
   readonly facts: Facts;
-  /** Phases over files; their steps begin with the name of their node. */
+  /** The phases that change files. Their step IDs begin with the node name. */
   readonly files: readonly Phase[];
   readonly live: ReadonlyMap<NodeName, LiveSteps>;
   readonly cluster: PlanCluster;
   readonly part: ManyPart;
-  /** API servers that can say which nodes report. */
+  /** API servers that can be queried for node readiness. */
   readonly apis: Apis["apis"];
 }
 
@@ -136,7 +137,7 @@ export function arrange(parts: Parts): readonly Phase[] {
   ];
 }
 
-/** Nodes that hand certificates out, and have nothing else that would have to be restarted in its turn. */
+/** Returns the nodes that distribute certificates and run no process that might need a restart. */
 function sourcesOf({ inventory }: Facts, { isAlone, live }: ManyPart): readonly NodeName[] {
   if (isAlone) return [];
   const isQuiet = (node: NodeName): boolean =>
@@ -144,14 +145,14 @@ function sourcesOf({ inventory }: Facts, { isAlone, live }: ManyPart): readonly 
   return inventory.nodes.flatMap(({ node, handsOut }) => (handsOut === true && isQuiet(node) ? [node] : []));
 }
 
-/** As the cluster file has it, but what API servers need comes before them. */
+/** Returns the nodes in cluster file order, with dedicated etcd nodes first because API servers depend on them. */
 export function orderOf(facts: Facts): readonly NodeName[] {
   const nodes = facts.inventory.nodes.map(({ node }) => node);
   const hosts = new Set(etcdHosts(facts));
   return [...nodes.filter((node) => hosts.has(node)), ...nodes.filter((node) => !hosts.has(node))];
 }
 
-/** Nodes with a member of etcd and no API server. */
+/** Returns the nodes that run an etcd member and no API server. */
 function etcdHosts(facts: Facts): readonly NodeName[] {
   return facts.inventory.nodes.flatMap(({ node, consumers }) => {
     const names = new Set(consumers.map(({ name }) => name));
@@ -159,7 +160,7 @@ function etcdHosts(facts: Facts): readonly NodeName[] {
   });
 }
 
-/** By the first master with an API server; nothing where none can be asked. */
+/** Returns a phase that counts ready nodes, run on the first node with an API server. Empty if no API server can be queried. */
 function counted(
   { apis, facts, part }: Parts,
   nodes: readonly NodeName[],
@@ -175,7 +176,10 @@ function skipped({ unreachable, skipsUnreachable }: ManyPart): readonly NodeName
   return skipsUnreachable ? unreachable.map(({ node }) => node) : [];
 }
 
-/** One member's is the cluster's: of one that runs and can be asked, else of one that runs; undefined without any. */
+/**
+ * Chooses the node that takes the etcd snapshot; one member's snapshot covers the cluster. Prefers a running member that can be
+ * queried, then any running member, then a stopped one. Returns undefined if no node has a snapshot step.
+ */
 export function snapshotNode(
   { live, part }: Pick<Parts, "live" | "part">,
   order: readonly NodeName[],
@@ -194,7 +198,7 @@ function snapshot({ live, part }: Parts, order: readonly NodeName[]): readonly P
   return phaseOf("snapshot", [chosen], (node) => live.get(node)?.snapshot ?? []);
 }
 
-/** The leader comes last among its own kind: API servers follow when all of etcd is done. */
+/** Returns the rolling phases: all dedicated etcd nodes first, then the nodes with API servers. */
 function rolling(parts: Parts, order: readonly NodeName[], steps: FileSteps): readonly Phase[] {
   const hosts = new Set(etcdHosts(parts.facts));
   return [
@@ -217,7 +221,7 @@ function rollOf(
   { swaps, proofs }: FileSteps,
 ): readonly Phase[] {
   const gated = cluster.members.length > 0;
-  // With a member away that cannot be asked not all can be well: the quorum has to do, and no member is stopped.
+  // With an unreachable control-plane node, not all members can be healthy. The gate then requires only a quorum.
   const away = part.unreachable.filter(({ node }) => part.workers?.includes(node) !== true);
   const demand = away.length > 0 ? "quorum" : "stable";
   return phaseOf("roll", order, (node) => {
@@ -241,7 +245,7 @@ function outage(
   { swaps, proofs, workers }: FileSteps & { readonly workers: readonly Phase[] },
 ): readonly Phase[] {
   const { live, cluster, part } = parts;
-  // A kubelet that works is not the first restart of its node; see `inRestartOrder`.
+  // A healthy kubelet is not the first process restarted on its node; see `inRestartOrder`.
   const isDeferred = (step: BounceStep, index: number): boolean => step.consumer === "kubelet" && index > 0;
   const restarts = (fits: typeof isDeferred): readonly Phase[] =>
     phaseOf("restart", order, (node) => (live.get(node)?.bounces ?? []).filter(fits).map(unattended));
@@ -250,7 +254,7 @@ function outage(
   const stopped = [...live.values()].flatMap((each) =>
     each.bounces.map((step) => ({ name: step.consumer, order: step.order })),
   );
-  // etcd has its place, whether it is restarted or only waited for.
+  // etcd is always in the order, because the quorum gate follows it even if it is not restarted.
   const before = inOrderOfStarts([...new Set(["etcd", ...stopped.map(({ name }) => name)])], stopped).filter(
     (name) => name !== judge,
   );
@@ -279,14 +283,16 @@ function outage(
   ];
 }
 
-/** A member cannot be well before the others are back: what it presents is all that is asked of it. */
+/**
+ * Removes the health check from an etcd restart and keeps the certificate check. A member is unhealthy until its peers return.
+ */
 function unattended(step: BounceStep): BounceStep {
   return step.consumer === "etcd" ? { ...step, health: { form: "none" }, access: null } : step;
 }
 
-/** Members that the plan stops although their absence costs the quorum; empty when nothing of the kind is planned. */
+/** Returns the nodes whose etcd member the plan stops at the cost of the quorum. Empty if the plan causes no such outage. */
 export function outageMembers(phases: readonly Phase[], { members, part }: OutageCase): readonly NodeName[] {
-  // Where there is no quorum none is lost.
+  // A quorum that is already lost cannot be lost by the plan.
   if (part.members.length > 0 && quorumLack(part.members).length > 0) return [];
   const tolerance = members.length - quorumOf(members.length);
   const stopped = phases.flatMap(({ nodes }) =>
@@ -303,8 +309,8 @@ interface OutageCase {
 }
 
 /**
- * Nodes that lose nothing others need while they are away. What runs there decides; the cluster file only where nothing can be seen, since
- * a node that is called a worker may have been made a master.
+ * Returns the nodes that no other node depends on. The running processes decide, because a node listed as a worker may have
+ * joined the control plane since. The cluster file is used only for nodes whose processes are unknown.
  */
 export function workersOf({ live, workers = [] }: ManyPart, order: readonly NodeName[]): readonly NodeName[] {
   return order.filter((node) => {
@@ -323,7 +329,7 @@ function isAddOn({ consumer, declared }: ProcessSlot, { processes }: LiveInvento
   return declared !== undefined && kindOf(consumer) === undefined && hasKubelet;
 }
 
-/** One phase per batch, of the workers that have something to do. */
+/** Returns one phase for each batch of workers. Workers without steps are omitted. */
 export function batches(
   { live, apis, part: { batch = defaultBatch } }: Parts,
   workers: readonly NodeName[],

@@ -1,9 +1,9 @@
-// What a renewed certificate keeps of the old one, whatever the defaults are: a key that has another purpose, a length of life that somebody chose.
+// Decides when a renewal overrides the defaults to keep a certificate's key or its lifetime.
 import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { SlotFacts } from "../policy/facts.ts";
 
-/** A new key in place of one that signs service-account tokens would end every token of the cluster. */
+/** Checks whether the existing key is kept. A service account signing key always is: replacing it would invalidate all tokens. */
 export function keepsKey(
   { signsTokens }: CertificateSlot,
   { keepKey }: Pick<RenewRequest, "keepKey">,
@@ -20,8 +20,8 @@ export function validityOf(
     return request.validitySeconds;
   const { notBefore, notAfter } = certificate.value.leaf;
   const seconds = Math.round((notAfter - notBefore) / 1000);
-  // A certificate that ends before it begins has no lifetime to keep.
+  // A certificate that expires before it becomes valid has no lifetime to keep.
   if (seconds <= 0) return request.validitySeconds;
-  // A renewal begins five minutes early, which must not add up.
+  // Renewals are backdated by five minutes. Subtract them so that the lifetime does not grow with each renewal.
   return seconds > 3600 && seconds % 3600 === 300 ? seconds - 300 : seconds;
 }

@@ -1,4 +1,4 @@
-// Finds the certificate of an issuing authority in its file, which may be a bundle.
+// Finds the certificate of an issuing CA in its file, which may be a bundle.
 import { parseAddress } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
@@ -8,15 +8,18 @@ import { parseCertificate, type Certificate } from "../pki/certificate.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import { parsePem } from "../pki/pem.ts";
 
-/** In place of a certificate's hash, for an authority that the plan itself makes. */
+/** The placeholder for the hash and serial number of a CA certificate that the plan itself issues. */
 export const issuedHere = "issued";
 
-/** The authority's step has the authority's own id as its slot. */
+/** Returns the ID of a step's CA, which is also the slot ID of the step that issues that CA. */
 export function authoritySlotOf(step: Pick<IssueStep, "authority" | "authorityCertificate">): SlotId {
   return `${parseAddress(step.authorityCertificate).node}/${step.authority}`;
 }
 
-/** @throws AppError `step-failed` when the file does not hold the certificate that the plan names */
+/**
+ * Returns the CA certificate whose hash the step records.
+ * @throws AppError `step-failed` if the file does not hold that certificate
+ */
 export function findAuthority(
   bytes: Uint8Array,
   step: Pick<MakingStep, "id" | "authority" | "authoritySerialHex" | "authoritySha256">,

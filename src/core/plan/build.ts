@@ -1,4 +1,4 @@
-// (Facts, Request) -> Plan: decisions, refusals, guards, and the steps of each phase. Pure.
+// Builds a plan from facts and a request: decisions, refusals, guards, and the steps of each phase. Pure.
 import type { Decision } from "../model/decision.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { IssueStep } from "../model/making-step.ts";
@@ -42,15 +42,15 @@ import { writtenObjects } from "./written-objects.ts";
 export interface PlanFrame {
   readonly toolVersion: string;
   readonly root: string;
-  /** What runs on the node; absent when only its files are looked at. */
+  /** The running processes of a single node. Absent if only files are read. */
   readonly live?: LivePart;
-  /** What is known of all nodes of a `cluster.yaml`; then `live` is absent. */
+  /** The state of all nodes in a `cluster.yaml`. If set, `live` is absent. */
   readonly many?: ManyPart;
 }
 
 /**
- * The whole plan; with refusals it has no steps and cannot be applied. With `signed` it installs the answers of a CA elsewhere and
- * issues nothing.
+ * Builds the complete plan. A plan with refusals has no steps and cannot be applied. With `signed`, the plan installs
+ * certificates signed by an external CA and issues none.
  */
 export function buildPlan(given: Facts, request: RenewRequest, frame: PlanFrame, signed?: Pairing): Plan {
   const draft = { request, frame, part: partOf(frame), signed };
@@ -63,11 +63,11 @@ interface Draft {
   readonly frame: PlanFrame;
   readonly part: ManyPart;
   readonly signed: Pairing | undefined;
-  /** What speaks against the plan and is known only once there is one: its order, processes that this tool could not start. */
+  /** Refusals found by a first draft, such as an unsafe restart order or a process that cannot be started. */
   readonly known: readonly Refusal[];
 }
 
-/** A lone node is a cluster of which nothing else is known. */
+/** Returns the cluster input. A single node is treated as a cluster whose other nodes are unknown. */
 function partOf({ live, many }: PlanFrame): ManyPart {
   return (
     many ?? {
@@ -76,7 +76,7 @@ function partOf({ live, many }: PlanFrame): ManyPart {
       takesSnapshot: live?.takesSnapshot ?? false,
       members: [],
       outsideMembers: live?.outsideMembers ?? [],
-      // Its own etcd, if it has one, is restarted like the rest.
+      // A local etcd is restarted like any other process.
       acceptOutage: true,
       unreachable: [],
       skipsUnreachable: false,
@@ -166,7 +166,7 @@ function draftPlan(
   };
 }
 
-/** The advised run over all nodes has to renew the same CAs. */
+/** Adds the renewed CAs to a `members-missing` refusal, because the advised run on all nodes has to renew the same CAs. */
 function withAuthorities(refusal: Refusal, facts: Facts): Refusal {
   const authorities = renewedAuthorities(facts).map(({ slot }) => slot.name);
   return refusal.code === "members-missing" && authorities.length > 0 ? { ...refusal, authorities } : refusal;
@@ -177,7 +177,7 @@ interface Decided extends Pick<Draft, "signed">, WorkerScope {
   readonly authorities: PreparedAuthorities;
 }
 
-/** What keeps the plan from being made, whatever runs on the node. */
+/** Returns the refusals that do not depend on running processes. */
 function refusalsOfDraft(
   facts: Facts,
   { decisions, request, signed, authorities, workers }: Decided,
@@ -212,7 +212,7 @@ interface Selected extends Pick<Draft, "request" | "signed"> {
   readonly live: LiveSteps;
 }
 
-/** What the operator is told of what is selected, and of what becomes of it. */
+/** Returns the notices about the selected certificates and the effects of renewing them. */
 function noticesOfDraft(
   facts: Facts,
   { renewed, following, request, issues, live, signed }: Selected,
@@ -251,7 +251,7 @@ interface Made {
 
 const nothingMade: Made = { issues: [], written: [], read: [] };
 
-/** Authorities first, then what is missing below them. */
+/** Returns the steps and files for renewed or recreated CAs, followed by those for missing leaf certificates. */
 function madeAgain(
   facts: Facts,
   authorities: PreparedAuthorities,
@@ -268,7 +268,7 @@ function madeAgain(
   };
 }
 
-/** Consumers that the plan itself takes care of, or that need nothing. */
+/** Returns the consumers that the plan restarts itself or that need no restart. */
 function handledBy({ restarts }: LiveSteps): ReadonlySet<string> {
   const isHandled = ({ reasons }: LiveSteps["restarts"][number]): boolean =>
     !reasons.some(({ code }) => code === "not-here" || code === "several-members");

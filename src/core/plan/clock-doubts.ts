@@ -1,4 +1,4 @@
-// What speaks against the clock of a node: instants that have passed and that it has not reached, machines that say another time.
+// Detects a wrong node clock from past events with future timestamps and from machines that report a different time.
 import { fileAddress, formatAddress } from "../model/address.ts";
 import type { ClockWitness } from "../model/clock.ts";
 import { assertNever } from "../model/errors.ts";
@@ -6,10 +6,13 @@ import type { Refusal } from "../model/refusal.ts";
 import { type AuthorityFacts, type Facts, type SlotFacts, authorityOf } from "../policy/facts.ts";
 import { slotAt } from "./refusals.ts";
 
-/** Clocks of one cluster differ by less, and new certificates begin so much earlier than they are made. */
+/** The maximum clock skew expected within a cluster. New certificates are backdated by the same amount. */
 const clockToleranceMs = 5 * 60_000;
 
-/** `at` is what the clock says (ms). A clock that is ahead is refused on the word of other machines only; clock-ahead.ts asks about it. */
+/**
+ * Returns a refusal for each piece of evidence against the node's time, `at` (ms since the epoch). A clock that is ahead is
+ * refused only if another machine disagrees with it; clock-ahead.ts handles weaker evidence.
+ */
 export function clockDoubts(
   witnesses: readonly ClockWitness[],
   { node, at }: { readonly node: string; readonly at: number },
@@ -28,7 +31,7 @@ export function clockDoubts(
       case "peer":
         if (Math.abs(witness.at - witness.askedAt) <= clockToleranceMs) return [];
         return [{ code: "clock-differs", nodes: [node], url: witness.endpoint, at: witness.at }];
-      // A machine may have been off: this is asked, not refused.
+      // The machine may have been powered off, so this leads to a confirmation prompt instead of a refusal.
       case "unseen":
         return [];
       default:
@@ -37,7 +40,7 @@ export function clockDoubts(
   });
 }
 
-/** The same of everything that was looked at for a plan. Empty when no clock was asked (`facts.clock` is absent). */
+/** Returns all clock refusals for a plan. Empty if the clock was not checked (`facts.clock` is absent). */
 export function clockRefusals(facts: Facts): readonly Refusal[] {
   const { clock, at, inventory } = facts;
   if (clock === undefined) return [];
@@ -45,7 +48,7 @@ export function clockRefusals(facts: Facts): readonly Refusal[] {
   return [...clockDoubts(clock, { node, at }), ...futureAuthorities(facts), ...futureLeafs(facts)];
 }
 
-/** Below a CA that is not valid yet nothing is valid, whichever clock was wrong. */
+/** Refuses CAs that are not valid yet. Nothing they sign would be valid, whichever clock is wrong. */
 function futureAuthorities({ authorities, at }: Facts): readonly Refusal[] {
   return [...authorities.values()].flatMap(({ slot, signing }: AuthorityFacts): readonly Refusal[] =>
     signing !== null && signing.notBefore > at + clockToleranceMs
@@ -54,7 +57,7 @@ function futureAuthorities({ authorities, at }: Facts): readonly Refusal[] {
   );
 }
 
-/** One certificate that begins later may be a mistake of its issuer, and is renewed; several that were made here are not. */
+/** Refuses if several locally issued certificates are not valid yet. A single one may be an issuing mistake, and is renewed. */
 function futureLeafs(facts: Facts): readonly Refusal[] {
   const future = [...facts.slots.values()].flatMap((slot) => {
     const begins = beginOf(facts, slot);
@@ -65,7 +68,10 @@ function futureLeafs(facts: Facts): readonly Refusal[] {
   return [{ code: "clock-behind-certificate", ...slotAt(newest.slot.slot), at: newest.begins }];
 }
 
-/** Of a certificate whose issuer's key is on this node; everything else may come from another machine. */
+/**
+ * Returns the start of a certificate's validity if its CA's key is on this node. Otherwise returns 0: another clock may have set
+ * it.
+ */
 function beginOf(facts: Facts, { slot, certificate }: SlotFacts): number {
   const isOwn = slot.management !== "copy" && authorityOf(facts, slot)?.key.state === "present";
   return isOwn && certificate.state === "present" ? certificate.value.leaf.notBefore : 0;

@@ -1,4 +1,4 @@
-// A correction of the plan as the maker of the certificate takes it; and every name that a renewal adds.
+// Converts a plan's corrections into options for issuing a certificate, and lists the SANs that a renewal adds.
 import type { Correction, IssueStep } from "../model/making-step.ts";
 import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -19,7 +19,7 @@ export function pkiCorrection({ subject, usages, anew, withoutSans }: Correction
   };
 }
 
-/** What the operator asked for, then what the profile, flags and kubeconfigs ask for and the old certificate lacks. */
+/** Returns the SANs to add: those the operator requested, then missing ones that the profile, flags or kubeconfigs require. */
 export function namesToAdd(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueStep["addSans"] {
   const asked = sansFor(slot.slot, request).map(({ kind, value }) => ({ kind, value }));
   const { certificate } = slot;
@@ -42,7 +42,7 @@ function missingNames({ expected }: CertificateSlot, leaf: Certificate): IssueSt
     .map(({ kind, value }) => ({ kind, value }));
 }
 
-/** As a part of a step; nothing where the old certificate is as it should be. */
+/** Returns the `correction` field of a step, or an empty object if the old certificate needs no correction. */
 export function withCorrection(facts: Facts, slot: SlotFacts): { readonly correction?: Correction } {
   if (slot.certificate.state !== "present") return {};
   const { correction } = correctionOf(facts, slot, slot.certificate.value.leaf);

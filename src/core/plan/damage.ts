@@ -1,8 +1,8 @@
-// What is wrong with a certificate that is there and cannot be read, in words. Pure.
+// Describes why a stored certificate cannot be read. Pure.
 import { type ReasonOrText, makeReason } from "../model/reason.ts";
 import type { CertificateFacts, Stored } from "../policy/facts.ts";
 
-/** A bare size means little to a reader. */
+/** Returns the reason why a certificate is unreadable. For a truncated file it adds an explanation to the bare size. */
 export function damageOf(
   stored: Extract<Stored<CertificateFacts>, { readonly reason: ReasonOrText }>,
 ): ReasonOrText {

@@ -1,22 +1,25 @@
-// Which processes of a node cannot live with certificates that have ended. Pure.
+// Determines which processes of a node fail because of expired certificates. Pure.
 import type { Profile } from "../profile/profile.ts";
 import { inOrderOfStarts, kindOf } from "../policy/consumers.ts";
 import { harmless } from "./still-expired.ts";
 
 export interface EndedOnNode {
-  /** Names of the certificates and authorities that have ended, as the profile has them. */
+  /** The profile's names of the expired certificates and CAs. */
   readonly ended: ReadonlySet<string>;
-  /** Processes that are known to be there beside those that load one of these. */
+  /** The processes known to exist on the node, in addition to those that load an expired certificate. */
   readonly known: readonly string[];
-  /** What the pods of workloads load, by process, under the same names; empty on a node. */
+  /** The certificate names that the pods of each workload load, by process. Empty for an ordinary node. */
   readonly inPods: ReadonlyMap<string, readonly string[]>;
-  /** True when the kubelet has a valid pair of its own: then it does not look at the one in its kubeconfig. */
+  /** True if the kubelet has a valid rotated client certificate, in which case it ignores the one in its kubeconfig. */
   readonly hasRotatedClient: boolean;
-  /** True when too many of etcd's other members are dead for this one to serve anybody. */
+  /** True if too many other etcd members are down for this one to serve requests. */
   readonly lacksQuorum: boolean;
 }
 
-/** In the order of starts. Who needs a process that is dead is as good as dead: an API server without etcd, a scheduler without an API server. */
+/**
+ * Returns the processes that fail because of the expired certificates, in start order. Includes their dependents, such as an API
+ * server without etcd or a scheduler without an API server.
+ */
 export function diesWith(
   {
     consumers,
@@ -31,7 +34,7 @@ export function diesWith(
     ...[...certificates, ...kubeconfigs].map(({ name, authority }) => [name, authority] as const),
     ["kubelet-client", kubelets] as const,
   ]);
-  // With a CA everything that it signed has ended.
+  // A certificate counts as expired if its CA has expired.
   const hasEnded = (name: string): boolean => ended.has(name) || ended.has(authorities.get(name) ?? "");
   const harms = (name: string): boolean => hasEnded(name) && !harmless.includes(name);
   const loaded = new Map([
@@ -39,7 +42,7 @@ export function diesWith(
     ...inPods,
   ]);
   const own = [...loaded].flatMap(([name, reads]) => (reads.some(harms) ? [name] : []));
-  // Pods that are no part of a control plane and hold its certificates are clients of its API server.
+  // Other pods that mount control-plane certificates are assumed to be clients of the API server.
   const needOf = (name: string): string =>
     declared.find((one) => one.name === name)?.needs ??
     kindOf(name)?.needs ??

@@ -1,16 +1,19 @@
-// The digest of a plan: what an operator approves and what the engine checks again.
+// Computes the digest of a plan, which the operator approves and the engine verifies.
 import { sha256Hex } from "../pki/fingerprints.ts";
 import type { Plan } from "../model/plan.ts";
 import { isComposedReason } from "../model/reason.ts";
 
-/** These fields are the same in memory and in a plan file. */
+/** The fields of a plan that are the same in memory and in a plan file. */
 type Covered = Omit<Plan, "decisions" | "notices" | "refusals">;
 
 /**
- * `sha256:` over the canonical JSON of everything a plan does or relies on. Not covered: the clock, the request, decisions, notices and
- * refusals, which are for people; the tool's version and the text of a built-in profile, which change with every update. What the profile decides is
- * said by steps and guards; its id stays, since a run looks for processes by it. The definition of a profile file is covered for the same
- * reason. Steps that an earlier tool would misread need another `format`.
+ * Returns `sha256:` and the hash of the canonical JSON of everything that a plan does or relies on.
+ *
+ * The time, request, decisions, notices and refusals are excluded because they are informational. The tool version and the text
+ * of a built-in profile are excluded because they change with every update; steps and guards capture the profile's effect. The
+ * profile ID and the definition in a profile file are included because a run uses them to find processes.
+ *
+ * Steps that an earlier version would misread need a new `format`.
  */
 export function digestOfPlan(plan: Omit<Covered, "digest">): string {
   const { format, root, profile, guards, phases, stages, nodes, manual } = plan;
@@ -19,8 +22,8 @@ export function digestOfPlan(plan: Omit<Covered, "digest">): string {
 }
 
 /**
- * Whether the digest in a plan is that of its content. Up to 0.1.0 it covered the tool's version and the whole profile, and what it
- * was given for then holds as it is. No plan can borrow the digest of another: the older content always has a `toolVersion`, the newer never.
+ * Checks whether a plan's digest matches its content. Also accepts the digest of versions up to 0.1.0, which covered the tool
+ * version and the whole profile. The two forms cannot collide: only the older one hashes a `toolVersion`.
  */
 export function isIntact(plan: Covered): boolean {
   if (plan.digest === digestOfPlan(plan)) return true;
@@ -33,7 +36,7 @@ function digestOf(covered: Readonly<Record<string, unknown>>): string {
   return `sha256:${sha256Hex(new TextEncoder().encode(canonicalJson(covered)))}`;
 }
 
-/** JSON without white space and with the keys of every object in the order of their code units. */
+/** Serializes a value as JSON without whitespace, with object keys sorted by code unit. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => canonicalJson(item ?? null)).join(",")}]`;
   if (typeof value !== "object" || value === null || isComposedReason(value)) return JSON.stringify(value);

@@ -1,4 +1,4 @@
-// How etcd of a node is asked: where, whom we trust there, and with which identity.
+// Determines how to connect to a node's etcd member: endpoints, trusted CA and client identity.
 import { formatAddress, type NodeName, parseAddress } from "../model/address.ts";
 import { type Container, type LiveFacts, urlOf } from "../model/live.ts";
 import type { EtcdClient } from "../model/quorum.ts";
@@ -8,7 +8,7 @@ import { type AuthorityFacts, type Facts, type SlotFacts, authorityOf } from "..
 import { hasMatchingKey } from "../policy/issuer-checks.ts";
 import type { Install } from "./pair-answers.ts";
 
-/** null without a member on this node. */
+/** Returns the connection details of the node's etcd member, or null if there is no member or its CA is unknown. */
 export function etcdAccess(
   facts: Facts,
   { inventory }: LiveFacts,
@@ -26,7 +26,7 @@ export function etcdAccess(
     authorityCertificate: formatAddress(authority.slot.certificate),
     authorityKey: canSign(authority) ? formatAddress(authority.key.value.address) : null,
     client: (install && signedPair(install)) ?? (client ? storedPair(client) : null),
-    // With `auth enable` the common name is the user. Snapshots need the root role, and etcd guarantees that the user root has it.
+    // With `auth enable` the common name is the user. Snapshots need the root role, which etcd guarantees for the user root.
     commonName: "root",
     server: etcd.server,
     serverKeys:
@@ -34,7 +34,7 @@ export function etcdAccess(
   };
 }
 
-/** The same way for a person with etcdctl; nothing where no client pair is stored. */
+/** Returns the connection details for an etcdctl command, or an empty object if no client certificate is stored. */
 export function etcdClient(
   node: NodeName,
   access: EtcdAccess | null,
@@ -68,7 +68,10 @@ function storedPair({ slot: { holder }, certificate }: SlotFacts): EtcdAccess["c
   return { certificate: formatAddress(holder.certificate), key: formatAddress(holder.key) };
 }
 
-/** What a CA elsewhere has signed serves before it is installed. An answer behind others, or with a chain, is left to its place. */
+/**
+ * Returns an externally signed client certificate and its key, which work before they are installed. Returns null if the
+ * certificate is not the first in its file or needs intermediates.
+ */
 function signedPair({ slot, answer, chain, pending }: Install): EtcdAccess["client"] {
   const { holder } = slot.slot;
   const key = pending?.key.address ?? (holder.form === "pem" ? holder.key : null);

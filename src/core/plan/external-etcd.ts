@@ -1,8 +1,8 @@
-// What a plan cannot see of an etcd that runs on none of its nodes.
+// Warns about an external etcd that runs on none of the plan's nodes.
 import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 
-/** Nothing when the members' nodes are part of the plan, or nothing is renewed. */
+/** Returns a notice that lists the external etcd servers. Empty if the plan includes an etcd node or renews nothing. */
 export function externalEtcdNotices(facts: Facts, renewed: readonly SlotFacts[]): readonly Notice[] {
   const { nodes } = facts.inventory;
   if (renewed.length === 0 || nodes.some(({ consumers }) => consumers.some(({ name }) => name === "etcd")))

@@ -1,4 +1,4 @@
-// The steps over files, phase by phase: issue, back up, stage, swap, prove.
+// Builds the phases that change files: back-up, archive, issue, stage, swap and prove.
 import { type Address, formatAddress, type NodeName } from "../model/address.ts";
 import type {
   ArchiveStep,
@@ -32,14 +32,14 @@ import { replacesKey } from "../codec/content.ts";
 import { plannedRecord } from "../model/file-record.ts";
 
 export interface FileParts {
-  /** For what is made again. */
+  /** The issue steps for renewed CAs and for recreated CAs and certificates. */
   readonly issues: readonly IssueStep[];
   readonly renewed: readonly SlotFacts[];
   readonly following: readonly SlotFacts[];
   readonly written: readonly Written[];
   readonly request: RenewRequest;
   readonly installs: readonly Install[];
-  /** True for the nodes of a `cluster.yaml`, also when it names one only. */
+  /** True if the nodes come from a `cluster.yaml`, even if it lists only one. */
   readonly isCluster: boolean;
 }
 
@@ -100,12 +100,15 @@ function proveStep(node: NodeName, slot: SlotId, name: string): ProveStep {
   return { kind: "prove", id: `${node}/prove/${name}`, slot, name };
 }
 
-/** Ids of steps begin with the name of their node, which holds no slash. */
+/** Returns the node of a step. A step ID begins with the node name, which contains no slash. */
 function nodeOfStep(id: string): NodeName {
   return id.slice(0, id.indexOf("/"));
 }
 
-/** Behind the before-images and etcd's data, in front of all that is new. One for the whole run: of several nodes its id has the first one's name. */
+/**
+ * Returns the run's single archive step, if requested. It runs after the backups and the etcd snapshot and before anything is
+ * issued. With several nodes, its ID begins with the first changed node.
+ */
 function archiveSteps(
   { inventory }: Facts,
   { written, request: { archive }, isCluster }: FileParts,
@@ -119,7 +122,7 @@ function archiveSteps(
   return [{ ...step, cluster: { name: inventory.cluster, keysOf } }];
 }
 
-/** What was not there has no before-image. */
+/** Checks whether an existing private key is replaced. A file that does not exist yet has no backup. */
 function leavesWithKey({ facts, content }: Written): boolean {
   return facts.sha256 !== "absent" && replacesKey(content);
 }
@@ -132,7 +135,7 @@ function byNode(steps: readonly Step[], nodes: readonly NodeName[]): Phase["node
     .filter((each) => each.steps.length > 0);
 }
 
-/** Originals that are not renewed themselves but have copies that follow them. */
+/** Returns the originals that are not renewed themselves but whose copies are updated. */
 function takenSlots(facts: Facts, { renewed, following }: FileParts): readonly SlotFacts[] {
   const own = new Set(renewed.map((slot) => slot.slot.id));
   const ids = new Set(
@@ -183,7 +186,7 @@ function issueStep(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueS
   };
 }
 
-/** The last instant that X.509 can express (RFC 5280 section 4.1.2.5). */
+/** The latest time that X.509 can express (RFC 5280 section 4.1.2.5). */
 const noExpiryCap = Date.UTC(9999, 11, 31, 23, 59, 59);
 
 function selfSignedFields({

@@ -1,4 +1,4 @@
-// What has to be as the plan found it when it runs.
+// Builds a plan's guards: the objects that must be unchanged when the plan runs.
 import { formatAddress } from "../model/address.ts";
 import type { Guard } from "../model/plan.ts";
 import { type Facts, type ObjectFacts, type SlotFacts, authorityOf } from "../policy/facts.ts";
@@ -7,7 +7,7 @@ import { trustObjects } from "./trust.ts";
 import type { Written } from "./written.ts";
 import { guardedRecord } from "../model/file-record.ts";
 
-/** Written objects, and everything that is read to write them: issuers, templates, kept keys. */
+/** Returns a guard for each written object and for each input needed to write it: CAs, templates and kept keys. */
 export function guardsOf(
   facts: Facts,
   {

@@ -1,12 +1,12 @@
-// What a controller-manager must not find before enough kubelets report: its own kubeconfig. The kubelet starts it again and again by
-// itself, so that holding back its restart alone would hold back nothing. Pure.
+// Delays a controller-manager's new kubeconfig until enough nodes are ready. The kubelet keeps restarting a failed
+// controller-manager, so delaying only the planned restart would have no effect. Pure.
 import { judge } from "../policy/consumers.ts";
 import { formatAddress } from "../model/address.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Step } from "../model/plan.ts";
 import { type Facts, isSlotRefused } from "../policy/facts.ts";
 
-/** Objects (formatAddress) and slots: kubeconfigs that only controller-managers read, whose present certificate is not accepted any more. */
+/** Returns the slot IDs and addresses of kubeconfigs that only controller-managers read and whose certificate is now rejected. */
 export function heldBack(facts: Facts, live: readonly LiveFacts[]): ReadonlySet<string> {
   const held = live.flatMap(({ inventory: { processes } }) => {
     const others = new Set(processes.flatMap(({ consumer, reads }) => (consumer === judge ? [] : reads)));

@@ -1,5 +1,5 @@
-// What a certificate of a CA elsewhere lacks of the identity that was asked for. Foreign CAs write names anew (other string types, other
-// order): what counts is what Kubernetes and TLS read.
+// Compares the identity in an externally signed certificate with the requested one. External CAs re-encode names with other
+// string types and in another order, so only the values that Kubernetes and TLS use are compared.
 import type { Correction } from "../model/making-step.ts";
 import type { Certificate, Extension } from "../pki/certificate.ts";
 import type { CertificationRequest } from "../pki/csr.ts";
@@ -8,19 +8,19 @@ import { extensionOids } from "../pki/extensions.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { pkiCorrection } from "./corrected.ts";
 
-/** Subject and extensions of a certificate or of a request. */
+/** The subject and extensions of a certificate or CSR. */
 export type Identity = Pick<Certificate | CertificationRequest, "subjectDer"> & {
   readonly extensions: readonly Extension[];
 };
 
 export interface LostIdentity {
-  /** Set when the names are not the same set: what was asked for, and what came. */
+  /** The requested and the actual subject if their attributes differ, otherwise null. */
   readonly subject: { readonly asked: string; readonly found: string } | null;
-  /** `dns:lb.example`, `ip:192.0.2.10`. */
+  /** The missing SANs, such as `dns:lb.example` or `ip:192.0.2.10`. */
   readonly sans: readonly string[];
-  /** Extended key usages by name or OID. */
+  /** The missing extended key usages, by name or OID. */
   readonly usages: readonly string[];
-  /** Key usage bits; all of them when there is no such extension. */
+  /** The missing key usages. All requested ones are missing if the certificate has no key usage extension. */
   readonly keyUsages: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export function lostIdentity(asked: Identity, found: Identity): LostIdentity {
   };
 }
 
-/** What a successor lacks of the old certificate, apart from what it is to have otherwise. */
+/** Returns the parts of the old certificate's identity that its replacement lacks, ignoring intended corrections. */
 export function lostOfOld(
   old: Certificate,
   correction: Correction | undefined,
@@ -55,7 +55,7 @@ export function lostOfOld(
   };
 }
 
-/** The attributes as a set: neither the order nor the string type says who somebody is, one more organization does. */
+/** Returns a comparison key for the subject. Attribute order and string types do not affect it; an added organization does. */
 function subjectKey({ subjectDer }: Identity): string {
   const attributes = parseName(subjectDer).rdns.flat();
   return JSON.stringify(attributes.map(({ oid, value }) => `${oid}=${value}`).toSorted());

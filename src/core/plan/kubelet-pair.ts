@@ -1,10 +1,10 @@
-// Which of its two client pairs a kubelet looks at.
+// Determines which of its two client certificates a kubelet uses.
 import { kindOf } from "../policy/consumers.ts";
 import type { SlotId } from "../model/inventory.ts";
 
 /**
- * A kubelet with a rotated pair of its own does not look at the one embedded in kubelet.conf (kubeadm#1753). `isUsed` says
- * whether the rotated one counts; other processes load all of `slots`.
+ * Returns the slots that a process loads. A kubelet with a rotated certificate ignores the one embedded in kubelet.conf
+ * (kubeadm#1753); `isUsed` decides whether the rotated one counts. Other processes load all of `slots`.
  */
 export function loadedSlots(
   consumer: string,

@@ -5,12 +5,12 @@ import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import type { Outcome } from "./still-expired.ts";
 import type { Written } from "./written.ts";
 
-/** A file is replaced by a rename, so those of its names that the plan does not write keep the old content. */
+/** Reports hard links that keep the old content. A file is replaced by a rename, which does not affect its other names. */
 export function hardLinkNotices(written: readonly Written[]): readonly Notice[] {
   const inodes = new Map<string, { readonly first: Written["facts"]; readonly paths: Set<string> }>();
   for (const { facts } of written) {
     if (facts.hardLinks === undefined) continue;
-    // The hash tells equal inode numbers of different file systems apart.
+    // The hash distinguishes equal inode numbers on different file systems.
     const key = `${facts.address.node} ${facts.hardLinks.inode} ${facts.sha256}`;
     const inode = inodes.get(key) ?? { first: facts, paths: new Set() };
     inode.paths.add(facts.link ?? facts.address.path);
@@ -69,7 +69,7 @@ export function unknownReaderNotices(facts: Facts, changed: readonly SlotFacts[]
   return slots.length === 0 ? [] : [{ code: "readers-unknown", slots }];
 }
 
-/** The readers of an API object are the workloads that mount it. */
+/** Checks whether a certificate is stored in an API object, whose readers are known: the workloads that mount it. */
 function hasKnownReaders({ holder }: SlotFacts["slot"]): boolean {
   return holder.form === "pem" && holder.certificate.kind === "object";
 }

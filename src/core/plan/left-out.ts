@@ -1,5 +1,5 @@
-// What a plan should have done and could not: slots of the selection whose certificate is missing, unreadable or no template, or
-// cannot be signed here.
+// Lists selected certificates that a plan cannot renew, for example because they are missing, unreadable or cannot be signed
+// here.
 import type { Decision, KeepReason } from "../model/decision.ts";
 import type { Plan } from "../model/plan.ts";
 
@@ -18,11 +18,11 @@ const lacking: ReadonlySet<KeepReason["code"]> = new Set([
   "renewed-elsewhere",
   "kubelet-request-overdue",
   "untraced",
-  // Only a certificate that is due or asked for has this reason.
+  // Only a certificate that is due or was requested has this reason.
   "externally-managed",
 ]);
 
-/** In the plan's order. What the operator did not select is not left out. */
+/** Returns the selected certificates that the plan cannot renew, in plan order. */
 export function leftOutOf(plan: Pick<Plan, "decisions" | "request">): readonly LeftOut[] {
   return plan.decisions
     .filter(({ slot }) => isSelected(slot, plan.request))
@@ -34,7 +34,7 @@ export function leftOutOf(plan: Pick<Plan, "decisions" | "request">): readonly L
     });
 }
 
-/** Who names authorities has chosen: what hangs on another one that ends waits for that one's turn. */
+/** Checks whether the only obstacle is an expired or expiring CA that the operator omitted when naming the CAs to renew. */
 function isOfOtherAuthority(reason: KeepReason, { authorities = [] }: Plan["request"]): boolean {
   if (authorities.length === 0 || reason.code !== "refused") return false;
   return reason.refusal.code === "authority-expired" || reason.refusal.code === "authority-ending";

@@ -43,8 +43,8 @@ export function lifetimeNotices(
 }
 
 /**
- * Up to 1.30, kubeadm starts every certificate at its CA's start date, so the dates do not show the lifetime. The file was written when the
- * certificate was issued or later, which gives a lower bound.
+ * Estimates the lifetime of the old certificate. Up to 1.30, kubeadm starts every certificate at its CA's start date, so the
+ * dates do not show the lifetime. The file was written when the certificate was issued or later, which gives a lower bound.
  */
 function findOldLifetime(
   facts: Facts,

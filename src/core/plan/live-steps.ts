@@ -1,4 +1,4 @@
-// The steps around the files on a live node: etcd's data saved before, processes restarted after, proof from what runs.
+// Builds the steps for a node's running processes: the etcd snapshot, the restarts and the final verification.
 import { type Address, formatAddress } from "../model/address.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type {
@@ -43,13 +43,13 @@ import {
 
 export interface LivePart {
   readonly facts: LiveFacts;
-  /** False when the operator said `--no-snapshot`. */
+  /** False with `--no-snapshot`. */
   readonly takesSnapshot: boolean;
-  /** True when every member is known and asked before one is stopped. */
+  /** True if all etcd members are known and their health is checked before one is stopped. */
   readonly isGated?: boolean;
-  /** See `ManyPart`. */
+  /** The etcd voters on nodes outside the plan. See `ManyPart`. */
   readonly outsideMembers?: readonly OutsideMember[];
-  /** The operator's own. */
+  /** The operator's custom commands for controlling processes. */
   readonly commands?: CommandsByProcess;
 }
 
@@ -58,10 +58,10 @@ export interface LiveSteps {
   readonly snapshot: readonly SnapshotStep[];
   readonly bounces: readonly BounceStep[];
   readonly proof: readonly ProveLiveStep[];
-  /** What these steps read: the etcd authority that signs a client certificate, the kubeconfig of the proof. */
+  /** The objects that these steps read: the etcd CA or client certificate, and the kubeconfig used for verification. */
   readonly reads: readonly ObjectFacts[];
   readonly notices: readonly Notice[];
-  /** Why the run would stop before its first write: told before it begins. */
+  /** Problems that would stop the run before its first write, reported at planning time. */
   readonly refusals: readonly Refusal[];
 }
 
@@ -75,17 +75,17 @@ export const noLiveSteps: LiveSteps = {
   refusals: [],
 };
 
-/** What the plan changes, and what was signed elsewhere for it. */
+/** The slots that a plan changes, and the externally signed certificates that it installs. */
 export interface Changing {
   readonly changed: ReadonlySet<SlotId>;
   readonly installs?: readonly Install[];
   readonly renewedUntil?: Outcome["renewedUntil"];
 }
 
-/** Of what is none of Kubernetes' own. */
+/** The restart timeout in seconds for processes that are not Kubernetes components. */
 const defaultTimeout = 90;
 
-/** `changed`: slots whose stored bytes the plan changes. Nothing to restart and nothing changed gives no steps at all. */
+/** Returns a node's snapshot, restart and verification steps. There are none if no slot changes and no restart is needed. */
 export function liveSteps(
   facts: Facts,
   part: LivePart,
@@ -143,7 +143,7 @@ export function liveSteps(
   };
 }
 
-/** A process that cannot load its files would not come back. One that still runs has the previous ones in memory. */
+/** Cancels the restart of a process that could not load its files. While it runs, it still has the previous ones in memory. */
 function keepIfUnstartable(outcome: Outcome, decision: RestartDecision): RestartDecision {
   const component = outcome.live.inventory.processes.find(({ consumer }) => consumer === decision.consumer);
   const slot = component && decision.action !== "keep" ? findUnusableSlot(outcome, component) : undefined;
@@ -153,8 +153,8 @@ function keepIfUnstartable(outcome: Outcome, decision: RestartDecision): Restart
 }
 
 /**
- * Moves a kubelet that works behind the static pods. One that has just started must reach the API server before it starts a static pod, and
- * blocks for minutes if that API server is waiting for the very etcd that is to be started.
+ * Moves a healthy kubelet after the static pods. A restarted kubelet must reach the API server before it starts a static pod, and
+ * blocks for minutes if that API server is waiting for the etcd pod that the kubelet has to start.
  */
 function inRestartOrder(outcome: Outcome, processes: readonly ProcessSlot[]): readonly ProcessSlot[] {
   const isWorkingKubelet = (component: ProcessSlot): boolean =>
@@ -168,13 +168,13 @@ function bounceId({ node, consumer }: ProcessSlot): string {
   return `${node}/bounce/${consumer}`;
 }
 
-/** What a proof leaves out has a reason that the operator can do something about. */
+/** Reports the certificates that stay expired and the processes that therefore cannot be verified. */
 function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): readonly Notice[] {
-  // A copy that is not its original's equal has a decision, and a reason, of its own.
+  // A copy that differs from its original has its own decision and reason.
   const { node } = outcome.live.inventory;
   const slots = [...outcome.facts.slots.values()]
     .filter(({ slot }) => slot.node === node && slot.management !== "copy" && staysExpired(outcome, slot.id))
-    // No plan renews what only lies beside the others, and no proof needs it.
+    // Files found only by scanning are never renewed, and verification does not need them.
     .filter(({ slot }) => slot.management !== "observe" || (slot.origin.kind !== "scan" && !slot.isUntraced))
     .map(({ slot }) => slot.id);
   if (slots.length === 0) return [];
@@ -190,8 +190,8 @@ function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): re
 }
 
 /**
- * A member that runs is asked with a client certificate: one signed here, one signed elsewhere for this plan, or the stored one. When
- * that has ended too, it cannot be asked. Of a member that is stopped the files are copied.
+ * Refuses the plan if a running etcd member cannot be asked for a snapshot. That needs a client certificate: one signed with the
+ * local CA key, one signed externally for this plan, or a valid stored one. A stopped member's files are copied instead.
  */
 function snapshotRefusals(
   { facts, live }: Outcome,
@@ -263,11 +263,11 @@ function healthOf(outcome: Outcome, component: ProcessSlot): HealthCheck {
   return staysUnwell(outcome, component) ? { form: "none" } : component.health;
 }
 
-/** What each listener has to present afterwards: the new certificate, the stored one, or just one that is valid. */
+/** Returns the certificate that each listener must serve after the run: the new one, the stored one, or any valid one. */
 function demands(outcome: Outcome, component: ProcessSlot): readonly ServedDemand[] {
   const { facts, changed } = outcome;
   const asked = component.endpoints.filter(({ slot }) => slot === null || !staysExpired(outcome, slot));
-  // What cannot be well may not even listen.
+  // A process that stays unhealthy may not be listening.
   return (staysUnwell(outcome, component) ? [] : asked).map(({ id, endpoint, slot }) => {
     const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;
     const isIssued = slot !== null && changed.has(slot);
@@ -297,7 +297,7 @@ function proveStep(
   };
 }
 
-/** null where no API server of this node can be written to, or no identity here may write. */
+/** Returns the access for the API write test, or null if the node has no working API server or no admin kubeconfig. */
 function writeOf(outcome: Outcome, known: readonly ProcessSlot[]): ProveLiveStep["api"] {
   const apiserver = known.find(
     (component) => component.consumer === "kube-apiserver" && !staysUnwell(outcome, component),
@@ -314,7 +314,7 @@ export interface Admin {
   readonly objects: readonly ObjectFacts[];
 }
 
-/** The administrator's kubeconfig, the only identity on the node that may write; null when none will be valid. */
+/** Returns the node's admin kubeconfig, the only identity there with write access. Returns null if none will be valid. */
 export function adminOf(outcome: Outcome): Admin | null {
   const { facts, live, changed } = outcome;
   const usual = ["admin.conf", "super-admin.conf"].map((name) => `${live.inventory.node}/${name}`);
@@ -322,7 +322,7 @@ export function adminOf(outcome: Outcome): Admin | null {
     const found = facts.slots.get(id);
     const isThere = found?.certificate.state === "present" || changed.has(id);
     if (!found || !isThere || found.slot.holder.form !== "kubeconfig" || staysExpired(outcome, id)) continue;
-    // A kubeconfig that trusts another CA, or one that has ended, refuses the server that is to be asked.
+    // A kubeconfig that trusts a different or expired CA would reject the API server.
     if (refusesServer(facts, found) && !changed.has(id)) continue;
     const { file } = found.slot.holder;
     const user = isLost(found) ? userToBe(facts, found) : found.slot.holder.user;
@@ -336,7 +336,7 @@ function readsOf(outcome: Outcome): readonly ObjectFacts[] {
   const { etcd } = live.inventory;
   const server = etcd && facts.slots.get(etcd.server);
   const authority = server && authorityOf(facts, server.slot);
-  // The stored client is used where there is no key to sign another with.
+  // The stored client certificate is used if there is no CA key to sign a new one.
   const isSigned = authority != null && canSign(authority);
   const client = isSigned || !etcd || etcd.client === null ? undefined : facts.slots.get(etcd.client);
   return [...(authority?.objects ?? []), ...(client?.objects ?? []), ...(adminOf(outcome)?.objects ?? [])];

@@ -1,15 +1,16 @@
-// The certificate that an API server generates at startup for requests to itself. It exists in memory only, and only a restart replaces it.
+// Handles the loopback certificate, which an API server generates at startup for requests to itself. It exists only in memory, so
+// only a restart replaces it.
 import type { ProcessFacts, ProcessSlot, RestartReason } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import { isAtLeast } from "../policy/reloads.ts";
 import type { Outcome } from "./still-expired.ts";
 
 const dayMs = 86_400_000;
-/** Its lifetime before Kubernetes 1.33 (kubernetes/kubernetes#86552). */
+/** The lifetime of the loopback certificate before Kubernetes 1.33 (kubernetes/kubernetes#86552). */
 const oneYearMs = 365 * dayMs;
 const dueWithinMs = 30 * dayMs;
 
-/** Restarts an API server whose loopback certificate is due, or would expire before the certificates that it gets now. */
+/** Returns a restart reason if an API server's loopback certificate is due or would expire before its renewed certificates. */
 export function loopbackReasons(
   outcome: Outcome,
   component: ProcessSlot,
@@ -32,14 +33,17 @@ export function loopbackNotices(outcome: Outcome, component: ProcessSlot): reado
   return expiresFirst(outcome, component, notAfter) ? [{ code: "loopback-expires-first", notAfter }] : [];
 }
 
-/** A difference of less than a day is not worth a restart: the next renewal comes weeks before either date. */
+/** Checks whether `notAfter` is over a day before the new certificates expire. A smaller difference is not worth a restart. */
 function expiresFirst({ changed, renewedUntil }: Outcome, { reads }: ProcessSlot, notAfter: number): boolean {
   return (
     renewedUntil !== undefined && notAfter + dayMs < renewedUntil && reads.some((slot) => changed.has(slot))
   );
 }
 
-/** Returns null for other processes, and if the date is neither served nor implied by the version. */
+/**
+ * Returns the loopback certificate's expiry date. Null for other processes, or if it is neither served nor implied by the
+ * version.
+ */
 function loopbackExpiry(
   { live }: Outcome,
   component: ProcessSlot,

@@ -1,4 +1,4 @@
-// Manifests that somebody has moved away: put back by the plan, or refused before anything is written on a node that runs. Pure.
+// Handles static pod manifests that were moved away: the plan restores them, or is refused before anything is written. Pure.
 import { formatAddress } from "../model/address.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
@@ -7,8 +7,9 @@ import type { Facts, ObjectFacts } from "../policy/facts.ts";
 import { absentObject, type Written } from "./written.ts";
 
 /**
- * A pod whose manifest is gone may run on for hours, as long as its kubelet has not heard from an API server, and ends when that is back
- * (kubernetes/kubernetes#88402): everything would be renewed and proved, and then etcd would be gone.
+ * Returns the writes and notices that restore moved manifests. A pod without a manifest may run for hours while its kubelet
+ * cannot reach an API server, and is stopped once it can (kubernetes/kubernetes#88402). Without this, etcd could disappear right
+ * after a verified renewal.
  */
 export function returnedManifests({ movedManifests = [] }: Pick<Facts, "movedManifests">): {
   readonly written: readonly Written[];
@@ -34,8 +35,8 @@ export function returnedManifests({ movedManifests = [] }: Pick<Facts, "movedMan
 }
 
 /**
- * What lies nowhere cannot be put back, and an API server that does not answer will not come back without it. One that answers has its etcd,
- * in whatever way that is started.
+ * Refuses the plan if a manifest cannot be found and the node's API server is unhealthy, because it would not recover. A healthy
+ * API server shows that etcd is running, however it was started.
  */
 export function manifestRefusals({ inventory }: Facts, live: readonly LiveFacts[]): readonly Refusal[] {
   return live.flatMap(({ inventory: { node }, processes }) => {

@@ -1,4 +1,4 @@
-// What a plan leaves to people: copies of the renewed certificates that only the API of a cluster holds.
+// Builds the manual steps that update copies of renewed certificates in the cluster's API, and platform notices and refusals.
 import type { ApiCopy, ManualStep, PlatformFacts } from "../model/platform.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -6,8 +6,8 @@ import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 
 /**
- * One per object of the API, in the order in which they are to be done. Of several nodes the first one that is renewed gives the pair: any
- * master's serves, they are of one CA.
+ * Returns one manual step per API object, in execution order. The first renewed node supplies the certificate and key; any
+ * control-plane node would do, because they share a CA.
  */
 export function manualSteps(facts: Facts, renewed: readonly SlotFacts[]): readonly ManualStep[] {
   const all = facts.inventory.nodes.flatMap(({ node, platform, apiCopies = [] }) =>
@@ -43,7 +43,7 @@ function manualStep(
   ];
 }
 
-/** What the platform does by itself, and what of it is left alone; nothing where nothing is renewed. */
+/** Reports that the platform also renews certificates, and which token kubeconfigs are skipped. Empty if nothing is renewed. */
 export function platformNotices(facts: Facts, renewed: readonly SlotFacts[]): readonly Notice[] {
   if (renewed.length === 0) return [];
   const platforms = facts.inventory.nodes.flatMap(({ platform }) => platform ?? []);

@@ -1,9 +1,9 @@
-// What the operator spoke of: names, the slots of added names, or nothing, which is the default selection.
+// Interprets the operator's selection: certificate names, paths, added SANs, or the default selection.
 import type { CertificateSlot } from "../model/inventory.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { Facts } from "../policy/facts.ts";
 
-/** True when the operator spoke of this slot, by kubeadm's name or by its id. */
+/** Checks whether the operator named this slot, by its kubeadm name or its ID. */
 export function isNamed(slot: CertificateSlot, request: Pick<RenewRequest, "names">): boolean {
   return request.names.includes(slot.name) || request.names.includes(slot.id);
 }
@@ -19,12 +19,12 @@ export function withPathsResolved({ inventory, slots }: Facts, request: RenewReq
   return { ...request, names };
 }
 
-/** The names to add to one slot; without a slot they are for the API server, which is what people mean. */
+/** Returns the requested SANs for a slot. A SAN without a slot applies to the API server certificate. */
 export function sansFor(slot: CertificateSlot, request: RenewRequest): RenewRequest["addSans"] {
   return request.addSans.filter((san) => (san.slot ?? "apiserver") === slot.name || san.slot === slot.id);
 }
 
-/** Nothing was asked for by name: whatever is due. */
+/** Checks whether the operator selected nothing explicitly, in which case the certificates that are due are renewed. */
 export function isDefaultSelection({ names, all, addSans }: RenewRequest): boolean {
   return !all && names.length === 0 && addSans.length === 0;
 }

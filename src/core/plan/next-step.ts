@@ -1,4 +1,4 @@
-// Decides the next step for a state. It advises a renewal only after the planner has accepted it on the same facts. Pure.
+// Chooses the next step to advise. A renewal is advised only if the planner accepts it on the same facts. Pure.
 import { sharedCapabilities } from "../model/capabilities.ts";
 import type { AnyFinding, TruncationRepair } from "../model/finding.ts";
 import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts";
@@ -16,7 +16,7 @@ import type { Refusal } from "../model/refusal.ts";
 export interface Situation {
   /** Null if no node could be read. */
   readonly facts: Facts | null;
-  /** Worst first. They may include findings about runs and about running processes. */
+  /** The findings, most severe first. They may include findings about runs and running processes. */
   readonly findings: readonly AnyFinding[];
   readonly withinSeconds: number;
   readonly hasClusterFile: boolean;
@@ -64,7 +64,10 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
   );
 }
 
-/** An outage comes before anything that is merely due. Returns null if the findings about running processes explain it. */
+/**
+ * Returns the step for an API outage, which takes priority over due certificates. Null if the process findings explain the
+ * outage.
+ */
 function outageStep({ outage, isVerified, findings }: Situation): NextStep | null {
   if (outage === undefined) return null;
   if (outage.mayUseOldCertificate) return isVerified === true ? null : { code: "verify" };
@@ -126,7 +129,7 @@ function copiesStep(situation: Known): NextStep | null {
 }
 
 function repairStep(repairs: readonly FileRepair[], situation: Known): NextStep {
-  // The planner can be asked about files that will be gone, but not about copied ones. With peers, the next check advises `init`.
+  // The planner can simulate removed files, but not copied ones. With peers, the next check advises `init`.
   const isKnown =
     repairs.every((repair) => !("from" in repair)) &&
     situation.peers === null &&
@@ -139,7 +142,7 @@ function repairStep(repairs: readonly FileRepair[], situation: Known): NextStep 
   return { code: "repair-files", repairs, ...(renewal && { renewal }) };
 }
 
-/** A control-plane node that is checked alone does not see this worker, so it is advised only where it helps. */
+/** Returns the step for a worker checked alone. A run from the control plane is advised only where it helps this worker. */
 function workerStep(findings: readonly AnyFinding[]): NextStep {
   // A run from the control plane is refused while the worker's copy of a CA is damaged.
   const copy = resolve(findings.find((one) => repairOf(one) === "copy-from-control-plane"));
@@ -225,7 +228,7 @@ function externalAuthorities(findings: readonly AnyFinding[]): readonly string[]
   ];
 }
 
-/** Returns the files that a renewal recreates only after they are out of the way. */
+/** Returns repairs for the damaged files that must be removed before a renewal can recreate them. */
 function damagedLeaves(facts: Facts, findings: readonly AnyFinding[]): readonly FileRepair[] {
   return findings.flatMap((finding): readonly FileRepair[] => {
     const { node, slot, refusals = [] } = finding;
@@ -264,7 +267,10 @@ function renewalStep(situation: Known): NextStep | null {
   return refused;
 }
 
-/** An endpoint alone does not prove that there are other nodes, so it does not send requests or a CA's renewal to a cluster file. */
+/**
+ * Returns the peers to mention in the advice. An endpoint alone does not prove that other nodes exist, so it is not enough to
+ * advise a cluster file for CSRs or a CA renewal.
+ */
 function peersFor(
   { authorities }: Renewal,
   peers: Peers | null,
@@ -297,7 +303,7 @@ function candidates({ findings, withinSeconds }: Known): readonly Renewal[] {
   const unreachable = findings.filter(({ code }) => code === "node-unreachable");
   const canSkip = unreachable.length > 0 && unreachable.every(({ severity }) => severity === "warning");
   const renewals = [
-    // The refusal of this one says where the key of an expired CA may be.
+    // The refusal of this candidate reports where the key of an expired CA may be.
     ...(keyless.length > 0 ? [{ ...base, authorities: [...withKey, ...keyless] }] : []),
     base,
     ...(recreatedAuthorities.length > 0 ? [{ ...base, recreatedAuthorities: [] }] : []),
@@ -305,7 +311,7 @@ function candidates({ findings, withinSeconds }: Known): readonly Renewal[] {
   return canSkip ? renewals.map((renewal) => ({ ...renewal, skipsUnreachable: true })) : renewals;
 }
 
-/** True if a renewal of everything that is due may resolve the finding. The planner has the last word. */
+/** Checks whether renewing everything that is due may resolve the finding. The planner makes the final decision. */
 function callsForRenewal(finding: AnyFinding): boolean {
   const { code } = finding;
   return (

@@ -1,4 +1,4 @@
-// Certificates that must not become the template of their successor: a renewal would repeat what is wrong with them, signed anew.
+// Detects certificates that cannot be the template for their replacement, because a renewal would reproduce their defect.
 import { type Reason, makeReason } from "../model/reason.ts";
 import { formatAddress } from "../model/address.ts";
 import { isAppError, attempt } from "../model/errors.ts";
@@ -8,7 +8,7 @@ import { keySpecOfSpki } from "../pki/keys.ts";
 import { correctionOf } from "../policy/correction.ts";
 import type { CertificateFacts, Facts, SlotFacts } from "../policy/facts.ts";
 
-/** Why this slot is left alone even when it is due or asked for; null when nothing speaks against it. */
+/** Returns the reason to skip a slot even if it is due or requested, or null if its certificate is a usable template. */
 export function noTemplate(facts: Facts, slot: SlotFacts, stored: CertificateFacts): Reason | null {
   const { correction } = correctionOf(facts, slot, stored.leaf);
   if (basicConstraints(stored.leaf)?.isCa === true && correction?.anew === undefined)
@@ -18,7 +18,7 @@ export function noTemplate(facts: Facts, slot: SlotFacts, stored: CertificateFac
   return keyInTheWay(slot);
 }
 
-/** What stands in the way only when something is to be done. */
+/** Returns an obstacle that matters only if the slot is about to be renewed, or null if there is none. */
 export function noTemplateNow(facts: Facts, slot: SlotFacts, { keyAlgorithm }: RenewRequest): Reason | null {
   if (slot.unwritable !== undefined) return makeReason("its files cannot be replaced: {}", slot.unwritable);
   if (slot.certificate.state !== "present") return null;
@@ -30,13 +30,13 @@ export function noTemplateNow(facts: Facts, slot: SlotFacts, { keyAlgorithm }: R
   return isAppError(spec) && keyAlgorithm === null ? "its key algorithm is not supported" : null;
 }
 
-/** A server's certificate in the place of which another one lies, and no manifest says what its names have to be. */
+/** Checks whether a slot needs a serving certificate but no manifest or profile specifies its names. */
 function isNameless(facts: Facts, { slot }: SlotFacts): boolean {
   const names = facts.remains?.roles.get(slot.id)?.names ?? slot.expected.sans;
   return slot.expected.usages.includes("serverAuth") && names.length === 0;
 }
 
-/** A new certificate needs its key's place: one that can be looked at, and that is ours to fill. */
+/** Returns the reason why the slot's private key cannot be read or safely replaced, or null. */
 function keyInTheWay({ slot, key }: SlotFacts): Reason | null {
   if (key.state === "unreadable")
     return makeReason("its key {} cannot be read: {}", key.address.path, key.reason);

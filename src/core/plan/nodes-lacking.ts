@@ -1,4 +1,4 @@
-// Nodes that the cluster has and the plan has not: left out of the cluster file, or out of reach. Pure.
+// Reports cluster nodes that a plan lacks because they are unreachable or not in the cluster file. Pure.
 import type { Notice } from "../model/notice.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { Facts } from "../policy/facts.ts";
@@ -6,7 +6,10 @@ import type { ManyPart } from "./arrange.ts";
 import { unreachable } from "./plan-many.ts";
 import { isManagerUnread } from "../policy/platform-checks.ts";
 
-/** A CA's key that is not found may lie on such a node: a copy of the key would renew all but that node. */
+/**
+ * Adjusts refusals about a missing CA key when the key may be on a node outside the plan. Copying the key, the usual advice,
+ * would renew every node except that one.
+ */
 export function withNodesLacking(
   refusals: readonly Refusal[],
   facts: Facts,
@@ -20,7 +23,7 @@ export function withNodesLacking(
   );
 }
 
-/** Of a plan that renews something. */
+/** Warns that a controller-manager or etcd members are outside the plan. Call it only for a plan that writes something. */
 export function lackingNotices(facts: Facts, part: ManyPart): readonly Notice[] {
   const etcds = facts.inventory.nodes.flatMap(({ consumers }) =>
     consumers.filter(({ name }) => name === "etcd"),

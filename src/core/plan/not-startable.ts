@@ -1,10 +1,10 @@
-// Processes that a plan would restart and that this tool could not start: refused before anything is written. Pure.
+// Refuses a plan that would stop a process that Perennial cannot start again. Pure.
 import type { Refusal } from "../model/refusal.ts";
 import type { LiveFacts, NotStartable } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import type { LiveSteps } from "./live-steps.ts";
 
-/** A kubelet that stays away takes every static pod with it that is stopped afterwards. */
+/** Returns a refusal for each planned restart that cannot succeed. Without a kubelet, no stopped static pod would start again. */
 export function startRefusals(
   { bounces }: LiveSteps,
   { inventory, processes }: LiveFacts,
@@ -26,14 +26,14 @@ export function notStartable({
 }: {
   readonly node: string;
   readonly consumer: string;
-  /** Path of the workload whose pods run it. */
+  /** The path of the workload whose pods run the process. */
   readonly workload?: string | undefined;
   readonly why: NotStartable;
 }): Refusal {
   return { code: "process-not-startable", slots: [`${node}/${consumer}`], subject: workload, because: why };
 }
 
-/** What is started from a record of ours: the operator should know the command line, it may be an old one. */
+/** Reports the processes that will be started from a recorded command line, which may be outdated. */
 export function startNotices({ bounces }: LiveSteps, { processes }: LiveFacts): readonly Notice[] {
   return bounces.flatMap(({ consumer }): readonly Notice[] => {
     const startability = processes.get(consumer)?.startability;

@@ -1,4 +1,4 @@
-// What a plan wants the operator to know before saying yes: caps, windows, restarts, files left open.
+// Builds the notices to read before approving a plan, such as capped lifetimes, needed restarts and loose file modes.
 import { type Permissions, keyMode, octal } from "../model/file-record.ts";
 import { formatAddress } from "../model/address.ts";
 import type { Notice } from "../model/notice.ts";
@@ -25,9 +25,9 @@ interface Changed {
   readonly renewed: readonly SlotFacts[];
   readonly following: readonly SlotFacts[];
   readonly request: RenewRequest;
-  /** A CA elsewhere has decided the validity. */
+  /** True if an external CA chose the validity period. */
   readonly isSigned?: boolean;
-  /** Consumers whose restart is a step of the plan, or not needed. */
+  /** The consumers that the plan restarts or that need no restart. */
   readonly handled: ReadonlySet<string>;
 }
 
@@ -51,7 +51,7 @@ export function noticesOf(facts: Facts, changed: Changed): readonly Notice[] {
   ];
 }
 
-/** Somebody's identity first: it is what an operator has to agree to. */
+/** Reports corrected certificates. Subject changes come first because they most need the operator's review. */
 function corrections(facts: Facts, { renewed }: Changed): readonly Notice[] {
   const all = renewed.flatMap((slot) => {
     const { correction } = withCorrection(facts, slot);
@@ -61,7 +61,7 @@ function corrections(facts: Facts, { renewed }: Changed): readonly Notice[] {
   return [...all.filter(isOfName), ...all.filter((notice) => !isOfName(notice))];
 }
 
-/** A renewal restarts pods: of two manifests for one pod either may come up. */
+/** Warns about duplicate manifests: a restarted pod may start from either file. */
 function copiedManifests({ inventory }: Facts, { renewed, following }: Changed): readonly Notice[] {
   const concerned = new Set([...renewed, ...following].map(({ slot }) => slot.node));
   return inventory.nodes.flatMap(({ node, copiedManifests: copies = [] }): readonly Notice[] =>
@@ -85,7 +85,7 @@ function untrustedKubelets({ inventory }: Facts, { renewed }: Changed): readonly
   return isRejected ? [{ code: "kubelet-serving-untrusted", slots }] : [];
 }
 
-/** The kubelet renews its own link only. */
+/** Reports kubelet client certificates that are regular files. The kubelet rotates its certificate only through a symlink. */
 function plainClients({ at }: Facts, { renewed }: Changed): readonly Notice[] {
   return renewed.flatMap((slot): readonly Notice[] => {
     const found = plainClient(slot, at);
@@ -93,7 +93,7 @@ function plainClients({ at }: Facts, { renewed }: Changed): readonly Notice[] {
   });
 }
 
-/** A certificate that was made for a century is not to lose it without a word. */
+/** Warns if a renewed certificate would expire earlier than the one it replaces. */
 function nearerEnds(facts: Facts, { renewed, request, isSigned = false }: Changed): readonly Notice[] {
   if (isSigned) return [];
   const nearer = renewed.flatMap((slot) => {
@@ -124,7 +124,9 @@ function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): re
   });
 }
 
-/** etcd >= 3.2 reads its pair at every handshake: between two renames it can read a key and a certificate that do not fit. */
+/**
+ * Warns that etcd >= 3.2 may read a mismatched key and certificate between two renames, because it reloads on every handshake.
+ */
 function windows(facts: Facts, { renewed, request }: Changed): readonly Notice[] {
   // The fields of an API object change in one write.
   const ids = new Set(
@@ -159,7 +161,7 @@ function restarts(facts: Facts, { renewed, following, handled }: Changed): reado
   const ofKubelet = ({ slot }: SlotFacts): boolean =>
     slot.management === "kubelet" || slot.name === "kubelet-server";
   const kubelet = renewed.some(ofKubelet) ? ["kubelet"] : [];
-  // Of several nodes each has its own; what is said is which kinds.
+  // The notice lists each kind of process once, whichever nodes run it.
   const all = [...new Set([...consumers, ...kubelet, ...holders(facts)])].filter(
     (consumer) => !handled.has(consumer),
   );
@@ -178,7 +180,7 @@ export function renewedAuthorities({ authorities }: Facts): readonly AuthorityFa
   return [...authorities.values()].filter(({ toBeMade }) => toBeMade?.isRenewed === true);
 }
 
-/** Processes that have a renewed authority's old certificate in memory. */
+/** Returns the processes that have the old certificate of a renewed CA in memory. */
 function holders(facts: Facts): readonly string[] {
   const renewed = renewedAuthorities(facts);
   const own = consumersOf(facts).map(({ node, name, slots }) => ({ node, consumer: name, reads: slots }));
@@ -196,7 +198,7 @@ function holders(facts: Facts): readonly string[] {
     .map(({ consumer }) => consumer);
 }
 
-/** Said before somebody restarts it. */
+/** Warns, before a controller-manager is restarted, that its signing certificate file is a bundle. */
 function signers(facts: Facts, { renewed }: Changed): readonly Notice[] {
   const ids = new Set(renewed.map((slot) => slot.slot.id));
   const restarted = consumersOf(facts).filter(({ slots }) => slots.some((slot) => ids.has(slot)));
@@ -228,7 +230,7 @@ function bundles(facts: Facts, { renewed }: Changed): readonly Notice[] {
   return [...names].map((authority) => ({ code: "authority-bundle", authority }));
 }
 
-/** Kubeconfigs that others can read keep their mode (it may be meant); the plan says so. */
+/** Reports kubeconfigs that other users can access. Their mode is kept because it may be intentional. */
 function modes({ renewed, following }: Changed): readonly Notice[] {
   return [...renewed, ...following]
     .filter((slot) => slot.slot.holder.form === "kubeconfig")
@@ -245,7 +247,7 @@ function filesOf(objects: readonly ObjectFacts[]): readonly (Permissions & Pick<
   return objects.flatMap(({ address, permissions }) => (permissions ? [{ ...permissions, address }] : []));
 }
 
-/** The owner stays and root reads everything: only who reads a key through its group loses it when the file ends 0600. */
+/** Warns if a non-root group loses read access when a new key gets a stricter mode. The owner and root keep their access. */
 function closedKeys({ renewed, request }: Changed): readonly Notice[] {
   const keys = renewed.flatMap(({ slot, objects }) => {
     const { holder } = slot;

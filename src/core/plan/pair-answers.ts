@@ -1,4 +1,4 @@
-// Answers of a CA elsewhere, paired with the requests that wait for them: by public key, whatever the files are called.
+// Matches certificates signed by an external CA to the pending CSRs by public key, regardless of file names, and validates them.
 import { type NodeName, formatAddress } from "../model/address.ts";
 import type { Refusal, SlotsAt } from "../model/refusal.ts";
 import { type SlotId, isIssued } from "../model/inventory.ts";
@@ -18,14 +18,14 @@ import { withCorrection } from "./corrected.ts";
 import { isExpired, isNotYetValid } from "../model/validity.ts";
 import { type ReasonOrText, makeReason } from "../model/reason.ts";
 
-/** A file that was handed back. */
+/** A file returned by an external CA. */
 export interface AnswerFile {
   readonly facts: ObjectFacts;
-  /** As `answerCertificates` gives them. */
+  /** The certificates in the file, as returned by `answerCertificates`. */
   readonly certificates: readonly (Certificate | null)[];
 }
 
-/** A request with its key, as the state directory holds them. */
+/** A pending CSR and its private key, as stored in the state directory. */
 export interface PendingFacts {
   readonly record: PendingRequest;
   readonly request: CertificationRequest;
@@ -34,10 +34,10 @@ export interface PendingFacts {
 
 export interface Answers {
   readonly files: readonly AnswerFile[];
-  /** What could not be read among the answers: told, and otherwise left alone. */
+  /** The files that could not be read. They are reported and otherwise ignored. */
   readonly unreadable: readonly { readonly address: string; readonly reason: ReasonOrText }[];
   readonly pending: readonly PendingFacts[];
-  /** Requests of other nodes that are kept in the same state directory. */
+  /** The CSRs of other nodes that are stored in the same state directory. */
   readonly elsewhere: readonly { readonly node: NodeName; readonly spkiSha256: string }[];
 }
 
@@ -47,14 +47,14 @@ export interface Answer {
   readonly index: number;
 }
 
-/** One answer that passed every check, with all that its installation needs. */
+/** A signed certificate that passed validation, with everything needed to install it. */
 export interface Install {
   readonly slot: SlotFacts;
   readonly answer: Answer;
-  /** Lowest first; the authority itself is not among them. */
+  /** The intermediate certificates, starting with the leaf's issuer. The trusted CA is not included. */
   readonly chain: readonly Answer[];
   readonly anchor: Certificate;
-  /** null when the present key is kept. */
+  /** The CSR and its new key, or null if the existing key is kept. */
   readonly pending: PendingFacts | null;
 }
 
@@ -64,7 +64,7 @@ export interface Pairing {
   readonly notices: readonly Notice[];
 }
 
-/** What a public key here waits for. */
+/** A public key that is waiting for a signed certificate, with its slot and the requested identity. */
 interface Waiting {
   readonly slot: SlotFacts;
   readonly spkiDer: Uint8Array;
@@ -72,7 +72,7 @@ interface Waiting {
   readonly pending: PendingFacts | null;
 }
 
-/** Every certificate of the answers is installed, part of a chain, refused or told of; none is passed over. */
+/** Matches signed certificates to slots. Each leaf certificate is installed, refused or reported in a notice. */
 export function pairAnswers(
   facts: Facts,
   answers: Answers,
@@ -101,7 +101,7 @@ export function pairAnswers(
   };
 }
 
-/** Each certificate once, however many files hold it. */
+/** Returns each certificate once, even if several files hold it. */
 function distinct(files: readonly AnswerFile[]): readonly Answer[] {
   const byHash = new Map<string, Answer>();
   for (const { facts, certificates } of files) {
@@ -162,7 +162,7 @@ function judge(
   return { waiting, found: true, install: { slot, answer, chain, anchor, pending }, refusals: [] };
 }
 
-/** The answer to a request is installed on the node that made it: the key never travels. */
+/** Refuses a certificate that another node requested. It must be installed there, because private keys are never transferred. */
 function otherNode({ certificate, file }: Answer, { elsewhere }: Answers): readonly Refusal[] {
   const hash = sha256Hex(certificate.spkiDer);
   const other = elsewhere.find(({ spkiSha256 }) => spkiSha256 === hash);
@@ -188,7 +188,7 @@ interface Told {
 function noticesOf({ facts, answers, strangers, unanswered, isAnswered }: Told): readonly Notice[] {
   const awaited = unanswered.filter(({ waiting }) => waiting.pending !== null);
   const others = strangers.filter(({ certificate }) => !isCa(certificate));
-  // Of several nodes a name alone says too little.
+  // With several nodes, a certificate name alone is ambiguous.
   const isAlone = facts.inventory.nodes.length < 2;
   const isNone = !isAnswered && others.length === 0 && answers.unreadable.length === 0;
   return [
@@ -206,7 +206,7 @@ function noticesOf({ facts, answers, strangers, unanswered, isAnswered }: Told):
   ];
 }
 
-/** CA certificates come along with answers: they are no answers. */
+/** Checks for a CA certificate. These accompany the signed certificates and are not reported as unmatched. */
 function isCa(certificate: Certificate): boolean {
   return basicConstraints(certificate)?.isCa === true;
 }
@@ -226,7 +226,7 @@ function unmatched(facts: Facts, { certificate, file }: Answer): readonly Notice
   return [{ code: "answer-unmatched", address, subject: subjectText(certificate), serialHex, because }];
 }
 
-/** With nothing to install it must not pass for success. */
+/** Turns unmatched certificates into refusals, so that a plan with nothing to install does not look successful. */
 function nothingMatches(notices: readonly Notice[]): readonly Refusal[] {
   return notices.flatMap((notice): readonly Refusal[] => {
     if (notice.code !== "answer-unmatched" || notice.because === "in-place") return [];
@@ -239,10 +239,10 @@ function nothingMatches(notices: readonly Notice[]): readonly Refusal[] {
 
 export interface AnswerToJudge {
   readonly slot: SlotFacts;
-  /** The request, or the present certificate when its key is kept. */
+  /** The CSR, or the existing certificate if its key is kept. */
   readonly asked: Identity;
   readonly answer: Answer;
-  /** What else came along: intermediates are looked for among them. */
+  /** The other returned certificates, which are searched for intermediates. */
   readonly intermediates: readonly Answer[];
 }
 
@@ -250,7 +250,7 @@ export type Verdict =
   | { readonly refusals: readonly Refusal[] }
   | { readonly chain: readonly Answer[]; readonly anchor: Certificate };
 
-/** A good answer with its way to the authority on the disk, or all that speaks against it. */
+/** Validates a signed certificate. Returns its chain to the stored CA, or all reasons to refuse it. */
 function judgeAnswer(facts: Facts, judged: AnswerToJudge): Verdict {
   const { slot, asked, answer, intermediates } = judged;
   const { certificate } = answer;
@@ -308,7 +308,9 @@ function identityRefusals(
   ];
 }
 
-/** Of what was asked for, and of what the certificate on the disk has today, which may have changed since. */
+/**
+ * Returns what the signed certificate lacks compared with both the CSR and the stored certificate, which may have changed since.
+ */
 function lostFrom(
   facts: Facts,
   slot: SlotFacts,
@@ -318,7 +320,7 @@ function lostFrom(
     if (slot.certificate.state !== "present") return lostIdentity(asked, found);
     const { leaf } = slot.certificate.value;
     const fromDisk = lostOfOld(leaf, withCorrection(facts, slot).correction, found);
-    // With the key kept, the certificate on the disk is all that says what was asked for.
+    // If the key is kept, the stored certificate is the only record of the requested identity.
     const fromRequest = asked === leaf ? fromDisk : lostIdentity(asked, found);
     const both = (one: readonly string[], other: readonly string[]): readonly string[] => [
       ...new Set([...one, ...other]),
@@ -348,7 +350,9 @@ function subjectRefusals(slot: SlotFacts, answer: Answer, { subject }: LostIdent
     : [{ code: "subject-differs", ...answerFor(slot, answer), expected: subject.asked }];
 }
 
-/** The same kind of name with another node in it: etcd members are called like their node, kubelets `system:node:` and the node. */
+/**
+ * Checks whether a common name belongs to another node. etcd members use the node name, kubelets `system:node:` plus the name.
+ */
 function isOtherNode({ slot }: SlotFacts, found: string): boolean {
   const prefixes = ["", "system:node:"];
   const own = prefixes.find((prefix) => slot.expected.commonNames?.includes(`${prefix}${slot.node}`));
@@ -372,7 +376,7 @@ function chainRefusals(
   answer: Answer,
   result: ChainResult,
 ): readonly Refusal[] {
-  // Its own dates have been told.
+  // `timeRefusals` already reports the certificate's own dates.
   if (result.ok || result.at === answer.certificate) {
     return result.ok || result.reason !== "unhandled-critical-extension"
       ? []

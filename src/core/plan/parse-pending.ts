@@ -1,4 +1,4 @@
-// The record of a pending request, read back: a damaged one is as good as none.
+// Parses the stored record of a pending CSR. A damaged record is treated as absent.
 import { attempt, isAppError } from "../model/errors.ts";
 import type { PendingRequest } from "../model/pending.ts";
 import { isSelfSignedRequest, parseRequest, type CertificationRequest } from "../pki/csr.ts";
@@ -13,7 +13,9 @@ export interface ParsedPending {
 
 const texts = ["node", "slot", "name", "algorithm", "spkiSha256", "createdAt", "csrPem"] as const;
 
-/** null for whatever a whole record is not: cut off, of another format, its request for another key. */
+/**
+ * Parses a pending CSR record. Returns null if it is truncated, has another format, or its CSR does not match the recorded key.
+ */
 export function parsePending(bytes: Uint8Array): ParsedPending | null {
   const data = jsonIn(bytes);
   if (typeof data !== "object" || data === null || !isRecord(data)) return null;
@@ -40,7 +42,7 @@ function readRequest(pem: string): CertificationRequest | null {
   return isAppError(request) ? null : request;
 }
 
-/** openssl's old tools wrote `NEW CERTIFICATE REQUEST`. */
+/** Checks whether a PEM label denotes a CSR. Old OpenSSL tools wrote `NEW CERTIFICATE REQUEST`. */
 export function isRequestLabel(label: string): boolean {
   return label === "CERTIFICATE REQUEST" || label === "NEW CERTIFICATE REQUEST";
 }

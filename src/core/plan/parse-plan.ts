@@ -1,4 +1,4 @@
-// A saved plan, read back. Its digest is what protects it: the shape is checked far enough to compute one.
+// Parses a saved plan. The digest protects its integrity, so the structure is validated only enough to compute the digest.
 import { decodePlan } from "../model/decode-refusal.ts";
 import type { StoredPlan } from "../model/encode-records.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
@@ -12,7 +12,10 @@ const limitBytes = 4 * 1024 * 1024;
 const lists = ["decisions", "notices", "refusals", "guards", "phases"] as const;
 const texts = ["format", "toolVersion", "cluster", "root", "createdAt", "digest"] as const;
 
-/** Throws `plan-invalid`: not JSON, not a plan, of another format, or changed since it was made. */
+/**
+ * Parses a plan file and verifies its digest.
+ * @throws AppError `plan-invalid` if it is not JSON, is not a plan, has another format, or was modified
+ */
 export function parsePlan(path: string, bytes: Uint8Array): Plan {
   const fail = (reason: Reason): never => {
     throw new AppError("plan-invalid", { path, reason });

@@ -1,14 +1,14 @@
-// A phase over several nodes: those that have nothing to do are left out.
+// Builds a phase across several nodes, omitting the nodes without steps.
 import type { NodeName } from "../model/address.ts";
 import type { Phase, PhaseId, Step } from "../model/plan.ts";
 
-/** Steps over files, by node. */
+/** The swap and prove steps of each node. */
 export interface FileSteps {
   readonly swaps: ReadonlyMap<NodeName, readonly Step[]>;
   readonly proofs: ReadonlyMap<NodeName, readonly Step[]>;
 }
 
-/** One phase, or none when no node has a step in it. */
+/** Returns a list with one phase, or an empty list if no node has a step in it. */
 export function phaseOf(
   id: PhaseId,
   order: readonly NodeName[],

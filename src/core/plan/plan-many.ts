@@ -1,4 +1,4 @@
-// The part of a plan around its files: the order of nodes and processes, what it costs, and why it may be refused.
+// Plans everything around the file changes: the order of nodes and restarts, and the resulting notices and refusals.
 import { judge } from "../policy/consumers.ts";
 import type { NodeName } from "../model/address.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -32,21 +32,21 @@ export interface ManyCase {
   readonly files: readonly Phase[];
   /** Slots whose stored bytes the plan changes. */
   readonly changed: ReadonlySet<SlotId>;
-  /** What was signed elsewhere for this plan. */
+  /** The externally signed certificates that the plan installs. */
   readonly installs: readonly Install[];
   /** Expiry date of the new certificates, ms since the epoch. */
   readonly renewedUntil: number;
-  /** False when the files alone are reason enough to refuse. */
+  /** False if the plan is already refused, in which case no steps are built. */
   readonly isPossible: boolean;
-  /** The operator's own, for the processes of every node. */
+  /** The operator's custom commands for controlling processes on every node. */
   readonly commands: CommandsByProcess;
 }
 
 export interface Many {
-  /** null for a lone node. */
+  /** The cluster section of the plan, or null for a single node. */
   readonly cluster: PlanCluster | null;
   readonly phases: readonly Phase[];
-  /** Of all nodes. */
+  /** The restart decisions, inputs and notices of all nodes, merged. */
   readonly live: LiveSteps;
   readonly notices: readonly Notice[];
   readonly refusals: readonly Refusal[];
@@ -80,7 +80,7 @@ export function planMany(facts: Facts, many: ManyCase): Many {
   };
 }
 
-/** Pending keys are the last to go: up to then a rollback leaves the answers good for another try. */
+/** Appends the steps that delete pending keys. They run last so that the signed certificates stay usable after a rollback. */
 function withForgets(
   facts: Facts,
   phases: readonly Phase[],
@@ -97,13 +97,13 @@ function withForgets(
   return [...phases, ...phaseOf("prove", orderOf(facts), ofNode)];
 }
 
-/** Kubeconfigs that API servers are asked with, when they are. */
+/** Returns the kubeconfigs that readiness steps use, if the plan has any such steps. */
 function readsOf(phases: readonly Phase[], { reads }: Apis): Apis["reads"] {
   const steps = phases.flatMap(({ nodes }) => nodes.flatMap((each) => each.steps));
   return steps.some(({ kind }) => kind === "ready") ? reads : [];
 }
 
-/** Controller-managers that are started without anybody having been waited for. */
+/** Warns if controller-managers start without waiting for nodes to become ready. */
 function readinessNotices(
   facts: Facts,
   { cluster, part }: { readonly cluster: PlanCluster; readonly part: ManyPart },
@@ -137,7 +137,7 @@ function liveByNode(
   );
 }
 
-/** What is to be said of the processes that a node's plan starts, of all nodes. */
+/** Calls `ask` with each node's steps and processes, and concatenates the results. */
 function ofStarts<T>(
   part: ManyPart,
   live: ReadonlyMap<NodeName, LiveSteps>,
@@ -163,7 +163,7 @@ function joined(live: ReadonlyMap<NodeName, LiveSteps>, { isAlone }: ManyPart): 
   };
 }
 
-/** Only of the member that is to be saved. */
+/** Returns the refusals of the node that takes the snapshot. */
 function snapshotRefusals(
   facts: Facts,
   part: ManyPart,
@@ -191,7 +191,7 @@ function noticesOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase[
   ];
 }
 
-/** Of a node that cannot be worked on. */
+/** Returns the refusal for an unreachable node. */
 export function unreachable({
   node,
   reason,

@@ -1,11 +1,12 @@
-// What a plan restarts on a node, whatever the node shows of it today: a run goes on, and back, also once a pod or its manifest is gone. Pure.
+// Adds the processes that a plan restarts to a node's inventory, so that a run can be resumed or rolled back even if a pod or its
+// manifest is gone. Pure.
 import type { NodeName } from "../model/address.ts";
 import type { LiveInventory, ProcessSlot } from "../model/live.ts";
 import type { BounceStep } from "../model/live-step.ts";
 import type { Plan } from "../model/plan.ts";
 import { bounceSteps, nodesOfSteps } from "./steps.ts";
 
-/** With the processes that the plan restarts there and that discovery has not found. */
+/** Returns the inventory plus the processes that the plan restarts on the node but that discovery did not find. */
 export function withPlanned(inventory: LiveInventory, plan: Plan, node: NodeName): LiveInventory {
   const nodes = nodesOfSteps(plan);
   const known = new Set(inventory.processes.map(({ consumer }) => consumer));

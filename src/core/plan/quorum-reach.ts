@@ -1,4 +1,4 @@
-// Whether the nodes that can be reached are enough to bring etcd's quorum back. Pure.
+// Checks whether the reachable nodes are enough to restore etcd's quorum. Pure.
 import type { LiveFacts } from "../model/live.ts";
 import type { PlanCluster } from "../model/live-step.ts";
 import type { Refusal } from "../model/refusal.ts";
@@ -6,15 +6,15 @@ import { quorumOf, votersIn } from "../policy/quorum.ts";
 import type { ManyPart } from "./arrange.ts";
 
 /**
- * A refusal when they are not: every certificate would be renewed, nothing would answer, and the run could neither go on nor be of any use.
- * With `--accept-outage` the operator states that etcd is running on the other nodes.
+ * Refuses an outage recovery if too few etcd nodes are reachable: it would renew the certificates and then fail at the quorum
+ * gate. With `--accept-outage` the operator states that etcd is running on the other nodes.
  */
 export function quorumReach({ order, acceptOutage }: PlanCluster, part: ManyPart): readonly Refusal[] {
   const hosts = part.live.filter(({ inventory }) => inventory.etcd !== null);
   const away = part.unreachable.filter(({ node }) => part.workers?.includes(node) !== true);
   if (order !== "outage" || acceptOutage || hosts.length === 0 || away.length === 0) return [];
   const told = hosts.map(({ inventory }) => inventory.etcd?.members ?? 0);
-  // Where API servers and members share their nodes, a master that is away has one, too.
+  // With stacked etcd, an unreachable control-plane node also has a member.
   const isStacked = hosts.every(hasApiServer);
   const voters = Math.max(
     ...told,

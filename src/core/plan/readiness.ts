@@ -1,4 +1,4 @@
-// The steps that wait for kubelets: who is asked, how many are needed, how long. Pure.
+// Builds the steps that wait for nodes to become ready: the API servers to query, the threshold and the timeouts. Pure.
 import { formatAddress, type NodeName } from "../model/address.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
@@ -10,28 +10,32 @@ import { adminOf } from "./live-steps.ts";
 import { staysUnwell } from "./still-expired.ts";
 
 /**
- * Three quarters: the controller-manager itself slows or stops evictions only where 55 % and more are away
- * (kubernetes/cmd/kube-controller-manager, --unhealthy-zone-threshold), so that "more than half" would be its most dangerous moment.
+ * The share of nodes that must be ready before controller-managers start. A controller-manager slows or stops evictions only when
+ * at least 55% of nodes are down (kubernetes/cmd/kube-controller-manager, --unhealthy-zone-threshold), so a threshold just over
+ * half would start it at the most dangerous moment.
  */
 export const defaultMinReady: MinReady = { form: "share", percent: 75 };
 export const defaultBatch: BatchSize = { form: "nodes", count: 10 };
 
-/** A client that lost its server without a word notices after 30 + 15 s (k8s.io/apimachinery/pkg/util/net, ReadIdleTimeout, PingTimeout). */
+/**
+ * A client detects a silently dropped connection after 30 + 15 s (k8s.io/apimachinery/pkg/util/net, ReadIdleTimeout,
+ * PingTimeout).
+ */
 const settleSeconds = 45;
-/** The kubelet's lease is renewed every 10 s, its longest pause after failures is 7 s: five minutes are many tries. */
+/** A kubelet renews its lease every 10 s and backs off for at most 7 s, so five minutes allow many attempts. */
 const clusterSeconds = 300;
-/** A kubelet that was started anew reports within seconds, one that has to start its runtime's pods within a minute. */
+/** A restarted kubelet reports within seconds, or within a minute if it has to start its pods. */
 const nodeSeconds = 120;
-/** One in ten, at least one: what fails more often has a cause that the others will share. */
+/** The share of workers that may fail (at least one). More failures suggest a cause that affects the others too. */
 const toleratedPercent = 10;
 
 export interface Apis {
   readonly apis: readonly ApiAccess[];
-  /** What has to be as it was planned: the kubeconfigs. */
+  /** The kubeconfigs in use, which the plan guards against changes. */
   readonly reads: readonly ObjectFacts[];
 }
 
-/** Every API server that will be well and has an administrator's kubeconfig beside it, in the order of the nodes. */
+/** Returns the API servers that will be healthy and have an admin kubeconfig on their node, in node order. */
 export function apisOf(facts: Facts, live: readonly LiveFacts[], changed: ReadonlySet<SlotId>): Apis {
   const found = live.flatMap((each) => {
     const outcome = { facts, live: each, changed };
@@ -52,7 +56,7 @@ interface Waiting {
   readonly without: readonly NodeName[];
 }
 
-/** Behind the restart of a node's kubelet. */
+/** Returns the step that waits for one node to become ready after its kubelet restarts. */
 export function nodeReady(node: NodeName, { apis }: Waiting): ReadyStep {
   return {
     kind: "ready",
@@ -66,7 +70,10 @@ export function nodeReady(node: NodeName, { apis }: Waiting): ReadyStep {
   };
 }
 
-/** `name` tells the steps of one plan apart: `enough` before the controller-managers, `count` at the end. */
+/**
+ * Returns a step that counts the cluster's ready nodes and waits for `need` of them. `name` makes the step ID unique: `enough`
+ * before the controller-managers start, `count` at the end.
+ */
 export function clusterReady(
   node: NodeName,
   { apis, without, need, name }: Waiting & { readonly need: MinReady | null; readonly name: string },

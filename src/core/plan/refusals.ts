@@ -1,4 +1,4 @@
-// What a plan refuses (exit 4): each refusal names what, where and why; `report` adds the way on.
+// Finds the reasons to refuse a plan (exit code 4). A refusal names the object and the cause; src/report adds the advice.
 import { encodeCapabilities, sharedCapabilities } from "../model/capabilities.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { formatAddress } from "../model/address.ts";
@@ -28,7 +28,7 @@ import { isNamed } from "./named.ts";
 import { endsWithin, isExpired } from "../model/validity.ts";
 import { isIssued } from "../model/inventory.ts";
 
-/** Every reason why the decided renewals must not be done. */
+/** Returns the reasons why the selected renewals must not be carried out. */
 export function refusalsOf(
   facts: Facts,
   decisions: readonly Decision[],
@@ -49,7 +49,7 @@ export function refusalsOf(
   ]);
 }
 
-/** Below several CAs the one that ends first says what fits all of them. */
+/** Gives all `outlives-authority` refusals the smallest limit, so that the advised validity fits every CA. */
 function withOneLimit(refusals: readonly Refusal[]): readonly Refusal[] {
   const atMostDays = Math.min(
     ...refusals.flatMap((each) => (each.code === "outlives-authority" ? (each.atMostDays ?? []) : [])),
@@ -68,7 +68,7 @@ export function slotAt(slot: SlotFacts["slot"] | AuthorityFacts["slot"], address
   return { slots: [slot.id], address: address ?? formatAddress(own) };
 }
 
-/** What the operator named is done or refused, never silently left out. */
+/** Refuses the named certificates and keys that cannot be renewed, so that none is skipped silently. */
 function namedButImpossible(facts: Facts, request: RenewRequest): readonly Refusal[] {
   const authorities = [...facts.authorities.values()]
     .filter(({ slot }) => request.names.includes(slot.name))
@@ -135,7 +135,7 @@ function impossible(facts: Facts, slot: SlotFacts, request: RenewRequest): reado
   ];
 }
 
-/** What `select` left missing although it was named; a missing authority has a refusal of its own. */
+/** Returns the refusal for a named certificate that is missing and cannot be recreated. */
 function impossibleToMake(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const decision = slot.slot.optional ? null : decideMissing(facts, slot, { request, isAsked: true });
   if (decision?.action === "renew") return [];
@@ -181,7 +181,7 @@ function isBelow(path: string, prefix: string): boolean {
   return path === prefix || path.startsWith(prefix.endsWith("/") ? prefix : `${prefix}/`);
 }
 
-/** Why one renewal must not be done. */
+/** Returns the reasons why one certificate must not be renewed. */
 export function renewalRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const authority = authorityOf(facts, slot.slot);
   if (!authority && slot.slot.isSelfSigned !== true)
@@ -262,7 +262,7 @@ function authorityRefusals(
     : [{ code: "authority-key-mismatch", ...slotAt(slot.slot, keyAt), authority: authority.slot.name }];
 }
 
-/** One command renews all of them, with what hangs on each. */
+/** Returns the names of all expired or expiring CAs, so that the advised command renews them together. */
 function endingAuthorities({ authorities, at }: Facts, { withinSeconds }: RenewRequest): readonly string[] {
   const ending = [...authorities.values()].filter(
     ({ signing }) => signing !== null && endsWithin(signing, at, withinSeconds * 1000),
@@ -270,7 +270,9 @@ function endingAuthorities({ authorities, at }: Facts, { withinSeconds }: RenewR
   return [...new Set(ending.map(({ slot }) => slot.name))];
 }
 
-/** Only by explicit demand: else a certificate ends with its authority. */
+/**
+ * Refuses an explicitly requested validity that exceeds the CA's. A default validity is capped at the CA's expiry date instead.
+ */
 function outlives(
   facts: Facts,
   { slot }: SlotFacts,
@@ -285,13 +287,13 @@ function outlives(
   return [{ code: "outlives-authority", ...slotAt(slot, address), at: notAfter, atMostDays }];
 }
 
-/** What `renewCertificate` would refuse at signing time; a version 1 root could not say CA:TRUE. */
+/** Returns the reason why `renewCertificate` would reject this CA, or null. A version 1 root is accepted without CA:TRUE. */
 export function cannotSign(signing: Certificate): Reason | null {
   if (!isAuthority(signing)) return "not a CA certificate";
   return keyUsage(signing)?.bits.includes("keyCertSign") === false ? "it may not sign certificates" : null;
 }
 
-/** A new key for one certificate would leave the other that lives on the same key file without one. */
+/** Refuses to replace a key file that another certificate also uses, because that certificate would lose its key. */
 export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { holder } = slot.slot;
   if (keepsKey(slot.slot, request) || holder.form !== "pem" || holder.key === null) return [];

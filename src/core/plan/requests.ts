@@ -1,4 +1,4 @@
-// What a CA elsewhere has to be asked for: (Facts, Request) -> one wanted certificate per slot, or the reasons why not.
+// Determines the CSRs to create for an external CA: one for each selected slot, or the reasons to refuse.
 import type { Refusal } from "../model/refusal.ts";
 import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -24,10 +24,10 @@ import { isIssued } from "../model/inventory.ts";
 
 export interface Wanted {
   readonly slot: SlotFacts;
-  /** The present certificate: what is asked for is its successor. */
+  /** The existing certificate that the CSR is meant to replace. */
   readonly leaf: Certificate;
   readonly authority: string;
-  /** kubeadm's spelling. */
+  /** The key algorithm in kubeadm's notation, such as `RSA-2048`. */
   readonly algorithm: string;
   readonly subjectDer: Uint8Array;
   readonly extensionsDer: readonly Uint8Array[];
@@ -36,11 +36,14 @@ export interface Wanted {
 export interface WantedRequests {
   readonly wanted: readonly Wanted[];
   readonly refusals: readonly Refusal[];
-  /** Without a certificate to ask for the successor of; what was named is refused instead. */
+  /** The slots skipped because they have no certificate to base a CSR on. A named one is also refused. */
   readonly leftOut: readonly Decision[];
 }
 
-/** Of the selection of a renewal, those whose authority cannot sign here; throws `name-unknown`, `value-invalid`. */
+/**
+ * Returns the CSRs for the selected certificates whose CA key is not available.
+ * @throws AppError `name-unknown` or `value-invalid`
+ */
 export function wantedRequests(facts: Facts, request: RenewRequest): WantedRequests {
   const selected = select(facts, request)
     .filter(({ reasons }) => reasons.some(({ code }) => code === "externally-managed"))
@@ -79,14 +82,14 @@ function namedButMissing({ slot, certificate }: SlotFacts, request: RenewRequest
   return [{ code: "missing-not-requested", ...slotAt(slot), path: certificate.address.path }];
 }
 
-/** Two slots in one file are one request. */
+/** Removes slots that share their files with an earlier slot, because they need only one CSR. */
 function distinctPlaces(slots: readonly SlotFacts[]): readonly SlotFacts[] {
   return [
     ...new Map(slots.toReversed().map((slot) => [JSON.stringify(slot.slot.holder), slot])).values(),
   ].toReversed();
 }
 
-/** What can be signed here needs no request. */
+/** Refuses a CSR for a named certificate whose CA key is available locally. */
 function namedWithKeyHere(facts: Facts, request: RenewRequest): readonly Refusal[] {
   return [...facts.slots.values()].flatMap((slot) => {
     const authority = authorityOf(facts, slot.slot);

@@ -1,5 +1,4 @@
-// Which processes are restarted and why: (Facts, LiveFacts, what is renewed) -> RestartDecision[]. Pure.
-// The versions are those of facts/reload-and-order 2.1; a version that is not known counts as one that does not reload.
+// Decides which processes are restarted and why. A process of unknown version is assumed not to reload its certificates. Pure.
 import { kindOf } from "../policy/consumers.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../model/live.ts";
@@ -12,14 +11,17 @@ import { type Outcome } from "./still-expired.ts";
 import { trustToCorrect } from "./trust.ts";
 import { hasReason } from "../model/reason.ts";
 
-/** One decision per process, in the order of restarts. `isGated`: a member of etcd is stopped only where the others can do without it. */
+/**
+ * Returns one decision per process, in restart order. `isGated` means that the run checks etcd's quorum before it stops a member;
+ * without it, a running member of a multi-member etcd is normally not restarted.
+ */
 export function decideRestarts(outcome: Outcome, isGated = false): readonly RestartDecision[] {
   const { processes } = outcome.live.inventory;
   const decisions = processes.map((component) => decide(outcome, component, isGated));
   const isEtcdRestarted = decisions.some(
     ({ consumer, action }) => consumer === "etcd" && action === "bounce",
   );
-  // Stopping an API server moves its clients to the other ones; with a single member there is nowhere to move to.
+  // Stopping an API server moves its clients to the other ones, which exist only if etcd has several members.
   const hasPeers = (outcome.live.inventory.etcd?.members ?? 1) > 1;
   return decisions.map((decision, index) => {
     const { consumer, action, reasons } = decision;
@@ -33,12 +35,12 @@ export function decideRestarts(outcome: Outcome, isGated = false): readonly Rest
   });
 }
 
-/** True for an API server that can do nothing while its node's etcd restarts. */
+/** Checks whether a process is an API server that cannot work while its node's etcd restarts. */
 export function dependsOnLocalEtcd(component: ProcessSlot | undefined): boolean {
   return component?.hasOneEtcdEndpoint === true && component.manifest !== null && component.isInPod !== true;
 }
 
-/** Two processes of one workload are started anew together. */
+/** Checks whether two processes belong to one workload, and therefore restart together. */
 function isSamePod(one: ProcessSlot, other: ProcessSlot | undefined): boolean {
   return one.isInPod === true && one.manifest === other?.manifest;
 }
@@ -51,11 +53,12 @@ function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): Res
   }
   if (running.state === "off") return { consumer, action: "keep", reasons: [{ code: "scaled-to-zero" }] };
   if (component.isOther === true) return decideOther(outcome, component, running);
-  // It reads its own pair at every handshake, but a CA only at its start. That restart is planned, and then refused.
+  // It reloads its certificate on every handshake, but reads a CA only at startup. A CA renewal plans a restart, which is
+  // refused.
   if (running.startability?.state === "reload-only" && heldAuthorities(outcome, component).length === 0)
     return { consumer, action: "keep", reasons: [{ code: "data-in-container" }] };
   const members = outcome.live.inventory.etcd?.members ?? 1;
-  // With one node known the other members are not asked whether they could do without this one.
+  // A single-node plan cannot check whether the other members keep their quorum without this one.
   const isRolledOut = component.isInPod === true;
   if (!isGated && !isRolledOut && consumer === "etcd" && members > 1 && running.state === "running")
     return { consumer, action: "keep", reasons: [{ code: "several-members", members }] };
@@ -66,7 +69,7 @@ function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): Res
     ...servesOther(outcome, component),
     ...loopbackReasons(outcome, component, running),
   ];
-  // A process whose certificates have ended is given only a moment to answer: that it was late says nothing of its health.
+  // A process with expired certificates is probed with a short timeout, so a timeout says nothing about its health.
   const isOnlyLate = held.length > 0 && hasReason(running.ailment ?? "", "no answer in time");
   const mayRecover = held.length === 0 && mayRecoverByReload(outcome, component, running);
   const reasons = [...(isOnlyLate || mayRecover ? [] : bodily(running)), ...held];
@@ -79,7 +82,10 @@ function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): Res
   return { consumer, action: "await", reasons: [reload] };
 }
 
-/** A process that the profile does not list may be stopped on purpose, or fail for other reasons. Neither must hold up a run. */
+/**
+ * Decides for a process that the profile does not list. It may be stopped on purpose or fail for unrelated reasons, and neither
+ * must block a run.
+ */
 function decideOther(outcome: Outcome, component: ProcessSlot, running: ProcessFacts): RestartDecision {
   const { consumer } = component;
   if (running.state !== "running") return { consumer, action: "keep", reasons: [{ code: "not-running" }] };
@@ -90,8 +96,8 @@ function decideOther(outcome: Outcome, component: ProcessSlot, running: ProcessF
 }
 
 /**
- * True for an API server with expired certificates that may still have its connections to etcd: a reload brings it back sooner than any
- * restart. If it started before they expired, one failed probe decides nothing, because its step checks it again.
+ * Checks whether an API server with expired certificates may still be connected to etcd, in which case a reload is faster than a
+ * restart. If it started before they expired, one failed probe is ignored, because its step checks it again.
  */
 function mayRecoverByReload(
   { facts, changed }: Outcome,
@@ -117,7 +123,10 @@ function changesOf(outcome: Outcome, component: ProcessSlot): boolean {
   return loaded(outcome, component).some((slot) => outcome.changed.has(slot));
 }
 
-/** A rotated pair is relied on when it is valid and stays as it is; the CA in kubelet.conf is looked at all the same. */
+/**
+ * Returns the slots that a process loads. A kubelet ignores the certificate in kubelet.conf if its rotated one is valid and
+ * unchanged, but it always uses the CA in that file.
+ */
 function loaded({ facts, changed }: Outcome, { consumer, reads }: ProcessSlot): readonly SlotId[] {
   const isTrustCorrected = reads.some((id) => {
     const slot = facts.slots.get(id);
@@ -130,7 +139,10 @@ function loaded({ facts, changed }: Outcome, { consumer, reads }: ProcessSlot): 
   });
 }
 
-/** What was loaded once stays in memory: changed by this plan, or by somebody since the process began. */
+/**
+ * Returns restart reasons for certificates held in memory whose files this plan changes or that changed after the process
+ * started.
+ */
 function heldInMemory(
   outcome: Outcome,
   component: ProcessSlot,
@@ -141,7 +153,7 @@ function heldInMemory(
   const { promptReload, rotates } = kindOf(component.consumer) ?? {};
   const reloads = reloadOf(component) !== null;
   if (slots.some((slot) => changed.has(slot))) {
-    // It is known only of the profile's files that a process reloads them.
+    // Reloading is known to work only for the files that the profile lists.
     const isUnlisted = slots.some((slot) => changed.has(slot) && facts.slots.get(slot)?.slot.isAdopted);
     if (!reloads || isUnlisted) return [{ code: component.isInPod ? "mounts-secret" : "reads-once" }];
     const expired = promptReload && slots.find((slot) => isSlotExpired(facts, slot));
@@ -160,13 +172,13 @@ function isEmbedded(facts: Facts, id: SlotId): boolean {
   return facts.slots.get(id)?.slot.holder.form === "kubeconfig";
 }
 
-/** When the stored bytes became what they are: the file's time, whatever the certificate says of its beginning. */
+/** Returns the latest modification time of a slot's files. The certificate's start date does not show when it was written. */
 function changedAt(facts: Facts, id: SlotId): number | undefined {
   const times = facts.slots.get(id)?.objects.flatMap(({ mtimeMs }) => mtimeMs ?? []) ?? [];
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
-/** None of them is looked at again while a process runs (etcd), or not by every part of it (the API server's way to etcd). */
+/** Returns a restart reason if the process holds a renewed CA. etcd never reloads CAs, nor does the API server's etcd client. */
 function heldAuthorities({ facts, changed }: Outcome, component: ProcessSlot): readonly RestartReason[] {
   const renewed = [...facts.authorities.values()].filter(
     ({ slot, toBeMade }) =>
@@ -179,8 +191,8 @@ function heldAuthorities({ facts, changed }: Outcome, component: ProcessSlot): r
 }
 
 /**
- * etcd's CA is read once by its members and by the API server: who runs since before that certificate was made has the one before it in memory,
- * and loses its peers when that one ends.
+ * Returns a restart reason if etcd or the API server started before the current etcd CA was issued. They read it only once, so
+ * they still hold the previous CA and lose their peers when that expires.
  */
 function olderThanAuthority(
   { facts, live, changed }: Outcome,

@@ -1,4 +1,4 @@
-// Which slots are renewed, which follow, which stay, and why: (Facts, Request) -> Decision[].
+// Decides for each slot whether it is renewed, updated from its original, or kept, and records the reason.
 import type { NodeName } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { Decision, KeepReason, RenewReason } from "../model/decision.ts";
@@ -29,7 +29,10 @@ import {
 } from "../policy/facts.ts";
 import { endsWithin, isExpired, isNotYetValid } from "../model/validity.ts";
 
-/** One decision per slot of the inventory, in its order; a missing optional slot has none. Unknown names throw `name-unknown`. */
+/**
+ * Returns one decision per slot, in inventory order. Missing optional slots are omitted.
+ * @throws AppError `name-unknown` if the request names an unknown certificate
+ */
 export function select(
   facts: Facts,
   request: RenewRequest,
@@ -68,7 +71,7 @@ function assertNamesKnown(facts: Facts, request: RenewRequest): void {
   if (unknown !== undefined) throw new AppError("name-unknown", { name: unknown, known });
 }
 
-/** Originals of copies that were named: when a copy cannot get a better certificate from its original, that one is renewed. */
+/** Returns the originals that must be renewed because the operator named a copy and they have no better certificate for it. */
 function askedThroughCopies(facts: Facts, request: RenewRequest): ReadonlySet<string> {
   const named = [...facts.slots.values()].filter(
     ({ slot }) => slot.management === "copy" && isNamed(slot, request),
@@ -81,7 +84,7 @@ function askedThroughCopies(facts: Facts, request: RenewRequest): ReadonlySet<st
   );
 }
 
-/** Two slots in one file (etcd that serves clients and peers with one pair) are one renewal; the second is told to follow. */
+/** Merges the renewals of slots that share a file, such as etcd's server and peer certificates. Later slots follow the first. */
 export function sharingFiles(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
   const place = (id: string): string => placeOf(facts, id);
   const renewed = new Map<string, string>();
@@ -97,7 +100,7 @@ export function sharingFiles(facts: Facts, decisions: readonly Decision[]): read
 
 interface Asked {
   readonly request: RenewRequest;
-  /** Asked for by the name of something that hangs on it. */
+  /** True if the slot is selected because the operator named one of its copies. */
   readonly isAsked: boolean;
 }
 
@@ -122,7 +125,7 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
     ...(isAsked ? [{ code: "requested" } as const] : []),
     ...(added.length > 0 ? [{ code: "san-added", sans: added.map((san) => san.value) } as const] : []),
   ];
-  // Names given narrow the selection; their due reasons are still told.
+  // Naming certificates narrows the selection. A selected one still lists the reasons why it is due.
   const all = selecting && !isAsked && added.length === 0 && !request.all ? [] : [...reasons, ...asked];
   const authority = authorityOf(facts, slot.slot);
   if (all.length > 0 && authority && isExternallyManaged(authority)) {
@@ -154,7 +157,9 @@ function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): Keep
   return { code: "renewed-elsewhere", notAfter, way: ownerWay(facts.inventory, slot.slot.node) };
 }
 
-/** What a process names and this tool does not renew is told as left out once it is due. */
+/**
+ * Returns the reason to keep a certificate that Perennial only monitors. One that a process uses is reported as skipped when due.
+ */
 function whyObserved(facts: Facts, { slot, certificate }: SlotFacts, request: RenewRequest): KeepReason {
   const leaf = certificate.state === "present" ? certificate.value.leaf : null;
   const isDue = leaf !== null && endsWithin(leaf, facts.at, request.withinSeconds * 1000);
@@ -166,7 +171,7 @@ function whyObserved(facts: Facts, { slot, certificate }: SlotFacts, request: Re
   return { code: "renewed-elsewhere", notAfter: leaf.notAfter, way: ownerWay(facts.inventory, slot.node) };
 }
 
-/** What kubeadm leaves to others is nothing that `--all` misses where their key is not here. */
+/** Checks whether `--all` selects a slot. A certificate that kubeadm does not manage is excluded if its CA key is unavailable. */
 function isKubeadms(facts: Facts, { slot }: SlotFacts): boolean {
   if (slot.management !== "renew") return false;
   if (slot.isSelfSigned) return true;
@@ -182,7 +187,7 @@ function reasonsFor(
 ): readonly RenewReason[] {
   const { leaf } = stored;
   const hasEnded = isExpired(leaf, facts.at);
-  // The kubelet renews a linked certificate by itself as long as it is valid.
+  // The kubelet rotates a symlinked certificate automatically while it is valid.
   const isExpiring =
     !hasEnded && endsWithin(leaf, facts.at, request.withinSeconds * 1000) && !rotatesItself(slot, facts.at);
   const authority = authorityOf(facts, slot.slot);
@@ -207,7 +212,9 @@ function reasonsFor(
   ];
 }
 
-/** A certificate without the extension is taken in any role. */
+/**
+ * Returns a reason to renew if required extended key usages are missing. A certificate without the extension allows any usage.
+ */
 function refusedUsages({ slot }: SlotFacts, leaf: Certificate): readonly RenewReason[] {
   const found = extendedKeyUsages(leaf)?.usages;
   if (found === undefined || found.includes("any") || slot.management === "observe") return [];
@@ -215,7 +222,7 @@ function refusedUsages({ slot }: SlotFacts, leaf: Certificate): readonly RenewRe
   return usages.length === 0 ? [] : [{ code: "usage-missing", usages }];
 }
 
-/** A key that is gone or damaged is made anew with its certificate; the kubelet's is the kubelet's. */
+/** Returns a reason to renew if the key is missing or damaged. The kubelet manages its own keys. */
 function unusableKey({ slot, key }: SlotFacts): readonly RenewReason[] {
   if (slot.management !== "renew") return [];
   const { state } = key;
@@ -224,7 +231,10 @@ function unusableKey({ slot, key }: SlotFacts): readonly RenewReason[] {
   return [{ code: "key-not-usable", path: key.address.path, state: "damaged" }];
 }
 
-/** True when the original as it lies there is worth having: valid, and not older than what the copy holds. */
+/**
+ * Checks whether a copy should be updated from the stored original. The original must be valid and match its key, and the copy
+ * must be no newer than it or have a mismatched key.
+ */
 function wouldFollow(facts: Facts, copy: SlotFacts, original: Original): boolean {
   if (copy.certificate.state !== "present") return false;
   const { leaf } = copy.certificate.value;
@@ -267,7 +277,7 @@ export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: 
     const isStale = wouldFollow(facts, copy, original) || trustReasons(facts, copy, request).length > 0;
     if (!isStale && !endsWithin({ notAfter }, facts.at, request.withinSeconds * 1000))
       return keep({ code: "not-due", notAfter });
-    // A stale copy is left alone when other names were given.
+    // A stale copy is kept if only other certificates were named.
     if (selecting && !isNamed(copy.slot, request)) return keep({ code: "not-selected" });
     if (!isStale) return keep({ code: "original-kept", original: original.slot.id });
   }

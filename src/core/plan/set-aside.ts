@@ -1,4 +1,4 @@
-// Whatever is due, less what cannot be signed: one bad CA or one encrypted key must not hold up the other certificates.
+// Removes the renewals that cannot be signed from the selection, so that one bad CA or encrypted key does not block the others.
 import type { Refusal } from "../model/refusal.ts";
 import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -6,7 +6,7 @@ import type { Facts } from "../policy/facts.ts";
 import { isDefaultSelection } from "./named.ts";
 import { renewalRefusals } from "./refusals.ts";
 
-/** Faults of what lies on the disk. What an option of the call brought about, or would cure, refuses the plan as ever. */
+/** Refusals caused by stored files. Those that an option causes or could resolve still refuse the whole plan. */
 const ofTheDisk = [
   "authority-not-usable",
   "authority-key-mismatch",
@@ -18,9 +18,9 @@ const ofTheDisk = [
 type Fault = Refusal<(typeof ofTheDisk)[number]>;
 
 /**
- * In the default selection renewals that would be refused for such a fault are kept, with the refusal as their reason. All
- * slots of one authority meet the same fault and so stay out together; slots that share a file do too. When nothing would
- * be left to renew, the decisions stay as they are and the plan is refused.
+ * Changes the renewals that stored files prevent into `keep` decisions, with the refusal as their reason. Applies only to the
+ * default selection. Slots that share a CA or a file are skipped together. If no renewal would remain, the decisions are returned
+ * unchanged and the plan is refused.
  */
 export function setAside(
   facts: Facts,
@@ -53,7 +53,7 @@ function faultOf(facts: Facts, id: string, request: RenewRequest): Fault | undef
   return refusals.find((refusal): refusal is Fault => ofTheDisk.some((code) => code === refusal.code));
 }
 
-/** Two slots in one place (etcd that serves clients and peers with one pair) are one renewal. */
+/** Returns a key that is equal for slots stored in the same files, such as etcd's server and peer certificates. */
 export function placeOf(facts: Facts, id: string): string {
   return JSON.stringify(facts.slots.get(id)?.slot.holder ?? id);
 }

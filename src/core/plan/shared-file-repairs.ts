@@ -36,7 +36,7 @@ export function repairSharedFiles(facts: Facts, findings: readonly AnyFinding[])
   );
 }
 
-/** `damaged` are names of CAs and key pairs. */
+/** Returns the repairs for the CAs and key pairs whose names are in `damaged`. */
 export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonly Outcome[] {
   const authorities = [...facts.authorities.values()].filter(({ slot }) => damaged.has(slot.name));
   const pairs = facts.keyPairs.filter(({ slot }) => damaged.has(slot.name));
@@ -90,7 +90,9 @@ function isKeyOf(spkiDer: Uint8Array, key: Stored<KeyFacts>): boolean {
   return key.state === "present" && isSamePublicKey(spkiDer, key.value.spkiDer);
 }
 
-/** An unreadable or encrypted file may be the right one, so it is never replaced. */
+/**
+ * Checks whether a repair may overwrite a file. An unreadable or encrypted file may be the right one, so it is never replaced.
+ */
 function isReplaceable(stored: Stored<unknown>): boolean {
   return stored.state !== "unreadable" && !(stored.state === "broken" && stored.fault === "encrypted");
 }
@@ -101,7 +103,7 @@ interface Candidate {
   readonly isEmbedded: boolean;
 }
 
-/** `copies` are one CA on every node that should have it. */
+/** Returns the repairs for one CA. `copies` has an entry for each node that should hold it. */
 function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): readonly Outcome[] {
   const right = rightCertificate(copies, facts);
   if (right === undefined)
@@ -172,7 +174,7 @@ function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts): Cand
   );
 }
 
-/** `copies` are one key pair on every node that should have it. */
+/** Returns the repairs for one service account key pair. `copies` has an entry for each node that should hold it. */
 function repairKeyPair(copies: readonly KeyPairFacts[]): readonly Outcome[] {
   const trusts = ({ publicKeys }: KeyPairFacts, spkiDer: Uint8Array): boolean =>
     publicKeys.state === "present" && publicKeys.value.some((one) => isSamePublicKey(one, spkiDer));
@@ -218,7 +220,10 @@ function repairKeyPair(copies: readonly KeyPairFacts[]): readonly Outcome[] {
   });
 }
 
-/** True for `sa.pub` next to `sa.key`. A file of another name may hold the key of another signer, whose tokens have to stay valid. */
+/**
+ * Checks for `sa.pub` next to `sa.key`. A file with another name may hold the key of another signer, whose tokens must stay
+ * valid.
+ */
 function isPublicHalf({ publicKey, privateKey }: KeyPairFacts["slot"]): boolean {
   return publicKey.path === `${privateKey.path.replace(/\.[^./]+$/, "")}.pub`;
 }

@@ -1,12 +1,12 @@
-// Slots that share their files, as an etcd's that serves clients and peers with one pair: one is renewed, and what runs is
-// judged by that one.
+// Handles slots that share their files, such as etcd's server and peer certificates. One is renewed and stands for the others
+// when running processes are checked.
 import type { Decision } from "../model/decision.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Facts } from "../policy/facts.ts";
 import { placeOf } from "./set-aside.ts";
 
-/** The renewed slot of each one that gets its new bytes by sharing its files. */
+/** Maps each slot that changes only because it shares its files to the slot that is renewed. */
 export function renewedWith(facts: Facts, decisions: readonly Decision[]): ReadonlyMap<SlotId, SlotId> {
   const renewed = new Map(
     decisions.flatMap(({ slot, action }) => (action === "renew" ? [[placeOf(facts, slot), slot]] : [])),
@@ -19,7 +19,7 @@ export function renewedWith(facts: Facts, decisions: readonly Decision[]): Reado
   );
 }
 
-/** The same processes and listeners, with the renewed slots in place of those that share their files. */
+/** Returns the live facts with each slot in `shared` replaced by the renewed slot whose files it shares. */
 export function judgedByRenewed(live: LiveFacts, shared: ReadonlyMap<SlotId, SlotId>): LiveFacts {
   if (shared.size === 0) return live;
   const real = (slot: SlotId): SlotId => shared.get(slot) ?? slot;

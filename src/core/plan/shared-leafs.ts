@@ -1,4 +1,4 @@
-// Certificates that several nodes have in common: renewed together, made once.
+// Handles certificates that several nodes share. They are issued once and renewed on all nodes together.
 import type { Decision } from "../model/decision.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
@@ -6,7 +6,7 @@ import type { Refusal } from "../model/refusal.ts";
 import { slotAt } from "./refusals.ts";
 import { isOneWith } from "../policy/shared-certificates.ts";
 
-/** Who shares a certificate that is renewed gets the new one, due or not. */
+/** Extends each renewal to all slots that share the certificate, even those that are not due. */
 export function renewedTogether(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
   const slotOf = ({ slot }: Decision): readonly SlotFacts[] => {
     const found = facts.slots.get(slot);
@@ -26,7 +26,10 @@ export function renewedTogether(facts: Facts, decisions: readonly Decision[]): r
   });
 }
 
-/** A place that keeps the old one would hand it out again: what cannot be read there cannot be written either. */
+/**
+ * Refuses to renew a shared certificate if one copy is unreadable. That copy could not be replaced and would be distributed
+ * again.
+ */
 export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): readonly Refusal[] {
   const renewed = decisions.flatMap(({ slot, action }) =>
     action === "renew" ? [facts.slots.get(slot)] : [],
@@ -42,7 +45,7 @@ export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): 
   });
 }
 
-/** The slot for which the certificate is made that this one gets; undefined when that is this one. */
+/** Returns the slot whose newly issued certificate this slot reuses, or undefined if it is issued for this slot. */
 export function madeFor(facts: Facts, slot: SlotFacts, renewed: readonly SlotFacts[]): SlotId | undefined {
   const first = renewed.find((one) => isOneWith(facts.authorities, one, slot));
   return first === undefined || first === slot ? undefined : first.slot.id;

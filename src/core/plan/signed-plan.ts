@@ -1,4 +1,4 @@
-// The parts of a plan that installs answers instead of issuing: decisions, refusals, steps, and what they rely on.
+// Builds the decisions, refusals and steps of a plan that installs certificates signed by an external CA.
 import { formatAddress } from "../model/address.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { SlotId } from "../model/inventory.ts";
@@ -14,7 +14,7 @@ import type { Answer, Install, Pairing } from "./pair-answers.ts";
 import { keyRefusals, linkRefusals, slotAt, sharedKeyRefusals } from "./refusals.ts";
 import { decideCopy, sharingFiles } from "./select.ts";
 
-/** Slots with an answer are renewed, their copies follow, nothing else is touched. */
+/** Selects the slots that have a signed certificate, and their copies. All other slots are kept. */
 export function selectSigned(
   facts: Facts,
   request: RenewRequest,
@@ -43,7 +43,7 @@ function decide(slot: SlotId, install: Install | undefined): Decision {
   return { slot, action: "renew", reasons: [{ code: "signed", answer: file.address.path, notAfter }] };
 }
 
-/** A stale copy of another certificate is not this plan's business. */
+/** Keeps a stale copy unchanged unless this plan replaces its original. */
 function onlyBehind(renewed: ReadonlySet<SlotId>, decision: Decision): Decision {
   if (decision.action !== "follow") return decision;
   const isBehind = decision.reasons.some(
@@ -52,7 +52,7 @@ function onlyBehind(renewed: ReadonlySet<SlotId>, decision: Decision): Decision 
   return isBehind ? decision : { slot: decision.slot, action: "keep", reasons: [{ code: "not-selected" }] };
 }
 
-/** What speaks against the answers, and against writing where they belong. */
+/** Returns the refusals about the signed certificates and about the files that they would replace. */
 export function signedRefusals(
   facts: Facts,
   {
@@ -78,7 +78,7 @@ export function signedRefusals(
   ];
 }
 
-/** An answer replaces a certificate that is there. */
+/** Returns the refusals about a target slot, which must have a readable certificate and a usable key location. */
 function placeRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { certificate } = slot;
   if (certificate.state === "missing")
@@ -124,7 +124,7 @@ function placeOf({ file, index, certificate }: Answer): AnswerPlace {
   return { file: formatAddress(file.address), index, sha256: sha256Hex(certificate.der) };
 }
 
-/** Once everything is proved, the keys lie where they belong and wait for nothing. */
+/** Returns the steps that delete pending keys from the state directory once they are installed and verified. */
 export function forgetStepsOf(installs: readonly Install[]): readonly ForgetStep[] {
   return installs.flatMap(({ slot: { slot }, pending }): readonly ForgetStep[] => {
     if (pending === null) return [];
@@ -133,7 +133,7 @@ export function forgetStepsOf(installs: readonly Install[]): readonly ForgetStep
   });
 }
 
-/** Objects outside the node's own files that the plan reads. */
+/** Returns the signed certificate files and pending keys that the plan reads. */
 export function sourceObjects(installs: readonly Install[]): readonly ObjectFacts[] {
   return installs.flatMap(({ answer, chain, pending }) => [
     answer.file,

@@ -1,4 +1,4 @@
-// A controller-manager that would not start again: it takes one certificate to sign with, and its file holds several. Pure.
+// Detects a controller-manager that would fail to restart because its signing certificate file holds several certificates. Pure.
 // Source: kubernetes/pkg/controller/certificates/signer/ca_provider.go ("expected 1 certificate").
 import type { NodeName } from "../model/address.ts";
 import type { ProcessFacts } from "../model/live.ts";
@@ -10,7 +10,7 @@ const consumer = "kube-controller-manager";
 
 type SigningBundle = Extract<Notice, { readonly code: "signing-bundle" }>;
 
-/** null when its file holds one certificate, or when nothing says which file it is. */
+/** Returns a notice if the controller-manager's signing file is a bundle. Null if it holds one certificate or is unknown. */
 export function signingBundle(facts: Facts, node: NodeName): SigningBundle | null {
   const own = facts.inventory.nodes.find((each) => each.node === node);
   const manager = own?.consumers.find(({ name }) => name === consumer);
@@ -26,7 +26,7 @@ export function signingBundle(facts: Facts, node: NodeName): SigningBundle | nul
   return { code: "signing-bundle", node, ...signing, alone, number, manifest: manifest.path };
 }
 
-/** One that has started with the file as it is now starts again. */
+/** Refuses to restart a controller-manager whose signing file is a bundle, unless it has already started with that file. */
 export function signingRefusals(
   facts: Facts,
   node: NodeName,

@@ -1,4 +1,4 @@
-// How much room a run may take where its state lies: an upper bound, made from the plan before anything is written.
+// Estimates an upper bound for the disk space that a run needs in its state directory, before anything is written.
 import { encodePlan } from "../model/encode-records.ts";
 import { parseAddress } from "../model/address.ts";
 import type { Plan } from "../model/plan.ts";
@@ -6,33 +6,33 @@ import { allSteps, swapSteps } from "./steps.ts";
 
 export interface StateNeed {
   readonly bytes: number;
-  /** Files and folders: inodes, where a file system counts them. */
+  /** The number of files and directories, for file systems that limit inodes. */
   readonly files: number;
 }
 
-/** A new certificate and key are at most so much longer than what they replace (a kubeconfig holds both, in base64). */
+/** The most that a file grows with a new certificate and key. A kubeconfig holds both, in base64. */
 const growthBytes = 8 * 1024;
 
-/** What the journal may say about one step, from its intent to its undoing, beside its names. */
+/** The journal space for one step, from its intent to its rollback, excluding the step's own fields. */
 const entriesBytes = 1024;
 
-/** Journals of a resume and a rollback, labels of before-images, the lock, what a file system keeps for itself. */
+/** A reserve for resume and rollback journals, backup labels, the lock and file system overhead. */
 const marginBytes = 64 * 1024;
 const marginFiles = 16;
 
-/** All that a lock needs: its folder, a claim, the draft of its release; and the parents of the folder. */
+/** The space that a lock needs: its directory and parents, a claim, and the temporary file for its release. */
 export const lockNeed: StateNeed = { bytes: 32 * 1024, files: 8 };
 
 /**
- * Before-images with their folders, plan, journal, and the staged files as well: these lie beside their targets, most often on the
- * very same file system. `sizes` are the bytes of the live objects by formatAddress (absent ones need none); every file and
- * folder takes whole blocks of `blockBytes`.
+ * Estimates the space for backups, the plan, the journal and staged files. Staged files are stored next to their targets, which
+ * are usually on the same file system. `sizes` maps the address of each existing object to its size. Every file and directory is
+ * rounded up to whole blocks of `blockBytes`.
  */
 export function stateNeedOf(
   plan: Plan,
   sizes: ReadonlyMap<string, number>,
   blockBytes: number,
-  /** Of etcd's data, when it is saved there. */
+  /** The size of the etcd snapshot, if it is stored in the state directory. */
   savedBytes = 0,
 ): StateNeed {
   const onDisk = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
@@ -50,7 +50,7 @@ export function stateNeedOf(
   };
 }
 
-/** Folders of the before-images: `before`, one a node, and those on the paths. */
+/** Counts the backup directories: `before`, one for each node, and those along each path. */
 function foldersOf(objects: readonly string[]): number {
   const folders = new Set(["before"]);
   for (const object of objects) {
@@ -66,7 +66,7 @@ function journalBytes(plan: Plan): number {
   return allSteps(plan).reduce((sum, step) => sum + entriesBytes + 2 * bytesOf(step), 0);
 }
 
-/** As plan.json has it. */
+/** Returns the size of a value as formatted in plan.json. */
 function bytesOf(value: unknown): number {
   return new TextEncoder().encode(JSON.stringify(value, null, 2)).length;
 }

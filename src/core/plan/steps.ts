@@ -1,4 +1,4 @@
-// Selections of a plan's steps.
+// Functions that select and group the steps of a plan.
 import { type NodeName, parseAddress } from "../model/address.ts";
 import type { CommandsByProcess } from "../model/live.ts";
 import type { BounceStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
@@ -15,24 +15,24 @@ import type {
 import type { Stage } from "../model/stage.ts";
 import { halfOf, slotsOfContent } from "../codec/content.ts";
 
-/** Steps that renew an authority itself. */
+/** A step that renews a CA certificate. */
 export type AuthorityStep = IssueStep & { readonly template: RenewedAuthority };
 
 export function isAuthorityStep(step: MakingStep): step is AuthorityStep {
   return step.template.form === "renewed-authority";
 }
 
-/** All steps in the order in which they run. */
+/** Returns all steps in execution order. */
 export function allSteps(plan: Plan): readonly Step[] {
   return plan.phases.flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps));
 }
 
-/** True when the plan would change something. */
+/** Checks whether the plan would change anything. */
 export function hasChanges(plan: Plan): boolean {
   return allSteps(plan).length > 0 || plan.stages !== undefined;
 }
 
-/** Steps that look at or change what runs, not only files. */
+/** Checks whether the plan has steps that probe or restart running processes. */
 export function hasLiveSteps(plan: Plan): boolean {
   return allSteps(plan).some(({ kind }) => ["snapshot", "bounce", "ready", "prove-live"].includes(kind));
 }
@@ -57,7 +57,7 @@ export function snapshotSteps(plan: Plan): readonly SnapshotStep[] {
   return allSteps(plan).filter((step) => step.kind === "snapshot");
 }
 
-/** The objects that an installation is made from: needed until everything is staged, and no longer. */
+/** Returns the addresses that an install step reads. They are needed only until everything is staged. */
 export function sourcesOf({ answer, chain, key }: InstallStep): readonly string[] {
   const pending = key.mode === "pending" ? [key.file] : [];
   return [answer.file, ...chain.map(({ file }) => file), ...pending];
@@ -67,7 +67,7 @@ export function bounceSteps(plan: Plan): readonly BounceStep[] {
   return allSteps(plan).filter((step) => step.kind === "bounce");
 }
 
-/** The operator's commands that the steps hold: a saved plan needs nothing besides. */
+/** Returns the operator's custom commands recorded in the restart steps, which make a saved plan self-contained. */
 export function commandsInPlan(plan: Plan): CommandsByProcess {
   return Object.fromEntries(
     bounceSteps(plan).flatMap(({ consumer, commands }) => (commands ? [[consumer, commands]] : [])),
@@ -78,7 +78,7 @@ export function takeSteps(plan: Plan): readonly TakeStep[] {
   return allSteps(plan).filter((step) => step.kind === "take");
 }
 
-/** The node of every step, by id. */
+/** Maps each step ID to its node. */
 export function nodesOfSteps({ phases }: Pick<Plan, "phases">): ReadonlyMap<string, NodeName> {
   return new Map(
     phases.flatMap(({ nodes }) =>
@@ -97,7 +97,7 @@ export function nodesOfStage({ node, place, rule }: Stage): readonly NodeName[] 
   return [node, ...servers.map((server) => server.node), ...files.map((file) => parseAddress(file).node)];
 }
 
-/** The part of a plan that concerns one node: what can be verified while the others are not done. */
+/** Returns the part of a plan that concerns one node, so that it can be verified before the other nodes are done. */
 export function planOfNode(plan: Plan, node: NodeName): Plan {
   return {
     ...plan,
@@ -106,7 +106,10 @@ export function planOfNode(plan: Plan, node: NodeName): Plan {
   };
 }
 
-/** Without what it swaps only in a later phase than the one with step `id`: that is as it was before, and not yet to be verified. */
+/**
+ * Returns the plan without the staging and issuing of objects that are swapped after the phase of step `id`. Those objects are
+ * still unchanged and cannot be verified yet.
+ */
 export function planUpTo(plan: Plan, id: string): Plan {
   const here = plan.phases.findIndex(({ nodes }) =>
     nodes.some(({ steps }) => steps.some((step) => step.id === id)),
@@ -130,7 +133,7 @@ export function planUpTo(plan: Plan, id: string): Plan {
   return { ...plan, phases };
 }
 
-/** The objects that hold a template: one, or the certificate's and its key's. */
+/** Returns the addresses of the objects that hold a template's certificate and key. */
 export function objectsOfTemplate(template: IssueTemplate): readonly string[] {
   if (template.form === "profile" || template.form === "authority") return [];
   if (template.form === "renewed-authority") return [template.certificate];
@@ -138,7 +141,9 @@ export function objectsOfTemplate(template: IssueTemplate): readonly string[] {
   return template.key === null ? [template.certificate] : [template.certificate, template.key];
 }
 
-/** Identities with which a running server is asked: who swaps one of these files has etcd or the API asked in another name. */
+/**
+ * Returns the addresses of the credentials that a step uses for etcd or the API. Replacing one would change the step's identity.
+ */
 export function liveSources(step: Step): readonly string[] {
   if (step.kind === "ready") return step.apis.map(({ kubeconfig }) => kubeconfig);
   if (step.kind !== "snapshot" && step.kind !== "bounce" && step.kind !== "prove-live") return [];
@@ -146,7 +151,7 @@ export function liveSources(step: Step): readonly string[] {
   return [...(step.access === null ? [] : identityOf(step.access)), ...api];
 }
 
-/** The stored client pair is used only where nothing can be signed. */
+/** Returns the files used to authenticate to etcd. The stored client certificate is used only if there is no CA key. */
 function identityOf({ authorityCertificate, authorityKey, client }: EtcdAccess): readonly string[] {
   if (authorityKey !== null) return [authorityCertificate, authorityKey];
   return client === null ? [authorityCertificate] : [authorityCertificate, client.certificate, client.key];
@@ -161,8 +166,8 @@ export function swapSteps(plan: Plan): readonly SwapStep[] {
 }
 
 /**
- * Swaps in the order of the plan, each together with those that must not be seen apart from it: the key and the certificate
- * of one slot on one node. Every step is in exactly one group. `only`: whole groups, not halves of them.
+ * Groups the swap steps that must be applied together: the key and certificate of one slot on one node. Groups are in plan order,
+ * and each step is in exactly one. `only` limits the steps and must contain whole groups.
  */
 export function swapGroups(
   plan: Plan,
@@ -191,7 +196,7 @@ function placedSwaps(plan: Plan): readonly { readonly node: string; readonly ste
   );
 }
 
-/** True if the step requires nothing of the new process, neither a health check nor a served certificate. */
+/** Checks whether a restart step requires neither a health check nor a served certificate from the new process. */
 export function isUnverified({ health, demands }: BounceStep): boolean {
   return health.form === "none" && demands.length === 0;
 }

@@ -1,4 +1,5 @@
-// Certificates that remain expired or damaged after a plan. The plan does not require them to be served, or their processes to be healthy.
+// Finds the certificates that remain expired or damaged after a plan. The plan does not require them to be served, or their
+// processes to be healthy.
 import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts, ProcessSlot } from "../model/live.ts";
 import { neededBy } from "../policy/consumers.ts";
@@ -9,7 +10,7 @@ import { isLost } from "./recreate/decide.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
 import { anchorKeyOf } from "../codec/anchors.ts";
 
-/** Loaded, and no reason for a process to say that it is unwell: others use what it is shown with these. */
+/** Certificates whose expiry does not fail the health check of the process that loads them. */
 export const harmless: readonly string[] = [
   "kubelet-server",
   "etcd-healthcheck-client",
@@ -17,7 +18,7 @@ export const harmless: readonly string[] = [
   "front-proxy-client",
 ];
 
-/** What is there, and what a plan makes of it. */
+/** The current state of a node and the changes that a plan makes to it. */
 export interface Outcome {
   readonly facts: Facts;
   readonly live: LiveFacts;
@@ -31,7 +32,7 @@ export function staysExpired({ facts, changed }: Outcome, slot: SlotId): boolean
   return !changed.has(slot) && isSlotExpired(facts, slot) && !isRenewedAuthority(facts, slot);
 }
 
-/** A copy of an authority's certificate gets the new one with the authority. */
+/** Checks whether a slot holds a copy of a renewed CA's certificate, which is replaced together with the CA. */
 function isRenewedAuthority({ slots, authorities }: Facts, id: SlotId): boolean {
   const certificate = slots.get(id)?.certificate;
   const key = certificate?.state === "present" ? anchorKeyOf(certificate.value.leaf) : null;
@@ -64,7 +65,7 @@ export function vitalSlots({ reads }: ProcessSlot): readonly SlotId[] {
   return reads.filter((slot) => !harmless.some((name) => slot.endsWith(`/${name}`)));
 }
 
-/** True when the process, or one it needs, cannot be well even with everything the plan does. */
+/** Checks whether a process, or one that it depends on, will still be unhealthy after the plan. */
 export function staysUnwell(outcome: Outcome, component: ProcessSlot): boolean {
   if (findUnusableSlot(outcome, component) !== undefined && !isHealthy(outcome, component)) return true;
   const matters = vitalSlots(component);

@@ -1,4 +1,4 @@
-// Where the certificate of a slot is read again when the plan runs.
+// Describes where a slot's certificate is read from when the plan runs.
 import { formatAddress } from "../model/address.ts";
 import type { IssueTemplate, Template } from "../model/making-step.ts";
 import type { SlotFacts } from "../policy/facts.ts";
@@ -16,7 +16,7 @@ export function templateOf(slot: SlotFacts): Template {
   };
 }
 
-/** False for what is made without a certificate to repeat, and for authorities. */
+/** Checks whether a template refers to a stored leaf certificate, as opposed to a profile definition or a CA. */
 export function isTemplate(template: IssueTemplate): template is Template {
   return template.form === "pem" || template.form === "kubeconfig";
 }

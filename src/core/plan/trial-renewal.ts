@@ -10,10 +10,10 @@ import type { ManyPart } from "./arrange.ts";
 import { buildPlan } from "./build.ts";
 import type { Address } from "../model/address.ts";
 
-/** What a cluster file adds to the facts. */
+/** The planner's input from a cluster file: the workers and the unreachable nodes. */
 export type ClusterScope = Pick<ManyPart, "unreachable" | "workers">;
 
-/** `removed` are files to plan without, as after they have been moved aside. */
+/** A function that plans a renewal, or returns null if it is invalid. The files in `removed` are treated as missing. */
 export type Planner = (renewal: Renewal, removed?: readonly NodeFile[]) => Plan | null;
 
 /** Returns a planner for these facts. It returns null for a request that is invalid, such as one for an unknown name. */
@@ -108,7 +108,7 @@ export function withRefusals(
   const { refusals = [] } = plan({ ...renewalOfDue(0), slots: [...slots], skipsUnreachable: true }) ?? {};
   return findings.map((finding) => {
     if (finding.slot === null || !slots.has(finding.slot)) return finding;
-    // A refusal that is not about one certificate holds for all.
+    // A refusal that is not about one certificate applies to all of them.
     const own = refusals.filter((refusal) =>
       refusedNames(refusal).some((name) => name === finding.slot || !facts.slots.has(name)),
     );

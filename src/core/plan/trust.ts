@@ -1,4 +1,5 @@
-// Kubeconfigs that trust another CA than this node's, or the same one as it was before its end: which of them a renewal corrects, and with what.
+// Finds kubeconfigs that embed a different CA or an older certificate of the node's CA, and decides which ones a renewal
+// corrects.
 import { formatAddress } from "../model/address.ts";
 import type { RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
@@ -15,11 +16,13 @@ import { olderTrust, refusesServer } from "../policy/issuer-checks.ts";
 export interface TrustToCorrect {
   readonly object: ObjectFacts;
   readonly cluster: string;
-  /** formatAddress of the CA's certificate. */
+  /** The formatted address of the correct CA certificate. */
   readonly authority: string;
 }
 
-/** null where the right CA is trusted, or where the CA is a path: then the file there is another matter. */
+/**
+ * Returns the correction for a kubeconfig's embedded CA. Null if the CA is correct or is referenced by path instead of embedded.
+ */
 export function trustToCorrect(facts: Facts, slot: SlotFacts): TrustToCorrect | null {
   const authority = authorityOf(facts, slot.slot);
   if (!slot.cluster?.isEmbedded || authority === null) return null;
@@ -28,7 +31,10 @@ export function trustToCorrect(facts: Facts, slot: SlotFacts): TrustToCorrect | 
   return { object, cluster: name, authority: formatAddress(authority.slot.certificate) };
 }
 
-/** Why the correction is due. Before that the CA is left as it is: a script could not write it. */
+/**
+ * Returns a reason to renew if the embedded CA is wrong or due. Until then it is kept, because a generated script cannot rewrite
+ * it.
+ */
 export function trustReasons(
   facts: Facts,
   slot: SlotFacts,
@@ -43,7 +49,7 @@ export function trustReasons(
     : [];
 }
 
-/** What these corrections read. */
+/** Returns the CA certificate files that the corrections of these slots read. */
 export function trustObjects(facts: Facts, slots: readonly SlotFacts[]): readonly ObjectFacts[] {
   const authorities = slots.flatMap((slot): readonly AuthorityFacts[] => {
     const authority = trustToCorrect(facts, slot) === null ? null : authorityOf(facts, slot.slot);

@@ -1,4 +1,4 @@
-// Verifies what was installed: the answer leads to the authority on the disk, through the intermediates stored behind it.
+// Verifies an installed certificate from an external CA: its chain to the stored CA, and its identity.
 import { AppError } from "../model/errors.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import type { Content } from "../model/plan.ts";
@@ -15,7 +15,10 @@ export interface InstalledObject {
   readonly content: Content;
 }
 
-/** Dates are not looked at: they were when it was staged. @throws AppError `proof-failed` */
+/**
+ * Verifies that each stored copy chains to the stored CA. Dates are not checked, because they were checked during staging.
+ * @throws AppError `proof-failed`
+ */
 export function verifyInstalled(
   step: InstallStep,
   certificate: Certificate,
@@ -37,7 +40,7 @@ export function verifyInstalled(
   }
 }
 
-/** The certificates stored for the slot, once per place, in order. */
+/** Returns each certificate chain that an object stores for the slot. */
 function chainsOf({ bytes, content }: InstalledObject, slot: string): readonly (readonly Certificate[])[] {
   const texts = storedParts(bytes, content).flatMap(({ part, certificates }) =>
     part.slot === slot && certificates ? [certificates] : [],
@@ -49,7 +52,10 @@ function chainsOf({ bytes, content }: InstalledObject, slot: string): readonly (
   );
 }
 
-/** As for a renewal, but by meaning: a CA elsewhere writes names in its own way. @throws AppError `proof-failed` */
+/**
+ * Verifies that the installed certificate keeps the old one's identity. Compares values, because an external CA re-encodes names.
+ * @throws AppError `proof-failed`
+ */
 export function verifyIdentityKept(step: InstallStep, old: Certificate, installed: Certificate): void {
   const lost = lostOfOld(old, step.correction, installed);
   if (lost.subject !== null) throw failed(step, "the subject differs from the old one");

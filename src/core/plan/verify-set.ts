@@ -1,4 +1,4 @@
-// Verifies the objects of a plan as one set: before they go live, and again as they lie on the disk afterwards.
+// Verifies the objects of a plan as one consistent set, both before the swap and as stored afterwards.
 import { reasonOf } from "../model/error-reason.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { equalBytes } from "../pki/der.ts";
@@ -40,17 +40,17 @@ import { embeddedCertificate } from "../codec/kubeconfig.ts";
 
 export interface SetToVerify {
   readonly plan: Plan;
-  /** By formatAddress: new bytes of the written objects, present bytes of what the plan reads. */
+  /** The new content of written objects and the current content of read objects, by formatted address. */
   readonly objects: ReadonlyMap<string, Uint8Array>;
   readonly issued: ReadonlyMap<SlotId, Issued>;
-  /** Bytes before the run: given, no name and no usage of the old certificate may be lost. */
+  /** The content before the run. If given, verification also requires that no name or usage of an old certificate is lost. */
   readonly before?: ReadonlyMap<string, Uint8Array>;
 }
 
 /**
- * Every copy holds the issued certificate, every key belongs to it, the authority on the disk signed it, and it does not
- * outlive what the plan allows. Kubeconfigs and PEM are parsed again on the way.
- * @throws AppError `proof-failed` with the slot and why
+ * Parses the objects again and verifies that every copy holds the issued certificate, every key matches it, the stored CA signed
+ * it, and it expires within the plan's limit.
+ * @throws AppError `proof-failed` with the slot and the reason
  */
 export function verifySet(set: SetToVerify): void {
   const extracts = stageSteps(set.plan).flatMap((step) => extractFrom(set, step));
@@ -62,7 +62,7 @@ export function verifySet(set: SetToVerify): void {
   }
 }
 
-/** Of a renewed authority an object holds the new certificate, and no old one beside it. */
+/** Verifies that an object holds the new certificate of each renewed CA, and no old one. */
 function verifyAnchors({ objects, issued }: SetToVerify, { object, content }: StageStep): void {
   const found = wrapped(object, () => anchorsIn(bytesOf(objects, object), content));
   for (const { slot } of anchorsOf(content)) {
@@ -73,7 +73,7 @@ function verifyAnchors({ objects, issued }: SetToVerify, { object, content }: St
   }
 }
 
-/** A kubeconfig whose CA was corrected holds the one of this node. */
+/** Verifies that a kubeconfig whose CA was corrected embeds the node's CA. */
 function verifyTrust({ objects }: SetToVerify, { object, content }: StageStep): void {
   if (content.form !== "kubeconfig") return;
   for (const { cluster, authority } of content.clusters ?? []) {
@@ -109,7 +109,7 @@ function verifySlot(set: SetToVerify, step: MakingStep, extracts: readonly Extra
   else verifyIdentity(set.before, step, certificate);
 }
 
-/** Its own file has the new certificate, which is the old one but for serial and dates. */
+/** Verifies that a CA's file holds the new self-signed certificate, with the old subject and key. */
 function verifyAuthority(set: SetToVerify, step: AuthorityStep): void {
   const { slot, template } = step;
   const authoritySha256 = set.issued.get(slot)?.certificateSha256 ?? "";
@@ -125,7 +125,7 @@ function verifyAuthority(set: SetToVerify, step: AuthorityStep): void {
   if (!keyMatches(renewed, old.spkiDer)) throw failed(slot, "the key does not match the certificate");
 }
 
-/** The original stays as it is: what follows it must hold the very certificate that lies there, and its key. */
+/** Verifies that the copies of an unchanged original hold its exact certificate and a matching key. */
 function verifyTaken({ objects }: SetToVerify, step: TakeStep, extracts: readonly Extract[]): void {
   const { slot, serialHex } = step;
   const original = oldCertificate(objects, step);
@@ -146,7 +146,7 @@ function verifyIsIssued({ issued }: SetToVerify, slot: SlotId, certificate: Cert
     throw failed(slot, "this is not the certificate that was issued");
 }
 
-/** A kept key lies outside the written objects. */
+/** Returns the public key of a kept private key, which is not among the written objects. */
 function keptKey({ objects }: SetToVerify, { slot, key, template }: MakingStep): readonly Uint8Array[] {
   if (key.mode !== "keep" || template.form !== "pem" || template.key === null) return [];
   const bytes = bytesOf(objects, template.key);
@@ -172,7 +172,7 @@ function verifyIssuer(set: SetToVerify, step: MakingStep, certificate: Certifica
   if (certificate.notAfter > notAfterCap) throw failed(slot, "it would outlive its authority");
 }
 
-/** The objects that hold the certificate of a slot. */
+/** Returns the written objects that hold a slot's certificate. */
 function writtenFor({ plan, objects }: SetToVerify, slot: SlotId): readonly InstalledObject[] {
   return stageSteps(plan).flatMap(({ object, content }) => {
     if (!getsCertificate(content, slot)) return [];
@@ -217,7 +217,7 @@ function verifyNothingLost(
     throw failed(slot, "the extended key usages differ from the old ones");
 }
 
-/** The certificate that a step renews or takes, from the bytes before the run. */
+/** Returns the certificate that a step renews or copies, parsed from the content before the run. */
 export function oldCertificate(
   before: ReadonlyMap<string, Uint8Array>,
   { slot, template }: Pick<TakeStep, "slot" | "template">,

@@ -19,11 +19,14 @@ import { slotAt } from "./refusals.ts";
 
 export interface WorkerScope {
   readonly request: RenewRequest;
-  /** The workers of the cluster file. A node's own files cannot be trusted to say what it is. */
+  /** The workers in the cluster file. A node's own files cannot be trusted to state its role. */
   readonly workers: readonly NodeName[];
 }
 
-/** Leaves such renewals out, so that one worker cannot block the recovery of the others. Those that were named stay, and are refused. */
+/**
+ * Skips worker renewals with an unverified identity, so that one worker cannot block the recovery of the others. Named
+ * certificates stay selected and are refused.
+ */
 export function withoutUnprovenIdentities(
   facts: Facts,
   decisions: readonly Decision[],
@@ -39,7 +42,9 @@ export function withoutUnprovenIdentities(
   });
 }
 
-/** Returns a refusal for each renewal on a worker that is neither of its kubelet's identity nor of one that it provably has. */
+/**
+ * Returns a refusal for each renewal on a worker, unless the identity is that of its own kubelet or one that it verifiably holds.
+ */
 export function unprovenIdentities(
   facts: Facts,
   decisions: readonly Decision[],
@@ -86,7 +91,10 @@ function nextIdentity(facts: Facts, slot: SlotFacts, request: RenewRequest): Nex
   };
 }
 
-/** Certificates are public, so the worker also has to have the key. The signer's CA file is used, because the worker's copy can be extended. */
+/**
+ * Checks that the CA signed the certificate and that the worker has its key, since certificates are public. Uses the signer's CA
+ * file, because the worker could add certificates to its own copy.
+ */
 function isProven({ certificate, key }: SlotFacts, signer: AuthorityFacts): boolean {
   if (certificate.state !== "present" || signer.certificate.state !== "present") return false;
   const { leaf, certificates } = certificate.value;

@@ -1,4 +1,4 @@
-// Which objects a plan writes for certificates that are renewed or followed, and what goes into each.
+// Determines the objects that a plan writes for renewed certificates and their copies, and the content of each.
 import { formatAddress } from "../model/address.ts";
 import type { CertificateSlot, SlotId } from "../model/inventory.ts";
 import type { Content, RenewRequest } from "../model/plan.ts";
@@ -9,7 +9,7 @@ import { trustReasons, trustToCorrect } from "./trust.ts";
 import { isLost, originalSlot } from "./recreate/decide.ts";
 import { type Written, absentObject } from "./written.ts";
 
-/** How keys and certificates are to be written. */
+/** The options that affect how keys and certificates are written. */
 type Manner = Pick<RenewRequest, "keepKey" | "withinSeconds"> & { readonly installs: readonly Install[] };
 
 export function writtenObjects(
@@ -22,7 +22,7 @@ export function writtenObjects(
   const copies = following.flatMap((slot) => {
     const original = originalSlot(facts, slot);
     if (original === null) return [];
-    // An original that stays as it is gives its key too: a copy from before may have another.
+    // The key of an unchanged original is copied too, because an older copy may have a different key.
     const isRenewed = renewed.some((one) => one.slot.id === original.id);
     return pemObjects(slot, { ...manner, isTaken: !isRenewed }, original);
   });
@@ -31,7 +31,10 @@ export function writtenObjects(
   return [...pem, ...copies, ...kubeconfigObjects(facts, edited, manner)];
 }
 
-/** Key before certificate: the order kubeadm writes them in. `source`: whose new certificate it gets; a copy gets its original's. */
+/**
+ * Returns the writes for a PEM slot, the key before the certificate as in kubeadm. `source` is the slot whose certificate is
+ * written: for a copy, its original.
+ */
 function pemObjects(
   slot: SlotFacts,
   { installs, isTaken = false, ...manner }: Manner & { readonly isTaken?: boolean },
@@ -39,7 +42,7 @@ function pemObjects(
 ): readonly Written[] {
   const { holder } = slot.slot;
   if (holder.form !== "pem" || slot.certificate.state !== "present") return [];
-  // A chain from elsewhere takes the place of all that is there: its leaf comes first.
+  // An externally signed chain replaces the whole file, with its leaf first.
   const index = installs.some((install) => install.slot === slot) ? 0 : slot.certificate.value.leafIndex;
   const certificate = formatAddress(holder.certificate);
   const key = holder.key === null ? certificate : formatAddress(holder.key);
@@ -63,7 +66,7 @@ interface KubeconfigWrite {
   readonly clusters: { readonly cluster: string; readonly authority: string }[];
 }
 
-/** Several users of one kubeconfig are one write, and so is the CA that it trusts. */
+/** Returns one write per kubeconfig, which covers all its changed users and its embedded CAs. */
 function kubeconfigObjects(facts: Facts, slots: readonly SlotFacts[], manner: Manner): readonly Written[] {
   const byFile = new Map<string, KubeconfigWrite>();
   const entryOf = (object: ObjectFacts): KubeconfigWrite => {

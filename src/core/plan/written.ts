@@ -1,4 +1,4 @@
-// One object that a plan writes, with how its bytes are made.
+// Describes an object that a plan writes and how its content is produced.
 import type { Address } from "../model/address.ts";
 import type { Content } from "../model/plan.ts";
 import type { ObjectFacts } from "../policy/facts.ts";
@@ -8,11 +8,11 @@ export interface Written {
   readonly facts: ObjectFacts;
   readonly content: Content;
   readonly isKey: boolean;
-  /** As in `SwapStep`. */
+  /** True if a rollback keeps the object. See `SwapStep`. */
   readonly isKept?: true;
 }
 
-/** What is not there and will be made. A file gets this mode and its neighbour's owner, root without a neighbour. */
+/** Returns the facts of an object that does not exist yet. A file gets `mode` and the owner of `like`, or root without `like`. */
 export function absentObject(address: Address, mode: number, like?: ObjectFacts): ObjectFacts {
   const owner = like ? like.permissions : { uid: 0, gid: 0 };
   return {

@@ -25,14 +25,14 @@ export interface Source {
   readonly id: string;
   readonly name: string;
   readonly certificate: Certificate;
-  /** While a plan is made, this is still `certificate`. */
+  /** The certificate that the run replaces. During planning, this is still `certificate`. */
   readonly replaces: Replaced | undefined;
 }
 
 export interface Sources {
   /** The CAs whose copies are selected. */
   readonly authorities: readonly Source[];
-  /** The latest expiry date comes first. */
+  /** The leaf certificates, latest expiry date first. */
   readonly leaves: readonly (Source & { readonly issuer: Certificate })[];
 }
 
@@ -46,7 +46,7 @@ export interface Match {
 }
 
 interface HeldKey {
-  /** The fields that hold it, each with the block's content. */
+  /** The fields that hold the private key, each with the content of its PEM block. */
   readonly blocks: readonly {
     readonly pointer: string;
     readonly der: Uint8Array;
@@ -78,7 +78,7 @@ export function matchObject({ fields }: ApiObject, sources: Sources): readonly M
   });
 }
 
-/** Most certificates in a cluster have other issuers, and a search for the name is much cheaper than parsing. */
+/** Parses a certificate only if it contains a source's issuer name. Most do not, and the search is much cheaper than parsing. */
 function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Sources): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
@@ -88,7 +88,7 @@ function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Source
   return isAppError(certificate) ? null : certificate;
 }
 
-/** True if the first stage has yet to replace it. */
+/** Checks whether the first stage has yet to replace the source certificate. */
 export function isPending({ certificate, replaces }: Source): boolean {
   return replaces?.sha256 === sha256Hex(certificate.der);
 }
@@ -97,7 +97,7 @@ function isCurrent(der: Uint8Array, source: Source): boolean {
   return equalBytes(der, source.certificate.der) && !isPending(source);
 }
 
-/** A certificate that outlives the source was issued separately, and replacing it would shorten its life. */
+/** Checks whether the source supersedes `old`. One that outlives the source was issued separately and must not be shortened. */
 function isSuperseded(old: Certificate, source: Source): boolean {
   return source.replaces?.sha256 === sha256Hex(old.der) || old.notAfter <= source.certificate.notAfter;
 }
@@ -127,7 +127,10 @@ function findLeaf(old: Certificate, leaves: Sources["leaves"]): Source | undefin
   );
 }
 
-/** The groups may shrink: kubeadm 1.29 removed `system:masters` from its etcd clients. */
+/**
+ * Checks for the same identity and no added groups. Groups may shrink: kubeadm 1.29 removed `system:masters` from its etcd
+ * clients.
+ */
 function grantsNoMore(current: Certificate, old: Certificate): boolean {
   const groups = organizations(parseName(old.subjectDer));
   return (

@@ -4,10 +4,12 @@ import type { AnyFinding } from "../../model/finding.ts";
 import type { StaleCopy } from "../../model/stage.ts";
 import { decideRestart } from "./select.ts";
 
-/** `renew` needs no option. `restart` means that the workload has to be named. `other` is nothing that a run can do. */
+/**
+ * The action that resolves a finding. `renew` needs no option, `restart` needs the workload's name, and `other` is beyond a run.
+ */
 export type Remedy = "renew" | "copies-all" | "restart-workloads" | "restart" | "other";
 
-/** Returns nothing for a finding about something else. */
+/** Returns the remedies for a finding, or an empty list if it is not about copies or workloads in the API. */
 export function findRemedies({ code, params }: AnyFinding): readonly Remedy[] {
   if (code === "cluster-info-old-ca") return ["renew"];
   if (code === "api-copy-outdated" || code === "api-copies-omitted") return [copyRemedy(params.verdict)];

@@ -23,7 +23,7 @@ export interface FoundCopy {
   readonly sha256: string;
 }
 
-/** Returns null for an object without an outdated certificate. */
+/** Decides whether to update an API object. Returns null if it holds no outdated certificate. */
 export function selectCopy(
   object: ApiObject,
   sources: Sources,
@@ -80,7 +80,7 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
   const updated = new Map(
     copies.filter(({ verdict }) => verdict === "update").map((one) => [formatObjectName(one.object), one]),
   );
-  // Before the renewal, every published copy is outdated without being late.
+  // Before the renewal, every published copy is outdated, which does not mean that publishing is delayed.
   const late =
     ca === undefined || isPending(ca) ? [] : copies.filter((one) => isUnpublished(one, clusterCaName));
   const published = new Map(running.published.map((one) => [one.namespace, one]));
@@ -144,7 +144,7 @@ export function decideRestart(
     : "not-selected";
 }
 
-/** During a rollout only some pods of a workload may have an emptyDir. */
+/** Groups pods by workload. One pod with an emptyDir marks the workload, because pods may differ during a rollout. */
 function groupByWorkload(
   all: readonly PodInputs[],
 ): readonly { readonly workload: Workload; readonly pods: readonly PodInputs[] }[] {

@@ -1,4 +1,4 @@
-// Turns what a stage has found into its phases.
+// Builds the phases of a stage from the stale objects and workloads that it found.
 import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
@@ -11,7 +11,7 @@ export interface Found {
   readonly unchecked: readonly Unchecked[];
 }
 
-/** `at` is the start of the stage, in ms since the epoch. */
+/** Returns the survey and the phases of a stage. `at` is the start of the stage, in ms since the epoch. */
 export function planStage(stage: Stage, found: Found, at: number): StagePlan {
   const updates = found.copies
     .filter(({ copy }) => copy.verdict === "update")

@@ -1,4 +1,4 @@
-// Decides which stages follow the nodes, and writes their rules.
+// Decides which API stages run after the nodes are renewed, and builds their rules.
 import { formatAddress } from "../../model/address.ts";
 import type { ObjectName } from "../../model/api-object.ts";
 import type { ApiReach } from "../../model/cluster.ts";
@@ -38,12 +38,12 @@ export interface StageInput {
   >;
   /** The slots that the first stage replaces, including CAs. */
   readonly replaced: ReadonlySet<string>;
-  /** From the cluster file. */
+  /** The API objects named in the cluster file. */
   readonly namedCopies?: readonly ObjectName[] | undefined;
   readonly globalCluster?: ApiReach | undefined;
 }
 
-/** Returns no stage if no API server of the session can be called as an administrator. */
+/** Returns the API stages of a plan. Empty if no API server of the session can be called as an administrator. */
 export function draftStages(input: StageInput): readonly Stage[] {
   const { facts, request } = input;
   const servers = findServers(input);
@@ -109,7 +109,7 @@ function findServers({ facts, live, replaced }: StageInput): readonly ApiAccess[
   });
 }
 
-/** False if the operator named certificates. Only their copies are selected then. */
+/** Checks whether the request covers all certificates. If the operator named some, only their copies are selected. */
 function isGeneral({ names, all }: StageInput["request"]): boolean {
   return all || names.length === 0;
 }

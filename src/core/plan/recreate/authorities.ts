@@ -1,4 +1,4 @@
-// Authorities that are made again by explicit word: the old one is put back where it is found, else a new one is made.
+// Recreates missing CAs for `--recreate-authority`: restores the old CA if a copy is found, and otherwise generates a new one.
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { Refusal } from "../../model/refusal.ts";
@@ -22,12 +22,12 @@ import { type Written, absentObject } from "../written.ts";
 import { authorityFields } from "./recreate.ts";
 import { isExpired } from "../../model/validity.ts";
 
-/** kubeadm's (app/constants: CACertificateValidity). */
+/** kubeadm's CA lifetime (app/constants: CACertificateValidity). */
 const validitySeconds = 10 * 365 * 86_400;
 
-/** Authorities that the run itself makes, anew or again. */
+/** The part of a plan that renews, restores or recreates CAs. */
 export interface PreparedAuthorities {
-  /** With authorities that the plan can sign with. */
+  /** The facts, updated with the CAs that the plan will sign with. */
   readonly facts: Facts;
   readonly issues: readonly IssueStep[];
   readonly written: readonly Written[];
@@ -36,7 +36,10 @@ export interface PreparedAuthorities {
   readonly refusals: readonly Refusal[];
 }
 
-/** @throws AppError `name-unknown` */
+/**
+ * Plans the restoration or recreation of each CA named by `--recreate-authority`.
+ * @throws AppError `name-unknown` if no CA has that name
+ */
 export function recreateAuthorities(facts: Facts, request: RenewRequest): PreparedAuthorities {
   return (request.recreateAuthorities ?? []).reduce((sofar, { name, anew }) => {
     const all = [...facts.authorities.values()].filter(({ slot }) => slot.name === name);
@@ -124,7 +127,7 @@ function candidates(
   return [...live, ...backups].filter(isInUse);
 }
 
-/** Whole, valid, a pair, and of the key that is still there, if one is. */
+/** Returns the first candidate that is an unexpired CA with a matching key. If the node still has a key, that must match too. */
 function usable(
   facts: Facts,
   { key }: AuthorityFacts,
@@ -143,7 +146,7 @@ function usable(
   );
 }
 
-/** The old pair looked at as if it were the authority. */
+/** Parses an old certificate and key as if they were the CA's current files. */
 function observedAt(
   facts: Facts,
   slot: AuthoritySlot,
@@ -241,7 +244,7 @@ function madeAnew(
   };
 }
 
-/** Whose owner new files get. */
+/** Returns the existing CA files. New files get the owner of the first one. */
 function neighbours(facts: Facts): readonly ObjectFacts[] {
   return [...facts.authorities.values()].flatMap(({ objects }) => objects);
 }

@@ -1,4 +1,4 @@
-// Whether a missing or truncated certificate is recreated, and why not.
+// Decides whether a missing or truncated certificate is recreated, and if not, why.
 import { formatAddress } from "../../model/address.ts";
 import type { CertificateSlot } from "../../model/inventory.ts";
 import type { Decision, IdentityGap } from "../../model/decision.ts";
@@ -16,7 +16,7 @@ import { equalBytes } from "../../pki/der.ts";
 import { identityOf } from "./identity.ts";
 import { kubeconfigServer } from "./recreate.ts";
 
-/** Due by itself, like an expired one; names given narrow the selection. */
+/** Decides whether to recreate a missing certificate. Like an expired one, it is due unless the request selects only others. */
 export function decideMissing(
   facts: Facts,
   slot: SlotFacts,
@@ -59,14 +59,17 @@ export function decideMissing(
   return { slot: id, action: "renew", reasons: [{ code, from }] };
 }
 
-/** Returns true if the file is missing or truncated. A kubeconfig without a client certificate authenticates in another way, and is not lost. */
+/**
+ * Checks whether a slot's file is missing or truncated. A kubeconfig without a client certificate authenticates in another way
+ * and does not count.
+ */
 export function isLost(facts: SlotFacts): boolean {
   const { slot, certificate, objects } = facts;
   if (certificate.state !== "missing") return isTruncatedLeaf(facts);
   return slot.holder.form === "pem" || objects.length === 0;
 }
 
-/** A link that leads nowhere was put there by a person for a place that is gone; only the kubelet makes links itself. */
+/** Checks for a dangling symlink that an operator created. The kubelet is the only component that creates its own links. */
 function isSomebodysLink({ slot, certificate }: SlotFacts): boolean {
   if (slot.management === "kubelet" || certificate.state !== "missing") return false;
   return certificate.danglingLink !== null;
@@ -76,7 +79,7 @@ export function isMissing({ certificate, toBeMade }: AuthorityFacts): boolean {
   return certificate.state === "missing" && toBeMade === undefined;
 }
 
-/** The path of an old certificate of the authority, for people. */
+/** Returns the path of an old copy of the CA certificate, for use in messages, or null. */
 export function oldAuthorityPath(facts: Facts, { slot }: AuthorityFacts): string | null {
   return facts.remains?.authorities.get(slot.id)?.[0]?.certificate.address.path ?? null;
 }
@@ -85,12 +88,12 @@ function needsServer({ slot }: SlotFacts): boolean {
   return slot.holder.form === "kubeconfig";
 }
 
-/** The slot a copy follows, also one that this plan makes again. */
+/** Returns the slot that a copy follows, including a missing slot that this plan recreates. */
 export function originalSlot(facts: Facts, copy: SlotFacts): CertificateSlot | null {
   return originalOf(facts, copy)?.slot ?? recreatedOriginal(facts, copy);
 }
 
-/** The missing slot that this plan makes with the identity that a copy holds. */
+/** Returns the missing slot that would be recreated with the copy's subject, or null. */
 export function recreatedOriginal(facts: Facts, copy: SlotFacts): CertificateSlot | null {
   if (copy.certificate.state !== "present") return null;
   const { subjectDer } = copy.certificate.value.leaf;

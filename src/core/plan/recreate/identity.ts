@@ -1,4 +1,5 @@
-// What a missing certificate has to say: after an old one where there is one, else from the profile, flags and other files.
+// Determines the identity of a missing certificate: from an old copy if possible, otherwise from the profile, flags and other
+// files.
 import { formatAddress, localPart } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedSan } from "../../model/inventory.ts";
@@ -14,9 +15,9 @@ export interface Identity {
   readonly old: OldCertificate | null;
   readonly template: IssueTemplate;
   readonly subjectDer: Uint8Array;
-  /** Every name it gets, those of the old certificate first. */
+  /** All SANs of the new certificate, those of the old certificate first. */
   readonly names: readonly NamedSource[];
-  /** Those of them that the old certificate does not have. */
+  /** The SANs that the old certificate does not have. */
   readonly added: readonly { readonly kind: "dns" | "ip"; readonly value: string }[];
 }
 
@@ -42,7 +43,7 @@ export function identityOf(facts: Facts, slot: SlotFacts): IdentityResult {
   return { state: "known", identity };
 }
 
-/** Its own names, and those that flags and files ask for today. */
+/** Returns the old certificate's identity plus the SANs that the current flags and files require. */
 function afterOld(old: OldCertificate, wanted: readonly ExpectedSan[]): Identity {
   const entries = subjectAltNames(old.certificate);
   const source = localPart(formatAddress(old.remain.address));

@@ -1,4 +1,4 @@
-// What an operator should know about things that are made again, or that stay missing.
+// Builds the notices about recreated certificates and about files that stay missing.
 import type { Notice } from "../../model/notice.ts";
 import type { IssueStep } from "../../model/making-step.ts";
 import type { Facts, SlotFacts } from "../../policy/facts.ts";
@@ -15,13 +15,16 @@ export function recreationNotices(
   ];
 }
 
-/** An authority that is made anew has a notice of its own. */
+/** Reports certificates that are rebuilt from the profile. A new CA has a separate notice. */
 function reconstructed(issues: readonly IssueStep[]): readonly Notice[] {
   const slots = issues.filter(({ template }) => template.form === "profile").map(({ slot }) => slot);
   return slots.length === 0 ? [] : [{ code: "reconstructed", slots }];
 }
 
-/** Clusters that were upgraded without `kubeadm upgrade apply` lack the binding (kubernetes/kubeadm#3310). */
+/**
+ * Warns that this client needs a role binding, which clusters upgraded without `kubeadm upgrade apply` lack
+ * (kubernetes/kubeadm#3310).
+ */
 function kubeletClientBinding(issues: readonly IssueStep[]): readonly Notice[] {
   return issues.flatMap(({ slot, template }) =>
     slot.endsWith("/apiserver-kubelet-client") &&
@@ -32,7 +35,7 @@ function kubeletClientBinding(issues: readonly IssueStep[]): readonly Notice[] {
   );
 }
 
-/** Never made again: every token of the cluster hangs on the pair. */
+/** Reports a missing service account key. It is never recreated, because all tokens of the cluster depend on it. */
 function keyPairs(facts: Facts): readonly Notice[] {
   return facts.keyPairs
     .filter(({ privateKey, publicKeys }) => privateKey.state === "missing" || publicKeys.state === "missing")

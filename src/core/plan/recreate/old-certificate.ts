@@ -1,4 +1,4 @@
-// Chooses the old certificate that a missing one is made after: of the same role, signed by the authority on the disk, the latest.
+// Chooses the template for a missing certificate: the latest old copy that has the same role and was signed by the stored CA.
 import { formatAddress } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { Template } from "../../model/making-step.ts";
@@ -15,11 +15,11 @@ export interface OldCertificate {
   readonly remain: Remain;
   readonly template: Template;
   readonly certificate: Certificate;
-  /** Set when it lay in a kubeconfig. */
+  /** The kubeconfig that embeds the certificate, or null for a PEM file. */
   readonly kubeconfig: Kubeconfig | null;
 }
 
-/** null when no place has a fitting one. The first place wins among certificates that end at the same time. */
+/** Returns the suitable old certificate that expires last, or null. On a tie, the first location wins. */
 export function oldCertificateOf(facts: Facts, slot: SlotFacts): OldCertificate | null {
   const remains = facts.remains?.certificates.get(slot.slot.id) ?? [];
   const fitting = remains.flatMap(certificatesOf).filter((old) => fits(facts, slot, old));
@@ -35,7 +35,7 @@ function certificatesOf(remain: Remain): readonly OldCertificate[] {
 function inPem(remain: Remain): readonly OldCertificate[] {
   const at = formatAddress(remain.address);
   const certificates = certificatesIn(remain.bytes);
-  // A block that does not parse would shift the numbers.
+  // Only the first certificate is used, because an unparsable block would shift the indexes of later ones.
   const [certificate] = certificates;
   if (!certificate) return [];
   const template: Template = { form: "pem", certificate: at, index: 0, key: null };
@@ -54,7 +54,7 @@ function inKubeconfig(remain: Remain): readonly OldCertificate[] {
   });
 }
 
-/** An old certificate of another role, of another authority, or one that a renewal would refuse is no template. */
+/** Checks whether an old certificate can be a template: it has the slot's role and CA, and a renewal would accept it. */
 function fits(facts: Facts, { slot }: SlotFacts, { certificate }: OldCertificate): boolean {
   const authority = authorityOf(facts, slot)?.certificate;
   const anchors = authority?.state === "present" ? authority.value.certificates : [];

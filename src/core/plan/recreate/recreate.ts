@@ -1,4 +1,4 @@
-// The steps that make a missing certificate and its files again.
+// Builds the issue step and the files that recreate a missing certificate.
 import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
 import type { Content, RenewRequest } from "../../model/plan.ts";
 import type { IssueStep } from "../../model/making-step.ts";
@@ -23,11 +23,11 @@ import { usersOf } from "../../codec/content.ts";
 export interface Recreation {
   readonly issue: IssueStep;
   readonly written: readonly Written[];
-  /** Objects that are only read: templates and kubeconfigs to start from. */
+  /** The objects that are only read: the old certificate or kubeconfig used as a template. */
   readonly read: readonly ObjectFacts[];
 }
 
-/** `sans` are those asked for on the command line. */
+/** Plans the recreation of a missing certificate. `sans` are the additional SANs from the command line. */
 export function recreate(
   facts: Facts,
   slot: SlotFacts,
@@ -82,7 +82,7 @@ function issueStep(
   };
 }
 
-/** Who signs: the authority that is there, or the one that this plan makes. */
+/** Returns the fields of an issue step that identify the signing CA: the stored one, or the one that this plan issues. */
 export function authorityFields(
   facts: Facts,
   { slot, key, signing, signingAt, toBeMade }: AuthorityFacts,
@@ -109,7 +109,10 @@ export function authorityFields(
   };
 }
 
-/** As the old key, as other certificates of the authority, as the authority itself, as kubeadm. */
+/**
+ * Chooses the key algorithm. In order of preference: the requested one, that of the old certificate, of another certificate of
+ * the same CA, of the CA itself, and kubeadm's default.
+ */
 function algorithmOf(
   facts: Facts,
   { identity, authority, request }: Planned & { readonly request: RenewRequest },
@@ -124,7 +127,7 @@ function algorithmOf(
   return like ? formatKeySpec(keySpecOfSpki(like.spkiDer)) : "RSA-2048";
 }
 
-/** The object with the certificate is the last one: keys go before. */
+/** Returns the files to write for a slot, the key before the certificate. */
 function filesOf(facts: Facts, slot: SlotFacts, { identity, authority }: Planned): readonly Written[] {
   const { holder, id } = slot.slot;
   const current = (address: Address, mode: number): ObjectFacts =>
@@ -133,7 +136,7 @@ function filesOf(facts: Facts, slot: SlotFacts, { identity, authority }: Planned
   if (holder.form === "kubeconfig") {
     const address = missingAt(slot, holder.file);
     const content = kubeconfigContent(facts, slot, { identity, authority });
-    // The new private key must not inherit a wide mode from an empty file that `touch` has created.
+    // The new private key must not inherit a permissive mode from an empty file created with `touch`.
     return [{ address: formatAddress(address), facts: current(address, 0o600), content, isKey: true }];
   }
   const certificate = missingAt(slot, holder.certificate);
@@ -164,7 +167,7 @@ function filesOf(facts: Facts, slot: SlotFacts, { identity, authority }: Planned
   ];
 }
 
-/** A link that leads nowhere stays: the file is made where it leads. */
+/** Returns the address to write. A dangling symlink is kept, and the file is created at its target. */
 function missingAt({ certificate }: SlotFacts, address: Address): Address {
   const target = certificate.state === "missing" ? certificate.danglingLink : null;
   return target === null ? address : fileAddress(address.node, target);
@@ -184,7 +187,7 @@ function kubeconfigContent(facts: Facts, slot: SlotFacts, { identity, authority 
   };
 }
 
-/** Name of the user in a kubeconfig that the plan makes; null when it makes none. */
+/** Returns the user name in a kubeconfig that the plan recreates, or null if it cannot be recreated. */
 export function userToBe(facts: Facts, slot: SlotFacts): string | null {
   const result = identityOf(facts, slot);
   const authority = authorityOf(facts, slot.slot);
@@ -193,7 +196,7 @@ export function userToBe(facts: Facts, slot: SlotFacts): string | null {
   return usersOf(content)[0] ?? null;
 }
 
-/** The old kubeconfig itself, when nothing but certificate and key has to change in it and it has no other users. */
+/** Returns the old kubeconfig as a base if it has one user and one cluster, and only its certificate and key need replacing. */
 function baseOf(
   { old }: Identity,
   { signing }: AuthorityFacts,
@@ -208,7 +211,7 @@ function baseOf(
   return trusts ? { file: old.template.file, user: user.name } : null;
 }
 
-/** Its old one, the one that other kubeconfigs have, or this node's own API server. */
+/** Returns the server URL for a recreated kubeconfig: from its old copy, from other kubeconfigs, or the node's own API server. */
 export function kubeconfigServer(
   facts: Facts,
   { slot }: SlotFacts,

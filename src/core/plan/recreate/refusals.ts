@@ -1,4 +1,4 @@
-// Refusals about authorities that are missing: without them nothing below them can be made.
+// Refuses a plan if a CA is missing, because its certificates cannot be issued.
 import { formatAddress } from "../../model/address.ts";
 import type { Refusal } from "../../model/refusal.ts";
 import type { Decision } from "../../model/decision.ts";
@@ -6,8 +6,8 @@ import type { RenewRequest } from "../../model/plan.ts";
 import { type AuthorityFacts, type Facts, authorityOf } from "../../policy/facts.ts";
 
 /**
- * Only an authority that may be made again by explicit word leaves its certificates out instead. Certificates that were named
- * are refused one by one.
+ * Returns one refusal for each missing CA. If `--recreate-authority` could recreate the CA, its certificates are skipped instead.
+ * Returns nothing if certificates were named, because those are refused individually.
  */
 export function missingAuthorities(
   facts: Facts,
@@ -29,7 +29,7 @@ export function missingAuthorities(
   );
 }
 
-/** `found` is an old certificate of it in a backup. */
+/** Returns the refusal for a missing CA. `found` is the path of an old copy of its certificate, if there is one. */
 export function missingAuthority({ slot }: AuthorityFacts, found: string | null): readonly Refusal[] {
   const address = formatAddress(slot.certificate);
   return [{ code: "authority-missing", slots: [slot.id], address, oldCopy: found }];

@@ -1,4 +1,4 @@
-// What a plan says of authorities that end: those that it leaves, and the nodes that it does not reach.
+// Builds the notices about CAs that are due but not renewed, and about renewed CAs that other nodes also hold.
 import { membersExpiredApart } from "../../policy/several-members.ts";
 import type { Notice } from "../../model/notice.ts";
 import type { RenewRequest } from "../../model/plan.ts";
@@ -26,7 +26,7 @@ export function authorityNotices(facts: Facts, { request, isAlone }: Asked): rea
     ...(isAlone && renewed.some(({ slot }) => slot.certificate.kind !== "object")
       ? [{ code: "authority-elsewhere", ...endOf(renewed) } as const]
       : []),
-    // Who named certificates has asked for no more than these.
+    // An operator who named certificates is not notified about CAs.
     ...(due.length > 0 && isDefaultSelection(request)
       ? [
           {

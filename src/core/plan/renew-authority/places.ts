@@ -1,4 +1,4 @@
-// Every object of the nodes that holds the certificate of a renewed authority, as an object that the plan writes.
+// Finds every object on the nodes that holds the certificate of a renewed CA, and adds it to the plan's writes.
 import { formatAddress } from "../../model/address.ts";
 import type { Anchor, Content, RenewRequest } from "../../model/plan.ts";
 import type { Refusal } from "../../model/refusal.ts";
@@ -9,14 +9,17 @@ import type { Written } from "../written.ts";
 import { anchorKeyOf } from "../../codec/anchors.ts";
 import { anchorsOf } from "../../codec/content.ts";
 
-/** An object with certificates in it, whatever else it is. */
+/** A PEM file or kubeconfig that contains certificates. */
 interface Place {
   readonly object: ObjectFacts;
   readonly codec: "pem" | "kubeconfig";
   readonly certificates: readonly Certificate[];
 }
 
-/** Objects that are written anyway get the new certificates in the same write; the authorities' own files come first. */
+/**
+ * Adds the writes that replace renewed CA certificates. Objects that are written anyway get them in the same write. The other
+ * objects are listed before those, starting with the CAs' own files.
+ */
 export function withAnchors(facts: Facts, written: readonly Written[]): readonly Written[] {
   const renewed = [...facts.authorities.values()].filter(({ toBeMade }) => toBeMade?.isRenewed === true);
   if (renewed.length === 0) return written;
@@ -43,7 +46,9 @@ export function withAnchors(facts: Facts, written: readonly Written[]): readonly
   return [...alone, ...merged];
 }
 
-/** Links that lead out of the node's own folders are followed only by explicit word, as for certificates. */
+/**
+ * Refuses to write a CA certificate through a symlink that leaves the node's directories, unless the request allows the target.
+ */
 export function linkedAnchors(facts: Facts, request: RenewRequest): readonly Refusal[] {
   return withAnchors(facts, []).flatMap(({ facts: object, content }) => {
     const slot = facts.authorities.get(anchorsOf(content)[0]?.slot ?? "")?.slot;
@@ -58,7 +63,7 @@ function anchored(content: Content, anchors: readonly Anchor[]): Content | null 
     : null;
 }
 
-/** Two paths may lead to one file. */
+/** Returns the symlink-resolved location of an object, because two paths may refer to one file. */
 function realPath({ address, link }: ObjectFacts): string {
   return `${address.node}:${link ?? address.path}`;
 }
@@ -86,7 +91,7 @@ function ofSlot({ slot: { holder }, certificate, objects, trusted, cluster }: Sl
   return [{ object: cluster.object, codec: "kubeconfig", certificates: trusted }, ...own];
 }
 
-/** The node's own authority where it has one: what is proved there is that one. */
+/** Maps the CA certificates in an object to renewed CAs. Prefers the CA on the same node, which is the one verified there. */
 function anchorsFor({ object, certificates }: Place, renewed: readonly AuthorityFacts[]): readonly Anchor[] {
   const keys = new Set(certificates.flatMap((each) => anchorKeyOf(each) ?? []));
   return [...keys].flatMap((identity) => {

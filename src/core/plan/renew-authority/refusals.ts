@@ -1,4 +1,4 @@
-// Why an authority cannot get a new certificate for its own key.
+// Finds the reasons why a CA certificate cannot be renewed with its existing key.
 import { formatAddress } from "../../model/address.ts";
 import { type Reason, makeReason } from "../../model/reason.ts";
 import type { Refusal } from "../../model/refusal.ts";
@@ -13,7 +13,7 @@ import { cannotSign, slotAt } from "../refusals.ts";
 import { oldAuthorityPath } from "../recreate/decide.ts";
 import { missingAuthority } from "../recreate/refusals.ts";
 
-/** null when nothing stands in the way. */
+/** Returns the reason why a CA cannot be renewed, or null if it can. */
 export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusal | null {
   const { slot, certificate, key, signing } = authority;
   if (certificate.state === "missing")
@@ -62,7 +62,9 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
   };
 }
 
-/** Made anew by hand on this node: a renewal would keep the name that the others refuse. */
+/**
+ * Detects a CA that was manually reissued under another subject. A renewal would keep that subject, which the other nodes reject.
+ */
 function renamed(facts: Facts, { slot, signing }: AuthorityFacts): Reason | null {
   const strangers = new Set(nodeDifferences(facts).map((finding) => finding.slot));
   if (signing === null || !strangers.has(slot.id)) return null;

@@ -1,4 +1,5 @@
-// Authorities that get a new certificate for their own key: what they signed stays valid, and every holder of the old certificate gets the new one.
+// Renews CA certificates with their existing keys. Certificates that they signed stay valid, and every copy of the old CA
+// certificate is replaced.
 import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { Notice } from "../../model/notice.ts";
@@ -21,7 +22,10 @@ import { templateOf } from "../template-of.ts";
 import { renewalObstacle } from "./refusals.ts";
 import { anchorKeyOf } from "../../codec/anchors.ts";
 
-/** @throws AppError `name-unknown` */
+/**
+ * Plans the renewal of the requested CAs and of those that the profile renews when due.
+ * @throws AppError `name-unknown` if no CA has a requested name
+ */
 export function renewAuthorities(given: Facts, request: RenewRequest): PreparedAuthorities {
   const names = new Set([...(request.authorities ?? []), ...dueByThemselves(given, request)]);
   const asked = new Map([...names].flatMap((name) => identitiesOf(given, name)));
@@ -31,7 +35,7 @@ export function renewAuthorities(given: Facts, request: RenewRequest): PreparedA
   );
 }
 
-/** Those that the profile has renewed like any other certificate. */
+/** Returns the names of the due CAs that the profile renews like any other certificate. */
 function dueByThemselves({ authorities, at }: Facts, request: RenewRequest): readonly string[] {
   if (!isDefaultSelection(request)) return [];
   return [...authorities.values()].flatMap(({ slot, signing }) =>
@@ -51,7 +55,7 @@ function renewOne(facts: Facts, authority: AuthorityFacts, request: RenewRequest
   return successorOf(facts, { twins, signer, request });
 }
 
-/** One authority per key among those of this name: nodes share theirs, as a rule. */
+/** Returns the CAs with this name, each with its identity for deduplication. Nodes normally share one CA. */
 function identitiesOf(facts: Facts, name: string): readonly (readonly [string, AuthorityFacts])[] {
   const found = [...facts.authorities.values()].filter(({ slot }) => slot.name === name);
   const [first] = found;
@@ -63,7 +67,7 @@ function identitiesOf(facts: Facts, name: string): readonly (readonly [string, A
   return (there.length === 0 ? [first] : there).map((each) => [keyOf(each) ?? each.slot.id, each]);
 }
 
-/** Of one key under one name: whatever their files are called, they are the same authority. */
+/** Returns all copies of a CA: those with the same key and subject, regardless of their file names. */
 function twinsOf(facts: Facts, authority: AuthorityFacts): readonly AuthorityFacts[] {
   const key = keyOf(authority);
   if (key === null) return [authority];
@@ -78,7 +82,7 @@ function canSignItself({ signing, key }: AuthorityFacts): boolean {
   return signing !== null && hasMatchingKey(signing, key);
 }
 
-/** The file that the operator named, for the certificate that is installed. */
+/** Uses the CA key file that the operator supplied, together with the stored certificate that matches it. */
 function withGivenKey({ authorityKey }: Facts, authority: AuthorityFacts): AuthorityFacts {
   if (authorityKey === undefined) return authority;
   const { key, object } = authorityKey;
@@ -98,13 +102,15 @@ interface Renewing {
   readonly request: RenewRequest;
 }
 
-/** openssl gives 30 days where -days is forgotten: as long again would be due at once. */
+/**
+ * The minimum default lifetime. OpenSSL issues 30 days without `-days`, and a renewal of that length would be due immediately.
+ */
 const leastSeconds = 365 * 86_400;
 
 function successorOf(facts: Facts, { twins, signer, request }: Renewing): PreparedAuthorities {
   const { signing: old } = signer;
   if (old === null) throw new TypeError(`${signer.slot.id} is renewed without a certificate`);
-  // A node may have a longer one already, from a renewal by hand that was not finished.
+  // A node may already have a longer-lived certificate from an unfinished manual renewal.
   const lives = [old, ...twins.flatMap(({ signing }) => signing ?? [])].map(
     (one) => one.notAfter - one.notBefore,
   );
@@ -112,7 +118,7 @@ function successorOf(facts: Facts, { twins, signer, request }: Renewing): Prepar
     request.authorityValiditySeconds ?? Math.max(leastSeconds, ...lives.map((ms) => Math.round(ms / 1000)));
   const toBeMade = { notAfter: facts.at + validitySeconds * 1000, isRenewed: true } as const;
   const below = belowOf(facts, old);
-  // Who signs comes first; the others get the very same certificate.
+  // The signing node comes first. The others receive the identical certificate.
   const others = twins.filter(({ slot }) => slot.id !== signer.slot.id);
   const all = [signer, ...others].map((each) => ({ ...withKeyOf(each, signer), toBeMade }));
   const issues = all.map((each): AuthorityStep => ({
@@ -148,7 +154,7 @@ function successorOf(facts: Facts, { twins, signer, request }: Renewing): Prepar
   };
 }
 
-/** Longer than the people stay who run the cluster. */
+/** Extending a CA by more than this produces a notice. */
 const decadesMs = 25 * 365 * 86_400_000;
 
 function noticesOf(
@@ -170,14 +176,14 @@ function noticesOf(
     ...(newNotAfter - notAfter > decadesMs
       ? [{ code: "authority-for-decades", authority, newNotAfter } as const]
       : []),
-    // What kubeadm and the controller-manager have put there.
+    // kubeadm and the controller-manager publish copies of this CA in the API.
     ...(authority === "ca" && slot.certificate.kind !== "object"
       ? [{ code: "authority-in-api", authority, notAfter } as const]
       : []),
   ];
 }
 
-/** A node without the key can sign in this run all the same: it is in memory. */
+/** Gives the signer's key to a CA copy that has none. The key is held in memory during the run, so any node can use it. */
 function withKeyOf(authority: AuthorityFacts, signer: AuthorityFacts): AuthorityFacts {
   if (canSignItself(authority) || signer.key.state !== "present") return authority;
   const at = formatAddress(signer.key.value.address);
@@ -202,7 +208,7 @@ function datesOf({ serialHex, notBefore, notAfter }: Certificate): AuthorityStep
 
 type Below = RenewedAuthority["below"][number] & { readonly leaf: Certificate };
 
-/** Whatever a slot holds that this key has signed, expired or not. */
+/** Returns the stored certificates that this CA signed, including expired ones. */
 function belowOf(facts: Facts, old: Certificate): readonly Below[] {
   return [...facts.slots.values()].flatMap((slot) => {
     if (slot.certificate.state !== "present") return [];
@@ -214,7 +220,7 @@ function belowOf(facts: Facts, old: Certificate): readonly Below[] {
   });
 }
 
-/** openssl's `authorityKeyIdentifier = issuer`: it looks for that very serial then. */
+/** Checks whether a certificate pins its CA's serial number (`authorityKeyIdentifier = issuer`), which OpenSSL then requires. */
 function namesSerial(leaf: Certificate): boolean {
   return authorityKeyId(leaf)?.serial !== undefined;
 }

@@ -1,10 +1,10 @@
-// What else a renewed authority changes on its node: texts in files of settings.
+// Updates the values in settings files that change when a node's CA is renewed.
 import { formatAddress } from "../../model/address.ts";
 import type { Notice } from "../../model/notice.ts";
 import type { Facts, SettingFacts } from "../../policy/facts.ts";
 import type { Written } from "../written.ts";
 
-/** One write per file. */
+/** Returns one write for each settings file with changed values. */
 export function settingsWith(facts: Facts): readonly Written[] {
   const byFile = new Map<string, readonly SettingFacts[]>();
   for (const one of changedIn(facts)) {
