@@ -1,5 +1,5 @@
-// A consumer whose user knows better how it is stopped, started, looked at. What no command was given for is done the usual way.
-// OUTPUTS: whatever the user's commands do; their output in the work folder.
+// Controls a consumer with user-defined stop, start and status commands, and falls back to the default driver for those that are
+// not defined. The output of the commands is logged in the work directory.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessCommands } from "../../core/model/live.ts";
@@ -13,19 +13,19 @@ import { idOf, livesOf, type ProcessGround } from "./plain-process.ts";
 export interface UserCommandOptions {
   readonly consumer: string;
   readonly commands: ProcessCommands;
-  /** For what no command was given for; opened only when it is needed. */
+  /** Opens the default driver. Called only for operations that have no command. */
   readonly usual: () => Promise<ConsumerDriver>;
   readonly ground: ProcessGround;
-  /** Absolute; 0700, created. */
+  /** The absolute path of the work directory on the node. It is created with mode 0700. */
   readonly workFolder: string;
   readonly pollMs: number;
 }
 
 const through = "command";
 const statusTimeoutMs = 20_000;
-/** LSB 5.0, "Init Script Actions": program is not running. `systemctl status` does as it says. */
+/** The status exit code for "program is not running" (LSB 5.0, "Init Script Actions"), which `systemctl status` also uses. */
 const notRunning = 3;
-/** Beside the grace: what the command itself needs. */
+/** The time allowed for the stop command, in addition to the grace period. */
 const stopSeconds = 120;
 
 export function userCommands(options: UserCommandOptions): ConsumerDriver {
@@ -38,7 +38,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
       log: join(options.workFolder, `${consumer}-${what}.log`),
     });
 
-  /** null where no runtime can be asked: that may be why there is a command. */
+  /** Returns the IDs of the running instances, or null if no runtime can be queried, which may be why commands were defined. */
   async function idsNow(): Promise<readonly string[] | null> {
     try {
       const { instances } = await look();
@@ -73,7 +73,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
 
   async function stop({ graceSeconds, signal }: StopOptions): Promise<readonly string[]> {
     if (commands.stop === undefined) return (await usual()).stop({ graceSeconds, ...(signal && { signal }) });
-    // Without a command that starts it again, how it runs has to be known before it is gone.
+    // Without a start command, record how the process was started before stopping it.
     if (commands.start === undefined) await (await usual()).remember?.();
     const ids = (await idsNow()) ?? [];
     signal?.throwIfAborted();
@@ -104,7 +104,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
         return (await usual()).revive({ timeoutSeconds, ...(signal && { signal }) });
       const running = await idsNow();
       const graceSeconds = Math.max(1, Math.min(60, timeoutSeconds - 15));
-      // Unknown is not absent: only the user's own command that stops it is run.
+      // If the state is unknown, the process may be running, but only the user's stop command can stop it.
       if (running === null ? commands.stop !== undefined : running.length > 0)
         await stop({ graceSeconds, ...(signal && { signal }) });
       if (start === undefined) return (await usual()).revive({ timeoutSeconds, ...(signal && { signal }) });
@@ -127,7 +127,10 @@ function reasonIn(error: unknown): ReasonOrText {
   throw error;
 }
 
-/** null: nothing runs. `systemctl show -p MainPID --value` says 0 then. */
+/**
+ * Returns the instance ID that the status command printed, or null if it is empty or 0 (as from `systemctl show -p MainPID
+ * --value`).
+ */
 function lifeIn(stdout: string): string | null {
   const line = stdout
     .split("\n")
@@ -136,7 +139,7 @@ function lifeIn(stdout: string): string | null {
   return line === undefined || line === "0" ? null : line.slice(0, 200);
 }
 
-/** A pid may be another process's later: with its start it is one life. */
+/** Builds an instance from the status output. A PID is combined with its start time, because PIDs are reused. */
 async function instanceOf(
   text: string,
   ground: ProcessGround,

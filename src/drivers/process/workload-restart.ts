@@ -1,4 +1,4 @@
-// The context that the three ways to restart a workload share.
+// The context shared by the three methods of restarting a workload.
 import type { AppError } from "../../core/model/errors.ts";
 import type { Reason } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
@@ -13,7 +13,7 @@ export interface WorkloadRestart {
   readonly state: WorkloadState;
   /** The annotation that marks this restart. */
   readonly annotations: Readonly<Record<string, string>>;
-  /** The limit of each wait. */
+  /** The timeout of each wait. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   failure(reason: Reason): AppError;

@@ -1,4 +1,4 @@
-// Processes that run in the pods of a workload: reads their state and restarts them.
+// Reads the state of processes that run in a workload's pods, and restarts them.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { Startability } from "../../core/model/live.ts";
@@ -30,7 +30,7 @@ export interface WorkloadsOptions {
   readonly client: KubeClient;
   readonly consumers: readonly WorkloadConsumer[];
   readonly timer: Timer;
-  /** ms since the epoch. */
+  /** Returns the current time in milliseconds since the epoch. */
   readonly now: () => number;
   readonly pollMs?: number;
 }
@@ -105,11 +105,14 @@ async function query<T>(consumer: string, request: () => Promise<T>): Promise<T>
   }
 }
 
-/** A restarted container makes the pod a new instance, because it has read its files again. */
+/**
+ * Describes a pod as a process instance. A container restart makes it a new instance, because the container has reloaded its
+ * files.
+ */
 function toInstance(pod: Json, consumer: string, state: WorkloadState): ProcessInstance {
   const all = containersOf(pod["status"]);
   const restarts = all.reduce((sum, { restartCount }) => sum + Number(restartCount ?? 0), 0);
-  // An etcd that is never restarted says nothing about the age of the other containers in its pod.
+  // Ignore an etcd that is never restarted: its start time is unrelated to that of the pod's other containers.
   const ignored = isReloadOnly(consumer, state) ? new Set() : findUnrestartable(state);
   const containers = all.filter(({ name }) => !ignored.has(textOf(name)));
   const starts = containers
@@ -126,7 +129,7 @@ function toInstance(pod: Json, consumer: string, state: WorkloadState): ProcessI
   };
 }
 
-/** True for an etcd that would lose its data in any kind of restart. */
+/** Checks whether the consumer is an etcd that would lose its data in any kind of restart. */
 function isReloadOnly(consumer: string, state: WorkloadState): boolean {
   const unrestartable = findUnrestartable(state);
   const containers = arrayOf(readTemplateSpec(state.object)["containers"]).map(objectOf);
@@ -162,7 +165,10 @@ const methods: Readonly<Record<RestartMethod, (restart: WorkloadRestart) => Prom
   "in-place": restartContainers,
 };
 
-/** The method is chosen from the current state and never from a plan, so that resume and rollback protect the data too. */
+/**
+ * Restarts a workload. The method is chosen from its current state, never from a plan, so that resume and rollback also protect
+ * the data.
+ */
 async function restartWorkload(
   { client, timer, now, pollMs = 250 }: WorkloadsOptions,
   state: WorkloadState,
@@ -202,7 +208,9 @@ async function restartWorkload(
 /** A pod with a longer grace period is not waited for. */
 const maxTerminationMs = 60_000;
 
-/** An old pod keeps its old certificates until it is gone. `deletionTimestamp` is the time at which it is killed at the latest. */
+/**
+ * Checks whether a deleted pod will be killed soon, by its `deletionTimestamp`. It keeps using its old certificates until then.
+ */
 function terminatesSoon({ metadata }: Json, now: number): boolean {
   return Date.parse(textOf(objectOf(metadata)["deletionTimestamp"])) - now < maxTerminationMs;
 }
