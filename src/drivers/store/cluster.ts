@@ -1,8 +1,7 @@
-// The store of a cluster's objects: values of Secrets and ConfigMaps, replaced with everything else that changes in the same object.
-// INPUTS: objects of the namespaces that paths name. OUTPUTS: keys `TOKEN.HASH` in the Secret `staging`, then the keys of the plan, nothing else.
-//
-//   stage:  live value as expected? ─▶ the API goes through the write (dry run) ─▶ new bytes in `staging`
-//   commit: live value as expected? ─▶ fence ─▶ one patch per object, only for the version that was read ─▶ `staging` emptied
+// Stores values in Kubernetes Secrets and ConfigMaps. All changes to one object are written together. Staging checks that the
+// live value is as expected, tests the write with a dry run, and saves the new bytes in the staging Secret under the key
+// `TOKEN.HASH`. Committing checks the value again, calls the fence, patches each object on condition that its version is
+// unchanged, and removes the staged keys.
 import { encodeCapabilities } from "../../core/model/capabilities.ts";
 import {
   dataResources,
@@ -53,18 +52,18 @@ import { gatherCalls } from "../shared/gather-calls.ts";
 
 export interface ClusterStoreOptions {
   readonly client: KubeClient;
-  /** The place's name in addresses. */
+  /** The name of the place in addresses. */
   readonly node: string;
-  /** Where new bytes wait: they hold keys. */
+  /** The object that holds staged values until they are committed. It must be a Secret, because they include private keys. */
   readonly staging: Holder;
 }
 
 export type ClusterStore = WritableStore & PreflightStore & ListingStore & { close(): void };
 
-/** Bytes of one object that etcd takes (apimachinery pkg/apis/core/types.go, MaxSecretSize). */
+/** The maximum data size of one object (apimachinery pkg/apis/core/types.go, MaxSecretSize). */
 const mostBytes = 2 ** 20;
 
-/** Lets the reader of an error decode its address. */
+/** Error parameters that mark an address as belonging to an API object, so that it can be decoded. */
 const inObject = encodeCapabilities({ storesObjects: true });
 
 export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
@@ -143,7 +142,10 @@ async function bytesOf(reader: ObjectReader, object: Json, at: ObjectPath): Prom
   return Buffer.from(`${JSON.stringify(await podOfWorkload(object, at, keys), null, 2)}\n`);
 }
 
-/** When somebody last wrote that value: a new label, or another value, makes it no newer. Without a key, whatever field. */
+/**
+ * Returns when the value under `key` was last written, ignoring field managers that do not own it. Without a key, any write
+ * counts.
+ */
 function changedAt({ metadata }: Json, key: string | null): number {
   const { managedFields, creationTimestamp } = objectOf(metadata);
   const isWriter = ({ fieldsV1 }: Json): boolean => {
@@ -157,7 +159,7 @@ function changedAt({ metadata }: Json, key: string | null): number {
   return Math.max(0, ...times.filter((time) => !Number.isNaN(time)));
 }
 
-/** Folders are namespaces, their kinds, and the objects that hold keys. */
+/** Lists a directory of the store: the kinds in a namespace, the objects of a kind, or the keys of an object. */
 async function list(reader: ObjectReader, address: StoredAddress): Promise<readonly string[] | null> {
   const {
     namespace = "",
@@ -169,7 +171,7 @@ async function list(reader: ObjectReader, address: StoredAddress): Promise<reado
     return namespace === "" ? null : [...dataResources, ...workloadResources].toSorted();
   if (holder === undefined && (isHolder(kind) || isWorkload(kind))) {
     const found = await readable(address, () => reader.list({ namespace, kind }));
-    // What runs keep there are no copies.
+    // Skip Perennial's own objects, so that they are not mistaken for copies.
     if (found !== null)
       return [...found].flatMap(([name, object]) => (isOwn(object) ? [] : [name])).toSorted();
     throw unreadable(address, `the API forbids to list ${kind}`);
@@ -179,7 +181,7 @@ async function list(reader: ObjectReader, address: StoredAddress): Promise<reado
   return object === null ? null : keysOf(object);
 }
 
-/** What the API refuses could not be looked at; an API that does not answer is an error of the place. */
+/** Runs a read and converts an API rejection to `store-unreadable`. Other errors, such as an unreachable API, propagate. */
 async function readable<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
@@ -205,7 +207,7 @@ interface Staging {
 
 type StagingOutcome = { readonly staged: Staged } | { readonly error: unknown };
 
-/** What goes into one object is tried in one dry run; everything waits in one Secret. */
+/** Stages a batch of values with one dry run per object, and saves them all in the staging Secret. */
 async function stageAll(
   store: ClusterStoreOptions,
   asked: readonly Staging[],
@@ -229,7 +231,9 @@ async function stageAll(
   return asked.map((one) => outcomes.get(one) ?? { error: new TypeError("nothing was staged") });
 }
 
-/** A conflict concerns one value; what the API would refuse concerns them all. */
+/**
+ * Checks the values of one object and tests their write with a dry run. A conflict fails one value; an API rejection fails all.
+ */
 async function tryWrites(
   { client, staging }: ClusterStoreOptions,
   asked: readonly Staging[],
@@ -259,7 +263,7 @@ async function tryWrites(
   return new Map(outcomes);
 }
 
-/** Object by object in the order in which they come first. */
+/** Commits the staged values one object at a time, in the order in which the objects first appear. */
 async function commit(
   store: ClusterStoreOptions,
   all: readonly Staged[],
@@ -298,13 +302,15 @@ async function commit(
 }
 
 interface Making {
-  /** The Secret in which the new bytes wait. */
+  /** The staging Secret. */
   readonly waiting: Json | null;
-  /** The last question before the write. */
+  /** The final check before a write. */
   readonly guard: () => Promise<void>;
 }
 
-/** Those that were not live yet. The write holds only for the version that was compared. */
+/**
+ * Writes the staged values of one object and returns those that were not already live. Retries if the object changed meanwhile.
+ */
 async function makeLive(
   { client }: ClusterStoreOptions,
   own: readonly Staged[],
@@ -363,7 +369,7 @@ async function adopt(store: ClusterStoreOptions, staged: Staged, token: number):
   return { ...staged, temporary: pathOf(store.staging, name) };
 }
 
-/** Removes what waits under such keys. */
+/** Removes the matching keys from the staging Secret. */
 async function clear(
   { client, staging }: ClusterStoreOptions,
   isWanted: (key: string) => boolean,
@@ -405,7 +411,7 @@ interface Planned {
   readonly bytes: number;
 }
 
-/** What goes into one object is asked for once. */
+/** Checks that the planned writes are possible, with one check per object. */
 async function preflightAll(
   store: ClusterStoreOptions,
   asked: readonly Planned[],
@@ -425,7 +431,9 @@ async function preflightAll(
   return asked.map((one) => outcomes.get(one) ?? null);
 }
 
-/** Rights, immutable objects and their size; the dry run before the first write finds the rest. */
+/**
+ * Returns why an object cannot be written (permissions, immutability or size), or null. The later dry run finds other problems.
+ */
 async function obstacleTo(
   { client }: ClusterStoreOptions,
   own: readonly Planned[],
@@ -462,7 +470,7 @@ function keyOf(path: string): string {
   return objectAt(path)?.key ?? "";
 }
 
-/** As `revisionOf` of what is read. */
+/** Returns the revision of a value, as `revisionOf` would: its SHA-256, or `absent`. */
 function revisionIn(found: Json | null, { kind }: Holder, { path }: StoredAddress): string {
   const bytes = found === null ? undefined : valueOf(kind, found, keyOf(path));
   return bytes === undefined ? "absent" : sha256Hex(bytes);
@@ -477,7 +485,7 @@ function byObject<T>(all: readonly T[], pathOfOne: (one: T) => string): Readonly
   return parts;
 }
 
-/** A key that any address gives, however long. */
+/** Returns a hash of an address, which fits in a Secret key however long the address is. */
 function hashOf(address: StoredAddress): string {
   return sha256Hex(new TextEncoder().encode(formatAddress(address))).slice(0, 32);
 }

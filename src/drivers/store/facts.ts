@@ -1,5 +1,4 @@
-// The store of collected facts: a node's files as `perennial collect` printed them, read-only (contract, clause 9).
-// INPUTS: the text. OUTPUTS: none.
+// A read-only store of a node's files, as printed by `perennial collect` (store contract, clause 9).
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -9,7 +8,10 @@ import type { Collected, CollectedFile } from "../../core/policy/collected.ts";
 import type { ListingStore, Observation, Present } from "../../engine/ports/store.ts";
 import { defaultTrees } from "../shared/files/node-files.ts";
 
-/** What `read` gives of a file holds public halves where private keys were. What was not collected is `store-unreadable`, never absent. */
+/**
+ * Opens collected files as a store. Private keys appear as their public keys. A file that was not collected is
+ * `store-unreadable`, not absent.
+ */
 export function openFactsStore(collected: Collected, node: string): ListingStore & { close(): void } {
   return {
     id: `facts:${node}`,
@@ -37,7 +39,7 @@ function pathOf(address: StoredAddress, node: string): string {
   return posix.normalize(address.path);
 }
 
-/** A folder whose names were collected, and this one is not among them. */
+/** Checks whether a collected directory listing shows that the path does not exist. */
 function isKnownAbsent({ folders }: Collected, path: string): boolean {
   for (let at = path; at !== "/" && at !== "."; at = posix.dirname(at)) {
     const folder = folders.get(posix.dirname(at));

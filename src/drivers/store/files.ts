@@ -1,6 +1,6 @@
-// The store of files on one node: replaced by rename, beside the target, in the directory that was checked.
-// INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME` beside a target, then the target itself.
-// Lost by a rename: hard links (other names keep the old bytes) and, without getfattr, POSIX ACLs. Nothing is ever written in place.
+// Stores files on the local node. A file is never written in place: the new content goes to `.perennial-RUN-TOKEN-NAME` next to
+// the target, in the directory that was checked, and is then renamed over it. The rename breaks hard links (other names keep the
+// old content) and loses POSIX ACLs if getfattr is not installed.
 import { fsyncSync, unlinkSync } from "node:fs";
 import { parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError, type AppError } from "../../core/model/errors.ts";
@@ -36,23 +36,23 @@ import { openNodeFiles } from "../shared/files/node-files.ts";
 import { attempt, hit } from "../shared/files/temporary-file.ts";
 
 export interface FileStoreOptions {
-  /** The directory that is `/` for the node; `/` is the live system. */
+  /** The node's root directory; `/` for the live system. */
   readonly root: string;
   readonly node: string;
-  /** More trees, as absolute paths of the node, that links may lead into and files be written through. */
+  /** Additional directory trees (absolute paths on the node) into which writes may follow symbolic links. */
   readonly allowLinksTo?: readonly string[];
   readonly failpoints?: Failpoints;
-  /** Default: whatever the machine has (systemLabels). */
+  /** The handler for file labels. Defaults to `systemLabels`. */
   readonly labels?: Labels;
-  /** Instead of fsync(2), for tests of a failing disk. */
+  /** A replacement for fsync(2), so that tests can simulate a failing disk. */
   readonly sync?: (file: number) => void;
 }
 
 export type FileStore = WritableStore & PreflightStore & ListingStore & { close(): void };
 
 /**
- * Opens the files of one node. Open one per command or pass and close it: handles of directories are kept (and keep mounts busy).
- * Throws `not-a-node`. Addresses of other stores, nodes, or with an entry are a TypeError.
+ * Opens the file store of one node. Open one per command or pass and close it, because its directory handles keep mounts busy.
+ * Throws `not-a-node`. An address of another store or node, or one with an entry, is a TypeError.
  */
 export function openFileStore(options: FileStoreOptions): FileStore {
   const labels = rememberingLabels(options.labels ?? systemLabels());
@@ -97,7 +97,7 @@ async function commit(
     options.signal?.throwIfAborted();
     await options.fence();
     options.signal?.throwIfAborted();
-    // From here to the rename nothing is awaited.
+    // Nothing is awaited between here and the rename.
     expectStill(store.files, target);
     makeLive(target, staged);
     await hit(store.failpoints, "file.after-rename");
@@ -107,14 +107,17 @@ async function commit(
   });
 }
 
-/** Same bytes with a temporary file left are a change of mode or owner still to be made, if that was what was staged. */
+/**
+ * Checks whether a staged change has been applied. If only the mode or owner changes, a remaining temporary file means it has
+ * not.
+ */
 function isAlreadyLive(target: Target, staged: Staged): boolean {
   if (revisionOf(target) !== staged.sha256) return false;
   if (staged.unchanged || staged.expect !== staged.sha256) return true;
   return statsOf(childPath(target.place.directory, nameOfTemporary(staged))) === null;
 }
 
-/** A crash may have come between the new name and the removal of the old one, or before the directory was synced. */
+/** Completes an interrupted commit, which may have left the temporary name behind or not synced the directory. */
 function finishEarlier(store: Replacing, target: Target, staged: Staged): void {
   unlinkIfThere(target.place, nameOfTemporary(staged), target.object);
   attempt(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));

@@ -1,7 +1,7 @@
-// The store of files on a node that is reached through a shell: the contract of the local one, kept with POSIX sh on the far side.
-// INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME` beside a target, then the target itself.
-// What the local one does and a shell cannot: hold every folder of a path open. Folders that others may write to are refused for
-// changes instead (ADR 0014). Times are whole seconds where the userland knows no others (busybox).
+// Stores files on a remote node with POSIX sh, under the same contract as the local file store. New content goes to
+// `.perennial-RUN-TOKEN-NAME` next to the target and is then renamed over it. A shell cannot keep every directory of a path open,
+// so changes in directories that others can write to are refused instead (ADR 0014). Timestamps are whole seconds if the node's
+// tools support nothing finer (busybox).
 import type { ListingStore, PreflightStore, WritableStore } from "../../engine/ports/store.ts";
 import type { Host } from "../shared/ssh/host.ts";
 import { preflightRemote } from "../shared/ssh/preflight.ts";
@@ -20,13 +20,13 @@ import { adoptRemote, discardRemote, sweepRemote } from "../shared/ssh/temporari
 export interface RemoteFileStoreOptions {
   readonly host: Host;
   readonly node: string;
-  /** The folder that is `/` for the node, as the host sees it; default `/`. */
+  /** The node's root directory as seen on the host. Defaults to `/`. */
   readonly root?: string;
-  /** More trees, as absolute paths of the node, that links may lead into and files be written through. */
+  /** Additional directory trees (absolute paths on the node) into which writes may follow symbolic links. */
   readonly allowLinksTo?: readonly string[];
   /**
-   * The folder with the claims of the node's lock (engine/lock.ts), as the host sees it: what is made live looks there once more, in the
-   * script that renames. Without it only `fence` is asked.
+   * The directory with the claims on the node's lock (engine/lock.ts), as seen on the host. The script that commits a file checks
+   * it again just before the rename. If absent, only `fence` is checked.
    */
   readonly lock?: string;
 }
@@ -34,9 +34,9 @@ export interface RemoteFileStoreOptions {
 export type RemoteFileStore = WritableStore & PreflightStore & ListingStore;
 
 /**
- * Opens the files of one node; nothing is asked before the first call. Calls of one turn of the event loop travel as one script. The host
- * stays the caller's. A root that is no directory is `not-a-node` at the first use, a lost connection what the host rejects with.
- * Addresses of other stores, nodes, or with an entry are a TypeError.
+ * Opens the file store of a remote node without contacting it. Calls in one turn of the event loop are sent as one script. The
+ * caller must close the host. The first call rejects with `not-a-node` if the root is not a directory; a lost connection gives
+ * the host's error. An address of another store or node, or one with an entry, is a TypeError.
  */
 export function openRemoteFileStore(options: RemoteFileStoreOptions): RemoteFileStore {
   const files = openRemoteFiles(options);

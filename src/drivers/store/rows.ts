@@ -1,9 +1,7 @@
-// The store of a database's values: all values of a commit in one transaction, which compares each with what was expected.
-// INPUTS: the tables that paths name. OUTPUTS: these values, and in the same database a table `perennial_RUN` with new values that wait and with
-// the old ones of the run; it goes when a rollback has put these back.
-//
-//   stage:  live value as expected, column long enough? ─▶ new value into `perennial_RUN` under the lock's token
-//   commit: as expected? ─▶ fence ─▶ BEGIN ─▶ lock, compare, save the old value, write, read back ─▶ COMMIT
+// Stores values in database rows. Staging checks that the live value is as expected and that the column is large enough, and
+// saves the new value in the table `perennial_RUN` under the lock's token. Committing checks again, calls the fence and then, in
+// one transaction per database, locks, compares, backs up, writes and verifies each value. `perennial_RUN` is in the same
+// database and also holds the backups. It is dropped once a rollback has restored them.
 import {
   formatAddress,
   formatRowPath,
@@ -38,9 +36,9 @@ import {
 import { type Database, type Part, SqlError } from "../shared/sql/database.ts";
 
 export interface RowStoreOptions {
-  /** The place's name in addresses. */
+  /** The name of the place in addresses. */
   readonly node: string;
-  /** A new connection to the named database. @throws AppError, SqlError */
+  /** Opens a new connection to the named database. @throws AppError, SqlError */
   readonly connect: (database: string) => Promise<Database>;
 }
 
@@ -90,7 +88,10 @@ async function read(
   };
 }
 
-/** null without a row or its table. Several rows, and a row without a value, are no object that could be replaced. */
+/**
+ * Reads a value, or returns null if its row or table does not exist. Throws for a duplicate key or a NULL, which cannot be
+ * replaced.
+ */
 async function valueOf(
   connection: Connection,
   row: RowName,
@@ -122,7 +123,7 @@ function rowOf(stored: StoredAddress): RowName | null {
   return address.kind === "row" ? address.row : null;
 }
 
-/** @throws TypeError for an address that leads to no value */
+/** Returns the row that an address refers to. @throws TypeError if it is not the address of a row */
 function rowToWrite(address: StoredAddress): RowName {
   const row = rowOf(address);
   if (row === null) throw new TypeError(`no value of a table: ${address.path}`);
@@ -133,7 +134,7 @@ function unreadable(address: StoredAddress, reason: ReasonOrText): AppError<"sto
   return new AppError("store-unreadable", { address: formatAddress(address), reason, cause: reason });
 }
 
-/** A database that is not there has no value; what else the server says is why it could not be looked at. */
+/** Runs a read. Returns null if the database or table does not exist, and converts other server errors to `store-unreadable`. */
 async function told<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();
@@ -143,7 +144,7 @@ async function told<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T
   }
 }
 
-/** What the server refuses to write. */
+/** Runs a write and converts server errors to `store-write-failed`. */
 async function toldWriting<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
@@ -152,7 +153,7 @@ async function toldWriting<T>(address: StoredAddress, ask: () => Promise<T>): Pr
   }
 }
 
-/** A server that is down is a fault of its values, not of the node that leads to it. @throws every other error */
+/** Describes an SQL or connection error, which is reported for the value rather than for its node. Rethrows any other error. */
 function faultOfServer(error: unknown): ReasonOrText {
   if (error instanceof SqlError) return error.reason;
   if (isAppError(error, "endpoint-unreachable"))
@@ -176,7 +177,7 @@ function revisionOf(bytes: Uint8Array | null): string {
   return bytes === null ? "absent" : sha256Hex(bytes);
 }
 
-/** Where new values wait: `/DATABASE/perennial_RUN/token=TOKEN/PATH`. */
+/** The location of a staged value: `/DATABASE/perennial_RUN/token=TOKEN/PATH`. */
 interface Waiting {
   readonly database: string;
   readonly table: string;
@@ -198,7 +199,7 @@ function placeOf({ database, table, token, path }: Waiting): string {
 }
 
 const tablePrefix = "perennial_";
-/** Under this token a run's table has the values of before. */
+/** The token under which a run's table stores the original values. */
 const saved = 0;
 
 const isAt = ({ dialect }: Database, { token, path }: Pick<Waiting, "path" | "token">): readonly Part[] => [
@@ -258,7 +259,7 @@ async function stage(
   );
 }
 
-/** Why the column cannot take it, or null. */
+/** Returns why the value does not fit in its column, or null if it fits. */
 function tooShort(columns: Columns, row: RowName, bytes: Uint8Array): string | null {
   const column = columns.get(row.column);
   if (column === undefined || column.most === null) return null;
@@ -268,12 +269,12 @@ function tooShort(columns: Columns, row: RowName, bytes: Uint8Array): string | n
     : `the column ${row.column} takes ${column.most} characters, and these are ${length}`;
 }
 
-/** Every byte but those that go on with a letter (RFC 3629). */
+/** Counts the characters in UTF-8 text by skipping continuation bytes (RFC 3629). */
 function lettersIn(utf8: Uint8Array): number {
   return utf8.reduce((letters, byte) => ((byte & 0xc0) === 0x80 ? letters : letters + 1), 0);
 }
 
-/** Each database's values in one transaction: the others are not begun when one of them fails. */
+/** Commits the values with one transaction per database, and stops at the first failure. */
 async function commit(
   own: Own,
   all: readonly Staged[],
@@ -305,7 +306,7 @@ async function commit(
   }
 }
 
-/** Those that are still to be written. @throws AppError `store-conflict`, `store-write-failed` */
+/** Returns the staged values that still need to be written. @throws AppError `store-conflict`, `store-write-failed` */
 async function compareAll(connection: Connection, these: readonly Staged[]): Promise<readonly Staged[]> {
   const open: Staged[] = [];
   for (const staged of these) {
@@ -325,7 +326,7 @@ async function writeAll(connection: Connection, these: readonly Staged[]): Promi
     const row = rowToWrite(address);
     const before = await valueOf(connection, row, address, " FOR UPDATE");
     const live = revisionOf(before);
-    // A transaction whose COMMIT got no answer had succeeded.
+    // An earlier transaction succeeded although its COMMIT got no response.
     if (live === staged.sha256) continue;
     if (live !== staged.expect) throw conflict(address, staged.expect, live);
     const bytes = await waitingBytes(connection, staged);
@@ -341,7 +342,7 @@ async function writeAll(connection: Connection, these: readonly Staged[]): Promi
   }
 }
 
-/** `bytes` null removes the row. @throws SqlError when that is not exactly one */
+/** Inserts or updates a row, or deletes it if `bytes` is null. @throws SqlError unless exactly one row changes */
 async function write(
   connection: Connection,
   row: RowName,
@@ -369,7 +370,7 @@ async function write(
   if (changed !== 1) throw new SqlError("refused", "", `${changed} rows would have changed instead of one`);
 }
 
-/** The value of before the run; once it is live again it is not kept any more. */
+/** Backs up the value from before the run. Deletes the backup when that value is being restored. */
 async function save(
   { database }: Connection,
   { table, path }: Waiting,
@@ -393,7 +394,7 @@ async function save(
     );
 }
 
-/** @throws AppError `store-write-failed` when they are gone or others */
+/** Reads a staged value. @throws AppError `store-write-failed` if it is missing or has changed */
 async function waitingBytes({ database }: Connection, staged: Staged): Promise<Uint8Array> {
   const waiting = waitingAt(staged);
   const name = database.dialect.name(waiting.table);
@@ -409,7 +410,7 @@ async function waitingBytes({ database }: Connection, staged: Staged): Promise<U
   );
 }
 
-/** Rows of a table that may be gone. */
+/** Returns the rows of a query, or none if the table does not exist. */
 async function orNone<T>(asked: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await asked;
@@ -455,7 +456,7 @@ async function discard(own: Own, staged: Staged): Promise<void> {
   );
 }
 
-/** An empty table goes as well. */
+/** Deletes a staged value and drops its table if that is now empty. */
 async function forget({ database }: Connection, waiting: Waiting): Promise<void> {
   const name = database.dialect.name(waiting.table);
   const left = await orNone(
@@ -475,7 +476,7 @@ async function remove(
 ): Promise<void> {
   signal?.throwIfAborted();
   const row = rowToWrite(address);
-  /** False when there is nothing to remove. */
+  /** Checks whether the row exists. Throws if its value is not the expected one. */
   const isThere = async (connection: Connection, lock = ""): Promise<boolean> => {
     const live = revisionOf(await valueOf(connection, row, address, lock));
     if (live !== "absent" && live !== expect) throw conflict(address, expect, live);
