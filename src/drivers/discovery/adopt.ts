@@ -1,4 +1,5 @@
-// Makes leaf certificates renewable that a process uses, a CA of the cluster has signed, and no profile lists.
+// Adopts leaf certificates that no profile lists, making them renewable if a process uses them and a CA of the cluster signed
+// them.
 import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { AuthoritySlot, CertificateSlot, Holder } from "../../core/model/inventory.ts";
@@ -43,13 +44,18 @@ export async function adopt(context: AdoptionContext, slot: CertificateSlot): Pr
   return isSelfSigned(leaf) ? slot : { ...pair, isSignerUnknown: true };
 }
 
-/** The kubelet signs with a CA named `HOST-ca@TIME` and discards its key (client-go util/cert: GenerateSelfSignedCertKey). */
+/**
+ * Checks whether a leaf is self-signed. This includes the kubelet's, which it signs with a CA named `HOST-ca@TIME` whose key it
+ * discards (client-go util/cert: GenerateSelfSignedCertKey).
+ */
 export function isSelfSigned(leaf: Certificate): boolean {
   if (isAuthority(leaf)) return false;
   return /-ca@\d+$/.test(commonName(parseName(leaf.issuerDer)) ?? "") || isSignedBy(leaf, leaf);
 }
 
-/** Adopts the slots in `inUse`, except copies that have an original and further names of another slot's file. */
+/**
+ * Adopts the slots in `inUse`. Skips copies that have an original, and drops slots that are only another name for a slot's file.
+ */
 export async function adoptInUse(
   context: AdoptionContext,
   slots: readonly CertificateSlot[],
@@ -80,20 +86,23 @@ export async function adoptInUse(
   return result;
 }
 
-/** Returns the path of the file that a path leads to through symbolic links. */
+/** Resolves symbolic links in a path. Returns the path unchanged if the file cannot be read. */
 export async function resolvePath(view: NodeView, path: string): Promise<string> {
   const reading = await view.read(path);
   return (reading.state === "present" ? reading.facts.link : null) ?? path;
 }
 
-/** Identifies the place of a certificate, whichever symbolic link leads to it. */
+/** Returns a key for a certificate's location that is the same through every symbolic link. */
 export async function locate(view: NodeView, holder: Holder): Promise<string> {
   return holder.form === "pem"
     ? resolvePath(view, holder.certificate.path)
     : `${await resolvePath(view, holder.file.path)}#${holder.user}`;
 }
 
-/** An original that is missing counts too: it is recreated, and the copy follows it. */
+/**
+ * Checks whether a copy has an original with the same subject. A missing original counts, because it is recreated with its
+ * copies.
+ */
 export async function hasOriginal(
   view: NodeView,
   copy: CertificateSlot,

@@ -1,4 +1,4 @@
-// Discovery of every process of a control plane on a node, by whatever means it runs.
+// Discovers all control-plane processes on a node: static pods, systemd units, containers, snaps and plain processes.
 import type { NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import {
@@ -17,23 +17,24 @@ import type { KubeletSettings } from "./kubelet-files.ts";
 import { namingProcesses } from "./processes.ts";
 
 export interface Sources {
-  /** Static pods, the profile's and others. */
+  /** All static pods, including those that the profile does not list. */
   readonly pods: readonly Started[];
-  /** null where no kubelet is expected. */
+  /** The kubelet's settings; null if no kubelet is expected. */
   readonly kubelet: KubeletSettings | null;
-  /** Folders with a file of arguments for each process. */
+  /** Directories that contain one argument file per process. */
   readonly argumentFolders: readonly string[];
 }
 
-/** Where snaps of Kubernetes keep the arguments of their processes. */
+/** The directories in which Kubernetes snaps keep their argument files. */
 export const snapArguments: readonly string[] = [
   "/var/snap/k8s/common/args",
   "/var/snap/microk8s/current/args",
 ];
 
 /**
- * A unit or container of what a static pod runs is one that was left behind. Other programs count if they use a file of the cluster.
- * What runs in a unit is told by the unit, and by itself where the unit does not say it.
+ * Returns the node's processes with the files that they reference. A unit or container for a component that has a static pod is
+ * ignored as a leftover. Other programs are included if they use a file of the cluster. A process in a unit is described by its
+ * unit files, or by its live command line if those cannot be resolved.
  */
 export async function allProcesses(view: NodeView, sources: Sources): Promise<readonly NamingProcess[]> {
   const pods = sources.pods
@@ -63,7 +64,7 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
   ];
 }
 
-/** Whether a control plane, or a part of one, runs here by other means than static pods. */
+/** Checks whether a Kubernetes component other than etcd runs outside static pods. */
 export async function runsControlPlane(view: NodeView): Promise<boolean> {
   const [{ found }, containers, running] = await Promise.all([
     commandsOfUnits(view),
@@ -75,14 +76,14 @@ export async function runsControlPlane(view: NodeView): Promise<boolean> {
   );
 }
 
-/** Whether systemd runs the API server, or what only stands beside one. */
+/** Checks whether a systemd unit runs the API server, controller manager or scheduler. */
 export async function runsApiServer(view: NodeView): Promise<boolean> {
   const masters = new Set<unknown>(["kube-apiserver", "kube-controller-manager", "kube-scheduler"]);
   return (await commandsOfUnits(view)).found.some(({ component }) => masters.has(component));
 }
 
 function kubeletCommand({ flags, flagsSource, hasConfig, source }: KubeletSettings): FoundCommand {
-  // What is not there was not given: kubeadm's drop-in names the usual file.
+  // Add --config only if the file exists. kubeadm's drop-in passes the default path.
   const usual = hasConfig ? [["config", source] as const] : [];
   const words = [...new Map([...usual, ...flags])].map(([name, value]) => `--${name}=${value}`);
   return {

@@ -1,4 +1,4 @@
-// Discovery of an authority's two files: its certificate where flags name it, its key beside it, or where people say.
+// Finds a CA's certificate and key, from process flags, conventional file names or the operator's parameters.
 import { AppError } from "../../core/model/errors.ts";
 import type { Origin } from "../../core/model/inventory.ts";
 import type { NamingProcess } from "../../core/model/processes.ts";
@@ -29,7 +29,9 @@ export async function filesOfAuthority(
   return given !== null && (await isThere(view, given)) ? { ...found, key: given } : found;
 }
 
-/** The key that a process signs with, where it names it with the same CA: a controller-manager does. Undefined where none does. */
+/**
+ * Returns the key that a process, such as the controller manager, is configured to use with this CA. Undefined if there is none.
+ */
 export async function signingKeyOf(
   view: NodeView,
   certificate: string,
@@ -42,12 +44,12 @@ export async function signingKeyOf(
   return undefined;
 }
 
-/** Whether a process of this node says which one it is. */
+/** Checks whether a flag of a process on this node names the CA's certificate. */
 export function isNamedByFlag(discovery: Discovery, { flags }: AuthorityDescription): boolean {
   return flags.some((each) => isFlagged(discovery, each));
 }
 
-/** The authority of etcd's peers, where it is another one than that of its clients; null where one signs for both. */
+/** Returns etcd's peer CA if it differs from the client CA, or null if one CA signs both. */
 export async function peerAuthority(discovery: Discovery): Promise<AuthorityDescription | null> {
   const { profile, view } = discovery;
   const usual = profile.authorities.find(({ part }) => part === "etcd");
@@ -66,7 +68,7 @@ export async function peerAuthority(discovery: Discovery): Promise<AuthorityDesc
   };
 }
 
-/** Unless that is where the profile expects it anyway. */
+/** Returns the CA files that a flag names, or null if the certificate is at the profile's default path. */
 async function flaggedAuthority(
   discovery: Discovery,
   description: AuthorityDescription,
@@ -80,7 +82,9 @@ async function flaggedAuthority(
   return { certificate: path, key: await keyBeside(discovery.view, path), origin };
 }
 
-/** As kubeadm, cfssl and people with openssl call it, for `ca.pem`: `ca.key`, `ca-key.pem`, `ca.key.pem`. */
+/**
+ * Finds the key next to a CA certificate by the kubeadm, cfssl and openssl conventions: `ca.key`, `ca-key.pem` or `ca.key.pem`.
+ */
 async function keyBeside(view: NodeView, certificate: string): Promise<string> {
   const base = certificate.replace(/\.(crt|pem|cert)$/, "");
   const usual = `${base}.key`;
@@ -108,13 +112,15 @@ async function isThere(view: NodeView, path: string): Promise<boolean> {
   return reading.state !== "absent" || reading.danglingLink !== null;
 }
 
-/** A trust bundle without a key of its own, in which the authority of the usual place is: the signer is the one there. */
+/**
+ * Checks whether `flagged` is a trust bundle without a key that contains the CA at the default path. That CA is then the signer.
+ */
 async function isBundleWith(view: NodeView, flagged: AuthorityFiles, own: AuthorityFiles): Promise<boolean> {
   if ((await view.read(flagged.key)).state !== "absent") return false;
   return haveOneInCommon(view, flagged.certificate, own.certificate);
 }
 
-/** False where one of them cannot be read. */
+/** Checks whether two PEM files have a block in common. Returns false if either cannot be read. */
 async function haveOneInCommon(view: NodeView, one: string, other: string): Promise<boolean> {
   const [a, b] = [await view.read(one), await view.read(other)];
   if (a.state !== "present" || b.state !== "present") return false;

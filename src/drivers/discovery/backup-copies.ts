@@ -9,7 +9,10 @@ export interface StoredLeaf {
 const backupWord = /(?:^|[^a-z])(?:bak|bkp?|old|orig|save|saved|te?mp|expired|archive|rpmsave)(?:[^a-z]|$)/i;
 const date = /20\d\d[-_.]?[01]\d[-_.]?[0-3]\d/;
 
-/** `etcd-backup` alone is not such a name: a backup job may keep its client certificate there. */
+/**
+ * Checks whether a file or directory name looks like a backup. `etcd-backup` does not: a backup job may keep its client
+ * certificate there.
+ */
 export function isBackupName(name: string): boolean {
   return backupWord.test(name) || date.test(name) || /^\.|~$|^backups?$|\.backup/i.test(name);
 }
@@ -35,7 +38,10 @@ export function isBackupCopy(
   );
 }
 
-/** KubeKey and kubespray store every node's `member-NODE.pem`, `admin-NODE.pem` and `node-NODE.pem` on each node. */
+/**
+ * Checks whether a certificate belongs to another node. KubeKey and kubespray store every node's `member-NODE.pem`,
+ * `admin-NODE.pem` and `node-NODE.pem` on each node.
+ */
 export function isOfOtherNode(path: string, node: string, paths: ReadonlySet<string>): boolean {
   const [, prefix, name] = /^(.*\/(?:member|admin|node)-)([^/]+)\.pem$/.exec(path) ?? [];
   return prefix !== undefined && name !== node && paths.has(`${prefix}${node}.pem`);

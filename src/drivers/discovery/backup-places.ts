@@ -1,13 +1,13 @@
-// Where old versions of a file may lie: in the backup folders that a profile lists, and beside the file with another ending.
+// Finds possible backups of a file: in the profile's backup directories, and next to the file with a backup suffix.
 import { type Discovery, pathIn } from "./context.ts";
 import { expandPattern } from "./patterns.ts";
 
 export interface Places {
-  /** Paths to look at for an old version of the file, existing or not. */
+  /** Returns the paths where a backup of the file may be, whether or not they exist. */
   of(path: string): readonly string[];
 }
 
-/** Lists each backup folder's parent once. */
+/** Expands the profile's backup directory patterns once, and returns a lookup of possible backup paths. */
 export async function placesOf(discovery: Discovery): Promise<Places> {
   const { backups, place } = discovery.profile;
   if (place !== undefined) return { of: () => [] };

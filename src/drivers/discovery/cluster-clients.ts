@@ -7,10 +7,13 @@ import { hasPath } from "../../core/policy/issuer-checks.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { certificatesOf } from "./issuer-here.ts";
 
-/** Directories of a control plane's files, or of copies: `/etc/kubernetes/pki`, `/etc/etcd-backup`. */
+/** Matches directories that hold control-plane files or their copies, such as `/etc/kubernetes/pki` and `/etc/etcd-backup`. */
 const clusterDirectories = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
 
-/** A worker has no copy of most CAs. The issuer's name only gets a certificate listed: renewal verifies the signature. */
+/**
+ * Matches issuer names, because a worker has no copy of most CAs. A match only lists a certificate; renewal verifies the
+ * signature.
+ */
 const clusterIssuers = /kube|k8s|etcd|front-proxy/i;
 
 /**
@@ -36,7 +39,7 @@ export async function selectClusterProcesses(
   return selected.flat();
 }
 
-/** Whether the file is a kubeconfig that exists, or a leaf certificate that a CA of the cluster may have signed. */
+/** Checks whether the file is an existing kubeconfig, or a leaf certificate that a CA of the cluster may have signed. */
 export async function isCredential(
   view: NodeView,
   { role, path }: NamedFile,

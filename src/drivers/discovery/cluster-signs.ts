@@ -1,4 +1,4 @@
-// Discovery of a cluster from one of its nodes: its name, this node's address, the other members that files name, where its API is.
+// Discovers a cluster from the files of one node: its name, the node's address, the etcd members and the API server URLs.
 import { isAppError } from "../../core/model/errors.ts";
 import type { ClusterSign } from "../../core/model/cluster-draft.ts";
 import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
@@ -10,17 +10,17 @@ import { hostOf } from "./expected-names.ts";
 import { missingManifests, withReturned } from "./missing-manifests.ts";
 
 export interface ClusterSigns {
-  /** As kubeconfigs call it. */
+  /** The cluster's name in the kubeconfigs. */
   readonly cluster: ClusterSign | null;
   readonly node: string;
   readonly address: ClusterSign | null;
   readonly hasApiServer: boolean;
   readonly hasEtcd: boolean;
-  /** The database of the node's etcd; null without one. */
+  /** The database of the node's etcd member; null if there is none. */
   readonly database: EtcdDatabase | null;
-  /** etcd members as this node's manifest names them, this one among them. */
+  /** The etcd members in this node's manifest, including its own. */
   readonly members: readonly { readonly name: string; readonly address: ClusterSign }[];
-  /** Where kubeconfigs find the API, this node's own address left out. */
+  /** The API server URLs in the kubeconfigs, except those that point to this node. */
   readonly servers: readonly ClusterSign[];
 }
 
@@ -33,7 +33,7 @@ export async function discoverClusterSigns(
   const address = flagSign(discovery, "kube-apiserver", "advertise-address") ?? peerSign(discovery);
   const hasApiServer = discovery.pods.has("kube-apiserver");
   const etcd = discovery.pods.get("etcd");
-  // Members that systemd runs beside an API server have names of their own choosing, and the nodes others.
+  // Ignore a systemd etcd next to an API server: its member names need not match the node names.
   const hasEtcd = etcd !== undefined && (etcd.unit === undefined || !hasApiServer);
   const kubeconfigs = await clustersOf(discovery);
   const hosts = new Set([address?.value, "127.0.0.1", "localhost", "::1"]);
@@ -51,7 +51,7 @@ export async function discoverClusterSigns(
   };
 }
 
-/** A manifest that somebody has moved away says as much where it lies. */
+/** Adds the pods whose manifests were moved away, reading them from their current location. */
 async function withMoved(discovery: Discovery): Promise<Discovery> {
   const missing = await missingManifests(discovery, []);
   return withReturned(
@@ -74,7 +74,9 @@ function peerSign(discovery: Discovery): ClusterSign | null {
   return sign && host !== null ? { ...sign, value: host } : null;
 }
 
-/** `m1=https://192.0.2.11:2380,m2=...`; kubeadm writes those that were there when the node joined. */
+/**
+ * Parses `--initial-cluster` (`m1=https://192.0.2.11:2380,m2=...`). kubeadm lists the members that existed when the node joined.
+ */
 function membersOf(discovery: Discovery): ClusterSigns["members"] {
   const sign = flagSign(discovery, "etcd", "initial-cluster");
   return (sign?.value ?? "").split(",").flatMap((pair) => {
@@ -107,7 +109,7 @@ async function clustersOf(discovery: Discovery): Promise<readonly KubeconfigSign
   return found;
 }
 
-/** A file that is broken names nothing; `check` tells of it. */
+/** Returns the clusters of a kubeconfig, or none if it is malformed. `check` reports that separately. */
 function clustersIn(bytes: Uint8Array): readonly { readonly name: string; readonly server?: string }[] {
   try {
     return parseKubeconfig(bytes).clusters;
@@ -117,7 +119,7 @@ function clustersIn(bytes: Uint8Array): readonly { readonly name: string; readon
   }
 }
 
-/** The host of a URL, of whatever scheme; null when there is none. */
+/** Returns the host of a URL with any scheme, or null if it has none. */
 export function hostIn(url: string): string | null {
   return hostOf(url.replace(/^[a-z]+:/i, "https:"), "")[0]?.value ?? null;
 }

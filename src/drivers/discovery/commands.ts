@@ -1,5 +1,5 @@
-// Command lines of a control plane's processes, wherever they are written down: static pods, units of systemd, files of arguments as snaps have
-// them, containers of docker, and what runs without any of these. Nothing is judged here; which files they name is told by processes.ts.
+// Collects command lines from static pods, systemd units, snap argument files, docker containers and running processes.
+// processes.ts extracts the files that they reference.
 import { posix } from "node:path";
 import { isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
@@ -19,22 +19,22 @@ export interface FoundCommand {
   readonly name: string;
   readonly component: Component | null;
   readonly runBy: RunBy;
-  /** The file that has the command line. */
+  /** The file that contains the command line. */
   readonly source: string;
-  /** Of a unit that does not run as root. */
+  /** The user that a unit runs as, unless that is root. */
   readonly user?: string | undefined;
-  /** Without the program. */
+  /** The arguments, without the program. */
   readonly words: readonly string[];
   readonly environment: Environment;
-  /** The file that sets a variable, where it is another one. */
+  /** The file that sets each variable, if it is not `source`. */
   readonly sources: ReadonlyMap<string, string>;
-  /** Paths on the node that a pod which is none of Kubernetes' own has in its container: it may read them without a flag. */
+  /** The host paths mounted into a container that is not a Kubernetes component. It may read them without a flag. */
   readonly mounted?: readonly string[];
-  /** Where a path of the process is on the node; null for what only its container has. */
+  /** Maps a path as the process sees it to the path on the node. Returns null if it exists only in the container. */
   readonly onNode: (path: string) => string | null;
 }
 
-/** A process whose configuration is there and does not say how it is started. */
+/** A process whose configuration exists but does not reveal its command line. */
 export interface UnclearCommand {
   readonly name: string;
   readonly component: Component;
@@ -77,10 +77,13 @@ export function commandsOfPod(
   });
 }
 
-/** Units that say by their name that they may be ours; of what administrators wrote or enabled all are read. */
+/**
+ * Matches the names of units that may be relevant. Units that an administrator wrote or enabled are read regardless of their
+ * name.
+ */
 const telling = /kube|k8s|etcd|api-?server|controller-manager|scheduler|flannel|calico|cilium/;
 const written = new Set(["/etc/systemd/system", "/run/systemd/system"]);
-/** Links to the services that start with the machine, whichever folder they are in. */
+/** The directory of links to the services that start at boot. */
 export const enabledUnits = "/etc/systemd/system/multi-user.target.wants";
 /** Text in the unit file of a Kubernetes component, whatever the unit is called. */
 const mayBeOurs = /kube|k8s|etcd|-cert|certfile/;
@@ -94,7 +97,7 @@ export async function unitsToRead(view: NodeView): Promise<readonly string[]> {
   const names = listed.flatMap((entries, index) => {
     const isWritten = written.has(unitFolders[index] ?? "");
     const isOurs = (name: string): boolean => isWritten || telling.test(name) || enabled.includes(name);
-    // A template is no service: its instances are.
+    // Skip template units: only their instances are services.
     return entries.filter((name) => /[^@]\.service$/.test(name) && isOurs(name));
   });
   return [...new Set(names)];
@@ -148,7 +151,10 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
   }
 }
 
-/** A unit may start a script that starts the program: its words are in there. A program itself is larger than any file that is read. */
+/**
+ * Returns the command inside a unit's wrapper script, or the command itself if it is not a script. A binary exceeds the read
+ * limit.
+ */
 async function insideScript(view: NodeView, command: readonly string[]): Promise<readonly string[]> {
   const script = command.find(
     (word) => word.startsWith("/") && !/^\/(?:usr\/)?bin\/(?:env|\w*sh)$/.test(word),
@@ -160,7 +166,7 @@ async function insideScript(view: NodeView, command: readonly string[]): Promise
   return inner[0] === "sh" ? command : [...inner, ...command.slice(command.indexOf(script) + 1)];
 }
 
-/** `PKI=/srv/pki` in a line of its own fills in `$PKI/ca.crt`; what is computed stays as it is. */
+/** Substitutes simple assignments such as `PKI=/srv/pki` into `$PKI/ca.crt`. Computed values are left unchanged. */
 function withAssignments(script: string): string {
   const lines = script.matchAll(
     /^\s*(?:export\s+|readonly\s+)?([A-Za-z_]\w*)=(["']?)([^\s"'$`;&|()]*)\2\s*(?:#.*)?$/gm,
@@ -173,7 +179,7 @@ function withAssignments(script: string): string {
 
 export type Volume = readonly [inside: string, onNode: string];
 
-/** `docker run -v /etc/ssl/etcd:/ssl:ro`, and podman and nerdctl alike. */
+/** Parses the volumes of a docker, podman or nerdctl command, such as `docker run -v /etc/ssl/etcd:/ssl:ro`. */
 function volumesOf(words: readonly string[]): readonly Volume[] {
   if (!/^(?:docker|podman|nerdctl)$/.test(baseName(words[0] ?? ""))) return [];
   return words.flatMap((word, index): readonly Volume[] => {
@@ -184,7 +190,7 @@ function volumesOf(words: readonly string[]): readonly Volume[] {
   });
 }
 
-/** By the longest mount that holds it; null when none does. */
+/** Maps a container path to the node through the longest matching mount. Returns null if no mount contains it. */
 export function bound(volumes: readonly Volume[], path: string): string | null {
   const [longest] = volumes
     .filter(([inside]) => path === inside || path.startsWith(inside.endsWith("/") ? inside : `${inside}/`))
@@ -192,7 +198,9 @@ export function bound(volumes: readonly Volume[], path: string): string | null {
   return longest === undefined ? null : posix.join(longest[1], path.slice(longest[0].length));
 }
 
-/** Snaps keep the flags of each process in a file of its name, one a line, with variables of the snap in them. */
+/**
+ * Reads a snap's argument files. Each is named after its process and has one flag per line, which may use the snap's variables.
+ */
 export async function commandsOfArguments(view: NodeView, folder: string): Promise<readonly FoundCommand[]> {
   const names = await namesIn(view, folder);
   const data = posix.dirname(folder);
@@ -227,8 +235,8 @@ export async function commandsOfArguments(view: NodeView, folder: string): Promi
 }
 
 /**
- * What somebody started by a script, a supervisor or by hand, with the words that it runs with. Kubernetes' programs take flags: a path in their
- * place is the script of an interpreter that goes by their name.
+ * Returns the live command lines of components started by a script, a supervisor or manually. Skips those whose first argument is
+ * a path: components take flags, so that is an interpreter running under a component's name.
  */
 export async function commandsOfProcesses(
   view: NodeView,
@@ -257,7 +265,10 @@ export async function commandsOfProcesses(
 
 export const containersFolder = "/var/lib/docker/containers";
 
-/** Containers that docker keeps, running or not, as its daemon writes them down (moby daemon/container `config.v2.json`). */
+/**
+ * Returns the commands of docker containers that run a component, including stopped ones (moby daemon/container
+ * `config.v2.json`).
+ */
 export async function commandsOfContainers(view: NodeView): Promise<readonly FoundCommand[]> {
   const ids = await namesIn(view, containersFolder);
   const commands = await Promise.all(
@@ -271,7 +282,7 @@ export async function commandsOfContainers(view: NodeView): Promise<readonly Fou
 }
 
 function commandOfContainer(bytes: Buffer, source: string): readonly FoundCommand[] {
-  // Those of the kubelet are pods, and told by their manifests.
+  // Skip the kubelet's containers: they belong to pods, which their manifests describe.
   if (bytes.includes('"Name":"/k8s_') || !/kube|etcd/.test(bytes.toString("latin1"))) return [];
   const container = containerIn(bytes);
   const config = objectOf(container["Config"]);
@@ -304,7 +315,7 @@ export function mountsOf(container: Json): readonly Volume[] {
   });
 }
 
-/** A file that docker is writing, or one that is damaged, says nothing of a control plane. */
+/** Parses a container's JSON description. Returns an empty object if the file is damaged or still being written. */
 export function containerIn(bytes: Buffer): Json {
   try {
     return objectOf(JSON.parse(bytes.toString("utf8")));

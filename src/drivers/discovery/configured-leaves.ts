@@ -9,7 +9,7 @@ import type { FoundCommand } from "./commands.ts";
 import { certificatesOf } from "./issuer-here.ts";
 import { findKey } from "./pem-copies.ts";
 
-/** For each command. docs/guides/other-certificates.md states these numbers. */
+/** The limits per command. docs/guides/other-certificates.md states these numbers. */
 const limits = { configurations: 8, bytes: 256 * 1024, paths: 64 };
 
 /** Returns the processes with these certificates added, followed by the programs that name no other file of the cluster. */
@@ -36,7 +36,7 @@ export async function withConfiguredLeaves(
   return result;
 }
 
-/** A certificate that a flag or a field already names keeps its entry, and gains the key if it had none. */
+/** Adds the leaves to the files. A certificate that is already listed keeps its entry and gains the key if it had none. */
 function merge(files: readonly NamedFile[], leaves: readonly NamedFile[]): readonly NamedFile[] {
   const isSame = (a: NamedFile, b: NamedFile): boolean => a.role === b.role && a.path === b.path;
   return [

@@ -1,4 +1,4 @@
-// What the discovery functions share: the profile with its parameters, the node's static pods, the notes taken on the way.
+// The state shared by the discovery functions (profile, parameters, static pods and notes), and helpers to read flags from it.
 import { posix } from "node:path";
 import { reasonOf } from "../../core/model/error-reason.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
@@ -18,11 +18,11 @@ import { bytesOf, readUnit, unitPath } from "./unit-files.ts";
 /** A process that loads certificates, and how it is started. */
 export interface Started {
   readonly pod: StaticPod;
-  /** The file that says so. */
+  /** The manifest or unit file that defines the process. */
   readonly manifest: string;
-  /** The unit of what systemd runs and no kubelet; `pod` then has its flags, and no container. */
+  /** The systemd unit, if the process is not a static pod. `pod` is then a synthetic pod that holds its flags. */
   readonly unit?: string;
-  /** Where a flag was found, when its value does not stand behind the flag in `manifest`. */
+  /** The origin of each flag, which can be a variable or configuration file instead of the command line in `manifest`. */
   readonly said?: ReadonlyMap<string, Said>;
   /** The consumer name of an additional pod that runs a component's program, such as a second scheduler. It is not that component. */
   readonly unlistedName?: string;
@@ -33,7 +33,7 @@ interface Said {
   readonly field: string;
 }
 
-/** What it takes to look at files of a node. */
+/** The minimal context for reading a node's files. */
 export interface Looking {
   readonly view: NodeView;
   readonly profile: { readonly id: string };
@@ -43,11 +43,11 @@ export interface Looking {
 
 export interface Discovery extends Looking {
   readonly profile: Profile;
-  /** By consumer name (`etcd`, `kube-apiserver`, ...): static pods, and what systemd runs. */
+  /** The profile's static pods and systemd units, by consumer name (`etcd`, `kube-apiserver`, ...). */
   readonly pods: ReadonlyMap<string, Started>;
-  /** Static pods beside these: the kubelet runs every file of that folder. */
+  /** The other static pods. The kubelet runs every file in the manifest directory. */
   readonly others: readonly Started[];
-  /** Files of the same folder that describe one of `pods` once more. */
+  /** Files in the manifest directory that duplicate one of `pods`. */
   readonly copies: readonly ManifestCopy[];
 }
 
@@ -56,7 +56,7 @@ export interface ManifestCopy {
   readonly original: string;
 }
 
-/** A path and how it became known. */
+/** A path and how it was discovered. */
 export interface Found {
   readonly path: string;
   readonly origin: Origin;
@@ -66,7 +66,7 @@ export function pathIn(discovery: Pick<Looking, "profile" | "params">, template:
   return substitute(template, discovery.params, discovery.profile.id);
 }
 
-/** The path a flag of a process names, on the node; the profile's default when the flag or the process is not there. */
+/** Returns the node path that a process's flag names, or the profile's default if the process or flag is absent. */
 export function flagPath(
   discovery: Discovery,
   of: string | undefined,
@@ -84,7 +84,7 @@ export function flagPath(
   return { path: pathIn(discovery, fallback), origin: { kind: "default" } };
 }
 
-/** Whether a process of this node names such a file. */
+/** Checks whether a process on this node has the certificate flag. */
 export function isFlagged({ pods }: Pick<Discovery, "pods">, flags: FlagSource | undefined): boolean {
   const entry = pods.get(flags?.of ?? "");
   return entry !== undefined && flagValue(entry.pod, flags?.certificate ?? "") !== undefined;
@@ -94,7 +94,7 @@ export function saidOf({ manifest, said }: Started, flag: string): Said {
   return said?.get(flag) ?? { source: manifest, field: `--${flag}` };
 }
 
-/** The last value wins, as in pflag. */
+/** Returns the value of a flag in a pod. The last value wins, as in pflag. */
 export function flagValue(pod: StaticPod, flag: string): string | undefined {
   return pod.containers
     .map((container) => container.flags.get(flag)?.at(-1))
@@ -125,7 +125,7 @@ export async function readPods(
       const detail = makeReason("a link to {}, which is not there", reading.danglingLink);
       notes.push({ code: "manifest-unreadable", address, detail });
     }
-    // Another workload with such a process may be that of another control plane.
+    // In a cluster, another workload with this process may belong to a different control plane.
     const isSought = profile.place === undefined && !pods.has(consumer.name);
     if (reading.state === "absent" && reading.danglingLink === null && isSought) {
       const renamed = findComponentPod(others, consumer.name, manifest);
@@ -206,7 +206,10 @@ function podsBeside(
   return podsIn(view, folders, (path) => !manifests.includes(path) && !hasForeignBytes(path));
 }
 
-/** The kubelet runs every file of the folder that has no leading dot, whatever its ending (pkg/kubelet/config/file.go). */
+/**
+ * Reads the static pods in the directories. Like the kubelet, it takes every file without a leading dot, regardless of its
+ * extension (pkg/kubelet/config/file.go).
+ */
 export async function podsIn(
   view: NodeView,
   folders: readonly string[],
@@ -219,7 +222,7 @@ export async function podsIn(
     for (const manifest of paths.filter(isWanted)) {
       const reading = await view.read(manifest);
       if (reading.state !== "present") continue;
-      // What is no pod is not run.
+      // The kubelet skips files that are not pods.
       const pod = attempt(() => parseManifest(reading.bytes));
       if (!isAppError(pod)) found.push({ pod, manifest });
     }
@@ -227,7 +230,10 @@ export async function podsIn(
   return found;
 }
 
-/** Two processes may share a pod: flags and probes of the one say nothing of the other. null for a pod that runs only others of Kubernetes' own. */
+/**
+ * Narrows a pod to the component's containers, so that flags and probes of another process are not mixed in. Returns null if the
+ * pod runs only other Kubernetes components.
+ */
 function ownContainers(pod: StaticPod, component: string): StaticPod | null {
   const programs = pod.containers.map(({ command }) => programIn(command)?.component);
   const own = pod.containers.filter((_, index) => programs[index] === component);
@@ -244,7 +250,10 @@ function isPodOf(pod: StaticPod, component: string): boolean {
   );
 }
 
-/** A manifest cut in half may still be YAML: its flags are then not to be believed. kubeadm writes the image and the name last. */
+/**
+ * Returns what an incomplete manifest lacks, or null. A truncated manifest can be valid YAML with unreliable flags; kubeadm
+ * writes the image and name last.
+ */
 function lackOf(pod: StaticPod): Reason | null {
   for (const [index, { command, image, name }] of pod.containers.entries()) {
     const at = `spec.containers[${index}]`;
@@ -256,7 +265,10 @@ function lackOf(pod: StaticPod): Reason | null {
   return unknown === undefined ? null : makeReason("there is no volume {}", unknown);
 }
 
-/** `started` is null without such a unit, and for one whose etcd has no certificates; the note says why it is not known which it has. */
+/**
+ * The result of reading etcd's unit. `started` is null if there is no unit or etcd has no certificates. `note` is set if the unit
+ * could not be resolved.
+ */
 export interface FoundUnit {
   readonly started: Started | null;
   readonly note: DiscoveryNote | null;
@@ -299,7 +311,9 @@ const pairs = [
 ] as const;
 const paths = new Set<string>([...pairs.flat(), "trusted-ca-file", "peer-trusted-ca-file", "data-dir"]);
 
-/** Paths begin in the working directory. One that is only known when it runs is none that could be written to. */
+/**
+ * Resolves path settings against the working directory. Throws for a certificate without a key, or a path known only at run time.
+ */
 function plainPaths(settings: EtcdSettings, folder: string): ReadonlyMap<string, string> {
   for (const [certificate, key] of pairs)
     if (settings.has(certificate) && !settings.has(key))
@@ -314,7 +328,7 @@ function plainPaths(settings: EtcdSettings, folder: string): ReadonlyMap<string,
   );
 }
 
-/** What systemd runs, told as a manifest would. */
+/** Builds a synthetic pod for a process that systemd runs, so that it can be handled like a static pod. */
 export function podOf(program: string, flags: ReadonlyMap<string, readonly string[]>): Started["pod"] {
   return {
     name: program,

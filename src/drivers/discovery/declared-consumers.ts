@@ -34,7 +34,7 @@ export interface DeclaringNode {
 
 const defaultGraceSeconds = 30;
 
-/** The consumers that are no Kubernetes components. */
+/** Returns the declared consumers that are not Kubernetes components. */
 function listNewConsumers({ declared = [] }: Profile): readonly DeclaredConsumer[] {
   return declared.filter(({ name }) => !componentOrder.has(name));
 }
@@ -71,7 +71,7 @@ export async function addDeclaredConsumers(
   return { ...inventory, consumers: [...inventory.consumers.filter((one) => !replaced.has(one)), ...added] };
 }
 
-/** As systemd completes it. */
+/** Returns the consumer's unit name, adding `.service` as systemd does. */
 function unitName(node: DeclaringNode, { name, unit = name }: DeclaredConsumer): string {
   return pathIn(node, unit).replace(/(?:\.service)?$/, ".service");
 }
@@ -92,8 +92,8 @@ async function readPod(
 }
 
 /**
- * Unless it is optional, a consumer is expected wherever one of its certificates is. A mistyped unit or manifest then stops the plan,
- * instead of leaving the process with its old certificate.
+ * Checks whether a consumer without a pod is expected on this node. Unless it is optional, it is expected wherever one of its
+ * certificates is. A mistyped unit or manifest then stops the plan, instead of leaving the process with its old certificate.
  */
 async function runsWithoutPod(
   node: DeclaringNode,
@@ -115,7 +115,10 @@ async function exists(view: NodeView, holder: Holder): Promise<boolean> {
   return (await view.read(pathOfHolder(holder))).state !== "absent";
 }
 
-/** On workers, etcd hosts and `processes: units` nodes, discovery keeps only the certificates of Kubernetes components. */
+/**
+ * Adds the slots of declared consumers that discovery omitted. On workers, etcd hosts and `processes: units` nodes, it keeps only
+ * the certificates of Kubernetes components.
+ */
 async function addUnlistedSlots(node: DeclaringNode, inventory: NodeInventory): Promise<NodeInventory> {
   const { view, profile, params } = node;
   const isUnlisted = ({ name }: { readonly name: string }): boolean =>
@@ -228,7 +231,7 @@ function toHealthCheck(text: string): HealthCheck {
   return { form: "http", ...(parseHealthUrl(text) ?? refuseAddress(text)) };
 }
 
-/** The addresses were valid with the profile's own parameters, so the value of a `--set` is at fault. */
+/** Throws for an invalid address. The profile's own parameters were validated, so a `--set` value must be the cause. */
 function refuseAddress(value: string): never {
   const expected = "HOST:PORT, such as 127.0.0.1:9793 or [::1]:9793";
   throw new AppError("value-invalid", { what: "--set", value, expected });

@@ -1,4 +1,4 @@
-// Discovery of pods that the API has brought to a node and that read its certificates: by what docker gave them to read, not by their names.
+// Finds pods created through the API that read the node's certificates. They are identified by their docker mounts, not by name.
 import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import type { ProcessSlot } from "../../core/model/live.ts";
@@ -6,7 +6,10 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { containerIn, containersFolder, mountsOf } from "./commands.ts";
 import { namesIn } from "./names-in.ts";
 
-/** One for each container with files of these slots among its mounts; `known` are containers of static pods. */
+/**
+ * Returns one process for each container that mounts a file of these slots. `known` lists static pod containers, which are
+ * skipped.
+ */
 export async function dependentsOf(
   view: NodeView,
   slots: readonly CertificateSlot[],
@@ -21,9 +24,9 @@ export async function dependentsOf(
       const labels = objectOf(objectOf(container["Config"])["Labels"]);
       const name = textOf(labels["io.kubernetes.container.name"]);
       if (name === "" || name === "POD" || known.has(name)) return [];
-      // Left of a static pod whose manifest is gone: the kubelet does not start it again. The kubelet gives those a hash for a UID, the API a UUID.
+      // Skip leftovers of a removed static pod, which the kubelet does not restart. Their UID is a hash; API pods have a UUID.
       if (/^[0-9a-f]{32}$/.test(textOf(labels["io.kubernetes.pod.uid"]))) return [];
-      // An init container or a job that has done its work holds nothing, and need never run again.
+      // A completed init container or job has no certificate loaded and need not run again.
       const state = objectOf(container["State"]);
       const hasRun = !textOf(state["StartedAt"]).startsWith("0001-");
       if (hasRun && state["Running"] === false && state["ExitCode"] === 0) return [];
@@ -38,7 +41,10 @@ export async function dependentsOf(
   );
 }
 
-/** A container that mounts a folder reads the files that its command names; where it names none, any of them. */
+/**
+ * Checks whether a container reads a slot's file. If its command names files in a mounted directory, only those count; otherwise
+ * all do.
+ */
 function isGiven({ holder }: CertificateSlot, container: ReturnType<typeof containerIn>): boolean {
   if (holder.form !== "pem") return false;
   const { path } = holder.certificate;

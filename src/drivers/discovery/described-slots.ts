@@ -1,4 +1,4 @@
-// Slots for what a profile describes, at the paths that the processes' own flags name.
+// Builds the slots that a profile describes, at the paths that the processes' flags specify.
 import { posix } from "node:path";
 import { addressAt } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot, KeyPairSlot } from "../../core/model/inventory.ts";
@@ -63,7 +63,7 @@ export function certificateSlot(
     readonly etcd: EtcdPlace;
     readonly authorities: readonly AuthoritySlot[];
     readonly servers: readonly { readonly url: string; readonly path: string }[];
-    /** Who has signed it, where that is not left to the profile. */
+    /** The name of the CA that signed the certificate; null to use the profile's. */
     readonly issuer: string | null;
   },
 ): CertificateSlot {
@@ -73,7 +73,7 @@ export function certificateSlot(
   const key = flagPath(discovery, flags?.of, flags?.key, description.key);
   const isClient = description.part === "etcd-client";
   const isOfUnit = description.part !== undefined && isRunByUnit(discovery);
-  // Signed for an etcd that somebody else may have made, by whatever name they liked.
+  // An etcd that kubeadm did not set up can have certificates with any subject.
   const isForeign = isOfUnit || (isClient && found.etcd === "elsewhere");
   const isNamed = found.authorities.some(({ name }) => name === description.authority);
   const isMadeByHand = isForeign || discovery.profile.processes === "units";
@@ -85,7 +85,7 @@ export function certificateSlot(
     holder: {
       form: "pem",
       certificate: addressAt(discovery.view, certificate.path),
-      // Beside a path that only a flag gives, no default is one.
+      // A path that comes only from a flag has no default key path.
       key:
         discovery.profile.processes === "units" && key.origin.kind === "default"
           ? null
@@ -110,7 +110,7 @@ export function certificateSlot(
     },
     management: isSignedElsewhere ? "observe" : "renew",
     sharing: description.shared === true ? "shared" : "per-node",
-    // kubeadm's guide makes it on the etcd hosts and carries it to the masters: it may have stayed.
+    // kubeadm's guide creates it on the etcd hosts and copies it to the control-plane nodes, so it may or may not remain.
     optional:
       description.optional === true ||
       (isClient && found.etcd === "alone") ||
@@ -136,7 +136,10 @@ export function keyPairSlot(discovery: Discovery, pair: Profile["keyPairs"][numb
   };
 }
 
-/** Certificates lying beside the known ones: shown, because somebody put them there for something. */
+/**
+ * Returns read-only slots for unknown certificates that match the profile's scan patterns. They are listed because they may be in
+ * use.
+ */
 export async function strangers(
   discovery: Discovery,
   known: readonly CertificateSlot[],
@@ -146,7 +149,7 @@ export async function strangers(
   }: { readonly authorities: readonly AuthoritySlot[]; readonly tokenKeys: ReadonlySet<string> },
 ): Promise<readonly CertificateSlot[]> {
   const taken = new Set([
-    // The dates of a certificate that tokens are verified with count for nothing.
+    // The validity of a certificate that only verifies tokens is irrelevant.
     ...tokenKeys,
     ...known.flatMap(({ holder }) => (holder.form === "pem" ? [holder.certificate.path] : [])),
     ...authorities.map((authority) => authority.certificate.path),

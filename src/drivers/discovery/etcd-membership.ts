@@ -1,4 +1,4 @@
-// Who belongs to a node's etcd cluster: from the member's database where it can be read, else from its manifest.
+// Determines the members of a node's etcd cluster, from the member's database if it is readable and otherwise from its manifest.
 import { posix } from "node:path";
 import { hostPathOf, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import type { Consumer } from "../../core/model/inventory.ts";
@@ -9,12 +9,12 @@ import { readStoredMembers } from "../shared/etcd/stored-members.ts";
 import { flagValue } from "./context.ts";
 
 export interface EtcdDatabase {
-  /** Path on the node. */
+  /** The path of the database file on the node. */
   readonly path: string;
   readonly read: ReadRange;
 }
 
-/** Returns null if no flag names a data directory, or the view cannot read parts of files. */
+/** Returns a reader for etcd's database, or null if no flag names a data directory or the view cannot read byte ranges. */
 export function etcdDatabase({ readRange }: NodeView, pod: StaticPod): EtcdDatabase | null {
   const directory = flagValue(pod, "data-dir");
   if (directory === undefined || readRange === undefined) return null;
@@ -22,7 +22,10 @@ export function etcdDatabase({ readRange }: NodeView, pod: StaticPod): EtcdDatab
   return { path, read: (offset, length) => readRange(path, offset, length) };
 }
 
-/** kubeadm writes into `--initial-cluster` only the members that existed when the node joined, so that flag gives a lower bound. */
+/**
+ * Returns the number of etcd members and, if readable, those in the database. The fallback, `--initial-cluster`, is a lower
+ * bound: kubeadm lists only the members that existed when the node joined.
+ */
 export async function etcdMembership(
   view: NodeView,
   pod: StaticPod,

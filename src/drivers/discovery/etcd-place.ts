@@ -1,13 +1,13 @@
-// Discovery of where etcd is: beside the API server, on other hosts, or alone on this one.
+// Determines the etcd topology of a node: stacked, external or a dedicated etcd host.
 import { addressAt } from "../../core/model/address.ts";
 import { type Discovery, flagValue, pathIn } from "./context.ts";
 import { isWorker } from "./parts.ts";
 import { isWorkerByFiles } from "./worker-files.ts";
 
 /**
- * `stacked`: a member is here, or belongs here, by whatever means it runs. `elsewhere`: the API server's etcd runs on other hosts (facts/kubeadm 1.4, last row).
- * `alone`: a host of etcd and nothing else, as kubeadm's guide for external etcd makes it (kubelet with etcd.yaml only), or as a unit of
- * systemd; the host of such a unit may be a worker, or run a control plane that kubeadm has not made.
+ * Where etcd runs relative to this node. `stacked`: a member runs here or is expected here. `elsewhere`: the API server uses etcd
+ * on other hosts. `alone`: this is an etcd host, with only etcd.yaml (as in kubeadm's guide for external etcd) or a systemd unit.
+ * A host with such a unit may also be a worker, or run a control plane that kubeadm did not create.
  */
 export type EtcdPlace = "stacked" | "elsewhere" | "alone";
 
@@ -15,9 +15,9 @@ export async function etcdPlace(discovery: Discovery, runsElsewhere = false): Pr
   const apiserver = discovery.pods.get("kube-apiserver");
   if (discovery.profile.processes === "units" && discovery.pods.has("etcd"))
     return apiserver === undefined ? "alone" : "stacked";
-  // An API server that is no static pod, with nothing of kubeadm's beside it: what can be renewed here is etcd's at most.
+  // The API server is not a static pod and there are no kubeadm files, so at most etcd's certificates can be renewed here.
   if (runsElsewhere && apiserver?.unit === undefined && (await isAlone(discovery))) return "alone";
-  // It is here then, and `check` says why its certificates are not known: kubeadm's are not missing.
+  // etcd runs here but its unit is unclear. `check` reports that, and must not report kubeadm's certificates as missing.
   const isUnclear = discovery.notes.some(({ code }) => code === "etcd-unit-unclear");
   if (discovery.pods.has("etcd") || isUnclear) {
     if (await isAlone(discovery)) return "alone";
@@ -30,7 +30,10 @@ export async function etcdPlace(discovery: Discovery, runsElsewhere = false): Pr
   return "elsewhere";
 }
 
-/** Nothing of a control plane is there, not even broken: a master that lost its manifests still has its CA and kubeconfigs. */
+/**
+ * Checks that the node has no control-plane files, even broken ones. A node that lost its manifests still has its CA and
+ * kubeconfigs.
+ */
 async function isAlone(discovery: Discovery): Promise<boolean> {
   const { profile, view } = discovery;
   const etcd = discovery.pods.get("etcd");

@@ -1,11 +1,12 @@
-// Discovery functions `apiserver`, `etcd-peer`, `etcd-server`, `etcd-cluster`: which names a serving certificate must carry, and who says so.
+// Determines the SANs that a serving certificate must have, and the source of each. Implements the profile's discovery functions
+// `apiserver`, `etcd-peer`, `etcd-server` and `etcd-cluster`.
 import type { ExpectedSan } from "../../core/model/inventory.ts";
 import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
 import { type Discovery, flagValue, saidOf } from "./context.ts";
 
 export type NamesFunction = "apiserver" | "etcd-peer" | "etcd-server" | "etcd-cluster";
 
-/** `servers` are the `server:` fields of the node's kubeconfigs with the file each comes from. */
+/** Returns the expected SANs. `servers` are the `server:` URLs of the node's kubeconfigs, each with the path of its file. */
 export function expectedNames(
   discovery: Discovery,
   which: NamesFunction,
@@ -45,7 +46,7 @@ function apiserverNames(discovery: Discovery): readonly ExpectedSan[] {
   ];
 }
 
-/** The API server's own address, and that of its service. */
+/** Returns the API server's advertise address and its Service IP. */
 function addressesOf(discovery: Discovery): readonly ExpectedSan[] {
   const entry = discovery.pods.get("kube-apiserver");
   if (!entry) return [];
@@ -58,7 +59,7 @@ function addressesOf(discovery: Discovery): readonly ExpectedSan[] {
   ];
 }
 
-/** Every member that the manifest names: `m1=https://m1:2380,m2=https://m2:2380`. */
+/** Returns the hosts of all members in `--initial-cluster`, such as `m1=https://m1:2380,m2=https://m2:2380`. */
 function membersOf(discovery: Discovery): readonly ExpectedSan[] {
   const entry = discovery.pods.get("etcd");
   if (!entry) return [];
@@ -80,7 +81,10 @@ function etcdNames(discovery: Discovery, flags: readonly string[]): readonly Exp
   });
 }
 
-/** The host of an https URL. By hand: the URL class costs a millisecond at start-up. */
+/**
+ * Returns the host of an https URL as a SAN, or nothing for a wildcard address. Avoids the URL class, which costs 1 ms at
+ * startup.
+ */
 export function hostOf(url: string, source: string): readonly ExpectedSan[] {
   const match = /^https:\/\/(?:\[([^\]]+)\]|([^:/?#@[\]]+))(?:[:/?#]|$)/i.exec(url);
   const host = match?.[1] ?? match?.[2] ?? "";
@@ -91,7 +95,7 @@ export function san(value: string, source: string): readonly ExpectedSan[] {
   return [{ kind: tryParseIpAddress(value) ? "ip" : "dns", value, source }];
 }
 
-/** The first usable address of a CIDR: `10.96.0.0/12` gives `10.96.0.1` (kubeadm constants.GetAPIServerVirtualIP). */
+/** Returns the first usable address of a CIDR: `10.96.0.1` for `10.96.0.0/12` (kubeadm constants.GetAPIServerVirtualIP). */
 export function firstAddress(cidr: string): string | undefined {
   const base = cidr.split("/")[0] ?? "";
   if (tryParseIpAddress(base)?.length === 4) {

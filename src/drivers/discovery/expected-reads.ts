@@ -1,4 +1,5 @@
-// What the discovery of a node will ask for, most likely: for nodes where each question is a way there and back.
+// Predicts the files and directories that discovery will read, so that they can be prefetched from remote nodes in few round
+// trips.
 import { posix } from "node:path";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
@@ -19,12 +20,12 @@ export interface ExpectedReads {
   readonly folders: readonly string[];
 }
 
-/** Where packages and kubeadm's guide put the kubelet's. */
+/** The directories in which packages and kubeadm's guide put the kubelet's drop-ins. */
 const kubeletDropIns = ["/usr/lib/systemd/system/kubelet.service.d", "/etc/systemd/system/kubelet.service.d"];
 
 type Described = readonly [profile: Profile, params: Readonly<Record<string, string>>];
 
-/** Everything that is named, where the profile has it; flags of the node's processes may still lead elsewhere. */
+/** Returns the paths that discovery reads by default for a profile. The flags of the node's processes can lead to others. */
 export function expectedReads(...[profile, params]: Described): ExpectedReads {
   const { kubelet } = profile;
   const named = [
@@ -65,7 +66,7 @@ function manifestFolders(...[profile, params]: Described): readonly string[] {
   return profile.consumers.map(({ manifest }) => posix.dirname(pathIn({ profile, params }, manifest)));
 }
 
-/** The files that patterns stand for, once their folders were listed. */
+/** Returns the paths to prefetch once directories have been listed: pattern matches, manifests, units and drop-ins. */
 export async function expectedByPatterns(
   view: NodeView,
   ...[profile, params]: Described

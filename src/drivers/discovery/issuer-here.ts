@@ -1,11 +1,12 @@
-// Discovery of who has signed a certificate, where no profile can know it: one CA may sign for everything, or one for servers and one for clients.
+// Finds the CA that signed a certificate when the profile cannot know it. One CA may sign everything, or servers and clients may
+// have separate CAs.
 import type { AuthoritySlot } from "../../core/model/inventory.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { hasPath } from "../../core/policy/issuer-checks.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
-/** The name of the first of `authorities` that has; null when none has, or when the certificate cannot be read. */
+/** Returns the name of the first CA in `authorities` that signed the certificate. Null if none did or it cannot be read. */
 export async function issuerHere(
   view: NodeView,
   certificate: string,
@@ -18,7 +19,7 @@ export async function issuerHere(
   return null;
 }
 
-/** Empty for a file that cannot be read. */
+/** Returns the certificates in a file, or none if it cannot be read. */
 export async function certificatesOf(view: NodeView, path: string): Promise<readonly Certificate[]> {
   const reading = await view.read(path);
   return reading.state === "present" ? certificatesIn(reading.bytes) : [];

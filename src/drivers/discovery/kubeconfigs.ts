@@ -1,4 +1,4 @@
-// Discovery of kubeconfigs: the profile's own, the copies in people's homes, and strangers beside them.
+// Discovers kubeconfigs: those in the profile, copies in home directories, and unlisted ones next to them.
 import { posix } from "node:path";
 import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
@@ -25,7 +25,7 @@ import { hasReason } from "../../core/model/reason.ts";
 
 export interface FoundKubeconfigs {
   readonly slots: readonly CertificateSlot[];
-  /** Every `server:` of the profile's kubeconfigs that leads to this cluster's API. */
+  /** The `server:` URLs in the profile's kubeconfigs that point to this cluster. */
   readonly servers: readonly { readonly url: string; readonly path: string }[];
 }
 
@@ -67,7 +67,9 @@ export async function discoverKubeconfigs(discovery: Discovery, nodeName: string
   return { slots, servers };
 }
 
-/** Its usual path; where nothing lies there, the first other one with a login of this control plane. */
+/**
+ * Returns the kubeconfig's default path or, if that is missing, the first alternative with a user signed by this cluster's CA.
+ */
 async function placeOf(discovery: Discovery, { path, otherPaths }: KubeconfigDescription): Promise<string> {
   if (otherPaths === undefined || (await discovery.view.read(pathIn(discovery, path))).state !== "absent")
     return path;
@@ -75,7 +77,7 @@ async function placeOf(discovery: Discovery, { path, otherPaths }: KubeconfigDes
   return path;
 }
 
-/** Whether the authority has signed the login of one of these slots. */
+/** Checks whether the CA signed the client certificate of any of these slots. */
 export async function hasSignedAny(
   discovery: Discovery,
   authority: string,
@@ -91,7 +93,7 @@ export async function hasSignedAny(
   return false;
 }
 
-/** Whether it is a kubeconfig with a user of this control plane's CA, among files of any kind. */
+/** Checks whether an arbitrary file is a kubeconfig with a user signed by this control plane's CA. */
 async function isSignedHere(discovery: Discovery, path: string, authority = "ca"): Promise<boolean> {
   const reading = await discovery.view.read(path);
   if (reading.state !== "present" || !Buffer.from(reading.bytes).includes("client-certificate-data"))
@@ -105,7 +107,7 @@ async function isSignedHere(discovery: Discovery, path: string, authority = "ca"
   });
 }
 
-/** Where units run everything a login is there when a process names it, or when it lies there. */
+/** Checks whether a kubeconfig is expected. With `processes: units`, a flag must name it or, if it has no flag, it must exist. */
 async function isExpected(discovery: Discovery, { flags, path }: KubeconfigDescription): Promise<boolean> {
   if (discovery.profile.processes !== "units" || isFlagged(discovery, flags)) return true;
   return flags === undefined && (await discovery.view.read(pathIn(discovery, path))).state !== "absent";
@@ -113,7 +115,7 @@ async function isExpected(discovery: Discovery, { flags, path }: KubeconfigDescr
 
 const nothing: Kubeconfig = { contexts: [], clusters: [], users: [] };
 
-/** Certificates of the authority that signs a kubeconfig's user; empty when they cannot be read. */
+/** Returns the certificates of the named CA, or none if they cannot be read. */
 async function anchorsOf(discovery: Discovery, name: string): Promise<readonly Certificate[]> {
   const description = discovery.profile.authorities.find((authority) => authority.name === name);
   if (!description) return [];
@@ -121,7 +123,10 @@ async function anchorsOf(discovery: Discovery, name: string): Promise<readonly C
   return certificatesOf(discovery.view, certificate);
 }
 
-/** Undefined when absent, unreadable or broken: the slot's own observation says which. */
+/**
+ * Reads and parses a kubeconfig. Returns undefined if it is missing, unreadable or malformed. `whenBroken` selects whether this
+ * adds a note or leaves the report to the file's slot.
+ */
 export async function readKubeconfig(
   discovery: Looking,
   path: string,
@@ -129,7 +134,7 @@ export async function readKubeconfig(
 ): Promise<Kubeconfig | undefined> {
   const reading = await discovery.view.read(path);
   const address = addressAt(discovery.view, path);
-  // Facts that were collected have not every place where a copy may be.
+  // Collected facts do not cover every location of a copy.
   const isUnknown = reading.state === "unreadable" && hasReason(reading.reason, "it was not collected");
   if (reading.state === "unreadable" && whenBroken === "note" && !isUnknown) {
     discovery.notes.push({ code: "kubeconfig-unreadable", address, detail: reading.reason });
@@ -145,7 +150,10 @@ export async function readKubeconfig(
   }
 }
 
-/** Guides for units of systemd keep flags beside the kubeconfigs, in files of the same ending: `KUBE_APISERVER_OPTS="--v=2 ..."`. */
+/**
+ * Checks for an environment file (`KUBE_APISERVER_OPTS="--v=2 ..."`). Guides for systemd setups store these next to kubeconfigs,
+ * with the same extension.
+ */
 function isEnvironment(bytes: Uint8Array): boolean {
   const text = Buffer.from(bytes).toString("latin1");
   return /^(?:export )?[A-Z][A-Z0-9_]*=/m.test(text) && !/^\s*(?:apiVersion|clusters|users)\b/m.test(text);
@@ -197,13 +205,13 @@ function ownSlot(
   };
 }
 
-/** Who logs in by token or by a program has nothing that we could renew; that is meant, not missing. */
+/** Returns how a kubeconfig's user is managed. A user with a token or exec plugin intentionally has no certificate to renew. */
 function managementOf({ role }: KubeconfigDescription, user: KubeconfigUser | undefined): Management {
   if (user && !user.certificate && user.other.length > 0) return "observe";
   return role === "kubelet" ? "kubelet" : "renew";
 }
 
-/** A certificate embedded in the kubeconfig, or the files it names (relative paths start at the kubeconfig's folder). */
+/** Returns where a user's certificate is: embedded, or in files whose relative paths start at the kubeconfig's directory. */
 function holderOf(
   discovery: Looking,
   found: {
@@ -241,8 +249,8 @@ function noteCredential(discovery: Discovery, path: string, users: readonly Kube
 }
 
 /**
- * Every user with a certificate, as slots that are only looked at; one without a user for a file that is missing or cannot be read, and none for
- * one that logs in by other means.
+ * Returns a read-only slot for each user of a kubeconfig that has a certificate. A missing or unreadable file gets one slot
+ * without a user.
  */
 export async function usersIn(
   discovery: Looking,
@@ -271,7 +279,7 @@ export async function usersIn(
   });
 }
 
-/** One slot for every user with a certificate; whose identity it holds is decided later, from facts. */
+/** Returns a slot for each user of a kubeconfig copy that has a certificate. Its original is determined later, from the facts. */
 async function copySlots(discovery: Discovery, path: string): Promise<readonly CertificateSlot[]> {
   const kubeconfig = await readKubeconfig(discovery, path, "note");
   if (!kubeconfig) return [];

@@ -1,4 +1,4 @@
-// Discovery functions of the kubelet: what its configuration and flags say, where its own certificates are.
+// Reads the kubelet's configuration and flags, and finds its client certificate.
 import { posix } from "node:path";
 import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
@@ -18,23 +18,25 @@ import { observedSlot } from "./observed-slot.ts";
 import { namesIn } from "./names-in.ts";
 
 export interface KubeletSettings {
-  /** Path of the configuration file. */
+  /** The path of the configuration file. */
   readonly source: string;
-  /** Of that file, with the files of `--config-dir` laid over it. */
+  /** The configuration, merged with the files in `--config-dir`. */
   readonly config: KubeletConfig;
-  /** False where that file is missing, or cannot be read or understood. */
+  /** False if the configuration file is missing, unreadable or malformed. */
   readonly hasConfig: boolean;
-  /** Which file a field of `config` is from, where it is not `source`. */
+  /** The file that sets each field of `config`, if it is not `source`. */
   readonly said: ReadonlyMap<string, string>;
   readonly flags: ReadonlyMap<string, string>;
-  /** The file that has the flags, or the one that begins them. */
+  /** The file that contains the flags, or the first of several. */
   readonly flagsSource: string;
-  /** The unit of systemd that gives the flags, all of them; null where none does. */
+  /** The systemd unit that provides all the flags; null if there is none. */
   readonly unit: string | null;
   readonly notes: readonly DiscoveryNote[];
 }
 
-/** Absent files say nothing; unreadable and broken ones leave a note. */
+/**
+ * Reads the kubelet's flags and configuration. Missing files are ignored; an unreadable or malformed configuration adds a note.
+ */
 export async function readKubelet(
   view: NodeView,
   profile: Profile,
@@ -62,12 +64,13 @@ export async function readKubelet(
 
 export const usualUnit = "kubelet.service";
 
-/** Beside kubeadm's own file of flags. */
+/** The flag files of the kubelet packages, which are read in addition to kubeadm's. */
 export const packagedFlags: readonly string[] = ["/etc/default/kubelet", "/etc/sysconfig/kubelet"];
 
 /**
- * As its unit of systemd starts it, with its drop-ins and their variables, whatever the unit is called. Where there is none that tells, the files
- * that the units of kubeadm's packages read, in their order (kubernetes/release cmd/krel/templates/latest/kubeadm/10-kubeadm.conf).
+ * Reads the kubelet's flags from its systemd unit (of any name), including drop-ins and variables. Without a usable unit, reads
+ * the files that kubeadm's packaged unit would, in the same order (kubernetes/release
+ * cmd/krel/templates/latest/kubeadm/10-kubeadm.conf).
  */
 async function flagsOfKubelet(
   view: NodeView,
@@ -87,7 +90,7 @@ async function flagsOfKubelet(
   return { flags: parseKubeletFlags(texts.join("\n")), flagsSource: kubeadms, unit: null };
 }
 
-/** Of `--config-dir`, in the order in which the kubelet reads them: by name, `.conf` alone (KEP-3983). */
+/** Lists the `.conf` files in `--config-dir`, sorted by name as the kubelet reads them (KEP-3983). */
 async function dropInsOfKubelet(view: NodeView, folder: string | undefined): Promise<readonly string[]> {
   if (folder === undefined || !folder.startsWith("/")) return [];
   const names = await namesIn(view, posix.resolve(folder));
@@ -110,7 +113,7 @@ async function configAt(
   return {};
 }
 
-/** The profile's parameters with what the kubelet says of its folders, where the operator has not set them. */
+/** Returns the profile's parameters with the kubelet's manifest and certificate directories, unless the operator has set them. */
 export function paramsOfKubelet(
   profile: Profile,
   params: Readonly<Record<string, string>>,
@@ -123,14 +126,17 @@ export function paramsOfKubelet(
   return { ...params, ...ifDefault(profile, params, said) };
 }
 
-/** KubeletConfiguration leaves rotation off unless it is asked for. Where there is no configuration nothing is known of it. */
+/**
+ * Checks whether client certificate rotation is disabled, which is the KubeletConfiguration default. False if the setting is
+ * unknown.
+ */
 export function isRotationOff({ config, flags, hasConfig }: KubeletSettings): boolean {
   const flag = flags.get("rotate-certificates");
   if (flag !== undefined) return flag === "false";
   return hasConfig && config.rotateCertificates !== true;
 }
 
-/** A kubelet that stands alone, or logs in with another kubeconfig than kubeadm's: then kubeadm's files are not missing. */
+/** Checks whether the kubelet is standalone or uses a kubeconfig other than kubeadm's. kubeadm's files are then not expected. */
 export function isKubeletOfOthers(
   { profile, params }: Pick<Discovery, "profile" | "params">,
   { flags, unit }: KubeletSettings,
@@ -141,7 +147,7 @@ export function isKubeletOfOthers(
   );
 }
 
-/** Absolute values for parameters that still have the profile's own. */
+/** Returns the discovered absolute paths for those parameters that still have the profile's default. */
 export function ifDefault(
   profile: Profile,
   params: Readonly<Record<string, string>>,
@@ -156,7 +162,9 @@ export function ifDefault(
   );
 }
 
-/** The rotated client pair, when kubelet.conf does not name it: the kubelet prefers it to what is embedded there. */
+/**
+ * Returns a slot for the rotated client pair if kubelet.conf does not reference it. The kubelet prefers it to the embedded pair.
+ */
 export async function kubeletClient(
   discovery: Discovery,
   known: readonly CertificateSlot[],
@@ -169,7 +177,7 @@ export async function kubeletClient(
   const slot = observedSlot(view, { name: "kubelet-client", certificate: path, key: path, origin });
   const role = known.find(({ name }) => name === kubeletRole(profile)?.name);
   if (!role) return [slot];
-  // Left over from another CA it keeps the kubelet out, whatever kubelet.conf holds.
+  // A leftover pair from another CA prevents the kubelet from authenticating, regardless of kubelet.conf.
   return [{ ...slot, authority: role.authority, expected: role.expected, management: "kubelet" }];
 }
 
@@ -177,7 +185,7 @@ function kubeletRole(profile: Profile): KubeconfigDescription | undefined {
   return profile.kubeconfigs.find(({ role }) => role === "kubelet");
 }
 
-/** A dangling link is not absent: somebody means something to be there. */
+/** Checks whether a path does not exist. A dangling link is not absent, because it shows that a file is expected. */
 export async function isAbsent(view: NodeView, path: string): Promise<boolean> {
   const reading = await view.read(path);
   return reading.state === "absent" && reading.danglingLink === null;

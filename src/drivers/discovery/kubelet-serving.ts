@@ -22,7 +22,7 @@ export async function kubeletServing(
   if (requests ?? named === null) {
     if (!(await isAbsent(view, rotated)))
       return [{ ...atDefault(rotated, rotated), isRotatedByKubelet: true }];
-    // It serves a configured pair until its first request is approved, and never a self-signed one.
+    // The kubelet serves a configured pair until its first CSR is approved, and never a self-signed one.
     if (requests) return named === null ? [] : [{ ...named, isRotatedByKubelet: true }];
   }
   const own = pathIn(discovery, profile.kubelet.servingCertificate);

@@ -1,4 +1,4 @@
-// Discovery of what runs on a node: which processes load the slots, where they listen, how to ask them whether they are well.
+// Discovers the processes on a node: which slots they load, where they listen and how to check their health.
 import { kindOf, restartOrder } from "../../core/policy/consumers.ts";
 import {
   type CertificateSlot,
@@ -29,7 +29,7 @@ import {
 } from "./kubelet-files.ts";
 import { withReturned } from "./missing-manifests.ts";
 
-/** Reads manifests and the kubelet's configuration again (from the view's memory); dials nothing. */
+/** Builds the node's live inventory from the manifests and kubelet configuration cached in the view. Opens no connections. */
 export async function discoverLive(
   view: NodeView,
   { profile, params }: { readonly profile: Profile; readonly params: Readonly<Record<string, string>> },
@@ -87,7 +87,10 @@ function otherProcesses({ node, consumers, certificates }: NodeInventory): reado
   });
 }
 
-/** Kubeconfigs come first, because they are meant for the API server. Any authenticated user may read `/readyz`. */
+/**
+ * Lists the client certificates for health checks. Kubeconfigs come first, because they are meant for the API server. Any
+ * authenticated user may read `/readyz`.
+ */
 function listApiClients({ certificates }: NodeInventory): readonly Holder[] {
   const kubeconfigs = certificates.filter(({ holder }) => holder.form === "kubeconfig");
   const pairs = certificates.filter(
@@ -105,7 +108,10 @@ async function podsReading(
   return dependentsOf(view, renewed, new Set(own));
 }
 
-/** Where systemd runs etcd and there is nothing else, no kubelet is missing; nor on a manager of nodes, nor with a profile that lists no Kubernetes component. */
+/**
+ * Checks whether a kubelet is expected. It is not on a host with only a systemd etcd, on a node that distributes certificates to
+ * others, or with a profile that lists no Kubernetes component.
+ */
 function hasKubelet({ pods, profile }: Discovery, { certificates, handsOut }: NodeInventory): boolean {
   const started = [...pods.values()];
   return (
@@ -190,7 +196,9 @@ export function staticPod(
   ];
 }
 
-/** A pod with several containers has the process in the one that is called after it. */
+/**
+ * Returns the container's name if it differs from the consumer's. In a pod with several containers, the consumer's name is used.
+ */
 function containerOf(name: string, { containers }: StaticPod): Pick<ProcessSlot, "container"> {
   const [own, ...others] = containers;
   return own === undefined || others.length > 0 || own.name === name ? {} : { container: own.name };
@@ -205,7 +213,7 @@ function selectPod({ others, view }: Discovery, pod: StaticPod): Pick<ProcessSlo
     : { container: shared.name, pod: `${pod.name}-${view.node}`.toLowerCase() };
 }
 
-/** Where no systemd answers it is a process among others. */
+/** Returns the file flags that identify the process if systemd is unavailable. */
 function fileFlags({ pod }: Started): NonNullable<ProcessSlot["flags"]> {
   return ["data-dir", "cert-file"].flatMap((name) => {
     const path = flagValue(pod, name);
@@ -238,12 +246,12 @@ function endpointsOf(
     );
     return file !== undefined && named === undefined ? [] : [serve(node, name, own, named?.id ?? null)];
   }
-  // The API server keeps a certificate of its own making for itself, chosen by this server name (k/k#86552).
+  // The API server serves a separate self-generated certificate for this server name (kubernetes/kubernetes#86552).
   const loopback = { ...own, serverName: "apiserver-loopback-client" };
   return [serve(node, name, own, slot("apiserver")), serve(node, name, loopback, null)];
 }
 
-/** Where its flags make it listen; null when it does not. */
+/** Returns the endpoint on which a process listens according to its flags, or null if it does not listen. */
 function ownEndpoint(name: string, pod: StaticPod): Endpoint | null {
   if (kindOf(name)?.scheme === "http") {
     const [, host = "", given] = /^(.*?):?(\d+)?$/.exec(flagValue(pod, "healthz-bind-address") ?? "") ?? [];
@@ -254,7 +262,10 @@ function ownEndpoint(name: string, pod: StaticPod): Endpoint | null {
   return port === 0 ? null : https(dialled(flagValue(pod, "bind-address") ?? ""), port, null);
 }
 
-/** The manifest's own probes, ready before live; etcd is asked for a read that needs the quorum. */
+/**
+ * Derives a health check from the manifest's probes, preferring readiness to liveness. etcd is checked with a read that needs
+ * quorum.
+ */
 function healthOf(name: string, pod: StaticPod): HealthCheck {
   if (name === "etcd") return { form: "etcd" };
   const probes = pod.containers.flatMap((container) => container.probes);
@@ -270,7 +281,7 @@ function probedEndpoint({ host, port, scheme }: HttpProbe): Endpoint {
   return scheme === "HTTP" ? http(at, Number(port)) : https(at, Number(port), null);
 }
 
-/** `/readyz` exists from 1.16 on; kubeadm's manifests name it from 1.19 on. */
+/** Chooses the API server's health path. `/readyz` exists since 1.16, and kubeadm's manifests use it since 1.19. */
 function readyPath(probes: readonly Probe[]): string {
   const paths = probes.flatMap((probe) => (isHttp(probe) ? [probe.path] : []));
   return paths.find((path) => path.startsWith("/readyz")) ?? paths[0] ?? "/readyz";
@@ -294,7 +305,7 @@ export function etcdSlot(
   const client =
     certificates.find((slot) => slot.name === "etcd-healthcheck-client") ??
     certificates.find((slot) => slot.name === "apiserver-etcd-client") ??
-    // A member shows its own pair to itself and to others: it is a client's, too.
+    // A member also uses its server pair as a client certificate.
     (unit === undefined ? undefined : server);
   return {
     clients: loopbackFirst(urls(flagValue(pod, "listen-client-urls"), "https://127.0.0.1:2379")),
@@ -319,7 +330,7 @@ function urls(value: string | undefined, fallback: string): readonly Endpoint[] 
   });
 }
 
-/** What to dial for an address that is listened on: the unspecified ones are reached on loopback. */
+/** Returns the address to connect to for a listen address. Wildcard addresses are reached through loopback. */
 function dialled(host: string): string {
   if (host === "" || host === "0.0.0.0") return "127.0.0.1";
   return host === "::" ? "::1" : host;

@@ -1,10 +1,10 @@
-// Log files that the operator named, as a stream: pipes and files of any size, a piece in memory at a time.
+// Streams the log files that the operator specifies. Supports pipes and files of any size, with one chunk in memory at a time.
 import { createReadStream } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
 
-/** Throws `input-unreadable` with the system's reason; an abort passes through as its own reason. */
+/** Reads a log file in chunks. Throws `input-unreadable` with the system's reason, or the signal's reason if aborted. */
 export async function* readLogFile(path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const stream = createReadStream(path, { highWaterMark: 256 * 1024 });
   const stop = (): void => void stream.destroy();

@@ -1,5 +1,5 @@
-// What this machine says of its running control plane without being dialled: listening ports, own addresses, starts of processes.
-// INPUTS: /proc, the network interfaces. OUTPUTS: none.
+// Reads listening ports, local addresses and process start times from /proc and the network interfaces, without connecting to
+// anything.
 import { readFileSync, readdirSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import { basename, join } from "node:path";
@@ -8,12 +8,12 @@ import { errnoOf } from "../shared/files/directory-handles.ts";
 import { parseStat } from "../shared/processes.ts";
 import { servers } from "../../core/policy/consumers.ts";
 
-/** USER_HZ: what the kernel tells user space in, whatever its own. */
+/** USER_HZ, the tick rate that the kernel reports to user space regardless of its internal rate. */
 const ticksPerSecond = 100;
 /** TCP_LISTEN of the kernel's tcp_states.h. */
 const listen = "0A";
 
-/** Ports that somebody listens on; null when /proc does not say. */
+/** Returns the listening TCP ports, or null if /proc cannot be read. */
 export function listeningPorts(proc = "/proc"): ReadonlySet<number> | null {
   const tables = ["net/tcp", "net/tcp6"].map((name) => textAt(join(proc, name)));
   if (tables.every((text) => text === null)) return null;
@@ -30,7 +30,10 @@ export function ownAddresses(): ReadonlySet<string> {
   return new Set(["localhost", "127.0.0.1", "::1", hostname(), ...all.map(({ address }) => address)]);
 }
 
-/** Starts of the control plane's processes, ms since the epoch. One that runs twice is somebody else's as well, and says nothing. */
+/**
+ * Returns the start time of each control-plane process in milliseconds since the epoch. Omits a component with several instances,
+ * because one may belong to another control plane.
+ */
 export function componentStarts(proc = "/proc"): ReadonlyMap<string, number> {
   const [, seconds = ""] = /^btime (\d+)$/m.exec(textAt(join(proc, "stat")) ?? "") ?? [];
   const bootAt = parseBootTime(`${seconds} ${Date.now() / 1000} ${textAt(join(proc, "uptime")) ?? ""}`);
@@ -55,7 +58,7 @@ function pidsIn(proc: string): readonly string[] {
   }
 }
 
-/** null when it is not there, or not for us. */
+/** Reads a text file, or returns null if it is missing or unreadable. */
 function textAt(path: string): string | null {
   try {
     return readFileSync(path, "utf8");

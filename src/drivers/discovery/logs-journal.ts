@@ -1,4 +1,4 @@
-// The journal of the units that matter, asked from journalctl with a deadline; for the live node only.
+// Reads the systemd journal of the relevant units with journalctl. Works only on the live node.
 import { spawn } from "node:child_process";
 import { servers } from "../../core/policy/consumers.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
@@ -6,9 +6,9 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 export interface JournalOptions {
   readonly signal: AbortSignal;
   readonly deadlineMs?: number;
-  /** Beside those of the usual names. */
+  /** The units to read in addition to the default ones. */
   readonly units?: readonly string[];
-  /** For tests: another program that answers. */
+  /** A command to run instead of journalctl, for tests. */
   readonly command?: readonly [string, ...string[]];
 }
 
@@ -30,7 +30,7 @@ const journalctl: readonly [string, ...string[]] = [
   "short-iso",
 ];
 
-/** The end of the journal, oldest line first. A machine without systemd is `unread`, ENOENT. */
+/** Returns the end of the journal, oldest line first. Without journalctl, the result is `unread` with the reason ENOENT. */
 export function readJournal(options: JournalOptions): Promise<JournalText> {
   const { signal, deadlineMs = defaultDeadlineMs, command = journalctl } = options;
   const [program, ...words] = [...command, ...(options.units ?? []).map((unit) => `--unit=${unit}`)];
@@ -65,7 +65,7 @@ export function readJournal(options: JournalOptions): Promise<JournalText> {
   });
 }
 
-/** Times in UTC and no pager, whatever the operator's environment says. */
+/** Returns a fixed environment, so that times are in UTC and there is no pager regardless of the operator's settings. */
 function environment(): NodeJS.ProcessEnv {
   return { PATH: process.env["PATH"], LC_ALL: "C", TZ: "UTC", SYSTEMD_COLORS: "0" };
 }

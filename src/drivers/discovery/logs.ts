@@ -1,23 +1,23 @@
-// Finds the logs of a node below its root and reads their ends: static pods, containers, the system's log.
-// INPUTS: /var/log/pods, /var/log/containers, docker's folders, /var/log/messages, /var/log/syslog. OUTPUTS: none.
+// Finds a node's logs under its root and reads their tails: /var/log/pods, /var/log/containers, docker's container logs,
+// /var/log/messages and /var/log/syslog.
 import { closeSync, fstatSync, readSync, readdirSync, type Stats } from "node:fs";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { childPath, errnoOf, openForReading } from "../shared/files/directory-handles.ts";
 import { type Place, type Root, locate, locateDirectory, openRoot } from "../shared/files/node-walk.ts";
 
-/** The end of one log. */
+/** The tail of one log. */
 export interface LogPiece {
   readonly state: "read";
-  /** Path as seen on the node. */
+  /** The path on the node. */
   readonly source: string;
-  /** The container's name; null for the system's log, whose lines say it. */
+  /** The container's name; null for the system log, where each line names its component. */
   readonly component: string | null;
   readonly text: string;
   readonly mtimeMs: number;
 }
 
-/** A log that is there and could not be read: said, not passed over. */
+/** A log that exists but could not be read. It is reported rather than skipped. */
 export interface UnreadLog {
   readonly state: "unread";
   readonly source: string;
@@ -34,22 +34,22 @@ type Found = Candidate | UnreadLog;
 
 interface Look {
   readonly root: Root;
-  /** Folders that could not be listed. */
+  /** The directories that could not be listed. */
   readonly unread: UnreadLog[];
 }
 
 const tailBytes = 256 * 1024;
 const totalBytes = 8 * 1024 * 1024;
 const mostFiles = 40;
-/** A node has a few hundred containers; what is more is not looked at. */
+/** The maximum number of directory entries to examine. A node has at most a few hundred containers. */
 const mostEntries = 2000;
 const systemLogs = ["/var/log/messages", "/var/log/syslog"];
 
-/** Those whose complaints we know come first, then the newest. */
+/** Matches the components with known error messages. Their logs are read first. */
 const telling =
   /^(?:kube-apiserver|etcd|kube-controller-manager|kube-scheduler|kubelet|tke-.*|.*-hosted-apiserver)$/;
 
-/** One piece at a time, so that one is in memory. Nothing found is nothing yielded. */
+/** Yields the tails of the node's logs one at a time to limit memory use. Yields nothing if there are no logs. */
 export function* nodeLogs(rootPath: string): Generator<LogPiece | UnreadLog> {
   const root = openRoot(rootPath);
   try {
@@ -76,7 +76,7 @@ function newestFirst(found: readonly Found[]): readonly Candidate[] {
     .slice(0, mostFiles);
 }
 
-/** The same bytes are reached three ways; the first that has any is enough. */
+/** Finds the container logs. The three locations have the same content, so the first that has any logs is used. */
 function containerLogs(look: Look): readonly Found[] {
   for (const find of [podLogs, linkedLogs, dockerLogs]) {
     const found = find(look);
@@ -85,7 +85,7 @@ function containerLogs(look: Look): readonly Found[] {
   return [];
 }
 
-/** `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log` (kubelet), before 1.14 without the namespace. */
+/** Finds the kubelet's `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log`. Before 1.14, the path has no namespace. */
 function podLogs(look: Look): readonly Found[] {
   const pods = "/var/log/pods";
   const containers = names(look, pods)
@@ -100,7 +100,7 @@ function podLogs(look: Look): readonly Found[] {
 }
 
 interface LogDirectory {
-  /** `NAMESPACE_POD_UID`. */
+  /** The pod's directory name, `NAMESPACE_POD_UID`. */
   readonly pod: string;
   readonly container: string;
 }
@@ -120,7 +120,7 @@ function nameWriter({ pod, container }: LogDirectory, all: readonly LogDirectory
   return component === name ? container : name;
 }
 
-/** `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log`, links into the above. */
+/** Finds `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log`, which are links into /var/log/pods. */
 function linkedLogs(look: Look): readonly Found[] {
   const folder = "/var/log/containers";
   return names(look, folder)
@@ -130,7 +130,7 @@ function linkedLogs(look: Look): readonly Found[] {
     );
 }
 
-/** docker's json-file; which container it is says the label that the kubelet gave it. */
+/** Finds docker's json-file logs. The container's name comes from the label that the kubelet set. */
 function dockerLogs(look: Look): readonly Found[] {
   const folder = "/var/lib/docker/containers";
   return names(look, folder).flatMap((id) =>
@@ -146,12 +146,12 @@ function dockerLabel(root: Root, path: string): string | null {
   const found = candidate(root, path, null)[0];
   if (found === undefined || "state" in found) return null;
   const piece = readEnd(root, found, tailBytes);
-  // One label of a long object: not worth the parse, and a cut end would break it.
+  // Use a pattern instead of parsing: only one label is needed, and the tail may be truncated JSON.
   const match = piece.state === "read" && /"io\.kubernetes\.container\.name":"([\w.-]+)"/.exec(piece.text);
   return match ? (match[1] ?? null) : null;
 }
 
-/** Names in a folder; none when it is not there or is no folder. */
+/** Lists a directory. Returns nothing if it is missing or not a directory, and records other errors in `look.unread`. */
 function names(look: Look, path: string): readonly string[] {
   try {
     const place = locateDirectory(look.root, path, path);
@@ -202,7 +202,7 @@ function tailOf(place: Place, limitBytes: number): { readonly text: string; read
       const buffer = Buffer.alloc(Math.min(limitBytes, stats.size));
       const length = stats.isFile() ? readSync(file, buffer, 0, buffer.length, start) : 0;
       const text = buffer.toString("utf8", 0, length);
-      // The first line of an end is half a line.
+      // Drop the first line of a tail, which is incomplete.
       return { text: start === 0 ? text : text.slice(text.indexOf("\n") + 1), stats };
     } finally {
       closeSync(file);

@@ -1,12 +1,14 @@
-// What this machine itself knows of the time beside its clock: when it was started, and what its hardware clock says.
+// Reads the time sources on this machine other than the system clock: the boot time and the hardware clock.
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { uptime } from "node:os";
 import { orNull } from "../shared/files/directory-handles.ts";
 
 export interface MachineStart {
-  /** By the clock as it is, ms. */
+  /** The boot time according to the current clock, in milliseconds since the epoch. */
   readonly at: number;
-  /** By the clock as it was: the kernel makes /dev anew at every start. null when that cannot be seen. */
+  /**
+   * The boot time according to the clock at boot, taken from /dev, which the kernel recreates at every boot. Null if unavailable.
+   */
   readonly seenAt: number | null;
 }
 
@@ -18,21 +20,21 @@ export function machineStart(now: number): MachineStart {
   return { at: now - uptime() * 1000, seenAt: Number.isFinite(seenAt) ? seenAt : null };
 }
 
-/** Disks and terminals come and go; none is older than the start. */
+/** Returns a device's modification time, or infinity if it has disappeared. No device is older than the boot. */
 function timeOf(path: string): number {
   return orNull(() => statSync(path).mtimeMs) ?? Number.POSITIVE_INFINITY;
 }
 
 export const hardwareClockPath = "/sys/class/rtc/rtc0/since_epoch";
 
-/** ms; null on machines without one. */
+/** Returns the hardware clock's time in milliseconds since the epoch, or null if there is none. */
 export function hardwareClock(): number | null {
   const text = orNull(() => readFileSync(hardwareClockPath, "latin1")) ?? "";
   const seconds = Number.parseInt(text, 10);
   return Number.isNaN(seconds) ? null : seconds * 1000;
 }
 
-/** systemd-timesyncd makes it once a time server has answered. */
+/** Checks for the file that systemd-timesyncd creates once a time server has responded. */
 export function isClockSynchronized(): boolean {
   return existsSync("/run/systemd/timesync/synchronized");
 }

@@ -1,4 +1,4 @@
-// Discovery of static pods that a control plane needs and that have no manifest: moved away by somebody, most likely, so it is looked for.
+// Detects required static pods whose manifest is missing, and searches for it, because it has most likely been moved.
 import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { MissingManifest } from "../../core/model/inventory.ts";
@@ -9,7 +9,7 @@ import { type Discovery, flagValue, isComponentPod, pathIn, type Started } from 
 import { hostOf } from "./expected-names.ts";
 import { namesIn } from "./names-in.ts";
 
-/** Of etcd and the API server: without either there is no control plane. */
+/** Returns the missing manifests of etcd and the API server, the two components that a control plane cannot run without. */
 export async function missingManifests(
   discovery: Discovery,
   processes: readonly NamingProcess[],
@@ -35,14 +35,20 @@ export async function missingManifests(
   return missing;
 }
 
-/** The pod of a manifest runs on until its kubelet notices: a process with the same arguments is that, and not started by hand. */
+/**
+ * Checks whether a process has the same arguments as the moved manifest. It is then that pod, which runs until the kubelet
+ * notices, and was not started manually.
+ */
 async function isStillRunning(view: NodeView, found: Started | null): Promise<boolean> {
   const argumentsOf = (words: readonly string[]): string => words.slice(1).join("\0");
   const own = new Set(found?.pod.containers.map(({ command }) => argumentsOf(command)));
   return (await view.running()).some(({ words }) => own.has(argumentsOf(words)));
 }
 
-/** What there will be once each is back: it is renewed and started with the rest. */
+/**
+ * Adds the pods whose moved manifests were found, as if they were back in place, so that they are renewed and started with the
+ * rest.
+ */
 export async function withReturned<T extends Pick<Discovery, "view" | "pods">>(
   discovery: T,
   missing: readonly MissingManifest[] = [],
@@ -55,10 +61,10 @@ export async function withReturned<T extends Pick<Discovery, "view" | "pods">>(
   return pods.length === 0 ? discovery : { ...discovery, pods: new Map([...discovery.pods, ...pods]) };
 }
 
-/** Of a member as kubeadm makes it. */
+/** The data directory of an etcd member that kubeadm created. */
 export const etcdData = "/var/lib/etcd/member";
 
-/** The API server asks for one on this node, and data of a member lie here. */
+/** Returns the API server's manifest if it points to an etcd on this node and a member's data exists here. Otherwise null. */
 async function whoNeedsEtcd({ pods, view }: Discovery): Promise<string | null> {
   const apiserver = pods.get("kube-apiserver");
   if (apiserver === undefined) return null;
@@ -69,7 +75,7 @@ async function whoNeedsEtcd({ pods, view }: Discovery): Promise<string | null> {
   return isHere && data !== null ? apiserver.manifest : null;
 }
 
-/** Another part of a control plane runs here, and the API server's certificate is there. */
+/** Returns the controller manager's or scheduler's manifest if the API server's certificate also exists here. Otherwise null. */
 async function whoNeedsApi(discovery: Discovery): Promise<string | null> {
   const others = ["kube-controller-manager", "kube-scheduler"].flatMap(
     (name) => discovery.pods.get(name)?.manifest ?? [],
@@ -79,7 +85,7 @@ async function whoNeedsApi(discovery: Discovery): Promise<string | null> {
   return first === undefined || certificate.state === "absent" ? null : first;
 }
 
-/** Folders in which people, and a restart that was cut off, leave a manifest; with those inside them. */
+/** The directories in which operators or an interrupted restart may leave a manifest. Their subdirectories are searched too. */
 const usual = [
   "/root",
   "/tmp",
@@ -94,7 +100,7 @@ const usual = [
 ];
 const mostFolders = 200;
 const mostFiles = 200;
-/** A manifest that is to rest often gets another ending. */
+/** Matches manifest extensions, and the suffixes that operators use to disable a manifest. */
 const usualEnding = /ya?ml|json|bak|old|orig|save|off|disabled/;
 
 async function lookFor({ view }: Discovery, component: string, manifest: string): Promise<Started | null> {

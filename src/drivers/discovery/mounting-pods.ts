@@ -20,7 +20,10 @@ export interface MountingPod extends PodContainer {
 const managedPaths =
   /^(?!\/)|\/pods\/[0-9a-f-]{32,36}\/|\/sandboxes\/|^\/(?:proc|sys|dev|var\/lib\/docker)(?:\/|$)/;
 
-/** `processes` are those of the node's own configuration, which name its CAs. */
+/**
+ * Lists the containers of API pods with the cluster credentials that they use. `processes` are the node's own, which name its
+ * CAs.
+ */
 export async function findMountingPods(
   view: NodeView,
   processes: readonly NamingProcess[],
@@ -64,9 +67,9 @@ function commandOf({
 }
 
 interface Candidates {
-  /** A container reads one of these if it names the file. */
+  /** Slots that a container reads only if it names the file. */
   readonly named: readonly CertificateSlot[];
-  /** No configuration names these, so a mount of the file or its directory is enough. */
+  /** Slots that no configuration names. Mounting the file or its directory counts as reading them. */
   readonly mounted: readonly CertificateSlot[];
 }
 

@@ -1,11 +1,11 @@
-// Slots for what processes name and no profile knows: looked at, never written, and missed when they are not there.
+// Builds slots for files that processes reference but the profile does not list. They are read-only, and reported if missing.
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
 import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { Looking } from "./context.ts";
 import { usersIn } from "./kubeconfigs.ts";
 import { observedSlot } from "./observed-slot.ts";
 
-/** One per file, or per user of a kubeconfig; `taken` are paths that have a slot already. */
+/** Returns one slot per referenced file, or per user of a kubeconfig. `taken` lists the paths that already have a slot. */
 export async function namedSlots(
   discovery: Looking,
   processes: readonly Pick<NamingProcess, "files">[],
@@ -14,7 +14,7 @@ export async function namedSlots(
   const known = new Set(taken);
   const slots: CertificateSlot[] = [];
   for (const file of processes.flatMap(({ files }) => files)) {
-    // The system's own bundle of CAs is the distribution's matter.
+    // The system CA bundle is maintained by the operating system.
     if (file.role === "token-key" || known.has(file.path) || isOfSystem(file)) continue;
     known.add(file.path);
     for (const slot of await slotsOf(discovery, file)) {

@@ -1,4 +1,4 @@
-// What a folder of a node holds, for those to whom a folder that is absent or closed holds nothing.
+// Lists a directory on a node, treating a missing or unreadable one as empty.
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
 export async function namesIn(view: NodeView, folder: string): Promise<readonly string[]> {

@@ -17,7 +17,10 @@ export function isInPluginDirectory(path: string): boolean {
   return /\.(?:crt|pem)$/.test(path) && networkPluginDirectories.some((one) => path.startsWith(`${one}/`));
 }
 
-/** On a worker, the plugin's copy may be the only certificate of etcd's CA. The CA's key is then looked for on the other nodes. */
+/**
+ * Uses a network plugin's copy of the etcd CA certificate if the node has no other, as on a worker. The CA's key is then searched
+ * for on the other nodes.
+ */
 export async function withPluginAuthority(
   view: NodeView,
   authorities: readonly AuthoritySlot[],

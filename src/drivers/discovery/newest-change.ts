@@ -1,4 +1,4 @@
-// The youngest modification among a node's files: a file from the future says that the clock was set back.
+// Finds the most recent modification among a node's files. A time in the future shows that the clock was set back.
 import { closeSync, lstatSync, readdirSync } from "node:fs";
 import { isAppError } from "../../core/model/errors.ts";
 import { childPath, errnoOf, openDirectory } from "../shared/files/directory-handles.ts";
@@ -6,11 +6,14 @@ import { locate, locateDirectory, openRoot } from "../shared/files/node-walk.ts"
 
 export interface NewestChange {
   readonly path: string;
-  /** ms since the epoch. */
+  /** The modification time in milliseconds since the epoch. */
   readonly at: number;
 }
 
-/** `paths` as seen on the node; absent and unreadable ones have no say, nor have those younger than `until`. null when none is there. */
+/**
+ * Returns the most recently modified of these node paths, or null. Ignores missing and unreadable files and those newer than
+ * `until`.
+ */
 export function newestChange(
   rootPath: string,
   paths: readonly string[],
@@ -33,18 +36,20 @@ function mtimeOf(look: () => ReturnType<typeof locate>): number | null {
     if (located.place) closeSync(located.place.directory);
     return located.state === "found" ? located.stats.mtimeMs : null;
   } catch (error) {
-    // The checks have said that this object cannot be read.
+    // The checks have already reported this file as unreadable.
     if (isAppError(error) || errnoOf(error) !== null) return null;
     throw error;
   }
 }
 
-/** Entries looked at below one folder: enough for every log of a node, and an end for a tree that somebody built. */
+/**
+ * The maximum number of entries examined under one directory. It covers all logs of a node and bounds a maliciously large tree.
+ */
 const mostEntries = 5000;
 
 /**
- * The same of every regular file in a folder and `depth` levels of folders in it. Links inside are not followed; what cannot be
- * looked at has no say.
+ * Returns the most recently modified regular file in a directory and `depth` levels below it, or null. Ignores symbolic links,
+ * unreadable entries and files newer than `until`.
  */
 export function newestBelow(
   rootPath: string,
@@ -68,12 +73,12 @@ export function newestBelow(
 interface Level {
   readonly folder: string;
   readonly depth: number;
-  /** Younger files have no say. */
+  /** Files modified after this time are ignored. */
   readonly until: number;
   readonly budget: { left: number };
 }
 
-/** Closes the directory it is given. */
+/** Returns the newest file under an open directory, and closes the directory. */
 function newestIn(directory: number, level: Level): NewestChange | null {
   try {
     let newest: NewestChange | null = null;
@@ -98,7 +103,7 @@ function newestAt(directory: number, name: string, level: Level): NewestChange |
     const below = { ...level, folder: path, depth: level.depth - 1 };
     return newestIn(openDirectory(childPath(directory, name)), below);
   } catch (error) {
-    // Gone meanwhile, or not ours to read.
+    // The entry was removed meanwhile or is not readable.
     if (errnoOf(error) !== null) return null;
     throw error;
   }

@@ -1,4 +1,4 @@
-// Discovery function `node-name`: what the cluster calls this node, from the node's own files.
+// Determines a node's name in the cluster from its own files. Implements the discovery function `node-name`.
 import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { currentUser, type KubeconfigSource, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
@@ -12,8 +12,8 @@ import { flagValue } from "./context.ts";
 import { readKubelet } from "./kubelet-files.ts";
 
 /**
- * etcd's `--name`, then the kubelet's `--hostname-override`, then the user of kubelet.conf (`system:node:NAME`), then whom its certificate is for, then
- * /etc/hostname; null when nothing says.
+ * Returns the node's name, or null if it is unknown. Tries, in order: etcd's `--name`, the kubelet's `--hostname-override`, the
+ * user of kubelet.conf (`system:node:NAME`), the subject of its certificate, and /etc/hostname.
  */
 export async function discoverNodeName(
   view: NodeView,
@@ -27,7 +27,7 @@ export async function discoverNodeName(
   );
 }
 
-/** What etcd and the kubelet call the node; empty when neither says. A host name is not what the cluster calls it. */
+/** Returns the names that etcd and the kubelet use for the node. Excludes the host name, which the cluster need not use. */
 export async function discoverToldNames(
   view: NodeView,
   profile: Profile,
@@ -47,7 +47,7 @@ async function fromEtcd(
   const name = await parsed(view, substitute(consumer.manifest, params, profile.id), (bytes) =>
     flagValue(parseManifest(bytes), "name"),
   );
-  // kubeadm names the member after the node; "default" is etcd's own default and says nothing.
+  // kubeadm names the member after the node. "default" is etcd's own default, not a node name.
   return name === undefined || name === "default" ? null : name;
 }
 
@@ -63,7 +63,7 @@ async function fromKubelet(
   if (!description) return null;
   const path = substitute(description.path, params, profile.id);
   const user = await parsed(view, path, (bytes) => currentUser(parseKubeconfig(bytes)));
-  // A node that joined by itself has a user called `default-auth`: its certificate says who it is.
+  // After TLS bootstrap the user is called `default-auth`, and only the certificate has the node's name.
   const told = nodeIn(user?.name);
   return told ?? (await fromCertificate(view, user?.certificate, path));
 }
@@ -89,7 +89,7 @@ async function fromCertificate(
   return isAppError(name) ? null : nodeIn(name);
 }
 
-/** As /etc/hostname has it; null without a usable one. */
+/** Returns the name in /etc/hostname, or null if it is missing or invalid. */
 export async function hostNameIn(view: NodeView): Promise<string | null> {
   const reading = await view.read("/etc/hostname");
   if (reading.state !== "present") return null;
@@ -101,7 +101,7 @@ function isName(text: string): boolean {
   return /^[A-Za-z0-9][A-Za-z0-9.-]{0,252}$/.test(text);
 }
 
-/** A file that is broken says nothing here; its own slot or note reports it. */
+/** Reads and parses a file. Returns undefined if it is missing or malformed; its own slot or note reports that. */
 async function parsed<T>(
   view: NodeView,
   path: string,

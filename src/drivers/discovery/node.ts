@@ -1,4 +1,4 @@
-// Discovery of one node: profile + manifests + kubelet configuration + kubeconfigs -> NodeInventory.
+// Builds the `NodeInventory` of one node from its profile, manifests, kubelet configuration and kubeconfigs.
 import { posix } from "node:path";
 import { addressAt, fileAddress } from "../../core/model/address.ts";
 import {
@@ -52,7 +52,7 @@ import { expandPattern, firstPresent } from "./patterns.ts";
 import { recognisedBy } from "./recognise.ts";
 import { isWorkerByFiles, withoutAbsentAuthorities, workerClients } from "./worker-files.ts";
 
-/** True when the node has what the profile is recognised by, and one of its marks where it has any. */
+/** Checks whether a profile matches the node: its recognition files must exist, and one of its marker files if it has any. */
 export async function recognises(
   view: NodeView,
   profile: Profile,
@@ -60,16 +60,19 @@ export async function recognises(
 ): Promise<boolean> {
   const { recognise, marks = [] } = profile;
   const pathOf = (template: string): string => pathIn({ profile, params }, template);
-  // A mark tells one distribution from another: one that could not be looked at, or was not collected, tells nothing.
+  // Markers distinguish distributions, so one that is unreadable or was not collected does not count.
   let isMarked = marks.length === 0;
   for (const mark of marks) isMarked ||= (await view.read(pathOf(mark))).state === "present";
   if (!isMarked) return false;
   if ((await recognisedBy(view, recognise, pathOf)) !== null) return true;
-  // A control plane of units has more than that.
+  // An etcd unit alone is not enough for a profile of systemd units.
   return profile.processes !== "units" && (await hasEtcdUnit(view, profile, params));
 }
 
-/** A host of etcd alone has nothing of Kubernetes; an etcd without certificates, as packages bring it, is none of ours. */
+/**
+ * Checks for an etcd unit, which identifies an etcd host without Kubernetes files. An etcd without certificates, as packages
+ * install it, does not count.
+ */
 async function hasEtcdUnit(
   view: NodeView,
   profile: Profile,
@@ -83,7 +86,10 @@ async function hasEtcdUnit(
   return false;
 }
 
-/** Everything the profile describes, at the paths the node's own configuration names, and the files in `paths` that the operator names. */
+/**
+ * Discovers everything that the profile describes, at the paths in the node's configuration, plus the operator's files in
+ * `paths`.
+ */
 export async function discoverNode(
   view: NodeView,
   profile: Profile,
@@ -133,7 +139,7 @@ export async function discoverNode(
     authorities: isControlPlane ? authorities : await withPluginAuthority(view, authorities),
     tokenKeys,
   };
-  // The kubelet's serving pair is there where nothing else of a control plane is.
+  // Only described certificates count here, because workers also have a kubelet serving pair.
   const own =
     isControlPlane || profile.processes === "units"
       ? described
@@ -142,7 +148,7 @@ export async function discoverNode(
     profile.processes === "units"
       ? !isControlPlane
       : hasKubelet && (!isControlPlane || isRunByUnit(discovery)) && (await isWorkerByFiles(discovery));
-  // A worker of units has a login for kube-proxy, too.
+  // A worker that uses systemd units also has a kubeconfig for kube-proxy.
   const isOfUnit = ({ origin, authority }: CertificateSlot): boolean =>
     profile.processes === "units" &&
     origin.kind !== "default" &&
@@ -193,7 +199,7 @@ export async function discoverNode(
   const selected = new Set((await matchRequested(view, paths, offered)).flatMap((match) => match.slots));
   const slots = await adoptInUse(adoption, offered, selected);
   const byRequest = slots.filter((slot) => isAdoptable(slot) && !traced.includes(slot));
-  // No configuration on the node says who reads these.
+  // No configuration on the node specifies which process reads these.
   const mounted =
     profile.dependents === "pods"
       ? []
@@ -237,7 +243,7 @@ async function processesOf(
   { view, pods, others, notes }: Discovery,
   kubelet: Sources["kubelet"],
 ): Promise<readonly NamingProcess[]> {
-  // A unit of etcd's that is not understood is told as such, and nothing of it is believed.
+  // An etcd unit that cannot be resolved is reported by its note, and its contents are ignored.
   const unclear = new Set(
     notes.flatMap(({ code, address }) => (code === "etcd-unit-unclear" ? [address.path] : [])),
   );
@@ -249,7 +255,7 @@ async function processesOf(
   return all.filter(({ source }) => !unclear.has(source));
 }
 
-/** Every file that has a slot already, kubeconfigs that name a certificate by its path included. */
+/** Returns the paths that already have a slot, including kubeconfigs that reference a certificate file. */
 function pathsOf(
   slots: readonly CertificateSlot[],
   authorities: readonly AuthoritySlot[],
@@ -263,7 +269,10 @@ function pathsOf(
   ]);
 }
 
-/** kubeadm keeps everything in one folder: where the flags put the CA is where unnamed files lie (certificatesDir). */
+/**
+ * Creates the discovery context for a node. kubeadm keeps all certificates in one directory (certificatesDir), so the API
+ * server's flags also locate the files that no flag names.
+ */
 export async function openDiscovery(
   view: NodeView,
   profile: Profile,
@@ -286,7 +295,7 @@ async function anyPresent(view: NodeView, slots: readonly CertificateSlot[]): Pr
   return false;
 }
 
-/** What people have made by hand stays as they made it. */
+/** Marks a manually created certificate so that renewal preserves its validity period and any token-signing key. */
 function asMade(slot: CertificateSlot, tokenKeys: ReadonlySet<string>): CertificateSlot {
   const { holder } = slot;
   const paths = holder.form === "pem" ? [holder.certificate.path, holder.key?.path ?? ""] : [];
@@ -294,7 +303,7 @@ function asMade(slot: CertificateSlot, tokenKeys: ReadonlySet<string>): Certific
   return { ...slot, keepsValidity: true, ...(signsTokens ? { signsTokens } : {}) };
 }
 
-/** The profile's authority where it has signed, too. */
+/** Returns the CA that signed a certificate, preferring the one that the profile names. */
 async function issuerOf(
   discovery: Discovery,
   { flags, certificate, authority }: CertificateDescription,
@@ -337,7 +346,7 @@ async function consumersOf(discovery: Discovery): Promise<readonly Consumer[]> {
   });
 }
 
-/** What looks for them is loaded only where something is missing. */
+/** Returns the missing manifests. Loads the search module only if a component has no pod. */
 async function absentManifests(
   discovery: Discovery,
   processes: readonly NamingProcess[],

@@ -8,7 +8,10 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, readPods } from "./context.ts";
 import { etcdSlot, staticPod } from "./live.ts";
 
-/** The host of an endpoint is the name of its workload: a connection to it is forwarded into one of the pods. */
+/**
+ * Builds the live inventory of a control plane in pods. An endpoint's host is its workload's name; connections are forwarded to a
+ * pod.
+ */
 export async function discoverPods(
   view: NodeView,
   { profile, params }: { readonly profile: Profile; readonly params: Readonly<Record<string, string>> },
@@ -46,7 +49,7 @@ const roles = [
   { name: "etcd-server", of: "etcd", flag: "cert-file" },
 ];
 
-/** Returns a slot under the name of each role that it fills. Karmada's Helm chart uses one pair for all of them. */
+/** Returns a copy of a slot under the name of each role that it fills. Karmada's Helm chart uses one pair for all of them. */
 function findRoles({ pods }: Discovery, { certificates }: NodeInventory): readonly CertificateSlot[] {
   return roles.flatMap(({ name, of, flag }) => {
     const pod = pods.get(of)?.pod;
@@ -56,7 +59,7 @@ function findRoles({ pods }: Discovery, { certificates }: NodeInventory): readon
   });
 }
 
-/** A port-forward connects to the pod's loopback address. A listener that is bound to the pod IP alone cannot be reached. */
+/** Checks whether a port-forward can reach an endpoint. It connects to the pod's loopback address, not the pod IP. */
 function isForwarded({ host }: Endpoint): boolean {
   return host === "localhost" || host === "127.0.0.1" || host === "::1";
 }
@@ -79,7 +82,10 @@ function toPodProcess(process: ProcessSlot, host: string): ProcessSlot {
   };
 }
 
-/** karmadactl's etcd serves TLS on the pod IP and plain HTTP on loopback: its health is read there. null if no listener can be reached. */
+/**
+ * Returns the etcd member with its reachable listeners, or null if it has none. karmadactl's etcd serves TLS on the pod IP, so
+ * its health is read over plain HTTP on loopback.
+ */
 function findEtcdMember(discovery: Discovery, inventory: NodeInventory): EtcdSlot | null {
   const [etcd, started] = [etcdSlot(discovery, inventory), discovery.pods.get("etcd")];
   if (etcd === null || started === undefined) return null;

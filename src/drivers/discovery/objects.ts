@@ -1,4 +1,4 @@
-// Discovery of a control plane that a cluster runs in pods: profile + pods of its workloads + Secrets -> the same inventory as a node's.
+// Builds a `NodeInventory` for a control plane that runs in a cluster's pods, from its profile, workloads and Secrets.
 import { posix } from "node:path";
 import { hostedControlPlane } from "../../core/model/capabilities.ts";
 import { addressAt } from "../../core/model/address.ts";
@@ -50,7 +50,7 @@ export async function discoverObjects(
     certificateSlot(discovery, one, { etcd, authorities, servers, issuer }),
   );
   const commands = [...discovery.pods.values()].flatMap(({ pod, manifest }) => commandsOfPod(pod, manifest));
-  // What clients read besides is their own affair.
+  // Only the files of Kubernetes components matter here, not other files that clients read.
   const processes = await namingProcesses(
     view,
     commands.filter(({ component }) => component !== null),
@@ -80,7 +80,7 @@ export async function discoverObjects(
   };
 }
 
-/** Older versions have fewer authorities: where the usual one is not there, another may have signed. null for the usual one. */
+/** Returns the CA that signed a certificate if its usual CA is missing, as in older versions with fewer CAs. Otherwise null. */
 async function issuerInstead(
   discovery: Discovery,
   { authority, certificate, flags }: CertificateDescription,
@@ -93,7 +93,7 @@ async function issuerInstead(
   return issuerHere(view, path, authorities);
 }
 
-/** The profile's in its order, then every other workload that has one of the certificates in a volume. */
+/** Returns the profile's consumers in order, followed by every other workload that mounts one of the certificates. */
 function consumersOf(
   { profile, pods, others, view }: Discovery,
   slots: readonly CertificateSlot[],
@@ -104,7 +104,7 @@ function consumersOf(
     reads: readonly string[],
   ): readonly Consumer[] => {
     const mounted = new Set(pod.hostPaths.map(({ hostPath }) => hostPath));
-    // A volume that is a whole Secret has the keys as well that the Secret lacks today.
+    // A volume that mounts a whole Secret also covers keys that the Secret currently lacks.
     const isMounted = (path: string): boolean => mounted.has(path) || mounted.has(posix.dirname(path));
     const found = slots.filter((slot) => pathsOf(slot).some(isMounted));
     // With an external etcd the profile names certificates that have no slot. A process can also read its certificate from a copy.
@@ -134,7 +134,10 @@ function consumersOf(
   ];
 }
 
-/** Workloads that the profile does not know count too: a key is in use whatever the name of the workload that signs with it. */
+/**
+ * Returns the paths of service account token keys. Includes workloads that the profile does not list, because they can also use a
+ * key.
+ */
 function findTokenKeys({ others }: Discovery, processes: readonly NamingProcess[]): ReadonlySet<string> {
   const named = processes.flatMap(({ files }) =>
     files.flatMap(({ role, path }) => (role === "token-key" ? [path] : [])),

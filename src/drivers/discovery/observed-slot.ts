@@ -1,4 +1,4 @@
-// A slot that is looked at and never written.
+// Builds slots that are checked but never written.
 import { addressAt } from "../../core/model/address.ts";
 import type { CertificateSlot, ExpectedIdentity, Origin } from "../../core/model/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
@@ -8,7 +8,7 @@ export const anything: ExpectedIdentity = { commonNames: null, organizations: nu
 export interface ObservedFile {
   readonly name: string;
   readonly certificate: string;
-  /** null when nothing says where the key is. */
+  /** The path of the private key; null if unknown. */
   readonly key: string | null;
   readonly origin: Origin;
 }
@@ -34,7 +34,7 @@ export function observedSlot(
   };
 }
 
-/** An empty list of a profile takes whatever there is. */
+/** Converts an empty list from a profile to null, which accepts any value. */
 export function orAny<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list;
 }

@@ -12,7 +12,10 @@ import { expandPattern } from "./patterns.ts";
 
 const homeKubeconfigs = ["/root/.kube/config", "/home/*/.kube/config"];
 
-/** Returns the users that a CA among `stored` has signed. `original` is the admin kubeconfig that the distribution keeps current. */
+/**
+ * Returns slots for the home kubeconfig users that a CA in `stored` signed. `original` is the admin kubeconfig that the
+ * distribution keeps current.
+ */
 export async function homeCopies(
   discovery: Looking,
   stored: readonly CertificateSlot[],
@@ -40,7 +43,7 @@ export async function homeCopies(
   return slots;
 }
 
-/** A user without an embedded certificate has an empty chain. */
+/** Maps each user of a kubeconfig to its certificate chain, which is empty if it is not embedded. */
 async function chainsByUser(
   discovery: Looking,
   path: string,
@@ -54,7 +57,10 @@ async function chainsByUser(
   );
 }
 
-/** `cp` keeps the owner and mode of the copy, and refuses if it is a link to the original. Procedures are printed unquoted. */
+/**
+ * Returns the commands that refresh a copy, or none if the path would need quoting: procedures are printed unquoted. `cp` keeps
+ * the copy's owner and mode, and fails if it is a link to the original.
+ */
 function copyAgain(original: string, path: string): readonly OwnerWay[] {
   if (!/^[\w./@-]+$/.test(path)) return [];
   return [{ for: "kubeconfig", on: "node", run: [`cp -p ${path} ${path}.old`, `cp ${original} ${path}`] }];

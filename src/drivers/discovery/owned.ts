@@ -1,4 +1,4 @@
-// Discovery of nodes that something else looks after: which distribution it is, and its certificates, which are never written.
+// Discovers nodes whose certificates another tool manages. Identifies the distribution and lists its certificates as read-only.
 import type { CertificateSlot, DiscoveryNote, NodeInventory } from "../../core/model/inventory.ts";
 import { readCachedCertificate } from "../../core/policy/cached-secret.ts";
 import type { OwnedProfile, BuiltinOwned } from "../../core/profile/owned.ts";
@@ -15,11 +15,11 @@ import { expandPattern } from "./patterns.ts";
 import { recognisedBy } from "./recognise.ts";
 
 export interface FoundOwner extends BuiltinOwned {
-  /** What it was recognised by. */
+  /** The file by which the distribution was recognized. */
   readonly path: string;
 }
 
-/** The first that fits; null when none does. */
+/** Returns the first candidate distribution that matches the node, or null. */
 export async function findOwner(
   view: NodeView,
   candidates: readonly BuiltinOwned[],
@@ -31,7 +31,7 @@ export async function findOwner(
   return null;
 }
 
-/** Every certificate where the profile looks, and every one that a process names. */
+/** Discovers the certificates that match the profile's patterns or that a process references. */
 export async function discoverOwned(view: NodeView, given: OwnedProfile): Promise<NodeInventory> {
   const { profile, isAgent } = await forNode(view, given);
   const notes: DiscoveryNote[] = [];
@@ -110,7 +110,9 @@ function requiredSlot(node: string, path: string, key: string | null = null): Ce
   };
 }
 
-/** Keys and public keys beside certificates are none; a file that is damaged or cannot be read is reported. */
+/**
+ * Returns the slots for a file. Skips private and public keys; a damaged or unreadable file gets a slot so that it is reported.
+ */
 async function slotsAt(discovery: Looking, path: string): Promise<readonly CertificateSlot[]> {
   const reading = await discovery.view.read(path);
   if (reading.state === "absent") return [];
@@ -130,7 +132,10 @@ function isMeantAsCertificate(path: string, text: string): boolean {
   return /\.(?:crt|pem)$/.test(path) || text.trim() === "";
 }
 
-/** No configuration names the key, so a file that has the usual name counts only if it holds no complete key. */
+/**
+ * Returns the conventional key path if that file is damaged, or null. No configuration names the key, so a complete one is
+ * ignored.
+ */
 async function damagedKeyBeside(view: NodeView, path: string): Promise<string | null> {
   const key = path.replace(/\.crt$/, ".key").replace(/\.pem$/, "-key.pem");
   const reading = key === path ? null : await view.read(key);

@@ -1,4 +1,4 @@
-// Discovery of which parts of a profile a node has: that of a control plane, of etcd, of a worker.
+// Determines which parts of a profile apply to a node: control plane, etcd or worker.
 import type { AuthoritySlot, CertificateSlot } from "../../core/model/inventory.ts";
 import type { AuthorityDescription, CertificateDescription } from "../../core/profile/profile.ts";
 import { isNamedByFlag } from "./authority-files.ts";
@@ -6,17 +6,19 @@ import { type Discovery, isFlagged, pathIn } from "./context.ts";
 import type { EtcdPlace } from "./etcd-place.ts";
 import { hasSignedAny } from "./kubeconfigs.ts";
 
-/** Beside static pods an etcd that is none was made by others, whatever names they liked. */
+/**
+ * Checks whether etcd runs as a systemd unit under a static pod profile. kubeadm did not create it, so its names can be anything.
+ */
 export function isRunByUnit({ pods, profile }: Discovery): boolean {
   return profile.processes !== "units" && pods.get("etcd")?.unit !== undefined;
 }
 
-/** Whether something other than a worker's processes runs here. */
+/** Checks whether the node runs any component other than the kubelet and kube-proxy. */
 export function hasControlPlane({ pods }: Pick<Discovery, "pods">): boolean {
   return [...pods.keys()].some((name) => name !== "kubelet" && name !== "kube-proxy");
 }
 
-/** On a host of etcd a kubeconfig of the kubelet is all that Kubernetes has there. */
+/** Checks whether the node has a kubelet kubeconfig. On an etcd host, that is the only sign that it is also a worker. */
 export async function isWorker(discovery: Discovery): Promise<boolean> {
   for (const { role, path } of discovery.profile.kubeconfigs)
     if (role === "kubelet" && (await discovery.view.read(pathIn(discovery, path))).state !== "absent")
@@ -35,11 +37,11 @@ export async function authoritiesAt(
   const { authorities, kubeconfigs } = discovery.profile;
   const isKubelets = (name: string): boolean =>
     kubeconfigs.some(({ role, authority }) => role === "kubelet" && authority === name);
-  // The CA of an etcd that kubeadm has not made is known where a process names it.
+  // The CA of an etcd that kubeadm did not create is known only if a flag names it.
   const isKubeadms = etcd !== "elsewhere" && !isRunByUnit(discovery);
   if (discovery.profile.processes === "units") {
     const known: AuthorityDescription[] = [];
-    // On a worker the CA may lie in its usual place without a flag that names it.
+    // On a worker, the CA may be at its default path without a flag that names it.
     for (const each of authorities)
       if (isNamedByFlag(discovery, each) || (await hasSignedAny(discovery, each.name, logins)))
         known.push(each);
@@ -62,7 +64,7 @@ export function certificatesAt(
     if (each.part === undefined) return etcd !== "alone";
     if (!isRunByUnit(discovery))
       return etcd !== "elsewhere" || (each.part === "etcd-client" && isNamed(each));
-    // What no flag names is there where kubeadm's own CA is.
+    // A certificate without a flag is expected only if kubeadm's own CA is in use.
     const isKubeadms = authorities.some(
       ({ name, origin }) => name === each.authority && origin.kind === "default",
     );

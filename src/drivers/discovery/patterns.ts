@@ -1,15 +1,15 @@
-// Paths with a `*` in components, as profiles write them: `/home/*/.kube/config`, `/etc/kubernetes/*.conf`.
+// Expands profile paths that contain `*`, such as `/home/*/.kube/config` and `/etc/kubernetes/*.conf`.
 import type { DiscoveryNote } from "../../core/model/inventory.ts";
 import { addressAt } from "../../core/model/address.ts";
 import { escapeForeignBytes, hasForeignBytes } from "../../core/model/foreign-bytes.ts";
 import { type Looking, pathIn } from "./context.ts";
 
-/** Existing or not: a path without `*` comes back as it is; one with it gives what the directory lists, dot files left out. */
+/** Expands a path pattern, skipping dot files. Components without `*` are kept as they are, so the results need not exist. */
 export async function expandPattern(discovery: Looking, template: string): Promise<readonly string[]> {
   return expand(discovery, pathIn(discovery, template));
 }
 
-/** The first file that is there, of all that the patterns stand for. */
+/** Returns the first existing file that matches one of the patterns. */
 export async function firstPresent(
   discovery: Looking,
   templates: readonly string[],
@@ -50,7 +50,10 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
     : paths;
 }
 
-/** Such a file is never opened: its name as text leads nowhere, or to another file. */
+/**
+ * Adds a note for a file name that is not valid UTF-8. The file is never opened: the decoded name would be missing or another
+ * file.
+ */
 function noteName(discovery: Looking, path: string): void {
   const shown = escapeForeignBytes(path);
   noteOnce(discovery, {
@@ -60,7 +63,7 @@ function noteName(discovery: Looking, path: string): void {
   });
 }
 
-/** However many patterns look there. */
+/** Adds a note unless it already exists, because several patterns can match the same directory. */
 function noteOnce({ notes }: Looking, note: DiscoveryNote): void {
   const isKnown = notes.some(({ code, address }) => code === note.code && address.path === note.address.path);
   if (!isKnown) notes.push(note);

@@ -1,4 +1,4 @@
-// Copies of a control plane's pairs in other objects of a cluster: found by their public key, whatever they are called.
+// Finds copies of a control plane's certificates in other objects of a cluster, by public key rather than by name.
 import { addressAt } from "../../core/model/address.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import { readPrivateKey } from "../../core/pki/keys.ts";
@@ -11,7 +11,7 @@ import { certificatesOf } from "./issuer-here.ts";
 import { anything } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
 
-/** `taken`: paths that have a slot already. A key is one of the same object that fits. */
+/** Returns a slot for each copy, with the matching key from the same object. `taken` lists the paths that already have a slot. */
 export async function pemCopies(
   discovery: Discovery,
   known: readonly CertificateSlot[],

@@ -1,5 +1,6 @@
-// Discovery function `tkestack`: which of the platform's clusters a node belongs to, how old it is, where the platform keeps a token.
-// Sources: tkestack/tke pkg/platform/provider/baremetal/{constants,cluster,phases}, tags v1.0.0 to v1.9.2.
+// Implements the discovery function `tkestack`: finds the node's TKEStack cluster, whether its version is supported, and the
+// platform's token kubeconfigs. Sources: tkestack/tke pkg/platform/provider/baremetal/{constants,cluster,phases}, tags v1.0.0 to
+// v1.9.2.
 import type { ApiCopy, LeftAlone, PlatformFacts, PlatformRole } from "../../core/model/platform.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -12,7 +13,7 @@ export interface FoundPlatform {
   readonly apiCopies: readonly ApiCopy[];
 }
 
-/** null for a profile without a platform. */
+/** Returns the platform's facts and its certificate copies in the API, or null if the profile has no platform. */
 export async function discoverPlatform(
   discovery: Discovery,
   certificates: readonly CertificateSlot[],
@@ -41,9 +42,9 @@ async function markOf(discovery: Discovery): Promise<string | null> {
   return null;
 }
 
-/** The platform's installer calls its own cluster so; every other one gets a name of its own (`cls-...`). */
+/** The name of the platform's own cluster. Other clusters get generated names (`cls-...`). */
 const globalName = "global";
-/** kubeadm's own name for a cluster: who writes kubeconfigs without the platform's configuration leaves it there. */
+/** kubeadm's default cluster name, found in kubeconfigs that were written without the platform's configuration. */
 const kubeadmsName = "kubernetes";
 
 function roleOf(name: string | undefined): PlatformRole {
@@ -51,7 +52,7 @@ function roleOf(name: string | undefined): PlatformRole {
   return name === globalName ? "global" : "standalone";
 }
 
-/** kubeadm's kubeconfigs call the cluster as the platform does (`clusterName`), and so does the platform's own one by token. */
+/** Returns the platform's name for the cluster (`clusterName`), from kubeadm's kubeconfigs or the platform's token kubeconfig. */
 async function clusterOf(discovery: Discovery): Promise<PlatformFacts["cluster"]> {
   const own = discovery.profile.kubeconfigs.map(({ path }) => pathIn(discovery, path));
   for (const path of [...own, ...(await copies(discovery))]) {
@@ -78,7 +79,7 @@ async function tokenKubeconfigs(discovery: Discovery): Promise<readonly string[]
   return found;
 }
 
-/** A file that is broken says nothing here; its own slot or note reports it. */
+/** Reads a kubeconfig. Returns null if it is missing or malformed; its own slot or note reports that. */
 async function kubeconfigAt(discovery: Discovery, path: string): Promise<Kubeconfig | null> {
   const reading = await discovery.view.read(path);
   if (reading.state !== "present") return null;
@@ -90,7 +91,7 @@ async function kubeconfigAt(discovery: Discovery, path: string): Promise<Kubecon
   }
 }
 
-/** The runbook is for 1.2.5 and later. */
+/** The oldest supported version. The platform's runbook covers 1.2.5 and later. */
 const oldest = [1, 2, 5] as const;
 
 async function leftAlone(discovery: Discovery, mark: string | null): Promise<LeftAlone | null> {
@@ -111,8 +112,8 @@ function isBefore(version: readonly number[], other: readonly number[]): boolean
 }
 
 /**
- * The first master keeps the configuration that the platform ran kubeadm with. Up to 1.2.4 it has no part for kube-proxy, from 1.2.5 on it
- * has one (git diff v1.2.4 v1.2.5 -- pkg/platform/provider/baremetal/conf/kubeadm/kubeadm-config.yaml).
+ * Checks for TKEStack 1.2.4 or older, using the kubeadm configuration on the first control-plane node. It has a kube-proxy
+ * section only since 1.2.5 (git diff v1.2.4 v1.2.5 -- pkg/platform/provider/baremetal/conf/kubeadm/kubeadm-config.yaml).
  */
 async function isOfOldPlatform(discovery: Discovery, path: string): Promise<boolean> {
   const reading = await discovery.view.read(path);
@@ -126,7 +127,10 @@ async function isOfOldPlatform(discovery: Discovery, path: string): Promise<bool
   );
 }
 
-/** Copies of what is on this node, in the order of the profile. Where the role is not known they may be there. */
+/**
+ * Returns the copies of this node's certificates in the API, in profile order. If the cluster's role is unknown, all are
+ * included.
+ */
 function apiCopies(
   discovery: Discovery,
   { certificates, role }: { readonly certificates: readonly CertificateSlot[]; readonly role: PlatformRole },

@@ -1,25 +1,26 @@
-// Reads the running containers of pods from the API, such as a DaemonSet's, from the state of containerd and docker.
+// Reads the running containers of pods created through the API, such as a DaemonSet's, from containerd's and docker's state
+// files.
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { ApiPod, Consumer } from "../../core/model/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { containerIn, containersFolder, mountsOf, type Volume } from "./commands.ts";
 import { namesIn } from "./names-in.ts";
 
-/** Holds the OCI bundle of each running container. */
+/** The directory with the OCI bundle of each running container. */
 export const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
 
 export interface PodContainer extends ApiPod {
   readonly podUid: string;
-  /** The file that describes it. */
+  /** The file that describes the container. */
   readonly source: string;
   readonly command: readonly string[];
-  /** `NAME=VALUE` */
+  /** The environment as `NAME=VALUE` strings. */
   readonly variables: readonly string[];
   readonly workingDirectory: string;
   readonly volumes: readonly Volume[];
 }
 
-/** `kubeletSocket` is the runtime endpoint in the kubelet's configuration. */
+/** Lists the running containers of non-static pods. `kubeletSocket` is the runtime endpoint in the kubelet's configuration. */
 export async function podContainers(
   view: NodeView,
   kubeletSocket: string | undefined,
@@ -30,7 +31,7 @@ export async function podContainers(
   ]);
   const socket =
     kubeletSocket?.includes("containerd") === true ? kubeletSocket : "/run/containerd/containerd.sock";
-  // The UID of a static pod is a hash; its manifest says which files it reads.
+  // Skip static pods, whose UID is a hash. Their manifests show which files they read.
   return [...ofContainerd.map((one) => fromContainerd(one, socket)), ...ofDocker.flatMap(fromDocker)].filter(
     ({ container, podUid }) => container !== "" && !/^[0-9a-f]{32}$/.test(podUid),
   );

@@ -1,5 +1,5 @@
-// Discovery of what the processes of a control plane read: each one's command line, the files of configuration that it names, and every
-// certificate, CA, kubeconfig and key in either. The one reader of flags; slots are made of its answer in named-slots.ts.
+// Finds the certificates, CAs, kubeconfigs and keys that each process references in its command line and configuration files.
+// named-slots.ts builds slots from the result.
 import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { reasonOf } from "../../core/model/error-reason.ts";
@@ -19,7 +19,7 @@ import type { ObjectReading } from "../../core/policy/facts.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
 
-/** Every process with all that it names, followed through the files of configuration that it is given. */
+/** Returns the processes with all the files that they reference, including through their configuration files. */
 export async function namingProcesses(
   view: NodeView,
   commands: readonly FoundCommand[],
@@ -32,7 +32,7 @@ export async function namingProcesses(
   }));
 }
 
-/** The CA file that the one it is shown to has for it; of several processes of that kind the first one's. */
+/** Returns the CA file with which the receiving component verifies this certificate. With several instances, uses the first. */
 function verifiedWith(
   processes: readonly NamingProcess[],
   { component }: NamingProcess,
@@ -51,7 +51,7 @@ async function followed(view: NodeView, command: FoundCommand): Promise<NamingPr
   const more = await Promise.all(names.map((name) => settingsBehind(view, command, name)));
   const inFiles = more.flatMap(({ settings }) => settings);
   const nested = writtenNames(command.component, inFiles);
-  // What an AdmissionConfiguration names is a file of configuration once more; nothing leads further.
+  // An AdmissionConfiguration references further configuration files. Nesting goes no deeper than that.
   const last = await Promise.all(nested.map((name) => settingsBehind(view, command, name)));
   const all = [
     ...names,
@@ -83,10 +83,10 @@ async function followed(view: NodeView, command: FoundCommand): Promise<NamingPr
   };
 }
 
-/** Flags, and of etcd its variables; where both say something the flag counts. */
+/** Returns the settings from a command's flags and relevant environment variables. Flags take precedence. */
 function settingsOf(command: FoundCommand): readonly Setting[] {
   const { component, words, environment, source, sources } = command;
-  // A flag may come in by a variable that another file sets.
+  // A flag can come from a variable that another file sets.
   const sourceOf = (name: string): string => {
     const [variable] = [...environment].find(([, value]) => value.includes(`--${name}`)) ?? [];
     return (variable === undefined ? undefined : sources.get(variable)) ?? source;
@@ -137,7 +137,7 @@ function settingNameOf(variable: string, value: string): string | null {
   return (ofEtcd === undefined ? variable : `etcd-${ofEtcd}`).toLowerCase().replaceAll("_", "-");
 }
 
-/** KubeKey and kubespray set etcdctl's client certificate in etcd's environment file, for operators and for backup jobs. */
+/** Flags for which every value counts, not only the last. */
 function etcdctlSettings({
   environment,
   source,
@@ -167,7 +167,7 @@ async function settingsBehind(view: NodeView, command: FoundCommand, name: Writt
   if (name.role !== "configuration" && name.role !== "configuration-folder") return nothingBehind;
   const { field, source } = name.setting;
   const path = placeOf(command, name);
-  // Its absence is told where the name itself is located.
+  // `locate` reports a path that is not on the node.
   if (path === null) return nothingBehind;
   const unread = (of: string, reason: ReasonOrText): Behind => ({
     settings: [],
@@ -177,7 +177,8 @@ async function settingsBehind(view: NodeView, command: FoundCommand, name: Writt
   const names = await view.list(path);
   if (names === null) return unread(path, "ENOENT");
   if ("unreadable" in names) return unread(path, names.unreadable);
-  // The kubelet takes these alone, in this order, each over those before it (pkg: cmd/kubelet/app/server.go, mergeKubeletConfigurations).
+  // The kubelet reads only these files, in this order, and later ones override (cmd/kubelet/app/server.go,
+  // mergeKubeletConfigurations).
   const parts = await Promise.all(
     names
       .filter((one) => one.endsWith(".conf"))
@@ -212,7 +213,10 @@ function settingsIn(
   }
 }
 
-/** The API server and the kubelet take a relative path in a file of configuration from that file's folder; every other one starts where the process does. */
+/**
+ * Resolves a referenced path on the node. In the configuration files of the API server and kubelet, a relative path starts at the
+ * file's directory. Any other starts at the process's working directory.
+ */
 function placeOf({ component, onNode }: FoundCommand, { value, setting }: WrittenName): string | null {
   const isInFile = !/^(?:--|ETCD_)/.test(setting.field);
   return isInFile && !value.startsWith("/") && (component === "kube-apiserver" || component === "kubelet")
@@ -220,7 +224,10 @@ function placeOf({ component, onNode }: FoundCommand, { value, setting }: Writte
     : onNode(value);
 }
 
-/** Nothing for files of configuration, which were read; what only the container has is no file of the node. */
+/**
+ * Converts a reference to a file on the node, or to the reason why it has none. Configuration files were already read and yield
+ * nothing.
+ */
 function locate(command: FoundCommand, name: WrittenName): readonly (NamedFile | UnreadName)[] {
   const { value, role, purpose, key, setting } = name;
   const { source, field } = setting;
@@ -260,7 +267,7 @@ async function throughMounts(view: NodeView, command: FoundCommand, file: NamedF
   return { ...file, role: "certificate", path, key: command.onNode(user.key.path) };
 }
 
-/** Certificates and kubeconfigs that are mounted file by file, as kube-vip has its kubeconfig. */
+/** Returns the certificates and kubeconfigs that are mounted as single files, like kube-vip's kubeconfig. */
 async function mountedFiles(
   view: NodeView,
   { mounted = [], source }: FoundCommand,
@@ -280,7 +287,10 @@ async function mountedFiles(
   return files.flat();
 }
 
-/** Where a server makes its certificate itself when none is named (k8s.io/apiserver pkg/server/options/serving.go, kubelet's server.go). */
+/**
+ * The locations of the certificates that servers generate if none is configured (k8s.io/apiserver pkg/server/options/serving.go,
+ * kubelet's server.go).
+ */
 const ownCertificates: Readonly<Record<string, { readonly folder?: string; readonly file: string }>> = {
   "kube-apiserver": { folder: "/var/run/kubernetes", file: "apiserver" },
   kubelet: { folder: "/var/lib/kubelet/pki", file: "kubelet" },

@@ -51,7 +51,7 @@ interface Found {
   readonly consumers: readonly Consumer[];
   /** Pods from the API that mount a slot. */
   readonly pods: readonly Consumer[];
-  /** Of the container runtime. */
+  /** The container runtime's socket. */
   readonly socket: string | undefined;
 }
 
@@ -87,7 +87,10 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
 /** Restarting one of these would restart every container of the node. */
 const containerRuntimes = /^(?:docker|containerd|crio|cri-docker)\.service$/;
 
-/** Returns null for a further instance of a control-plane component, such as a container that was left behind. */
+/**
+ * Describes a process that the profile does not list as a consumer. Returns null for an extra instance of a control-plane
+ * component, such as a leftover container.
+ */
 function describeOther(
   { view: { node }, others, profile }: Discovery,
   { name, component, runBy, source }: NamingProcess,

@@ -1,11 +1,11 @@
-// Whether a node has the files that a profile is recognised by.
+// Checks whether a node has the files that identify a profile.
 import { recognitionOf, type Recognition } from "../../core/profile/recognition.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { hasReason } from "../../core/model/reason.ts";
 
 /**
- * The file that says so: the first of `any`, or of `all`; null when it does not fit. What cannot be read is there; what was not collected tells
- * nothing against it.
+ * Returns the file that identifies the profile (the first existing one of `any`, or else the first of `all`), or null if it does
+ * not match. An unreadable file counts as existing, unless it was not collected.
  */
 export async function recognisedBy(
   view: NodeView,

@@ -1,5 +1,6 @@
-// What each role is when no old certificate is left: organizations by version, names with their sources, who uses it here.
-// Sources: kubernetes/cmd/kubeadm/app/util/pkiutil (GetAPIServerAltNames, GetEtcdAltNames, GetEtcdPeerAltNames).
+// Provides the defaults for recreating a certificate when no old one is left: organizations by version, SANs, and whether it is
+// used on this node. Sources: kubernetes/cmd/kubeadm/app/util/pkiutil (GetAPIServerAltNames, GetEtcdAltNames,
+// GetEtcdPeerAltNames).
 import { componentOrder, type DeclaredConsumer } from "../../core/profile/declared-consumer.ts";
 import type { CertificateSlot, ExpectedSan, NodeInventory, SlotId } from "../../core/model/inventory.ts";
 import { imageVersion } from "../../core/kubeconfig/manifest.ts";
@@ -40,7 +41,7 @@ interface Organized {
   readonly writes?: readonly VersionedOrganizations[] | undefined;
 }
 
-/** Every set that some version writes, this version's first. */
+/** Returns the organization sets of all Kubernetes versions, with the set for this node's version first. */
 export function ownSetFirst(discovery: Discovery, description: Organized): readonly (readonly string[])[] {
   const own = organizationsOf(discovery, description);
   const isOwn = (set: readonly string[]): boolean => set.join("\n") === own.join("\n");
@@ -54,21 +55,27 @@ function organizationsOf(discovery: Discovery, description: Organized): readonly
   return written?.organizations ?? description.organizations[0] ?? [];
 }
 
-/** [major, minor, patch]; null when the API server's manifest or its image's tag does not say. */
+/** Returns the API server's version as [major, minor, patch] from its image tag, or null if it is unknown. */
 function apiserverVersion({ pods }: Discovery): readonly number[] | null {
   const images = pods.get("kube-apiserver")?.pod.containers.map(({ image }) => imageVersion(image)) ?? [];
   const version = images.find((one) => one !== undefined);
   return version ? [version.major, version.minor, version.patch] : null;
 }
 
-/** An unknown version counts as old: the older organizations work everywhere. */
+/**
+ * Checks whether a version is older than `before`. An unknown version counts as older, because the older organizations work
+ * everywhere.
+ */
 function isBelow(version: readonly number[] | null, before: string): boolean {
   if (version === null) return true;
   const differences = before.split(".").map((part, index) => (version[index] ?? 0) - Number(part));
   return (differences.find((difference) => difference !== 0) ?? 0) < 0;
 }
 
-/** A client has no names, and a server without any is of no use. One that kubeadm knows has all of kubeadm's, provided the manifest is there to say which addresses. */
+/**
+ * Returns the SANs for a recreated certificate, or null if a server's SANs cannot be determined. A kubeadm certificate gets all
+ * of kubeadm's names, which requires the manifest for its addresses.
+ */
 function namesOf(discovery: Discovery, slot: CertificateSlot, known: Known): readonly ExpectedSan[] | null {
   const which = discovery.profile.certificates.find(({ name }) => name === slot.name)?.names;
   const { usages, sans } = slot.expected;
@@ -108,8 +115,9 @@ function nodeName({ view }: Discovery): readonly ExpectedSan[] {
 }
 
 /**
- * A certificate is needed when a process of this node reads it. What none of the profile's processes reads (admin.conf) is
- * needed where one reads another certificate of the same authority; the kubelet's, wherever there are static pods.
+ * Checks whether a certificate is needed on this node, which means that a process here reads it. One without a reader in the
+ * profile (admin.conf) is needed if a process reads another certificate of the same CA. The kubelet's is needed wherever there
+ * are static pods.
  */
 function isUsedHere({ profile, pods }: Discovery, slot: CertificateSlot): boolean {
   if (slot.management === "kubelet") return pods.size > 0;

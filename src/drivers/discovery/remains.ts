@@ -1,7 +1,5 @@
-// Discovery for plans that make missing things again: old files in backup places, names, servers, the profile's own roles.
-//
-// INPUTS   the places a profile lists under `backups`, manifests, kubelet configuration, kubeconfigs
-// OUTPUTS  nothing
+// Discovers what a plan needs to recreate missing files: backups, SANs, server URLs and role defaults. Reads the profile's
+// `backups` locations, the manifests, the kubelet configuration and kubeconfigs.
 import { posix } from "node:path";
 import type { NodeInventory, SlotId } from "../../core/model/inventory.ts";
 import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
@@ -19,7 +17,7 @@ import { placesOf, type Places } from "./backup-places.ts";
 import { rolesOf } from "./recreate-roles.ts";
 import { urlHost } from "../../core/model/live.ts";
 
-/** Looks only for what is missing on the node; with nothing missing it costs one read. */
+/** Returns the backups and defaults for the node's missing or damaged files. Skips the search for backups if there are none. */
 export async function discoverRemains(
   view: NodeView,
   profile: Profile,
@@ -28,7 +26,7 @@ export async function discoverRemains(
 ): Promise<Remains> {
   const { discovery, domain } = await lookedAround(view, profile, params);
   const node = inventory.nodes.find(({ node: name }) => name === view.node);
-  // Only kubeadm's kubelet asks for a file of that name.
+  // Only a kubelet set up by kubeadm uses this bootstrap file.
   const bootstrap = profile.processes === "units" ? undefined : profile.kubelet.bootstrap;
   const isBootstrapMissing = await missingPath(discovery, bootstrap);
   const base = { ...emptyRemains(profile, isBootstrapMissing), ...(await readKubeadmConfig(discovery)) };
@@ -54,7 +52,10 @@ export async function discoverRemains(
   };
 }
 
-/** A control plane in an API has no kubelet and no folders of backups: what is left of it are copies in other objects. */
+/**
+ * Creates the discovery context and reads the cluster domain. A control plane in pods has no kubelet or backup directories, only
+ * copies in other objects.
+ */
 async function lookedAround(
   view: NodeView,
   profile: Profile,
@@ -115,7 +116,7 @@ function pathOfSlot({ holder }: NodeInventory["certificates"][number]): string {
   return holder.form === "kubeconfig" ? holder.file.path : holder.certificate.path;
 }
 
-/** Whatever lies at one of the places; whether it fits is judged later. */
+/** Reads the existing files among these paths. Whether they are usable is evaluated later. */
 async function remainsAt(view: NodeView, paths: readonly string[]): Promise<readonly Remain[]> {
   const found: Remain[] = [];
   for (const path of new Set(paths)) {
@@ -178,7 +179,7 @@ async function oldAuthorities(
     if ((await view.read(authority.certificate.path)).state !== "absent") continue;
     const certificates = await remainsAt(view, places.of(authority.certificate.path));
     const keys = await remainsAt(view, [...places.of(authority.key.path), authority.key.path]);
-    // A pair is what lies together; which key fits is judged later, for the first certificate of each place.
+    // Pair each certificate with the keys in its directory. Whether a key matches the file's first certificate is checked later.
     const pairs = certificates.flatMap((certificate): readonly AuthorityRemains[] => {
       const folder = posix.dirname(certificate.address.path);
       const beside = keys.filter(({ address }) => posix.dirname(address.path) === folder);
@@ -212,7 +213,10 @@ interface Servers {
   readonly clusterName: string;
 }
 
-/** Those of the node's own kubeconfigs first, then of old ones and copies, at last its own API server. */
+/**
+ * Returns the cluster's name and API server URLs: from the node's kubeconfigs, then from backups and copies, then its own API
+ * server.
+ */
 async function serversOf(
   { view, pods }: Discovery,
   node: NodeInventory,

@@ -1,5 +1,5 @@
-// Discovery of a control plane that systemd runs: each process told in the flags that a manifest would have, whether its unit, a variable or a
-// file of configuration says them.
+// Discovers a control plane that runs as systemd units. Expresses each process's settings as the flags of a manifest, whether
+// they come from the unit, a variable or a configuration file.
 import type { Component, NamedFile } from "../../core/model/processes.ts";
 import { isPath } from "../../core/kubeconfig/named-files.ts";
 import { readFlags } from "../../core/kubeconfig/words.ts";
@@ -8,7 +8,7 @@ import { type FoundCommand, commandsOfUnits } from "./commands.ts";
 import { type Started, discoverEtcdUnit, podOf } from "./context.ts";
 import { namingProcesses } from "./processes.ts";
 
-/** By component; of several units of one the first. */
+/** Returns the unit of each component. If a component has several, the first is used. */
 export async function startedUnits(view: NodeView): Promise<ReadonlyMap<Component, Started>> {
   const started = new Map<Component, Started>();
   for (const command of (await commandsOfUnits(view)).found) {
@@ -27,7 +27,7 @@ async function told(view: NodeView, command: FoundCommand): Promise<Started> {
   const flags = new Map<string, readonly string[]>();
   for (const [flag, values] of readFlags(words)) {
     const value = values.at(-1) ?? "";
-    // What only the process's container has is no file of the node.
+    // Drop paths that exist only in the process's container.
     const placed = isPath(value) ? onNode(value) : value;
     if (placed !== null) flags.set(flag, [placed]);
   }
@@ -36,7 +36,7 @@ async function told(view: NodeView, command: FoundCommand): Promise<Started> {
     const [flag, keyFlag] = flagsFor(file);
     if (flag === null) continue;
     if (!file.field.startsWith("--")) {
-      // A flag wins over a file of configuration.
+      // A flag takes precedence over a configuration file.
       if (flags.has(flag)) continue;
       flags.set(flag, [file.path]);
       if (keyFlag !== null && file.key !== null) flags.set(keyFlag, [file.key]);
@@ -53,7 +53,7 @@ async function told(view: NodeView, command: FoundCommand): Promise<Started> {
 
 type FlagNames = readonly [certificate: string | null, key: string | null];
 
-/** The flag that names such a file, or that a field of configuration stands for; and its key's. */
+/** Returns the flag that corresponds to a referenced file, and the flag for its key. */
 function flagsFor({ field, role, purpose }: NamedFile): FlagNames {
   if (field.startsWith("--")) return [field.slice(2), null];
   if (role === "kubeconfig") return ["kubeconfig", null];

@@ -16,7 +16,7 @@ import { findKey } from "./pem-copies.ts";
 
 const maxNeighbours = 64;
 
-/** Returns observed slots, or none if the file holds no certificate. */
+/** Returns read-only slots for the certificates in a file, or none if it has no certificate. */
 export async function slotsInFile(discovery: Looking, path: string): Promise<readonly CertificateSlot[]> {
   const { view } = discovery;
   const reading = await view.read(path);
@@ -34,7 +34,10 @@ export async function slotsInFile(discovery: Looking, path: string): Promise<rea
     .map((slot) => ({ ...slot, optional: true }));
 }
 
-/** A key under an unrelated name counts only if no other certificate of the directory has it, because a renewal replaces it. */
+/**
+ * Finds a certificate's key in its directory. A key with an unrelated name counts only if no other certificate there uses it,
+ * because a renewal replaces it.
+ */
 async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array): Promise<string | null> {
   const stem = path.replace(/\.(?:crt|cer|cert|pem)$/, "");
   const directory = posix.dirname(path);

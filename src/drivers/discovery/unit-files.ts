@@ -1,4 +1,4 @@
-// Files of systemd's units: where a unit lies, its drop-ins and the files of its environment, read as systemd reads them.
+// Reads systemd units with their drop-ins and environment files, following systemd's rules.
 import { malformed } from "../../core/kubeconfig/fields.ts";
 import {
   commandOf,
@@ -10,7 +10,7 @@ import {
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { hasReason, isSameReason, makeReason } from "../../core/model/reason.ts";
 
-/** Where systemd looks for units, first come first served (systemd.unit(5)). */
+/** The unit search path, in order of precedence (systemd.unit(5)). */
 export const unitFolders: readonly string[] = [
   "/etc/systemd/system",
   "/run/systemd/system",
@@ -19,7 +19,7 @@ export const unitFolders: readonly string[] = [
   "/lib/systemd/system",
 ];
 
-/** Where a unit or its folder of drop-ins lies, in systemd's order; with folders that do not tell what they hold. */
+/** Returns the paths of a unit or drop-in directory in order of precedence. Includes directories that cannot be listed. */
 export async function listedUnits(view: NodeView, name: string): Promise<readonly string[]> {
   const listed = await Promise.all(unitFolders.map((folder) => view.list(folder)));
   return unitFolders.flatMap((folder, index) => {
@@ -28,14 +28,14 @@ export async function listedUnits(view: NodeView, name: string): Promise<readonl
   });
 }
 
-/** null without such a unit, and for a masked one. */
+/** Returns the path of a unit file, or null if the unit does not exist or is masked. */
 export async function unitPath(view: NodeView, unit: string): Promise<string | null> {
   for (const path of await listedUnits(view, unit)) {
     const reading = await view.read(path);
     if (reading.state === "absent" && reading.danglingLink === null) continue;
-    // Facts that were collected have no units: that tells nothing.
+    // Collected facts include no units, so this does not show that one exists.
     if (reading.state === "unreadable" && hasReason(reading.reason, "it was not collected")) continue;
-    // Masked: an empty file, or a link to /dev/null, which a tree of files may not have.
+    // A masked unit is an empty file or a link to /dev/null. The link dangles in a copied file tree.
     const isMasked =
       (reading.state === "absent" && reading.danglingLink === "/dev/null") ||
       (reading.state === "unreadable" &&
@@ -47,18 +47,21 @@ export async function unitPath(view: NodeView, unit: string): Promise<string | n
 }
 
 export interface StartedUnit {
-  /** The file with the `ExecStart` that counts. */
+  /** The file with the effective `ExecStart`. */
   readonly manifest: string;
-  /** The program and its words, variables filled in. */
+  /** The program and its arguments, with variables expanded. */
   readonly command: readonly string[];
   readonly environment: Environment;
-  /** The file that sets a variable, where it is none of the unit's own. */
+  /** The environment file that sets each variable. Variables from the unit itself are absent. */
   readonly sources: ReadonlyMap<string, string>;
   readonly workingDirectory: string;
   readonly user: string | undefined;
 }
 
-/** @throws AppError `manifest-malformed` for what only the running systemd knows, and for files that are missing or closed */
+/**
+ * Reads a unit and resolves its command line. @throws AppError `manifest-malformed` if a file is missing or unreadable, or a
+ * value is known only to the running systemd
+ */
 export async function readUnit(
   view: NodeView,
   { unit, path }: { readonly unit: string; readonly path: string },
@@ -79,7 +82,7 @@ export async function readUnit(
   };
 }
 
-/** Of all folders, by name: one of a folder that comes first hides its namesakes. */
+/** Lists a unit's drop-ins sorted by name. A file hides files of the same name in lower-priority directories. */
 async function dropIns(view: NodeView, unit: string): Promise<readonly string[]> {
   const byName = new Map<string, string>();
   const folders = await listedUnits(view, `${unit}.d`);
@@ -95,7 +98,7 @@ async function dropIns(view: NodeView, unit: string): Promise<readonly string[]>
   return [...byName].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, path]) => path);
 }
 
-/** What files say wins over `Environment=`, a later file over one before it. */
+/** Builds a unit's environment. Environment files override `Environment=`, and later files override earlier ones. */
 async function environmentOf(
   view: NodeView,
   { environment, environmentFiles }: ServiceUnit,
@@ -103,7 +106,7 @@ async function environmentOf(
   const all = new Map(environment);
   const sources = new Map<string, string>();
   for (const { path, isOptional } of environmentFiles) {
-    // A pattern, or a name that only systemd can fill in, is not looked for here: it is no file that may be missing.
+    // Globs and specifiers are not expanded here, so such a path must not be skipped as a missing optional file.
     const isPlain = !/[*?[%]/.test(path);
     if (isOptional && isPlain && (await view.read(path)).state === "absent") continue;
     for (const [name, value] of parseEnvironmentFile(await textOf(view, path))) {

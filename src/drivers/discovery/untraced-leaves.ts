@@ -13,13 +13,16 @@ import { type Discovery, type Looking, pathIn } from "./context.ts";
 import { namesIn } from "./names-in.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
-/** These are searched with their subdirectories. */
+/** The directories that are searched recursively. */
 export const certificateTrees: readonly string[] = ["/etc/kubernetes", "/etc/etcd", "/etc/ssl/etcd"];
 
 /** docs/guides/other-certificates.md states these numbers. */
 const limits = { levels: 4, entries: 512 };
 
-/** The kubelet keeps its previous certificates, home directories have those of other clusters, and the rest belongs to the system. */
+/**
+ * Matches directories that are not searched: the kubelet's has old certificates, home directories have those of other clusters,
+ * and the rest belongs to the system.
+ */
 const unsearched =
   /^\/(?:root|home|etc\/ssl\/certs|etc\/pki\/tls\/certs)(?:\/|$)|\/kubelet\/pki$|^\/(?:etc)?$/;
 const credentialName = /\.(?:crt|cer|cert|pem|conf|config|ya?ml)$|kubeconfig|^[^.]+$/;

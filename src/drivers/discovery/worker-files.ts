@@ -1,4 +1,4 @@
-// Tells a worker that was given a few control-plane files from a control-plane node that lost its manifests.
+// Distinguishes a worker that has a few control-plane files from a control-plane node that lost its manifests.
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import { adopt, type AdoptionContext } from "./adopt.ts";
 import { type Discovery, pathIn } from "./context.ts";
@@ -25,7 +25,10 @@ export async function isWorkerByFiles(discovery: Discovery): Promise<boolean> {
   return count === 0 || (count <= maxCopiedFiles && (await isWorker(discovery)));
 }
 
-/** Serving certificates, the components' kubeconfigs and signing keys. If etcd runs here, its files say nothing about the rest. */
+/**
+ * Returns the files that indicate a control plane: serving certificates, component kubeconfigs and signing keys. Excludes etcd's
+ * files if etcd runs here.
+ */
 function controlPlaneOnlyFiles({ profile, pods }: Discovery): readonly string[] {
   const counts = ({ part }: { readonly part?: string | undefined }): boolean =>
     part !== "etcd" || !pods.has("etcd");
@@ -53,7 +56,10 @@ export async function workerClients(
   return clients;
 }
 
-/** A worker needs no copy of the CA of its client certificates. Without one, they are treated as unlisted, so that the signature selects the CA. */
+/**
+ * Treats a worker's client certificates as unlisted if their CA certificate is absent, so that the signature selects the CA. A
+ * worker needs no copy of that CA.
+ */
 export async function withoutAbsentAuthorities(
   context: AdoptionContext,
   clients: readonly CertificateSlot[],
