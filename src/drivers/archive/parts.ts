@@ -24,8 +24,8 @@ export interface Entry extends TarEntry {
 }
 
 /**
- * Lists the entries of the archive. Each directory comes before its content and keeps its mode and owner. @throws AppError
- * `store-unreadable`
+ * Lists the entries of the archive. Each directory comes before its content and keeps its mode and owner.
+ * @throws AppError `store-unreadable`
  */
 export async function entriesOf(request: ArchiveRequest): Promise<readonly Entry[]> {
   const top = await folderAt(request, "");
@@ -135,8 +135,8 @@ function attributesOf({ mode, uid, gid, mtimeNs }: BigIntStats): Omit<TarEntry, 
 }
 
 /**
- * Streams the entries as a tar archive. @throws AppError `store-unreadable`, or `store-mismatch` if an entry does not have the
- * expected size or hash
+ * Streams the entries as a tar archive.
+ * @throws AppError `store-unreadable`, or `store-mismatch` if an entry does not have the expected size or hash
  */
 export async function* tarOf(
   entries: readonly Entry[],

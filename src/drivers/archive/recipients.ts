@@ -9,8 +9,8 @@ import { loadAge } from "./age.ts";
 const limitBytes = 256 * 1024;
 
 /**
- * Returns the distinct recipients in the arguments, after validating each with a trial encryption. @throws AppError
- * `recipient-invalid`
+ * Returns the distinct recipients in the arguments, after validating each with a trial encryption.
+ * @throws AppError `recipient-invalid`
  */
 export async function readRecipients(given: readonly string[]): Promise<readonly string[]> {
   const all = given.flatMap((text) => (isFile(text) ? fromFile(text) : [{ text: text.trim(), from: "" }]));

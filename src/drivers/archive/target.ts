@@ -31,8 +31,8 @@ export function checkPlace({ directory, name }: ArchivePlace): void {
 }
 
 /**
- * Checks the free space and creates a test file, because only a real write shows whether a network file system allows it. @throws
- * AppError `archive-target`, `archive-full`
+ * Checks the free space and creates a test file, because only a real write shows whether a network file system allows it.
+ * @throws AppError `archive-target`, `archive-full`
  */
 export function tryPlace(place: ArchivePlace, neededBytes: number): void {
   checkPlace(place);

@@ -24,8 +24,8 @@ export interface AdoptionContext {
 }
 
 /**
- * Returns the slot with the management `renew` if it holds a leaf certificate of one of the node's CAs, and its key is known. If none of these
- * signed it, the slot is marked `isSignerUnknown`, for the CAs of other nodes. Returns any other slot unchanged.
+ * Returns the slot with the management `renew` if it holds a leaf certificate of one of the node's CAs, and its key is known. If
+ * none of these signed it, the slot is marked `isSignerUnknown`, for the CAs of other nodes. Returns any other slot unchanged.
  */
 export async function adopt(context: AdoptionContext, slot: CertificateSlot): Promise<CertificateSlot> {
   const { view, authorities, tokenKeys } = context;
@@ -132,7 +132,9 @@ export async function readCertificates(view: NodeView, holder: Holder): Promise<
   return certificate?.form === "embedded" ? certificatesIn(certificate.pem) : [];
 }
 
-/** If no flag names the key, looks for a matching one in the file itself, and under the names that openssl guides and cfssl use. */
+/**
+ * If no flag names the key, looks for a matching one in the file itself, and under the names that openssl guides and cfssl use.
+ */
 async function withKey(view: NodeView, holder: Holder, leaf: Certificate): Promise<Holder | null> {
   if (holder.form === "kubeconfig" || holder.key !== null) return holder;
   const { path } = holder.certificate;

@@ -17,8 +17,8 @@ const clusterDirectories = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
 const clusterIssuers = /kube|k8s|etcd|front-proxy/i;
 
 /**
- * Returns the Kubernetes components, and the other programs that use a file of the cluster. If no path or flag of a program points to the
- * cluster, only its kubeconfigs and the leaf certificates of the cluster's CAs are kept.
+ * Returns the Kubernetes components, and the other programs that use a file of the cluster. If no path or flag of a program
+ * points to the cluster, only its kubeconfigs and the leaf certificates of the cluster's CAs are kept.
  */
 export async function selectClusterProcesses(
   view: NodeView,

@@ -49,7 +49,10 @@ export interface FoundCommands {
 
 const nothingSet: Environment = new Map();
 
-/** Returns one command per container. With `unlistedName`, no container counts as a Kubernetes component, whichever program it runs. */
+/**
+ * Returns one command per container. With `unlistedName`, no container counts as a Kubernetes component, whichever program it
+ * runs.
+ */
 export function commandsOfPod(
   pod: StaticPod,
   manifest: string,

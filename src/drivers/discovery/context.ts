@@ -24,7 +24,9 @@ export interface Started {
   readonly unit?: string;
   /** The origin of each flag, which can be a variable or configuration file instead of the command line in `manifest`. */
   readonly said?: ReadonlyMap<string, Said>;
-  /** The consumer name of an additional pod that runs a component's program, such as a second scheduler. It is not that component. */
+  /**
+   * The consumer name of an additional pod that runs a component's program, such as a second scheduler. It is not that component.
+   */
   readonly unlistedName?: string;
 }
 
@@ -153,7 +155,10 @@ export async function readPods(
   return { pods, ...classifyOthers(others, pods, profile), notes };
 }
 
-/** Separates the copies of a component's manifest from additional pods. The kubelet identifies a static pod by its name and namespace. */
+/**
+ * Separates the copies of a component's manifest from additional pods. The kubelet identifies a static pod by its name and
+ * namespace.
+ */
 function classifyOthers(
   found: readonly Started[],
   pods: Discovery["pods"],
@@ -185,8 +190,8 @@ function findComponentPod(found: readonly Started[], component: string, manifest
 const identityFlags = ["config", "scheduler-name", "leader-elect-resource-name"];
 
 /**
- * Returns true if a pod can be the component whose manifest belongs at `manifest`. Under an unusual name, it must have the component's label or
- * use the control plane's directory, and must have no separate identity.
+ * Returns true if a pod can be the component whose manifest belongs at `manifest`. Under an unusual name, it must have the
+ * component's label or use the control plane's directory, and must have no separate identity.
  */
 export function isComponentPod(pod: StaticPod, component: string, manifest: string): boolean {
   if (!isPodOf(pod, component)) return false;

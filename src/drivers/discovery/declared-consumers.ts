@@ -158,7 +158,10 @@ async function addUnlistedSlots(node: DeclaringNode, inventory: NodeInventory): 
   };
 }
 
-/** Adds the processes of {@link addDeclaredConsumers}, applies what the profile declares to all processes, and sorts them for restarts. */
+/**
+ * Adds the processes of {@link addDeclaredConsumers}, applies what the profile declares to all processes, and sorts them for
+ * restarts.
+ */
 export async function addDeclaredProcesses(
   node: DeclaringNode,
   inventory: NodeInventory,

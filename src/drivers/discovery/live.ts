@@ -204,7 +204,10 @@ function containerOf(name: string, { containers }: StaticPod): Pick<ProcessSlot,
   return own === undefined || others.length > 0 || own.name === name ? {} : { container: own.name };
 }
 
-/** Returns the name of the pod if another static pod has a container of the same name. The runtime is otherwise queried by container name. */
+/**
+ * Returns the name of the pod if another static pod has a container of the same name. The runtime is otherwise queried by
+ * container name.
+ */
 function selectPod({ others, view }: Discovery, pod: StaticPod): Pick<ProcessSlot, "container" | "pod"> {
   const taken = new Set(others.flatMap((other) => other.pod.containers.map(({ name }) => name)));
   const shared = pod.containers.find(({ name }) => taken.has(name));

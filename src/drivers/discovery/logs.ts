@@ -106,8 +106,8 @@ interface LogDirectory {
 }
 
 /**
- * Returns the container's name, or the pod's name for a second static pod with a component's container name. The component is the pod
- * `COMPONENT-NODE`, which is the shortest name with that prefix. The UID of a static pod is a hash without dashes.
+ * Returns the container's name, or the pod's name for a second static pod with a component's container name. The component is the
+ * pod `COMPONENT-NODE`, which is the shortest name with that prefix. The UID of a static pod is a hash without dashes.
  */
 function nameWriter({ pod, container }: LogDirectory, all: readonly LogDirectory[]): string {
   const staticName = (directory: string): string => /^[^_]+_([^_]+)_[0-9a-f]{32}$/.exec(directory)?.[1] ?? "";

@@ -1,4 +1,5 @@
-// Finds the etcd client certificates of network plugins. kubespray creates them as hard links of other files, which a renewal would leave behind.
+// Finds the etcd client certificates of network plugins. kubespray creates them as hard links of other files, which a renewal
+// would leave behind.
 import { addressAt } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot } from "../../core/model/inventory.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
@@ -41,8 +42,8 @@ export async function withPluginAuthority(
 }
 
 /**
- * Returns the slots of the plugins' directories. A pair with the key of a known slot is a copy that follows it. Any other pair is renewed
- * separately, if a CA of the cluster signed it. An empty certificate or key is only reported.
+ * Returns the slots of the plugins' directories. A pair with the key of a known slot is a copy that follows it. Any other pair is
+ * renewed separately, if a CA of the cluster signed it. An empty certificate or key is only reported.
  */
 export async function networkPluginSlots(
   context: AdoptionContext,

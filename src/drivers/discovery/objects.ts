@@ -107,7 +107,8 @@ function consumersOf(
     // A volume that mounts a whole Secret also covers keys that the Secret currently lacks.
     const isMounted = (path: string): boolean => mounted.has(path) || mounted.has(posix.dirname(path));
     const found = slots.filter((slot) => pathsOf(slot).some(isMounted));
-    // With an external etcd the profile names certificates that have no slot. A process can also read its certificate from a copy.
+    // With an external etcd the profile names certificates that have no slot. A process can also read its certificate from a
+    // copy.
     const named = slots.filter((slot) => reads.includes(slot.name));
     const copies = found.filter(
       ({ holder, copyOf }) => holder.form === "pem" && named.some(({ id }) => copyOf.includes(id)),

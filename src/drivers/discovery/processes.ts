@@ -106,8 +106,8 @@ function settingsOf(command: FoundCommand): readonly Setting[] {
 }
 
 /**
- * Returns the variables that name a program's credentials, such as `KUBECONFIG`, `TLS_CERT_FILE` and flannel's `FLANNELD_ETCD_CERTFILE`. A flag
- * overrides the variable of the same name, and so does `docker run -e`.
+ * Returns the variables that name a program's credentials, such as `KUBECONFIG`, `TLS_CERT_FILE` and flannel's
+ * `FLANNELD_ETCD_CERTFILE`. A flag overrides the variable of the same name, and so does `docker run -e`.
  */
 function clientSettings(
   { words, environment, source, sources }: FoundCommand,
@@ -254,7 +254,9 @@ function locate(command: FoundCommand, name: WrittenName): readonly (NamedFile |
   ];
 }
 
-/** Replaces a kubeconfig with the pair that it refers to, if the container mounts that pair at another path than the node has it. */
+/**
+ * Replaces a kubeconfig with the pair that it refers to, if the container mounts that pair at another path than the node has it.
+ */
 async function throughMounts(view: NodeView, command: FoundCommand, file: NamedFile): Promise<NamedFile> {
   if (command.component !== null || file.role !== "kubeconfig") return file;
   const reading = await view.read(file.path);

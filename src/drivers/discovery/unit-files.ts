@@ -59,8 +59,8 @@ export interface StartedUnit {
 }
 
 /**
- * Reads a unit and resolves its command line. @throws AppError `manifest-malformed` if a file is missing or unreadable, or a
- * value is known only to the running systemd
+ * Reads a unit and resolves its command line.
+ * @throws AppError `manifest-malformed` if a file is missing or unreadable, or a value is known only to the running systemd
  */
 export async function readUnit(
   view: NodeView,

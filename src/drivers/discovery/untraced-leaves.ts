@@ -1,5 +1,5 @@
-// Finds the leaf certificates in the cluster's certificate directories for which no consumer is known. They are renewed only by name:
-// expiry is the only way to revoke a client certificate in Kubernetes, so one may have been left to expire on purpose.
+// Finds the leaf certificates in the cluster's certificate directories for which no consumer is known. They are renewed only by
+// name: expiry is the only way to revoke a client certificate in Kubernetes, so one may have been left to expire on purpose.
 import { posix } from "node:path";
 import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";

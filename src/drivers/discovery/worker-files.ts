@@ -9,8 +9,9 @@ import { isWorker } from "./parts.ts";
 const maxCopiedFiles = 2;
 
 /**
- * Returns true if the files of this node show that it runs no API server, scheduler or controller-manager. Client certificates and admin
- * kubeconfigs are no evidence either way: kubespray, for example, puts `apiserver-etcd-client` on every worker for Cilium.
+ * Returns true if the files of this node show that it runs no API server, scheduler or controller-manager. Client certificates
+ * and admin kubeconfigs are no evidence either way: kubespray, for example, puts `apiserver-etcd-client` on every worker for
+ * Cilium.
  */
 export async function isWorkerByFiles(discovery: Discovery): Promise<boolean> {
   const { profile, pods, view } = discovery;
@@ -42,7 +43,10 @@ function controlPlaneOnlyFiles({ profile, pods }: Discovery): readonly string[] 
   ];
 }
 
-/** Returns the client certificates that a worker has. They keep their identity, because no component of the profile reads them here. */
+/**
+ * Returns the client certificates that a worker has. They keep their identity, because no component of the profile reads them
+ * here.
+ */
 export async function workerClients(
   { view }: Discovery,
   described: readonly CertificateSlot[],

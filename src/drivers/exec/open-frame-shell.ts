@@ -53,8 +53,8 @@ function keepLast(limit: number): { readonly sink: (piece: Buffer) => void; text
 }
 
 /**
- * Opens a shell, switches to root with sudo if requested, and starts the loop. @throws OpeningFailed, or any error of the
- * password callback
+ * Opens a shell, switches to root with sudo if requested, and starts the loop.
+ * @throws OpeningFailed, or any error of the password callback
  */
 export async function openFrameShell(options: OpeningOptions): Promise<FrameShell> {
   const child = options.start(bootCode(options.word, "up"));

@@ -19,8 +19,8 @@ export interface RuntimeFolder {
 }
 
 /**
- * Creates a socket directory in `wanted` or the default location. @throws AppError value-invalid if the path is too long for a
- * socket
+ * Creates a socket directory in `wanted` or the default location.
+ * @throws AppError value-invalid if the path is too long for a socket
  */
 export function makeRuntimeFolder(wanted: string | undefined): RuntimeFolder {
   const base = wanted ?? defaultBase();

@@ -31,8 +31,8 @@ export interface MasterOptions {
 const stopMs = 3000;
 
 /**
- * Logs in to the host and leaves the master connection running in the background. @throws AppError ssh-missing, host-key-unknown,
- * host-key-changed, login-refused, host-unreachable
+ * Logs in to the host and leaves the master connection running in the background.
+ * @throws AppError ssh-missing, host-key-unknown, host-key-changed, login-refused, host-unreachable
  */
 export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   const { ssh, place, password } = options;

@@ -81,8 +81,8 @@ export async function listRegisteredNodes(
 }
 
 /**
- * Fetches one object, or all if `name` is null. Returns null on 404, as for node leases before 1.14. @throws Error if the API
- * server rejects the request
+ * Fetches one object, or all if `name` is null. Returns null on 404, as for node leases before 1.14.
+ * @throws Error if the API server rejects the request
  */
 async function objectsAt(ask: AskApi, path: string, name: string | null): Promise<readonly Json[] | null> {
   const one = name === null ? `${path}?limit=1` : `${path}/${encodeURIComponent(name)}`;

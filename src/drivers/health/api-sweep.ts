@@ -30,8 +30,8 @@ export interface SweepOptions {
 }
 
 /**
- * Reads the cluster's nodes, containers, recent logs and API extensions. API errors are part of the result. @throws the signal's
- * reason
+ * Reads the cluster's nodes, containers, recent logs and API extensions. API errors are part of the result.
+ * @throws the signal's reason
  */
 export async function sweepApi(
   access: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
@@ -217,8 +217,8 @@ function parseLogLine(text: string): Pick<SweptLog, "line" | "loggedAt"> {
 }
 
 /**
- * Repeats a request after a server error or a closed connection. Right after a renewal the API server drops its connections to the kubelets,
- * and a kubelet may be restarting. A timeout is not repeated.
+ * Repeats a request after a server error or a closed connection. Right after a renewal the API server drops its connections to
+ * the kubelets, and a kubelet may be restarting. A timeout is not repeated.
  */
 async function withRetries(request: () => Promise<Answer>, signal: AbortSignal | undefined): Promise<Answer> {
   for (const delayMs of retryDelaysMs) {
@@ -234,9 +234,9 @@ async function withRetries(request: () => Promise<Answer>, signal: AbortSignal |
 }
 
 /**
- * Returns true if the line shows that its writer failed as a client: it got a 401 (client-go), or did not trust a server (crypto/x509).
- * A server that rejects a client's certificate logs the same x509 errors, and is healthy. If its line has a URL, its own request failed,
- * such as the TokenReview of an aggregated API server.
+ * Returns true if the line shows that its writer failed as a client: it got a 401 (client-go), or did not trust a server
+ * (crypto/x509). A server that rejects a client's certificate logs the same x509 errors, and is healthy. If its line has a URL,
+ * its own request failed, such as the TokenReview of an aggregated API server.
  */
 function isOwnFailure(line: string): boolean {
   if (/\bUnauthorized\b/.test(line)) return true;

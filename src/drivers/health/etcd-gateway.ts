@@ -26,8 +26,8 @@ export interface GatewayAnswer {
 }
 
 /**
- * Sends a request with each prefix until one does not return 404. @throws AppError endpoint-unreachable, rpc-failed
- * (UNIMPLEMENTED if there is no gateway)
+ * Sends a request with each prefix until one does not return 404.
+ * @throws AppError endpoint-unreachable, rpc-failed (UNIMPLEMENTED if there is no gateway)
  */
 export async function askGateway(target: GrpcTarget, request: GatewayRequest): Promise<GatewayAnswer> {
   const { body, ...rest } = request;

@@ -63,12 +63,13 @@ export interface Etcd {
   linearizableRead(options?: AskOptions): Promise<Answered<{ readonly wasPermitted: boolean }>>;
   /**
    * Streams a snapshot (Maintenance/Snapshot, gRPC only). As with `etcdctl snapshot save`, the last 32 bytes are the SHA-256 of
-   * the rest. @throws AppError snapshot-damaged at the end if the hash does not match
+   * the rest.
+   * @throws AppError snapshot-damaged at the end if the hash does not match
    */
   snapshot(options?: AskOptions): AsyncIterable<Uint8Array>;
   /**
-   * Transfers leadership (Maintenance/MoveLeader, gRPC only). Must be sent to the leader. @throws AppError etcd-not-supported
-   * before 3.3
+   * Transfers leadership (Maintenance/MoveLeader, gRPC only). Must be sent to the leader.
+   * @throws AppError etcd-not-supported before 3.3
    */
   moveLeader(targetId: bigint, options?: AskOptions): Promise<void>;
   /** Fetches all keys of the v2 API. */
@@ -267,8 +268,8 @@ export async function* verifiedSnapshot(
 
 /**
  * Writes a snapshot to the sink, syncs it and reads it back. Verifies the trailing hash, the bbolt header, and that the stored
- * bytes are those received. On failure, the caller must remove the partial output. @throws AppError snapshot-damaged, and the
- * errors of `snapshot` and the sink
+ * bytes are those received. On failure, the caller must remove the partial output.
+ * @throws AppError snapshot-damaged, and the errors of `snapshot` and the sink
  */
 export async function snapshotTo(
   etcd: Etcd,

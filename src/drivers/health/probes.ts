@@ -250,7 +250,8 @@ async function get(
   { endpoint: { scheme, host, port }, path, secureContext }: HealthRequest,
   signal: AbortSignal,
 ): Promise<Answer> {
-  // The server is not verified, because its certificate may have expired. It learns no secret: a TLS client signature cannot be reused.
+  // The server is not verified, because its certificate may have expired. It learns no secret: a TLS client signature cannot be
+  // reused.
   const tls = { rejectUnauthorized: false, ...(secureContext && { secureContext }) };
   const options: RequestOptions = {
     host,

@@ -10,7 +10,8 @@ const usualDeadlineMs = 5000;
 
 /**
  * Returns the served certificates as DER, leaf first. `serverName` is sent as SNI (RFC 6066) and defaults to the host unless that
- * is an IP address. @throws AppError endpoint-unreachable
+ * is an IP address.
+ * @throws AppError endpoint-unreachable
  */
 export async function servedChain(
   { host, port, serverName }: Pick<Endpoint, "host" | "port" | "serverName">,

@@ -47,8 +47,8 @@ interface Look {
 const askMs = 30_000;
 
 /**
- * Moves a displaced manifest back and returns whether there was one. @throws AppError `process-not-revived` if that fails or a
- * different manifest is in its place
+ * Moves a displaced manifest back and returns whether there was one.
+ * @throws AppError `process-not-revived` if that fails or a different manifest is in its place
  */
 export async function restoreManifest(place: ManifestPlace): Promise<boolean> {
   const answer = (await ask(place, "restore")).trim();

@@ -35,8 +35,8 @@ const pollMs = 500;
 const timeoutMs = 180_000;
 
 /**
- * Restarts a workload's pods. Returns null once the new pods are Ready, or else the reason for the failure. @throws AppError
- * `endpoint-unreachable`, or the signal's reason
+ * Restarts a workload's pods. Returns null once the new pods are Ready, or else the reason for the failure.
+ * @throws AppError `endpoint-unreachable`, or the signal's reason
  */
 export async function replacePods(
   options: ReplaceOptions,

@@ -29,8 +29,9 @@ export async function deletePods(restart: WorkloadRestart): Promise<void> {
 }
 
 /**
- * Restarts containers without deleting their pods, so that emptyDir volumes survive. The kubelet restarts a container whose `image` changes,
- * and that field of a pod is mutable. It is set to another name of the image that already runs. This needs no shell in the image.
+ * Restarts containers without deleting their pods, so that emptyDir volumes survive. The kubelet restarts a container whose
+ * `image` changes, and that field of a pod is mutable. It is set to another name of the image that already runs. This needs no
+ * shell in the image.
  */
 export async function restartContainers(restart: WorkloadRestart): Promise<void> {
   await refreshVolumes(restart);
@@ -147,8 +148,8 @@ function planImageChanges({ state }: WorkloadRestart, pod: Json): readonly Image
 }
 
 /**
- * Returns another reference to the running image. `imageId` is `REPOSITORY@DIGEST`, or `sha256:HEX` for an image that was imported without
- * a registry. Runtimes ignore a tag in front of a digest, and resolve an abbreviated ID.
+ * Returns another reference to the running image. `imageId` is `REPOSITORY@DIGEST`, or `sha256:HEX` for an image that was
+ * imported without a registry. Runtimes ignore a tag in front of a digest, and resolve an abbreviated ID.
  */
 function chooseOtherName(current: string, imageId: string): string {
   if (current !== imageId) return imageId;

@@ -130,8 +130,8 @@ const shortGraceSeconds = 5;
 const maxPolls = 8;
 
 /**
- * Shortens the grace period of terminating pods that are not Ready. They have no requests to finish, and a new pod may have to wait for
- * them: an API server without its etcd ignores SIGTERM for 20 s.
+ * Shortens the grace period of terminating pods that are not Ready. They have no requests to finish, and a new pod may have to
+ * wait for them: an API server without its etcd ignores SIGTERM for 20 s.
  */
 async function shortenTermination({ client, timer, pollMs, state }: WorkloadRestart): Promise<void> {
   for (let polls = 0; polls < maxPolls; polls++) {
