@@ -7,7 +7,7 @@ import { type Messages, messagesFor } from "./messages.ts";
 
 /** An action with its wording. This is also its form in JSON output. */
 export interface WordedAction extends Omit<Action, "isRenewal"> {
-  /** Says where the command is typed and why, without the command. It can be empty. */
+  /** A label that says where and why to run the command. It does not include the command, and can be empty. */
   readonly text: string;
 }
 
@@ -35,7 +35,7 @@ export function actionLines(actions: readonly Action[], lang: Language): readonl
   return actions.map((action) => actionLine(action, lang));
 }
 
-/** Like {@link actionLines}, but a follow-up stays on the line of the command it needs: operators type the last line. */
+/** Returns one line per action, but keeps a follow-up on the line of the command it depends on: operators run the last line. */
 export function hintLines(actions: readonly Action[], lang: Language): readonly string[] {
   const lines: string[][] = [];
   for (const [index, action] of actions.entries()) {

@@ -1,4 +1,4 @@
-// Alerting rules: those for `check -o prometheus`, which deploy/alerts.yaml has too, and those that need the daemon. The one place for both.
+// Defines the Prometheus alerting rules for `check -o prometheus` (also in deploy/alerts.yaml) and for the daemon.
 import { shellQuote } from "./shell.ts";
 import type { Language } from "./language.ts";
 
@@ -12,7 +12,7 @@ interface AlertRule {
   readonly expr: string;
   readonly for: string;
   readonly severity: "warning" | "critical";
-  /** Where the other one lacks its metrics, or has a rule of its own. */
+  /** Restricts the rule to one source of metrics, if the other lacks the metric or has its own rule. */
   readonly only?: "daemon" | "check";
   readonly text: Readonly<Record<Language, AlertText>>;
 }
@@ -300,10 +300,16 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
   },
 ];
 
-/** `check`: for metrics of `check -o prometheus` alone. `kubernetes`: a PrometheusRule of the Prometheus operator. */
+/**
+ * The output form of the rules. `check` covers the metrics of `check -o prometheus`, `prometheus` those of the daemon, and
+ * `kubernetes` wraps the daemon's rules in a PrometheusRule for the Prometheus operator.
+ */
 export type RulesForm = "check" | "prometheus" | "kubernetes";
 
-/** With `clusterDirectory`, the commands in the alerts name cluster files by their full path. A cluster's file has the cluster's name. */
+/**
+ * Renders the alerting rules as YAML. With `clusterDirectory`, the commands in the alerts name cluster files by their full path.
+ * Each cluster file is assumed to be named after its cluster.
+ */
 export function renderAlertRules(form: RulesForm, lang: Language, clusterDirectory?: string): string {
   const directory = clusterDirectory === undefined ? "" : `${shellQuote(clusterDirectory)}/`;
   const groups = [

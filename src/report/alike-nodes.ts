@@ -1,4 +1,4 @@
-// What is the same on several nodes is told once: which nodes, in front of what is said.
+// Groups values that are equal on several nodes, so that output can show them once.
 
 export interface OfNode<T> {
   readonly node: string;
@@ -7,11 +7,11 @@ export interface OfNode<T> {
 
 export interface Alike<T> {
   readonly nodes: readonly string[];
-  /** Of the first of them. */
+  /** The value of the first node in the group. */
   readonly value: T;
 }
 
-/** In the order of the first of each; `keyOf` says what makes two the same. */
+/** Groups the values that have the same `keyOf`, in order of first appearance. */
 export function alikeOn<T>(
   all: readonly OfNode<T>[],
   keyOf: (one: OfNode<T>) => string,
@@ -26,7 +26,7 @@ export function alikeOn<T>(
   return [...groups.values()];
 }
 
-/** `m1/apiserver` says nothing that `apiserver` does not, where its node is named anyway. */
+/** Removes the node prefix from slot IDs: `m1/apiserver` becomes `apiserver`. */
 export function withoutNode(slots: string, node: string): string {
   return slots.replaceAll(`${node}/`, "");
 }

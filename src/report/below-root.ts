@@ -1,12 +1,12 @@
-// Where a file of a node lies on the machine on which commands are typed.
+// Translates paths on a node to paths below `--root` on this machine.
 
-/** What lies there already stays: state folders are named whole. */
+/** Prefixes `path` with `root`. A path that is already below the root, such as a state directory, is returned unchanged. */
 export function belowRoot(root: string, path: string): string {
   const folder = root.replace(/\/+$/, "");
   return folder === "" || path.startsWith(`${folder}/`) ? path : `${folder}${path}`;
 }
 
-/** The files that the commands for a signing bundle work on. */
+/** Returns a signing bundle with its file paths translated by {@link belowRoot}. */
 export function bundleBelow<B extends Readonly<Record<"file" | "alone" | "manifest", string>>>(
   root: string,
   bundle: B,

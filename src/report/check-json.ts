@@ -1,4 +1,4 @@
-// `check` for programs: kubeadm's CertificateExpirationInfo (v1alpha3) with everything more under keys of our own.
+// Builds the JSON output of `check`: kubeadm's CertificateExpirationInfo (v1alpha3), extended with additional keys.
 import { encodeCapabilities } from "../core/model/capabilities.ts";
 import { encodeAddress } from "../core/model/address.ts";
 import { encodeRefusal } from "../core/model/encode-refusal.ts";
@@ -9,7 +9,7 @@ import { formatInstant } from "./time.ts";
 import { wordActions } from "./action-text.ts";
 import { nextStepToJson } from "./next-step-text.ts";
 
-/** Exactly kubeadm's fields in the order of its Go types (cmd/kubeadm/app/apis/output/v1alpha3/types.go). */
+/** A certificate with exactly kubeadm's fields, in the order of cmd/kubeadm/app/apis/output/v1alpha3/types.go. */
 export interface KubeadmCertificate {
   readonly name: string;
   /** RFC 3339; null when there is no readable certificate. */
@@ -25,11 +25,11 @@ export interface KubeadmCertificate {
 export interface CheckJsonOptions {
   readonly version: string;
   readonly exitCode?: number;
-  /** As in {@link FindingContext}. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
 }
 
-/** The object behind `check -o json` and `-o yaml`; documented in docs/reference/json.md. */
+/** Returns the object that `check -o json` and `-o yaml` print. It is documented in docs/reference/json.md. */
 export function checkToJson(result: CheckResult, { version, exitCode, again }: CheckJsonOptions) {
   const { at, cluster, profile, nodes, root, worst } = result;
   const context = again ? { ...result, again } : result;

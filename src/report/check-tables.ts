@@ -1,4 +1,4 @@
-// The three tables of `check`: kubeadm's two, byte for byte (kubeadm 1.24 and later), and what kubeadm does not list.
+// Renders the tables of `check`: kubeadm's two, byte for byte (kubeadm 1.24 and later), and one for all other certificates.
 import { isExpired } from "../core/model/validity.ts";
 import type { AuthorityRow, CertificateRow, CheckResult } from "../core/model/check.ts";
 import type { Origin } from "../core/model/inventory.ts";
@@ -13,11 +13,11 @@ export interface TableContext {
   readonly messages: Messages;
   readonly wide: boolean;
   readonly paint: Paint;
-  /** Columns of the terminal. */
+  /** The terminal width in columns. */
   readonly width?: number;
 }
 
-/** Source: cmd/kubeadm/app/cmd/certs.go; in English byte for byte. */
+/** Renders kubeadm's certificate table, byte for byte in English. Source: cmd/kubeadm/app/cmd/certs.go. */
 export function certificateTable(context: TableContext): string {
   const rows = context.result.certificates.filter((row) => row.isKubeadm);
   const { headings } = context.messages.check;
@@ -49,7 +49,7 @@ export function authorityTable(context: TableContext): string {
   return table([[...header, ...extraHeader(context)], ...cells], rows, { ...context, spare: [3] });
 }
 
-/** Kubelet certificates and copies; empty text when there are none. */
+/** Renders the table of certificates that kubeadm does not list, such as the kubelet's and copies. Empty if there are none. */
 export function otherTable(context: TableContext): string {
   const rows = context.result.certificates.filter((row) => !row.isKubeadm);
   if (rows.length === 0) return "";
@@ -62,7 +62,10 @@ export function otherTable(context: TableContext): string {
   return table([[...header, ...extraHeader(context)], ...cells], rows, { ...context, spare: [2] });
 }
 
-/** The slot a copy must equal: the same bytes, else the same subject; null when nothing of that kind exists. */
+/**
+ * Returns the certificate that a copy must match: the one named by a finding, else one with the same bytes, else one with the
+ * same subject. Returns null if there is none or the row is not a copy.
+ */
 export function originalOf(row: CertificateRow, result: CheckResult): CertificateRow | null {
   if (row.management !== "copy") return null;
   const originals = result.certificates.filter(
@@ -80,7 +83,7 @@ export function originalOf(row: CertificateRow, result: CheckResult): Certificat
 }
 
 function followsCell(row: CertificateRow, { result, messages }: TableContext): string {
-  // A file that is not there is not rotated.
+  // A missing file is not rotated.
   if (row.management === "kubelet" && row.state === "missing") return "";
   if (row.management === "kubelet") {
     const has = (wanted: string): boolean =>
@@ -104,12 +107,12 @@ function timeCells(
   return [name, date(row.notAfter), residual === "<invalid>" ? over : residual];
 }
 
-/** Go's `%-8v`. */
+/** Pads the cell like Go's `%-8v`. */
 function yesNo(value: boolean, { messages }: TableContext): string {
   return messages.check[value ? "yes" : "no"].padEnd(8);
 }
 
-/** Several nodes need a column that tells them apart, also without `wide`; it comes last so that column one stays the name. */
+/** Returns the extra headings. Several nodes need a node column even without `wide`. It comes last, so the name stays first. */
 function extraHeader({ result, messages, wide }: TableContext): readonly string[] {
   const { headings } = messages.check;
   if (wide)
@@ -136,13 +139,13 @@ function originCell(origin: Origin | null, { messages }: TableContext): string {
 }
 
 interface Spare {
-  /** Columns that a narrow terminal does without. */
+  /** The columns to drop on a narrow terminal, in order. */
   readonly spare: readonly number[];
 }
 
 type Row = CertificateRow | AuthorityRow;
 
-/** On a terminal that is too narrow, columns that can be missed go, and one row tells of all nodes on which a certificate is alike. */
+/** Formats a table. On a narrow terminal, it drops optional columns and merges rows that differ only in their node. */
 function table(
   cells: readonly (readonly string[])[],
   rows: readonly Row[],
@@ -160,12 +163,12 @@ function table(
   const narrow = { minWidth: 0, padding: 2 };
   return formatTable(fittingRows([header, ...merged], spare, { width, ...narrow }), {
     ...narrow,
-    // Alike are their state and end, too.
+    // Merged rows have the same state and expiry date, so any of them determines the colour.
     paint: paintRows(merged.map((row) => rows[others.findIndex((one) => isAlike(one, row))])),
   });
 }
 
-/** Rows that differ in their last cell only, the node, as one. */
+/** Merges rows that differ only in their last cell, the node. */
 function mergeNodes(rows: readonly (readonly string[])[], comma: string): readonly (readonly string[])[] {
   const first = rows.filter((row, index) => rows.findIndex((one) => isAlike(one, row)) === index);
   return first.map((row) => {

@@ -1,4 +1,4 @@
-// `check` for people: kubeadm's tables, what kubeadm does not list, findings worst first, one line to sum up.
+// Renders the text output of `check`: the certificate tables, the findings by severity, and a summary line.
 import type { CheckResult } from "../core/model/check.ts";
 import type { Severity } from "../core/model/finding.ts";
 import { authorityTable, certificateTable, otherTable } from "./check-tables.ts";
@@ -17,13 +17,13 @@ export interface CheckTextOptions {
   readonly lang: Language;
   readonly wide: boolean;
   readonly color: boolean;
-  /** Columns of the terminal: sentences are wrapped there, commands never. */
+  /** The terminal width in columns. Sentences are wrapped to it, but commands are not. */
   readonly width?: number;
-  /** The words of this call that choose the node, repeated in every command; without it the root alone. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. Defaults to those for the root. */
   readonly again?: readonly string[];
 }
 
-/** The whole answer, ended by a newline. */
+/** Renders the complete output of `check`, with a trailing newline. */
 export function renderCheck(result: CheckResult, options: CheckTextOptions): string {
   const messages = messagesFor(options.lang);
   const { wide, width } = options;
@@ -44,13 +44,13 @@ export function renderCheck(result: CheckResult, options: CheckTextOptions): str
   return parts.filter((part) => part !== "").join("\n");
 }
 
-/** Findings, worst first; those of one code are told at once. */
+/** Renders the findings, most severe first, grouped by code. */
 export function renderFindings(result: CheckResult, options: CheckTextOptions): string {
   const groups = renderFindingGroups(result.findings, contextOf(result, options), options.lang);
   return groups.map((group) => `${groupLines(group, options).join("\n")}\n`).join("");
 }
 
-/** One line: how many of what, where and when. */
+/** Returns the summary line: the number of findings by severity, the nodes, and the time of the check. */
 export function summaryLine(
   result: CheckResult,
   options: Pick<CheckTextOptions, "lang"> & { readonly hasWritten?: boolean },
@@ -71,7 +71,7 @@ export function renderNextStep(
   options: Pick<CheckTextOptions, "lang" | "again">,
 ): string {
   const { next, outage, worst } = result;
-  // The first screen sends the operator of a healthy worker on; a check has nothing to add.
+  // The overview directs the operator of a healthy worker to the control plane. `check` does not repeat that.
   if (next === undefined || (outage === undefined && (worst === null || worst === "info"))) return "";
   return [
     ...(outage === undefined ? [] : [outageMessages[options.lang](safeData(outage))]),

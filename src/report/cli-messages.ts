@@ -1,4 +1,4 @@
-// The command line's own words in the chosen language.
+// Selects the command line's messages by language.
 import { cliEn } from "./messages/cli-en.ts";
 import { cliZh } from "./messages/cli-zh.ts";
 import type { Language } from "./language.ts";

@@ -1,4 +1,4 @@
-// `diagnose` of one node or of several: node after node, then the nodes that could not be reached.
+// Renders `diagnose` for one or several nodes, followed by the nodes that could not be reached.
 import type { DiagnoseResult } from "../core/model/diagnosis.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
 import { painter, severityStyles } from "./color.ts";
@@ -11,7 +11,7 @@ import { wordActions } from "./action-text.ts";
 
 interface ClusterDiagnoses {
   readonly at: number;
-  /** null for a lone node. */
+  /** The cluster's name, or null for a single node. */
   readonly cluster: string | null;
   readonly nodes: readonly DiagnoseResult[];
   readonly failed: readonly AnyFinding[];
@@ -36,7 +36,10 @@ function contextOf({ at, nodes, failed }: ClusterDiagnoses, again: readonly stri
   return { at, nodes: names, root: "/", again };
 }
 
-/** Of a lone node its diagnoses, of a cluster one object around those of its nodes. Documented in docs/reference/json.md. */
+/**
+ * Returns the JSON output of `diagnose`: a single node's diagnoses, or one object that wraps those of a cluster's nodes. It is
+ * documented in docs/reference/json.md.
+ */
 export function clusterDiagnosesToJson(found: ClusterDiagnoses, options: DiagnoseJsonOptions): unknown {
   const { version, exitCode, again } = options;
   const [lone] = found.nodes;

@@ -1,11 +1,11 @@
-// A draft of a cluster file as its text: every value with who says so as a comment beside it.
+// Renders the draft of a cluster file as YAML, with the source of each value in a comment.
 import type { ClusterDraft, ClusterSign, ClusterSource, DraftNode } from "../core/model/cluster-draft.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { shownData } from "./details.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 
-/** Ended by a newline. */
+/** Renders the cluster file that `init` writes, with a trailing newline. */
 export function renderClusterDraft(draft: ClusterDraft, lang: Language): string {
   const words = cliMessages(lang).init;
   const said = (source: ClusterSource): string => sourceText(source, lang);
@@ -53,7 +53,7 @@ function comment(text: string): string {
   return ` # ${safeText(text)}`;
 }
 
-/** Quoted unless it can be nothing but text. */
+/** Returns a YAML scalar, quoted unless it is unambiguous. */
 function scalar(text: string): string {
   const isPlain = /^[A-Za-z0-9/][A-Za-z0-9/._-]*$/.test(text) && !/^null$/i.test(text);
   return isPlain ? text : JSON.stringify(text);

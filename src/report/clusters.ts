@@ -1,4 +1,4 @@
-// The answers about several clusters, one after the other: a heading for each, or one object around them all.
+// Combines the results for several clusters: as text with a heading for each, or as one JSON object.
 import { encodeError } from "../core/model/encode-records.ts";
 import type { AppError } from "../core/model/errors.ts";
 import { cliMessages } from "./cli-messages.ts";
@@ -10,7 +10,7 @@ import { formatInstant } from "./time.ts";
 import { wordActions } from "./action-text.ts";
 
 export interface ClusterPart {
-  /** The cluster's file. */
+  /** The path of the cluster file. */
   readonly path: string;
   readonly exitCode: number;
   readonly shown: { readonly text: string } | { readonly data: unknown } | { readonly error: AppError };
@@ -22,7 +22,7 @@ export interface ClustersTextOptions {
   readonly hasColor: boolean;
 }
 
-/** One file is answered without a heading. */
+/** Joins the text results of clusters. Headings are added only if a directory of cluster files was given. */
 export function renderClusters(
   parts: readonly ClusterPart[],
   { isFolder, lang, hasColor }: ClustersTextOptions,
@@ -41,12 +41,15 @@ export interface ClustersJsonOptions {
   readonly isFolder: boolean;
   readonly kind: string;
   readonly version: string;
-  /** ms since the epoch. */
+  /** The time of the check, in ms since the epoch. */
   readonly at: number;
   readonly exitCode: number;
 }
 
-/** Of one file the answer itself; of a folder `clusters[]`, each with its `file`. Documented in docs/reference/json.md. */
+/**
+ * Returns the result itself for one cluster file. For a directory, returns an object with `clusters[]`, each with its `file`. It
+ * is documented in docs/reference/json.md.
+ */
 export function clustersToJson(parts: readonly ClusterPart[], options: ClustersJsonOptions): unknown {
   const { isFolder, kind, version, at, exitCode } = options;
   const [first] = parts;

@@ -1,4 +1,4 @@
-// `copies` for people and for programs.
+// Renders the result of `copies` as text and as JSON.
 import type { CopiesResult } from "../core/model/copies.ts";
 import { safeData } from "./escape.ts";
 import { reasonText } from "./reason-text.ts";
@@ -7,7 +7,7 @@ import { messagesFor } from "./messages.ts";
 import { formatTable } from "./table.ts";
 import { formatInstant } from "./time.ts";
 
-/** Ended by a newline; what could not be looked through comes last. */
+/** Renders the table of copies, followed by the places that could not be searched. Ends with a newline. */
 export function renderCopies(result: CopiesResult, lang: Language): string {
   const { copies: text, check } = messagesFor(lang);
   const { holdings, unread } = safeData(result);

@@ -1,6 +1,6 @@
-// Plain data as JSON or YAML text; control characters are escaped, so hostile names stay inside their strings.
+// Serializes plain data as JSON or YAML. Control characters are escaped, so untrusted names cannot break out of their strings.
 
-/** Values that JSON has. */
+/** A JSON value. */
 export type Data =
   | string
   | number
@@ -12,12 +12,12 @@ export type Data =
 /** Invisible or reordering characters that JSON.stringify leaves as they are (see escape.ts). */
 const unseen = /[\u007f-\u009f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g;
 
-/** JSON indented by four spaces as kubeadm's printer does, ended by a newline. */
+/** Returns JSON with a trailing newline, indented by four spaces like kubeadm's output. */
 export function renderJson(value: unknown): string {
   return `${JSON.stringify(value, null, 4).replace(unseen, escapeUnit)}\n`;
 }
 
-/** YAML 1.2 (and 1.1) in block style; a string is quoted unless it cannot be read as anything else. */
+/** Returns block-style YAML that is valid in 1.1 and 1.2. Strings are quoted unless they are unambiguous. */
 export function renderYaml(value: unknown): string {
   const data: Data = JSON.parse(JSON.stringify(value));
   return `${block(data, 0).replace(/^\n/, "")}\n`;

@@ -1,4 +1,4 @@
-// Prepares the parameters of a message: makes them safe to show, and words the reasons among them.
+// Prepares the parameters of a message: escapes them for display and translates the reasons among them.
 import {
   type ComposedReason,
   type ReasonOrText,
@@ -9,7 +9,7 @@ import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { reasonText } from "./reason-text.ts";
 
-/** `T` after its reasons were worded: only strings remain in their place. */
+/** `T` with every reason replaced by its translated text. */
 export type Worded<T> = T extends ComposedReason
   ? never
   : T extends string | number | boolean | null | undefined
@@ -19,7 +19,7 @@ export type Worded<T> = T extends ComposedReason
 /** In these fields a string may be a fixed reason or a code, which is looked up. */
 const lookedUp: ReadonlySet<string> = new Set([...reasonFields, "anomaly", "format", "type", "what"]);
 
-/** Applies {@link safeData}, and {@link reasonText} to every reason. */
+/** Returns a copy of `value` that is escaped by {@link safeData}, with every reason translated by {@link reasonText}. */
 export function shownData<T>(value: T, lang: Language): Worded<T>;
 export function shownData(value: unknown, lang: Language): unknown {
   const safe: unknown = safeData(value);

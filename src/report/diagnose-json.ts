@@ -1,4 +1,4 @@
-// `diagnose -o json`: codes and values as they are, instants as RFC 3339, English sentences beside them. Keys are only ever added.
+// Builds the output of `diagnose -o json`: codes, values, RFC 3339 timestamps and English messages. Keys are never removed.
 import type { DiagnoseResult, Diagnosis, Evidence } from "../core/model/diagnosis.ts";
 import { diagnoseMessages } from "./diagnose-messages.ts";
 import { locateStep } from "./diagnose-place.ts";
@@ -35,7 +35,7 @@ export function diagnosesToJson(result: DiagnoseResult, options: DiagnoseJsonOpt
   };
 }
 
-/** No node is below a root that has none: then commands are for wherever it is. */
+/** Returns the context for commands. If the root contains no node, they are built without this call's options. */
 function contextOf({ root, node, admin }: DiagnoseResult, { again }: DiagnoseJsonOptions): StepContext {
   if (node === null) return { tool: toolCommand([]), root: "/" };
   return { tool: toolCommand(again.length > 0 ? again : rootArguments(root)), root, admin: safeData(admin) };

@@ -1,4 +1,4 @@
-// The sentences of diagnoses in the chosen language.
+// Selects the messages of `diagnose` by language.
 import { diagnoseEn } from "./messages/diagnose-en.ts";
 import { diagnoseZh } from "./messages/diagnose-zh.ts";
 import type { Language } from "./language.ts";

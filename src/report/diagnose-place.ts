@@ -1,4 +1,4 @@
-// Where the command of a step of `diagnose` is typed.
+// Determines on which machine the command recommended by `diagnose` has to run.
 import type { DiagnoseResult, Step } from "../core/model/diagnosis.ts";
 import type { RunOn } from "./advice/action.ts";
 import { flags } from "./flags.ts";
@@ -27,7 +27,7 @@ function readsCollectedFacts(step: Step): boolean {
   return step.code === "check" || step.code === "diagnose" || step.code === "as-root";
 }
 
-/** `again` are the arguments of the call that select the node. */
+/** Returns the machine on which a step's command runs. `again` are the arguments of this call that select the node. */
 export function locateStep(
   step: Step,
   { node, reach }: Pick<DiagnoseResult, "node" | "reach">,

@@ -1,4 +1,4 @@
-// `diagnose` for people: one screen, surest cause first: what, which files, why, what it harms, the next command.
+// Renders `diagnose` as one screen of text: the causes by certainty, their files, evidence and impact, and the next command.
 import type { Diagnosis, DiagnoseResult, Evidence, Certainty, Step } from "../core/model/diagnosis.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { type Paint, type Style, painter } from "./color.ts";
@@ -17,7 +17,7 @@ import { wrapText } from "./wrap.ts";
 export interface DiagnoseTextOptions {
   readonly lang: Language;
   readonly hasColor: boolean;
-  /** Columns of the terminal, null when it is none. */
+  /** The terminal width in columns, or null if the output is not a terminal. */
   readonly width: number | null;
   readonly again?: readonly string[];
 }
@@ -30,13 +30,13 @@ interface Context {
 }
 
 const mostLines = 40;
-/** A blank line, that nothing was changed, and up to three lines of what comes next. */
+/** The lines reserved at the end: a blank line, the "nothing was changed" line, and up to three lines for the next step. */
 const closingLines = 5;
 const mostFiles = 4;
 const mostWhy = 3;
 const mostHarms = 6;
 const mostUnread = 3;
-/** A log line inside evidence, on a terminal; in a pipe it is whole. */
+/** The maximum length of a quoted log line on a terminal. Piped output is not truncated. */
 const longestExcerpt = 160;
 
 const styles: Readonly<Record<Certainty, readonly Style[]>> = {
@@ -46,7 +46,10 @@ const styles: Readonly<Record<Certainty, readonly Style[]>> = {
   rejected: ["dim"],
 };
 
-/** One screen of 40 lines, more only if the first cause alone is longer; its last line is the one command. Every string is made safe first. */
+/**
+ * Renders the diagnoses in at most 40 lines, unless the first cause alone is longer. The last line is the command to run. Every
+ * string is escaped first.
+ */
 export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOptions): string {
   const messages = diagnoseMessages(options.lang);
   const safe = shownData(result, options.lang);
@@ -72,16 +75,16 @@ export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOpt
   ].join("\n");
 }
 
-/** What is copied from the screen at night is the last line. */
+/** Returns the lines of the next step. The command comes last, because operators copy the last line. */
 function nextLines(
   { next, diagnoses, root, node, reach, admin }: DiagnoseResult,
   again: readonly string[],
   { messages, width }: Context,
 ): readonly string[] {
   const tool = toolCommand(again);
-  // Of text that complains of nothing nothing follows.
+  // There is no next step without a node and without a diagnosis.
   if (node === null && diagnoses.length === 0) return [];
-  // No node is below a root that has none: the command is for wherever it is.
+  // If the root contains no node, the command is built without this call's options.
   const command = stepCommand(
     next,
     node === null ? { tool: toolCommand([]), root: "/" } : { tool, root, admin },
@@ -103,7 +106,7 @@ function nextLines(
 
 const noStep = { code: "none" } as const;
 
-/** What the command does; `step` must be safe already. */
+/** Returns the description of a step's command. `step` must already be escaped. */
 export function noteOf(step: Step, { steps }: Pick<DiagnoseMessages, "steps">): string {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.
@@ -112,7 +115,7 @@ export function noteOf(step: Step, { steps }: Pick<DiagnoseMessages, "steps">): 
   return say(step);
 }
 
-/** Brings the logs here, gone to as the cluster file says: the node needs a shell and nothing of this tool. */
+/** Returns a pipeline that collects a node's logs over SSH, as configured in the cluster file. The node needs only a shell. */
 function sshCommand(reach: NonNullable<DiagnoseResult["reach"]>): string {
   const { host, user, port, identityFile, jump, sshConfig, sudo } = reach;
   const words = [
@@ -129,7 +132,9 @@ function sshCommand(reach: NonNullable<DiagnoseResult["reach"]>): string {
   return [plainTool("collect --script"), there, plainTool(`diagnose ${flags.facts} -`)].join(" | ");
 }
 
-/** The first with everything there is to say; the others are remarks, as fully as the room allows while every later one keeps a line. */
+/**
+ * Fits the diagnoses into `room` lines. The first is shown in full. The others are shortened so that each gets at least a line.
+ */
 function fitted(diagnoses: readonly Diagnosis[], room: number, context: Context): readonly string[] {
   const [first, ...others] = diagnoses;
   if (first === undefined) return [];
@@ -187,7 +192,7 @@ function harmsShown(harms: Diagnosis["harms"], messages: DiagnoseMessages): read
   return [...harms.slice(0, mostHarms).map((harm) => messages.harms[harm]), ...rest];
 }
 
-/** What it is, and the strongest reason. */
+/** Returns the short form of a diagnosis: its title and its strongest evidence. */
 function shortLines(diagnosis: Diagnosis, context: Context): readonly string[] {
   const why = whyOf(diagnosis, context).slice(0, 1);
   return [headOf(diagnosis, context), ...labelled(context.messages.labels.why, why, context)];
@@ -221,7 +226,7 @@ export function titleOf(diagnosis: Diagnosis, messages: DiagnoseMessages): strin
   return isPast === true ? messages.past(owned) : owned;
 }
 
-/** Returns the remedy that the log line suggests, or null. `diagnosis` must be safe already. */
+/** Returns the remedy that the log line suggests, or null. `diagnosis` must already be escaped. */
 export function fixOf({ explanation }: Diagnosis, messages: DiagnoseMessages): string | null {
   return explanation === undefined ? null : messages.explanations[explanation.code](explanation).fix;
 }
@@ -240,7 +245,7 @@ function fileLines({ certificates }: Diagnosis, context: Context): readonly stri
   return labelled(messages.labels.certificate, [...lines, ...more], context);
 }
 
-/** Both sides are heard: what the facts say and what the log says. The dates of files stand beside them already. */
+/** Returns the evidence from both the facts and the logs. Expiry dates that the file lines already show are omitted. */
 function whyOf({ evidence, certificates }: Diagnosis, { messages, at, width }: Context): readonly string[] {
   const dated = new Set(certificates.filter(({ notAfter }) => notAfter !== null).map(({ name }) => name));
   const told = evidence.filter((one) => !(one.code === "ended" && dated.has(one.name)));
@@ -257,7 +262,7 @@ function shortened(evidence: Evidence, width: number): Evidence {
     : { ...evidence, text: `${text.slice(0, longestExcerpt)}...` };
 }
 
-/** One sentence; `evidence` must be safe already. */
+/** Returns one sentence for a piece of evidence, which must already be escaped. */
 export function evidenceText<C extends Evidence["code"]>(
   evidence: Extract<Evidence, { readonly code: C }> & { readonly code: C },
   messages: DiagnoseMessages,
@@ -268,7 +273,7 @@ export function evidenceText<C extends Evidence["code"]>(
   return say(evidence, at);
 }
 
-/** The label once, what follows in one column. */
+/** Prints the label once and aligns all lines in one column after it. */
 function labelled(label: string, lines: readonly string[], { width }: Context): readonly string[] {
   const column = 9;
   const head = `  ${label}${" ".repeat(Math.max(1, column - 2 - displayWidth(label)))}`;

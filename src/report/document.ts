@@ -1,10 +1,10 @@
-// A document for people as blocks, written as Markdown or as one HTML file that loads nothing.
+// Models a document as blocks, and renders it as Markdown or as a self-contained HTML file.
 import { codeBlock, safeMarkdown, safeText } from "./escape.ts";
 
 export type Block =
   | { readonly form: "heading"; readonly level: 1 | 2; readonly text: string }
   | { readonly form: "paragraph"; readonly text: string }
-  /** Without columns: names and values. */
+  /** A table. If `columns` is null, each row is a name and a value. */
   | {
       readonly form: "table";
       readonly columns: readonly string[] | null;
@@ -12,7 +12,7 @@ export type Block =
     }
   | { readonly form: "code"; readonly text: string };
 
-/** Ended by a newline. */
+/** Renders blocks as Markdown, with a trailing newline. */
 export function toMarkdown(blocks: readonly Block[]): string {
   return `${blocks.map(markdownOf).join("\n\n")}\n`;
 }
@@ -34,7 +34,9 @@ function markdownOf(block: Block): string {
   }
 }
 
-/** Nothing in it is loaded or run: the policy forbids it even where an escape were forgotten. */
+/**
+ * Renders blocks as an HTML page. Its Content Security Policy blocks scripts and external resources even if an escape is missed.
+ */
 export function toHtml(
   blocks: readonly Block[],
   { lang, title }: { readonly lang: string; readonly title: string },
@@ -94,7 +96,7 @@ const entities: Readonly<Record<string, string>> = {
   "'": "&#39;",
 };
 
-/** {@link safeText}, then what means something to HTML, in text and in quoted attributes. */
+/** Applies {@link safeText}, then escapes HTML's special characters for use in text and in quoted attributes. */
 function escapeHtml(text: string): string {
   return safeText(text).replace(/[&<>"']/g, (char) => entities[char] ?? "");
 }

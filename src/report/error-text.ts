@@ -1,4 +1,4 @@
-// An error as the `error:` line and the `hint:` lines that go to stderr.
+// Renders an error as the `error:` and `hint:` lines for stderr.
 import {
   AppError,
   isAppError,
@@ -42,7 +42,7 @@ export function renderError(error: unknown, lang: Language, again: readonly stri
   return errorText([sentence, ...details.map((detail) => `  ${detail.error}`)].join("\n"), actions, lang);
 }
 
-/** Like {@link renderError}, for an error after which no run is open: `rollback last` would undo an earlier run, so it is not advised. */
+/** Renders an error after which no run is open. It omits the advice `rollback last`, which would undo an earlier run. */
 export function renderClosedError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
   const text = renderError(error, lang, again);
   return errorText(text.error, withoutRollback(text.actions, toolCommand(again)), lang);

@@ -1,4 +1,4 @@
-// Makes text from certificates, files and logs safe to show: nothing in it can move the cursor, hide or reorder.
+// Escapes text from certificates, files and logs, so that it cannot move the cursor, or hide or reorder output.
 import { isComposedReason, mapReasonText } from "../core/model/reason.ts";
 
 /**
@@ -12,31 +12,33 @@ const invisible = new RegExp(
   "gu",
 );
 
-/** The text with every dangerous character as `\x1b`, `\u202e` or `\u{e0041}`; safe for a terminal and for one line. */
+/** Escapes control and invisible characters as `\x1b`, `\u202e` or `\u{e0041}`. The result is one line, safe for a terminal. */
 export function safeText(text: string): string {
   return text.replace(invisible, showCodePoint);
 }
 
-/** {@link safeText}, then the characters that mean something to Markdown or HTML escaped with a backslash. */
+/** Applies {@link safeText}, then escapes the special characters of Markdown and HTML with a backslash. */
 export function safeMarkdown(text: string): string {
   return safeText(text).replace(/[\\|`<>*_[\]&#!~]/g, String.raw`\$&`);
 }
 
-/** The text as a Markdown code span, also inside a table cell. */
+/** Returns the text as a Markdown code span that is also valid inside a table cell. */
 export function codeSpan(text: string): string {
   const safe = safeText(text).replaceAll("|", String.raw`\|`);
   const fence = "`".repeat(longestRun(safe) + 1);
   return fence.length === 1 && safe !== "" ? `${fence}${safe}${fence}` : `${fence} ${safe} ${fence}`;
 }
 
-/** A fenced block of shell; the fence is longer than any run of backticks inside. */
+/** Returns a fenced Markdown code block. The fence is longer than any run of backticks in the text. */
 export function codeBlock(language: string, text: string): string {
   const lines = text.split("\n").map(safeText).join("\n");
   const fence = "`".repeat(Math.max(3, longestRun(lines) + 1));
   return `${fence}${language}\n${lines}\n${fence}`;
 }
 
-/** A copy of plain data with every string made safe, so that sentences may use any parameter as it is. */
+/**
+ * Returns a copy of plain data with {@link safeText} applied to every string, so that messages can use any parameter directly.
+ */
 export function safeData<T>(value: T): T {
   return mapStrings(value, safeText);
 }

@@ -1,4 +1,4 @@
-// The events of a run as lines with kubeadm's `[phase]` in front: one line per phase, one per renewed certificate.
+// Renders the events of a run as lines with a kubeadm-style `[phase]` prefix: one per phase and one per renewed certificate.
 import { assertNever } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { PhaseId } from "../core/model/plan.ts";
@@ -28,9 +28,9 @@ export function formatProgressLine({ phase, text }: ProgressLine): string {
 
 export interface ProgressOptions {
   readonly lang: Language;
-  /** Where runs keep what they replace. */
+  /** The state directory, in which runs store their backups. */
   readonly stateDirectory: string;
-  /** Where the nodes of several keep what is replaced on them, when that is not `stateDirectory`. */
+  /** The directory in which the nodes of a cluster store their backups, if it differs from `stateDirectory`. */
   readonly nodeDirectory?: string;
 }
 
@@ -39,20 +39,20 @@ interface Counted {
   readonly steps: number;
   readonly done: number;
   readonly changed: number;
-  /** Certificates that a CA elsewhere has signed. */
+  /** The number of installed certificates that an external CA signed. */
   readonly installed: number;
 }
 
 interface State {
   readonly run: string;
   readonly phase: Counted | null;
-  /** Objects put back since a rollback began. */
+  /** The number of objects restored since the rollback began. */
   readonly undone: number;
-  /** Nodes that did not report when they were counted. */
+  /** The nodes that had not reported at the last readiness count. */
   readonly silent: readonly string[];
 }
 
-/** What a run tells its audience. A phase's line comes when the next one begins: then everything in it has been verified. */
+/** Creates the progress reporter of a run. A phase's line is returned when the next phase begins, once its work is verified. */
 export function createProgress({ lang, stateDirectory, nodeDirectory }: ProgressOptions): Progress {
   const { runs, live } = messagesFor(lang);
   const words = { text: runs.events, live: live.events };
@@ -103,7 +103,7 @@ function linesOf(
       return [];
     case "snapshot-taken": {
       const { file, bytes, form, hasV2Data, v2File } = event.snapshot;
-      // The files of a stopped member are copied where they are, on its node.
+      // The files of a stopped etcd member are copied on its own node.
       const isThere = form === "cold-copy" && event.node !== undefined;
       const place = isThere ? `${event.node}:${before}` : folder;
       const line = live.snapshot(`${place}/runs/${state.run}/${file}`, bytes, form);
@@ -174,7 +174,7 @@ function linesOf(
   }
 }
 
-/** `m1 etcd` where there are several nodes. */
+/** Returns the process name, prefixed with its node if there are several: `m1 etcd`. */
 function placed({ node, consumer }: Extract<RunEvent, { readonly type: "process" }>): string {
   return node === undefined ? consumer : `${node} ${consumer}`;
 }
@@ -253,9 +253,9 @@ const ownLines: ReadonlySet<PhaseId> = new Set([
   "prove-live",
 ]);
 
-/** Certificates that are proved have lines of their own. */
+/** Returns the summary line of the finished phase, unless its steps have their own lines. */
 function phaseLine({ phase, run }: State, text: EventMessages, folder: string): readonly string[] {
-  // A resumed run does not do again what was done before it.
+  // A resumed run skips the steps that were already done.
   if (phase === null || phase.done === 0 || ownLines.has(phase.phase)) return [];
   const { done, changed, installed } = phase;
   switch (phase.phase) {
@@ -283,7 +283,7 @@ function phaseLine({ phase, run }: State, text: EventMessages, folder: string): 
   }
 }
 
-/** How far the phase came in which something failed. */
+/** Returns a line that reports how many steps of the failed phase were completed. */
 function cutOff({ phase }: State, text: EventMessages): readonly ProgressLine[] {
   return phase === null || phase.done === 0
     ? []

@@ -1,9 +1,9 @@
-// Addresses of files as people read them.
+// Shortens file addresses for display.
 import { mapStrings } from "./escape.ts";
 
 /**
- * `m1:/etc/kubernetes/admin.conf` wherever the text has it as formatAddress writes it: the store's name in front of every path says
- * nothing. Answers of a CA elsewhere are files of this machine, whatever node they are for: theirs is the path alone.
+ * Removes the store prefix from every formatted address in `text`, leaving `m1:/etc/kubernetes/admin.conf`. Certificates signed
+ * by an external CA are local files, so their addresses also lose the node.
  */
 export function withoutStore(text: string): string {
   return text

@@ -1,4 +1,4 @@
-// Findings in one language, safe to show: one by one, or those of one code together.
+// Renders findings as escaped text in one language, individually or grouped by code.
 import type { CheckResult } from "../core/model/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../core/model/finding.ts";
 import { isUnreadableForUs } from "../core/policy/unreadable.ts";
@@ -31,7 +31,7 @@ export interface FindingGroup extends FindingText {
   readonly count: number;
   /** `sentence` without the list of names of several findings. */
   readonly summary: string;
-  /** That list. It is empty for a single finding. */
+  /** The names of the grouped findings. It is empty for a single finding. */
   readonly names: string;
 }
 
@@ -64,7 +64,7 @@ export function renderFindingGroups(
   });
 }
 
-/** An unreadable file hides what else is wrong. */
+/** Sorts unreadable files first, because they can hide other problems. */
 function unreadFirst(a: FindingCode, b: FindingCode): number {
   return Number(b === "object-unreadable") - Number(a === "object-unreadable");
 }
@@ -113,7 +113,9 @@ function describe<C extends FindingCode>(code: C, view: FindingView<C>, lang: La
   return messagesFor(lang).findings[code](view);
 }
 
-/** Without a sentence for the group, that of its first finding holds for all, as for one CA on several nodes. */
+/**
+ * Returns the sentence for a group. Without a group message, the first finding's applies to all, as for one CA on several nodes.
+ */
 function describeGroup<C extends FindingCode>(
   code: C,
   views: Parameters<ManyMessage<C>>[0],

@@ -1,4 +1,4 @@
-// The options of the command that sentences name: one place to change when an option is renamed.
+// The command-line options that messages and advice mention, defined once so that they are easy to rename.
 export const flags = {
   acceptClock: "--accept-clock",
   askBecomePass: "--ask-become-pass",

@@ -1,4 +1,4 @@
-// `inspect` for people and for programs: everything in one file, in its order.
+// Renders the result of `inspect` as text and as JSON. Items appear in the order of the file.
 import { assertNever } from "../core/model/errors.ts";
 import type { InspectedItem, InspectResult } from "../core/model/inspect.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
@@ -13,13 +13,13 @@ import { plainTool } from "./tool-command.ts";
 
 type InspectMessages = Messages["inspect"] & {
   readonly say: (reason: ReasonOrText) => string;
-  /** Of the file, for commands about it. */
+  /** The path of the inspected file, for use in commands. */
   readonly path: string;
 };
 type Rows = readonly (readonly [label: string, value: string])[];
 type Certificate = Extract<InspectedItem, { readonly kind: "certificate" }>;
 
-/** Ended by a newline. */
+/** Renders the text output of `inspect`, with a trailing newline. */
 export function renderInspect(original: InspectResult, { lang }: { readonly lang: Language }): string {
   const text = messagesFor(lang).inspect;
   const { colon } = messagesFor(lang).check;
@@ -33,7 +33,7 @@ export function renderInspect(original: InspectResult, { lang }: { readonly lang
   };
   const items = result.items.map((item) => itemText(item, result.at, told));
   const faults = result.faults.map(({ line, fault }) => `${text.fault(line, told.say(fault))}\n`);
-  // What is neither PEM nor DER was tried as a kubeconfig.
+  // Input that is neither PEM nor DER was parsed as a kubeconfig. If that failed too, the format is unknown.
   const [first] = result.items;
   const isUnknown = result.form === "kubeconfig" && first?.kind === "broken" && first.where === "file";
   const body = [...items, ...faults];
@@ -41,7 +41,7 @@ export function renderInspect(original: InspectResult, { lang }: { readonly lang
   return `${result.path}${colon.trimEnd()} ${form}\n\n${(body.length === 0 ? [`${text.empty}\n`] : body).join("\n")}`;
 }
 
-/** The same as an object; instants as RFC 3339, keys as in the types. */
+/** Returns the JSON output of `inspect`, with RFC 3339 timestamps. */
 export function inspectToJson({ at, path, form, isBase64, items, faults }: InspectResult) {
   return {
     kind: "Inspection",
@@ -97,7 +97,7 @@ function rowsOf(item: InspectedItem, at: number, text: InspectMessages): Rows {
   }
 }
 
-/** What it is, and which program opens it. */
+/** Returns the rows for an unsupported format: its name, and the command that converts it. */
 function closedRows(form: string, { labels, closed, path }: InspectMessages): Rows {
   const command = openingCommand(path, form);
   return [
@@ -106,7 +106,7 @@ function closedRows(form: string, { labels, closed, path }: InspectMessages): Ro
   ];
 }
 
-/** Names of RFC 8017, 5758 and 8410, the identifier behind them. */
+/** The names of signature algorithms by OID, from RFC 8017, 5758 and 8410. */
 const signatureNames: Readonly<Record<string, string>> = {
   "1.2.840.113549.1.1.4": "md5WithRSAEncryption",
   "1.2.840.113549.1.1.5": "sha1WithRSAEncryption",

@@ -1,12 +1,12 @@
-// Which language sentences are in: asked for, or taken from the locale.
+// Chooses the output language from the options or the locale.
 export type Language = "en" | "zh";
 
-/** `en`, `zh`, and as locales write them (`zh_CN.UTF-8`). */
+/** Checks whether `value` names a supported language: `en`, `zh`, or a locale such as `zh_CN.UTF-8`. */
 export function isLanguage(value: string): boolean {
   return /^(?:en|zh)(?:[-_.@]|$)/i.test(value);
 }
 
-/** `--lang`, PERENNIAL_LANG, then the locale as POSIX orders it; anything that is not Chinese is English. */
+/** Returns the language from `--lang`, PERENNIAL_LANG, or the locale variables in POSIX order. The default is English. */
 export function chooseLanguage(from: {
   readonly flag?: string | undefined;
   readonly env: Readonly<Record<string, string | undefined>>;

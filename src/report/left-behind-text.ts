@@ -8,7 +8,9 @@ import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { toolCommand } from "./tool-command.ts";
 
-/** `again` are the arguments that select the nodes. */
+/**
+ * Returns the lines about files and programs that still have an old certificate. `again` are the arguments that select the nodes.
+ */
 export function leftBehindLines(plan: Plan, again: readonly string[], lang: Language): readonly string[] {
   const { notices: text } = messagesFor(lang).plan;
   const advice = (notice: Notice): readonly string[] =>

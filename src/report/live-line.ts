@@ -1,4 +1,4 @@
-// The one line that is redrawn on a terminal: of a run phase, step, seconds and who is waited for; seconds alone while nodes are read. Pure.
+// Formats the status line that is redrawn on a terminal: the phase, step, elapsed seconds and awaited process. It does no I/O.
 import type { RunEvent } from "../core/model/event.ts";
 import type { PhaseId } from "../core/model/plan.ts";
 import { safeText } from "./escape.ts";
@@ -14,7 +14,7 @@ export interface LiveState {
 
 export const noPhase: LiveState = { phase: null, steps: 0, done: 0, consumer: null };
 
-/** Before the first phase, and before there is an answer at all. */
+/** The state while nodes are being read, before the first phase or any output. */
 export const reading: LiveState = { ...noPhase, phase: "reading" };
 
 export function afterEvent(state: LiveState, event: RunEvent): LiveState {
@@ -81,7 +81,7 @@ const words = {
   },
 } as const;
 
-/** Narrower than `width` columns, so that no terminal wraps it; empty between phases. */
+/** Returns the status line, or an empty string between phases. It is narrower than `width`, so that no terminal wraps it. */
 export function liveLine(
   { phase, steps, done, consumer }: LiveState,
   { lang, width, elapsedMs }: { readonly lang: Language; readonly width: number; readonly elapsedMs: number },

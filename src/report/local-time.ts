@@ -6,9 +6,9 @@ const dayMs = 86_400_000;
 const farMs = 300 * dayMs;
 
 export interface LocalTime {
-  /** `Dec 29`, `12月29日`; with the year when it is far from now. */
+  /** Formats a day as `Dec 29` or `12月29日`, with the year if it is far from now. */
   readonly day: (at: number) => string;
-  /** `07:03` today, preceded by the day on other days. */
+  /** Formats a time as `07:03`, preceded by the day unless it is today. */
   readonly moment: (at: number) => string;
   readonly isToday: (at: number) => boolean;
 }

@@ -15,7 +15,7 @@ export interface ManualStages {
   readonly steps: readonly { readonly text: string; readonly commands: readonly string[] }[];
 }
 
-/** Returns null if nothing is known or suspected to remain. */
+/** Describes the work that remains in the API after a script or runbook. Returns null if none is known or suspected. */
 export function describeManualStages(
   plan: Plan,
   lang: Language,

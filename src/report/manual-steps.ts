@@ -1,22 +1,26 @@
-// Copies that only the API holds: the commands with which people bring them up to date. Keys stay in files of mode 0600, out of every argument.
+// Builds the commands with which an operator updates certificate copies in the API. Private keys stay in files of mode 0600 and
+// never appear in arguments.
 import type { ManualStep } from "../core/model/platform.ts";
 import { shellQuote } from "./shell.ts";
 
 const credentials = "clustercredentials.platform.tkestack.io";
 
-/** Lines for a POSIX shell with kubectl, openssl, awk, base64; the working folder gets the backup, which holds private keys. */
+/**
+ * Returns the POSIX shell lines of a manual step. They need kubectl, openssl, awk and base64, and write a backup that contains
+ * private keys to the working directory.
+ */
 export function manualCommands(step: ManualStep): readonly string[] {
   const { files } = step;
   const head = ["umask 077", `crt=${shellQuote(files.certificate)}`, `key=${shellQuote(files.key)}`];
   return [...head, ...(step.store === "config-map" ? configMap(step) : credential(step))];
 }
 
-/** Puts the backup back. With its old resourceVersion that would be a conflict. */
+/** Returns the command that restores the backup. It removes the old resourceVersion, which would cause a conflict. */
 export function manualUndo(store: ManualStep["store"]): string {
   return `grep -v '^  resourceVersion:' ${store === "config-map" ? "certs" : "clustercredentials"}.bak.yaml | kubectl replace -f -`;
 }
 
-/** `tke/certs`, `ClusterCredential global`: the object in a few words, the same in every language. */
+/** Returns the untranslated name of a step's object, such as `ConfigMap tke/certs` or `ClusterCredential (global)`. */
 export function manualObject({ store, namespace, object, cluster }: ManualStep): string {
   if (store === "config-map") return `ConfigMap ${namespace ?? ""}/${object ?? ""}`;
   return cluster === null ? "ClusterCredential" : `ClusterCredential (${cluster})`;
@@ -49,7 +53,7 @@ function configMap(step: ManualStep): readonly string[] {
 function credential(step: ManualStep): readonly string[] {
   const { certificate, cluster } = step;
   const get = `kubectl get ${credentials}`;
-  // What is no name of Kubernetes does not go into an expression.
+  // Only a valid Kubernetes name is inserted into the JSONPath expression.
   const isName = cluster !== null && /^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/.test(cluster);
   const held = `${get} "$name" -o jsonpath='{.${certificate}}' | base64 -d`;
   return [
@@ -68,7 +72,7 @@ function credential(step: ManualStep): readonly string[] {
   ];
 }
 
-/** The two fields in kubectl's JSON, one line each; the resourceVersion in it makes a change of somebody else a conflict. */
+/** Replaces the two fields in kubectl's JSON, one line each. The resourceVersion turns a concurrent change into a conflict. */
 function replaced({ certificate, key }: ManualStep): readonly string[] {
   return [
     `awk -v c=${shellQuote(`"${certificate}":`)} -v k=${shellQuote(`"${key}":`)} '`,

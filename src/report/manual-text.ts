@@ -1,4 +1,4 @@
-// What is left to people, as text: each object with its commands, when to stop, what to expect, the way back.
+// Renders manual steps: each object with its commands, the expected result, when to stop, and how to undo the change.
 import type { ManualStep } from "../core/model/platform.ts";
 import type { Block } from "./document.ts";
 import { codeBlock, safeMarkdown, safeText } from "./escape.ts";
@@ -7,7 +7,7 @@ import type { Messages } from "./messages.ts";
 
 type Words = Messages["plan"];
 
-/** For a terminal; the commands begin at the margin of their block, so that they can be copied. */
+/** Renders a manual step for a terminal. Commands have no prefix, so that they can be copied. */
 export function manualLines(step: ManualStep, number: number, words: Words): readonly string[] {
   const { manual, colon } = words;
   return [
@@ -20,7 +20,7 @@ export function manualLines(step: ManualStep, number: number, words: Words): rea
   ];
 }
 
-/** For a document; the first line has no heading mark. */
+/** Renders a manual step as Markdown sections. The title has no heading mark. */
 export function manualMarkdown(step: ManualStep, words: Words): readonly string[] {
   const { manual, colon } = words;
   return [
@@ -34,7 +34,7 @@ export function manualMarkdown(step: ManualStep, words: Words): readonly string[
   ];
 }
 
-/** For the report of a run. */
+/** Renders manual steps as blocks for the report of a run. */
 export function manualBlocks(steps: readonly ManualStep[], words: Words): readonly Block[] {
   if (steps.length === 0) return [];
   const { manual, colon } = words;

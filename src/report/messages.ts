@@ -1,4 +1,4 @@
-// All sentences by language: plain objects, so that a missing or misspelt one is a compile error.
+// Selects the messages by language. They are plain objects, so a missing or misspelled message is a compile error.
 import type { Language } from "./language.ts";
 import { en } from "./messages/en.ts";
 import { zh } from "./messages/zh.ts";

@@ -1,17 +1,17 @@
-// The certificates that a sentence is about: what is the same on several nodes is named once, with its nodes behind it.
+// Formats lists of certificate names. A name that occurs on several nodes appears once, followed by those nodes.
 import type { AnyFinding } from "../core/model/finding.ts";
 import { alikeOn } from "./alike-nodes.ts";
 import { safeText } from "./escape.ts";
 
 type Named = Pick<AnyFinding, "name" | "node">;
 
-/** `m1/apiserver` among several nodes, `m1:/etc/x` for a path; `apiserver` alone where there is one node. */
+/** Returns a finding's name, qualified by its node if there are several: `m1/apiserver`, or `m1:/etc/x` for a path. */
 export function labelOf({ node, name }: Named, nodes: readonly string[]): string {
   const isPlain = nodes.length < 2 || node === "" || name === node;
   return `${isPlain ? "" : `${safeText(node)}${name.startsWith("/") ? ":" : "/"}`}${safeText(name)}`;
 }
 
-/** `list` joins names, `on` says on which nodes they are. */
+/** Returns the names of findings, grouped by their nodes. `list` is the separator, and `on` combines names with their nodes. */
 export function namesOnNodes(
   findings: readonly Named[],
   nodes: readonly string[],

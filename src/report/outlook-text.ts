@@ -1,4 +1,4 @@
-// What a rollback would bring back, before it is asked about; and what is down afterwards.
+// Renders the expired certificates that a rollback would restore, and the processes that are down after it.
 import type { DownProcess, NodeProcess, Outlook } from "../core/model/outlook.ts";
 import { makeReason } from "../core/model/reason.ts";
 import { safeData, safeText } from "./escape.ts";
@@ -8,12 +8,12 @@ import { type OutlookMessages, outlookMessages, wordForExpired } from "./message
 
 export { wordForExpired };
 
-/** True when taking the run back needs a word of its own. */
+/** Checks whether a rollback would restore expired certificates, which requires a separate confirmation. */
 export function isBackward({ ended }: Outlook): boolean {
   return ended.length > 0;
 }
 
-/** Lines for people; empty when everything that comes back is still valid. */
+/** Returns the warning and the prompt for a rollback. The warning is empty if all restored certificates are still valid. */
 export function renderOutlook(
   outlook: Outlook,
   { lang }: { readonly lang: Language },
@@ -46,12 +46,12 @@ function byNode(all: readonly NodeProcess[], words: OutlookMessages): readonly s
 
 export interface DownOptions {
   readonly lang: Language;
-  /** The commands that help, as they are typed. */
+  /** The complete commands to advise. */
   readonly renew: string;
   readonly verify: string;
 }
 
-/** One line for what had to go down, one for what should be well and is not; none when all is well. */
+/** Returns one line for processes that are expected to be down and one for those that are not. Empty if none is down. */
 export function renderDown(
   down: readonly DownProcess[],
   { lang, renew, verify }: DownOptions,

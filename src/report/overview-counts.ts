@@ -1,11 +1,11 @@
-// Of the overview: the first line counts certificates of all nodes, and what is no certificate apart from them.
+// Builds the counts in the first line of the overview. Certificate problems are counted separately from other findings.
 import type { AnyFinding, Severity } from "../core/model/finding.ts";
 import { isUnreadableForUs } from "../core/policy/unreadable.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { painter, severityStyles } from "./color.ts";
 import type { Language } from "./language.ts";
 
-/** About runs, nodes and processes: no certificate is expired or unusable because of them. */
+/** Findings about runs, nodes and processes. They do not mean that a certificate is expired or unusable. */
 const noCertificate: ReadonlySet<AnyFinding["code"]> = new Set([
   "clock-ahead",
   "run-unfinished",
@@ -27,7 +27,7 @@ interface Shown {
   readonly hasColor: boolean;
 }
 
-/** Nothing when nothing is wrong. Equal names on several nodes are several certificates. */
+/** Returns the phrases that count the problems, or none if there are none. A name on several nodes counts once per node. */
 export function countsOf(findings: readonly AnyFinding[], { lang, hasColor }: Shown): readonly string[] {
   const paint = painter(hasColor);
   const { bare } = cliMessages(lang);

@@ -7,7 +7,7 @@ import { safeText } from "./escape.ts";
 import type { DiagnoseMessages } from "./diagnose-messages.ts";
 import type { NextStep, Peers } from "../core/model/next-step.ts";
 
-/** What there is to be done, and what it is about. */
+/** The findings, diagnoses and next step from which the recovery is explained. */
 export interface Situation {
   readonly findings: readonly AnyFinding[];
   readonly diagnoses: readonly Diagnosis[];
@@ -20,7 +20,7 @@ export interface Situation {
   readonly controlPlaneSlots: ReadonlySet<string>;
 }
 
-/** Where a renewal would be refused or would leave it alone, its own lines say what helps. */
+/** Selects the findings that a renewal resolves, here or with an external CA. Other findings have their own advice. */
 function renewals(findings: readonly AnyFinding[]): {
   readonly here: readonly AnyFinding[];
   readonly elsewhere: readonly AnyFinding[];
@@ -42,7 +42,7 @@ interface Recovery {
   readonly restarts: boolean;
 }
 
-/** The step that has to come first; null when nothing is to be recovered from. */
+/** Returns the sentences that explain the first step of the recovery, or null if there is no recovery to describe. */
 export function recoveryOf(
   { findings, diagnoses, next, isWorker, isCluster, controlPlaneSlots }: Situation,
   { recovery }: DiagnoseMessages,

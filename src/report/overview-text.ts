@@ -1,4 +1,4 @@
-// Bare `perennial`: one screen for somebody who was just woken up.
+// Renders the one-screen overview that `perennial` prints without a command.
 import type { CheckResult } from "../core/model/check.ts";
 import type { Diagnosis } from "../core/model/diagnosis.ts";
 import { harmsWorstFirst } from "../core/policy/diagnose/harms.ts";
@@ -22,9 +22,9 @@ const mostHarms = 6;
 export interface OverviewOptions {
   readonly lang: Language;
   readonly hasColor: boolean;
-  /** Columns of the terminal, null when it is none. */
+  /** The terminal width in columns, or null if the output is not a terminal. */
   readonly width: number | null;
-  /** The words of this call that choose the node, repeated in every command. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
   /** See {@link Situation}. */
   readonly isWorker?: boolean;
@@ -34,7 +34,7 @@ export interface OverviewOptions {
   readonly controlPlaneSlots?: ReadonlySet<string>;
 }
 
-/** Worst findings first, as many as fit; what that stops and spares; the recovery, the next command, and that nothing was changed. */
+/** Renders the overview: the most severe findings, their impact, the recovery and the next command. */
 export function renderOverview(
   result: CheckResult,
   diagnoses: readonly Diagnosis[],
@@ -55,7 +55,7 @@ export function renderOverview(
     ...countsOf(result.findings, options),
     ...clock.map(({ subject }) => paint(severityStyles.critical, meaning.causes["clock-wrong"](subject))),
   ];
-  // "All well" stands beside what was not looked at.
+  // A healthy result also lists what was not checked.
   const urgent = result.findings.filter(
     ({ severity, code }) =>
       severity !== "info" || (heads.length === 0 && (code === "external-etcd" || code === "manager-unread")),
@@ -80,7 +80,7 @@ export function renderOverview(
       heads.length === 0 ? [paint("green", words.bare.well)] : heads,
       result.nodes.map(safeText),
     ),
-    // A finding says the same of a clock that is only asked about.
+    // If the clock is only suspect, a finding already shows this evidence.
     ...clock.flatMap(({ evidence }) =>
       (isAsked ? [] : evidence).map((one) => wrapText(`  ${evidenceText(one, meaning, at)}`, width, "    ")),
     ),
@@ -100,7 +100,7 @@ export function renderOverview(
   ].join("\n");
 }
 
-/** What is dead and what is not, which way back there is, and its order; nothing when nothing is wrong. */
+/** Returns the lines about affected and unaffected functions and about the recovery. Empty if there are no diagnoses. */
 function meaningOf(situation: Situation, messages: DiagnoseMessages, isInPods: boolean): readonly string[] {
   const { diagnoses } = situation;
   const acute = diagnoses.filter(({ cause }) => cause !== "clock-wrong");

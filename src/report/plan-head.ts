@@ -1,4 +1,4 @@
-// The first lines of a plan: what decides, for somebody who reads no further.
+// Renders the summary at the top of a plan, with the facts needed to approve it.
 import { planCapabilities } from "../core/model/profile-ref.ts";
 import type { BounceStep } from "../core/model/live-step.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
@@ -14,7 +14,10 @@ import type { Notice } from "../core/model/notice.ts";
 
 const mostNamed = 4;
 
-/** What is dead, what is restarted, how long, whether other masters have to go along, the way back. None for a plan without steps. */
+/**
+ * Returns the summary lines of a plan: expired certificates, restarts, duration, coordination with other control-plane nodes, and
+ * the rollback command. Empty for a plan without steps.
+ */
 export function headLines(plan: Plan, lang: Language, again: readonly string[]): readonly string[] {
   const steps = allSteps(plan);
   if (steps.length === 0) return [];
@@ -41,12 +44,12 @@ export function headLines(plan: Plan, lang: Language, again: readonly string[]):
   ];
 }
 
-/** A rollback of the run brings back certificates that have ended. */
+/** Checks whether the plan replaces expired certificates, which a rollback would restore. */
 export function replacesExpired(plan: Plan): boolean {
   return expiredIn(plan).count > 0;
 }
 
-/** Each name once, however many nodes have such a certificate. */
+/** Counts the expired certificates. Each name is listed once, even if it occurs on several nodes. */
 function expiredIn(plan: Plan): ExpiredNames {
   const made = Date.parse(plan.createdAt);
   const authorities = issueSteps(plan).filter(
@@ -68,7 +71,7 @@ export function bouncesOf(steps: readonly Step[]): readonly BounceStep[] {
   return steps.filter((step): step is BounceStep => step.kind === "bounce");
 }
 
-/** Each kind of process once; those that read their new files by themselves with that. */
+/** Returns the distinct names of the restarted processes, marking those that are restarted only if they do not reload. */
 export function restartedIn(
   bounces: readonly BounceStep[],
   { ifNeeded }: Pick<Messages["plan"], "ifNeeded">,
@@ -78,12 +81,12 @@ export function restartedIn(
   return [...all].map((consumer) => (always.has(consumer) ? consumer : ifNeeded(consumer)));
 }
 
-/** The plan is for one node, and its etcd has members elsewhere that may have expired as well. */
+/** Checks whether the plan covers one node of a multi-member etcd cluster, whose other members may have expired as well. */
 export function isOneOfSeveral({ notices }: Plan): boolean {
   return notices.some(({ code }) => code === "members-together");
 }
 
-/** Where only files are worked on, somebody has to. */
+/** Returns the processes that the operator has to restart, because the plan changes only files. */
 function restartedByHand({ notices }: Plan): readonly string[] {
   return notices.flatMap((notice) => (notice.code === "restart-needed" ? notice.consumers : []));
 }

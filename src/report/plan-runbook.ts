@@ -1,4 +1,4 @@
-// A plan as a Markdown document for people: every step once, with its commands, what to expect, when to stop, how to undo it.
+// Renders a plan as a Markdown runbook: every step with its commands, its expected result, when to stop, and how to undo it.
 import type { Phase, Plan, Step } from "../core/model/plan.ts";
 import { allSteps, installSteps } from "../core/plan/steps.ts";
 import { codeBlock, codeSpan, safeData, safeMarkdown, safeText } from "./escape.ts";
@@ -28,13 +28,13 @@ interface Context {
 
 export interface RunbookOptions {
   readonly lang: Language;
-  /** Where the tool keeps lock and runs; `/var/lib/perennial` below the plan's root when not given. */
+  /** The directory for the lock and runs. Defaults to `/var/lib/perennial` below the plan's root. */
   readonly stateDirectory?: string;
-  /** The words of this call that choose the node, repeated in every command. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
 }
 
-/** The document, ended by a newline. */
+/** Renders the runbook as Markdown, with a trailing newline. */
 export function renderRunbook(plan: Plan, options: RunbookOptions): string {
   const { lang, stateDirectory = `${plan.root.replace(/\/$/, "")}/var/lib/perennial` } = options;
   const messages = messagesFor(lang);
@@ -97,7 +97,7 @@ function body(context: Context): readonly string[] {
   ];
 }
 
-/** The answers lie where the plan was made, and the steps that take them are done on the nodes. */
+/** Returns the preconditions. Externally signed certificates are on the planning machine, but are installed on the nodes. */
 function preconditions({ plan, messages: { runbook } }: Context): readonly string[] {
   const isElsewhere = plan.nodes !== undefined && installSteps(plan).length > 0;
   return [

@@ -1,4 +1,4 @@
-// What a plan replaces, once: a row per certificate in the order in which the engine renames the files.
+// Renders the table of replaced certificates, with one row each, in the order in which the engine replaces the files.
 import { localPart, parseAddress } from "../core/model/address.ts";
 import type { Decision, RenewReason } from "../core/model/decision.ts";
 import type { MakingStep } from "../core/model/making-step.ts";
@@ -18,7 +18,7 @@ export interface PlanTable {
   readonly hasRowOfAllNodes: boolean;
 }
 
-/** Lays out the table for a terminal of `width` columns. `plan` has been made safe. */
+/** Lays out the table for a terminal of `width` columns. `plan` must already be escaped. */
 export function planTable(plan: Plan, text: Messages["plan"], width?: number): PlanTable {
   const rows = rowsOf(plan);
   if (rows.length === 0) return { table: "", hasRowOfAllNodes: false };
@@ -40,7 +40,7 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
     text.comma,
   );
   const [whole, form] = [[header, ...merged.map(({ cells }) => cells)], { minWidth: 0, padding: 2 }];
-  // A narrow terminal does without the new keys, then without the old dates.
+  // A narrow terminal drops the key column first, then the expiry column.
   const table = formatTable(
     width === undefined ? whole : fittingRows(whole, [2, 1], { width, ...form }),
     form,
@@ -48,7 +48,7 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
   return { table, hasRowOfAllNodes: merged.some(({ isOfAllNodes }) => isOfAllNodes) };
 }
 
-/** A name without a node is that of every node, as `renew` takes it. */
+/** Merges rows that are equal on several nodes. A name without a node means all nodes, as it does for `renew`. */
 function alikeRows(
   plan: Plan,
   rows: readonly OfNode<readonly string[]>[],
@@ -66,14 +66,14 @@ function alikeRows(
   });
 }
 
-/** Names of the nodes that a plan speaks of. */
+/** Returns the names of the nodes that occur in a plan. */
 export function nodesOf(plan: Plan): readonly string[] {
   const ofSteps = plan.phases.flatMap((phase) => phase.nodes.map(({ node }) => node));
   const ofSlots = plan.decisions.map(({ slot }) => slot.slice(0, slot.indexOf("/")));
   return [...new Set([...ofSteps, ...ofSlots])].filter((node) => node !== "");
 }
 
-/** Without the node where there is only one. */
+/** Returns a slot ID without its node if the plan has only one node. */
 export function shortSlot(slot: string, plan: Plan): string {
   const [node, ...others] = nodesOf(plan);
   return others.length === 0 && node !== undefined && slot.startsWith(`${node}/`)
@@ -81,7 +81,7 @@ export function shortSlot(slot: string, plan: Plan): string {
     : slot;
 }
 
-/** The path alone where there is only one node. */
+/** Formats an address for display, without its node if the plan has only one node. */
 export function shortAddress(address: string, plan: Plan): string {
   return nodesOf(plan).length === 1 ? localPart(address) : withoutStore(address);
 }
@@ -90,7 +90,7 @@ interface Row {
   readonly node: string;
   readonly decisions: readonly Decision[];
   readonly issue: MakingStep | undefined;
-  /** In the order of the swaps. */
+  /** The files, in the order in which they are replaced. */
   readonly paths: readonly string[];
 }
 
@@ -98,7 +98,7 @@ function isMaking(step: Step): step is MakingStep {
   return step.kind === "issue" || step.kind === "install";
 }
 
-/** Objects of one certificate are one row, at the place of its first swap. */
+/** Returns one row per certificate with all its files, ordered by the certificate's first swap. */
 function rowsOf(plan: Plan): readonly Row[] {
   const steps = allSteps(plan);
   const rows = new Map<string, Omit<Row, "paths"> & { readonly paths: string[] }>();
@@ -122,7 +122,7 @@ function rowsOf(plan: Plan): readonly Row[] {
   return [...rows.values()];
 }
 
-/** A copy's file holds its original's certificate: the decision about it is the one that bears the file's path. */
+/** Returns the decisions that cause `object` to be written. The decision for a copy is identified by the file's path. */
 function decisionsOf(plan: Plan, object: string, stage: StageStep | undefined): readonly Decision[] {
   if (stage === undefined) return [];
   const { content } = stage;
@@ -161,7 +161,7 @@ function keyOf({ issue, decisions }: Row, plan: Plan, text: Messages["plan"]): s
   return issue.key.mode === "keep" ? text.keptKey : issue.key.algorithm;
 }
 
-/** Rows without a decision are those of authorities: made anew by a step, or put back from a file of the same name. */
+/** Returns the name for a row without a decision: a CA that a step issues, or one that is restored from another file. */
 function authorityOf({ issue, node, paths }: Row, plan: Plan): string {
   if (issue) return shortSlot(issue.slot, plan);
   return shortSlot(`${node}/${paths.map((path) => path.slice(path.lastIndexOf("/") + 1)).join(" ")}`, plan);
@@ -176,7 +176,7 @@ function reasonOf(row: Row, plan: Plan, text: Messages["plan"]): string {
   return [...new Set(words)].join(text.joiner) || "-";
 }
 
-/** A kubeconfig that names files: only what it trusts changes in it. */
+/** Checks whether the row is a kubeconfig in which only the trusted CA changes. */
 function isTrustAlone({ paths }: Row, plan: Plan): boolean {
   return allSteps(plan).some(
     (step) =>
@@ -187,7 +187,7 @@ function isTrustAlone({ paths }: Row, plan: Plan): boolean {
   );
 }
 
-/** A note says from where: a path would widen the whole column. */
+/** Returns the reason for a restored file. Its source is given in a notice, because a path would widen the column. */
 function restored({ paths }: Row, plan: Plan, text: Messages["plan"]): string {
   const isCopy = allSteps(plan).some(
     (step) =>
@@ -196,7 +196,7 @@ function restored({ paths }: Row, plan: Plan, text: Messages["plan"]): string {
   return isCopy ? text.restored : "-";
 }
 
-/** The dates stand in a column of their own. */
+/** Returns a reason without dates, which have their own column. */
 function shortReason(reason: RenewReason, text: Messages["plan"]): string {
   const { code } = reason;
   if (code === "missing") return text.short.missing;
@@ -205,24 +205,24 @@ function shortReason(reason: RenewReason, text: Messages["plan"]): string {
     : say(reason, text.renewReasons);
 }
 
-/** The folder that all but stray copies lie in: that of the first path and every other one below it. */
+/** Returns the deepest directory that contains all paths. If that is `/`, it tries one that contains most of them. */
 function commonFolder(paths: readonly string[]): string {
   const candidates = foldersOf(paths[0] ?? "/");
   const isMost = (folder: string): boolean =>
     paths.filter((path) => path.startsWith(folder)).length * 2 > paths.length;
   const best = candidates.findLast((folder) => paths.every((path) => path.startsWith(folder)));
   if (best !== undefined && best !== "/") return best;
-  // Copies outside (`/root/.kube/config`) are shown with their whole path.
+  // Copies outside it, such as `/root/.kube/config`, are shown with their full path.
   return candidates.find((folder) => folder.split("/").length > 3 && isMost(folder)) ?? "/";
 }
 
-/** `/`, `/etc/`, `/etc/kubernetes/`. */
+/** Returns the ancestors of a path: `/`, `/etc/`, `/etc/kubernetes/`. */
 function foldersOf(path: string): readonly string[] {
   const names = path.split("/").slice(1, -1);
   return ["/", ...names.map((_, index) => `/${names.slice(0, index + 1).join("/")}/`)];
 }
 
-/** `pki/apiserver.{key,crt}` for a pair, as a shell would expand it. */
+/** Shortens paths relative to `base`, using brace expansion for a pair: `pki/apiserver.{key,crt}`. */
 function compact(paths: readonly string[], base: string): string {
   const short = paths.map((path) => (path.startsWith(base) && base !== "/" ? path.slice(base.length) : path));
   const stems = new Set(short.map((path) => path.replace(/\.[^./]*$/, "")));

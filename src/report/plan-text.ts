@@ -1,4 +1,4 @@
-// A plan for people: what changes, where and why, in which order, on what conditions, and the way back.
+// Renders a plan as text: the changes and their reasons, the order of steps, the preconditions, and the rollback command.
 import { planCapabilities } from "../core/model/profile-ref.ts";
 import { say } from "./say.ts";
 import type { Decision } from "../core/model/decision.ts";
@@ -36,19 +36,19 @@ import { planNextLines } from "./plan-next.ts";
 export interface PlanTextOptions {
   readonly lang: Language;
   readonly color: boolean;
-  /** Where runs keep what they replace; `/var/lib/perennial` below the root when not given. */
+  /** The directory in which runs store their backups. Defaults to `/var/lib/perennial` below the root. */
   readonly stateDirectory?: string;
-  /** Where the nodes of several keep what is replaced on them, when that is not `stateDirectory`. */
+  /** The directory in which the nodes of a cluster store their backups, if it differs from `stateDirectory`. */
   readonly nodeDirectory?: string;
-  /** The words of this call that choose the node, repeated in every command. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
-  /** What to type to have it done. */
+  /** The command that runs this plan. */
   readonly next?: string;
   /** The next step for the facts of the plan. It replaces `next` if the plan is not what that step advises. */
   readonly step?: NextStep;
-  /** A question follows: what decides stands right above it once more, as the first lines have left the screen. */
+  /** True if a confirmation prompt follows. The summary is then repeated at the end, because it has scrolled off the screen. */
   readonly isAsked?: boolean;
-  /** Columns of the terminal; default is no end. */
+  /** The terminal width in columns. Without it, lines are not wrapped. */
   readonly width?: number;
 }
 
@@ -57,14 +57,14 @@ interface Context {
   readonly text: Messages["plan"];
   readonly messages: Messages;
   readonly paint: Paint;
-  /** Where the old files are kept. */
+  /** The backup directory. */
   readonly before: string;
   readonly again: readonly string[];
   readonly width: number | undefined;
   readonly lang: Language;
 }
 
-/** The whole plan, ended by a newline: what, where and why as one table, then the order, the conditions, the way back. */
+/** Renders the complete plan as text, with a trailing newline. */
 export function renderPlan(original: Plan, options: PlanTextOptions): string {
   const plan = shownData(original, options.lang);
   const messages = messagesFor(options.lang);
@@ -121,7 +121,7 @@ function commandsIn(plan: Plan, again: readonly string[]): readonly string[] {
   return [tool("rollback last"), ...printedCommands(actions)];
 }
 
-/** What does not fit goes on below the text of its own line. */
+/** Wraps a line, and indents the continuation lines past its bullet or label. */
 function fitted(line: string, { width, commands }: Layout, head = /^ *(?:- |-> |\d+\. )?/): string {
   if (width === undefined) return line;
   const [margin = ""] = head.exec(line) ?? [];
@@ -131,7 +131,7 @@ function fitted(line: string, { width, commands }: Layout, head = /^ *(?:- |-> |
   );
 }
 
-/** Reasons of one decision as one line of text. */
+/** Returns the reasons for a decision as one line. `decision` must already be escaped. */
 export function reasonsText(decision: Decision, text: Messages["plan"]): string {
   const sentences =
     decision.action === "keep"
@@ -140,12 +140,12 @@ export function reasonsText(decision: Decision, text: Messages["plan"]): string 
   return sentences.join(text.joiner);
 }
 
-/** The same by itself, made safe. */
+/** Escapes a decision and returns its reasons as one line in the given language. */
 export function renderReasons(decision: Decision, lang: Language): string {
   return reasonsText(shownData(decision, lang), messagesFor(lang).plan);
 }
 
-/** `dns:lb.example, ip:192.0.2.10`. */
+/** Formats SANs as `dns:lb.example, ip:192.0.2.10`. */
 function sansText(sans: IssueStep["addSans"], comma: string): string {
   return sans.map((san) => `${san.kind}:${san.value}`).join(comma);
 }
@@ -183,7 +183,7 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
   return [paint("bold", header), ...rows, ...notes.map((line) => fitted(line, { width, commands: [] }))];
 }
 
-/** Every name of a certificate that is made again, with who says so; names with the same sources are one line. */
+/** Lists the SANs of a recreated certificate with their sources. SANs with the same sources share a line. */
 function nameLines(
   { slot, recreates }: IssueStep,
   { plan, text }: Pick<Context, "plan" | "text">,
@@ -197,7 +197,7 @@ function nameLines(
   return lines.map((line) => `${shortSlot(slot, plan)}${text.colon}${text.madeWith(line)}`);
 }
 
-/** What stays, and what is left out because it cannot be renewed: one line per reason. */
+/** Lists the certificates that are kept or cannot be renewed, with one line per reason. */
 function keptLines({ plan, text, paint }: Context): readonly string[] {
   const missed = new Set(leftOutOf(plan).map(({ decision }) => decision.slot));
   const kept = keptOf(plan);
@@ -220,7 +220,7 @@ function keptLines({ plan, text, paint }: Context): readonly string[] {
   });
 }
 
-/** Without copies of a CA, which are named after their paths: nothing is decided for them, yet they are written with it. */
+/** Returns the decisions to keep a certificate. It omits copies of a CA, which are marked as kept but are written with the CA. */
 function keptOf({ decisions, guards }: Plan): readonly Decision[] {
   const written = new Set(guards.filter(({ use }) => use === "written").map(({ address }) => address));
   return decisions.filter(
@@ -245,7 +245,7 @@ function stepLines(context: Context): readonly string[] {
   ];
 }
 
-/** The same notice about several certificates or files is one line. */
+/** Renders the notices. The same notice about several certificates or files is merged into one line. */
 function noticePart({ plan, text, paint, again, lang }: Context): readonly string[] {
   const lines = mergedNotices(plan, text.comma).flatMap((notice) => [
     `  - ${say(withoutStores(withShortSlots(notice, plan)), text.notices)}`,
@@ -256,7 +256,7 @@ function noticePart({ plan, text, paint, again, lang }: Context): readonly strin
   return lines.length === 0 ? [] : [paint("yellow", text.noticesHeading), ...lines];
 }
 
-/** As it is typed: the commands are for the clipboard. */
+/** Renders the manual steps without wrapping, so that their commands can be copied. */
 function manualPart({ plan, text, paint }: Context): readonly string[] {
   const manual = remainingManualSteps(plan);
   if (manual.length === 0) return [];
@@ -273,7 +273,7 @@ function refusalLines({ plan, text, paint, again, lang }: Context): readonly str
   return [paint(["bold", "red"], text.refusalsHeading), ...lines];
 }
 
-/** What has to hold until it is done, and the way back. */
+/** Returns the lines about the plan's preconditions, its rollback command and its digest. */
 function conditionLines({ plan, text, again }: Context): readonly string[] {
   if (plan.refusals.length > 0 || !hasChanges(plan)) return [];
   const written = plan.guards.filter((guard) => guard.use === "written").length;
@@ -299,12 +299,12 @@ function closingLines({ plan, text, paint, lang }: Context): readonly string[] {
   return [...leftOut, summary, ...stageSummary(plan, lang).map((line) => paint("bold", line))];
 }
 
-/** Made for the answers of a CA elsewhere: what is due without one is no part of it. */
+/** Checks whether the plan installs externally signed certificates. Such a plan ignores other certificates that are due. */
 function isOfAnswers({ notices }: Plan): boolean {
   return notices.some(({ code }) => code.startsWith("answer-"));
 }
 
-/** What becomes of each process, and why. */
+/** Lists whether each process is restarted, and why. */
 function processLines(plan: Plan, { plan: text, live }: Pick<Messages, "plan" | "live">): readonly string[] {
   const { restarts = [] } = plan;
   if (restarts.length === 0) return [];
@@ -337,7 +337,7 @@ function withBareSlots(decision: RestartDecision, node: string): RestartDecision
     : { ...decision, reasons: decision.reasons.map(bare) };
 }
 
-/** The operator's own commands for a process, whole: they are what is approved. */
+/** Lists the operator's custom commands for a process in full, because they are part of what is approved. */
 function commandLines(commands: ProcessCommands = {}, live: Messages["live"]): readonly string[] {
   const { stop, start, status } = commands;
   return [
@@ -375,7 +375,7 @@ function mergedNotices(plan: Plan, comma: string): readonly Notice[] {
   return [...groups.values()].map(({ notice, names }) => withName(notice, names.join(comma)));
 }
 
-/** What a notice is about, apart from what it says of it. */
+/** Splits a notice into the name of its subject and the remaining fields. */
 function splitNotice(notice: Notice, plan: Plan): { readonly name: string; readonly rest: unknown } {
   if (notice.code === "validity-capped" || notice.code === "corrected")
     return { name: shortSlot(notice.slot, plan), rest: { ...notice, slot: "" } };

@@ -3,7 +3,7 @@ export const defaultProgramName = "perennial";
 
 let name = defaultProgramName;
 
-/** Called once by the entry point, with a name that is quoted for the shell. */
+/** Sets the program name, which must be quoted for the shell. The entry point calls this once. */
 export function setProgramName(called: string): void {
   name = called;
 }

@@ -1,20 +1,21 @@
-// `check` as metrics, for node_exporter's textfile folder: the names and labels of enix/x509-certificate-exporter, so that its
-// dashboard and rules work unchanged, with `cluster` and `node` added; `perennial_*` for what it does not have.
+// Renders `check` as metrics for node_exporter's textfile collector. Names and labels follow enix/x509-certificate-exporter,
+// so that its dashboard and rules work unchanged. The labels `cluster` and `node` and the `perennial_*` metrics
+// are additions.
 import { type Address, resolveAddress } from "../core/model/address.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
 import { isExpired } from "../core/model/validity.ts";
 
-/** Parts of a name that are labels, as Go's pkix.Name calls them. */
+/** The parts of a distinguished name that become labels, as Go's pkix.Name calls them. */
 const nameParts = ["C", "ST", "L", "O", "OU", "CN"] as const;
 
 export type Labels = Readonly<Record<string, string>>;
 
 export interface UnreadCluster {
-  /** Of its file. */
+  /** The path of the cluster file. */
   readonly path: string;
 }
 
-/** What `check -o prometheus` and the daemon tell, by name: the one place for what stands behind each. */
+/** The help text of every metric that `check -o prometheus` or the daemon exports. */
 export const metricHelp = {
   x509_cert_not_after: "End of the certificate's validity",
   x509_cert_not_before: "Start of the certificate's validity",
@@ -47,7 +48,7 @@ export type MetricName = keyof typeof metricHelp;
 
 export type Sample = readonly [labels: Labels, value: number];
 
-/** Ended by a newline. `unread`: cluster files that gave no answer. */
+/** Renders check results in the Prometheus text format. `unread` lists the cluster files that could not be checked. */
 export function renderPrometheus(
   results: readonly CheckResult[],
   unread: readonly UnreadCluster[],
@@ -91,18 +92,18 @@ export function isUnread(state: StoredState): boolean {
   return state === "broken" || state === "unreadable";
 }
 
-/** Stands once before all samples of the metric. */
+/** Returns the HELP and TYPE lines, which must appear once before the samples of a metric. */
 export function metricHead(name: MetricName): string {
   return `# HELP ${name} ${metricHelp[name]}\n# TYPE ${name} ${name.endsWith("_total") ? "counter" : "gauge"}\n`;
 }
 
-/** One sample for equal labels, as of a file with two uses: collectors refuse a second one. */
+/** Renders the samples of a metric. It keeps one per label set, because collectors reject duplicates (a file with two uses). */
 export function metricLines(name: MetricName, samples: readonly Sample[]): string {
   const distinct = new Map(samples.map(([labels, value]) => [labelText(labels), value]));
   return [...distinct].map(([labels, value]) => `${name}${labels} ${value}\n`).join("");
 }
 
-/** Equal labels of several samples are written once by who keeps them. */
+/** Formats labels as `{name="value",...}`. Returns an empty string if there are none. */
 export function labelText(labels: Labels): string {
   const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
   return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
@@ -121,22 +122,22 @@ export function findingSamples({
   return [...counts.values()];
 }
 
-/** What the labels of a certificate are made of. */
+/** The certificate fields from which metric labels are built. */
 export interface Labelled extends Pick<
   CertificateRow,
   "node" | "path" | "serialHex" | "subject" | "issuer" | "name"
 > {
-  /** It lies in a kubeconfig. */
+  /** True if the certificate is embedded in a kubeconfig. */
   readonly isEmbedded: boolean;
 }
 
 function labelled(row: CertificateRow | AuthorityRow): Labelled {
-  // An authority of a control plane signs itself.
+  // A control-plane CA is assumed to be self-signed.
   if (!("issuer" in row)) return { ...row, issuer: row.subject, isEmbedded: false };
   return { ...row, isEmbedded: isEmbedded(row) };
 }
 
-/** Its key lies in the same file. */
+/** Checks whether a certificate is embedded in a kubeconfig: its key is in the same file, which is not a `.pem` file. */
 export function isEmbedded({ path, keyPath }: Pick<CertificateRow, "path" | "keyPath">): boolean {
   return keyPath === path && !path.endsWith(".pem");
 }
@@ -176,7 +177,7 @@ function addressLabels(address: Address): Labels {
   };
 }
 
-/** `CN=x, OU=y + OU=z, O=w`, as formatName writes it. */
+/** Converts a name from `formatName`, such as `CN=x, OU=y + OU=z, O=w`, into labels with the prefix `whose`. */
 function partsOf(whose: string, name: string): Labels {
   const found = [...name.matchAll(/(?:^|, | \+ )([A-Za-z0-9.]+)=(.*?)(?=(?:, | \+ )[A-Za-z0-9.]+=|$)/gs)];
   return Object.fromEntries(
@@ -187,7 +188,7 @@ function partsOf(whose: string, name: string): Labels {
   );
 }
 
-/** The text format's three escapes. */
+/** Escapes a label value for the Prometheus text format. */
 function escaped(text: string): string {
   return text.replaceAll("\\", "\\\\").replaceAll('"', '\\"').replaceAll("\n", "\\n");
 }

@@ -1,10 +1,10 @@
-// Words a reason in one language.
+// Translates a reason into one language.
 import { type ComposedReason, type ReasonOrText, isFixedReason } from "../core/model/reason.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { ReasonWords } from "./messages/types.ts";
 
-/** Text that is not one of this program's reasons, such as a path or a server's message, is returned unchanged. */
+/** Returns the translated text of a reason. Other text, such as a path or a server's message, is returned unchanged. */
 export function reasonText(reason: ReasonOrText, lang: Language): string {
   return word(reason, messagesFor(lang).reasons);
 }

@@ -1,10 +1,10 @@
-// What of a rehearsal is not the collected cluster's: a sentence for each kind, and where.
+// Lists the ways in which a rehearsal lab differs from the cluster whose facts were collected.
 import type { MadeUp, MadeUpWhat } from "../core/model/made-up.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 
-/** What every cluster has is counted; what is special is listed, up to here. */
+/** The maximum number of paths listed per kind. Kinds that occur in every cluster are only counted. */
 const mostPaths = 8;
 const counted: ReadonlySet<MadeUpWhat> = new Set(["key"]);
 const order: readonly MadeUpWhat[] = [
@@ -18,7 +18,7 @@ const order: readonly MadeUpWhat[] = [
   "left-out",
 ];
 
-/** With a line break at the end. */
+/** Renders the substitutions that the lab made, grouped by kind, with a trailing newline. */
 export function madeUpText(madeUp: readonly MadeUp[], lang: Language): string {
   const { madeUp: words } = cliMessages(lang).lab;
   const lines = order.flatMap((what) => {

@@ -1,4 +1,5 @@
-// The report of a run for the change ticket: who, when, why, what was before and after, what proved it, how to do the same by hand.
+// Renders the report of a run for a change ticket: who ran it, when and why, the changes, their verification, and the equivalent
+// manual commands.
 import type { StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
 import type { Actor, Issued, JournalEntry, RunStepSummary } from "../core/model/run.ts";
@@ -29,7 +30,7 @@ interface Context extends RunRecord {
   readonly stateDirectory: string;
 }
 
-/** The whole document, ended by a newline. */
+/** Renders the report as Markdown or HTML, with a trailing newline. */
 export function renderRunReport(
   record: RunRecord,
   { lang, format, stateDirectory }: RunReportOptions,
@@ -138,7 +139,7 @@ function snapshotRows(context: Context): readonly (readonly string[])[] {
   });
 }
 
-/** Where the files of a stopped member are copied: on its own node of several; null on a node alone. */
+/** Returns the directory on a cluster's node to which a stopped etcd member's files are copied. Null for a single-node plan. */
 function folderOnNode({ plan, summary }: Context, step: string): string | null {
   if (plan.nodes === undefined) return null;
   const holders = plan.phases.flatMap(({ nodes }) => nodes);
@@ -146,7 +147,7 @@ function folderOnNode({ plan, summary }: Context, step: string): string | null {
   return `${node}:${nodeDirectoryOf(plan.cluster)}/runs/${summary.run}`;
 }
 
-/** One that a resumed run wrote again is told of as it is now. */
+/** Returns one row per archive. If a resumed run wrote an archive again, the latest entry is used. */
 function archiveRows({ entries }: Context): readonly (readonly string[])[] {
   const rows = new Map<string, readonly string[]>();
   for (const { body } of entries) {
@@ -157,7 +158,7 @@ function archiveRows({ entries }: Context): readonly (readonly string[])[] {
   return [...rows.values()];
 }
 
-/** From the first stop to the last proof: a bounce that a crash cut off is gone on with. */
+/** Returns one row per restart, timed from its first attempt to its completion, even if a crash interrupted it. */
 function restartRows({ entries, plan, words }: Context): readonly (readonly string[])[] {
   const { date, none, seconds } = words;
   return allSteps(plan).flatMap((step) => {
@@ -178,7 +179,7 @@ function eventRows({ entries, words }: Context): readonly (readonly string[])[] 
   });
 }
 
-/** null for what the tables above tell already. */
+/** Describes a journal entry. Returns null for entries that the other tables already cover. */
 function eventText(body: JournalEntry["body"], { event, states }: Words): string | null {
   switch (body.type) {
     case "run-started":
@@ -224,7 +225,7 @@ function eventText(body: JournalEntry["body"], { event, states }: Words): string
   }
 }
 
-/** What spoke against the clock when the operator said that it is right. */
+/** Describes the evidence of clock skew that the operator overrode with `--accept-clock`. */
 function overruled(doubts: readonly StoredRefusal[] | undefined, { acceptedClock }: Words["event"]): string {
   if (doubts === undefined) return "";
   return acceptedClock(doubts.map(({ address, detail }) => `${address} ${detail}`).join(", "));
@@ -234,7 +235,7 @@ function personOf({ user, sudoUser, host }: Actor): string {
   return `${sudoUser === null ? user : `${sudoUser} (sudo ${user})`}@${host}`;
 }
 
-/** What the run left to people; nothing of it is to be done when it was taken back. */
+/** Returns the manual steps that remain after the run. Empty unless the run succeeded. */
 function byHand({ plan, summary }: Context, lang: Language): readonly Block[] {
   const manual = remainingManualSteps(plan);
   return summary.state === "succeeded" ? manualBlocks(manual, messagesFor(lang).plan) : [];

@@ -1,4 +1,4 @@
-// Shell commands of the steps over whole files: kept, staged beside their place, moved into it.
+// Builds the runbook commands that back up, archive, stage and replace files.
 import { allSteps, issueSteps, nodesOfSteps } from "../core/plan/steps.ts";
 import { decodeAddress, parseAddress } from "../core/model/address.ts";
 import type { ArchiveStep, BackUpStep, Content, Plan, StageStep, SwapStep } from "../core/model/plan.ts";
@@ -10,7 +10,7 @@ import { shellQuote } from "./shell.ts";
 import type { ContentOf } from "../core/codec/codec.ts";
 import { anchorsOf, codecOf } from "../core/codec/content.ts";
 
-/** Where the copy of an object is kept, relative to the working folder. */
+/** Returns the path of an object's backup, relative to the working directory. */
 function keptAt(object: string): string {
   return shellQuote(`before${parseAddress(object).path}`);
 }
@@ -19,7 +19,7 @@ function folderOf(object: string): string {
   return shellQuote(`before${parseAddress(object).path}`.replace(/\/[^/]*$/, ""));
 }
 
-/** null for a file. Who goes by hand is told before anything is changed. */
+/** Returns commands that stop the runbook for a database row, before anything is changed. Returns null for a file. */
 function inDatabase(object: string): StepCommands | null {
   const { kind, path } = decodeAddress(object);
   if (kind !== "row") return null;
@@ -43,7 +43,7 @@ export function backUpCommands({ object }: BackUpStep, plan: Plan): StepCommands
   };
 }
 
-/** In the working folder, which has the copies; with the program `age`. */
+/** Returns the commands that archive the backups in the working directory and encrypt them with `age`. */
 export function archiveCommands(step: ArchiveStep, plan: Plan): StepCommands {
   const file = shellQuote(archiveFile(step, "by-hand"));
   const recipients = step.recipients.map((recipient) => `-r ${shellQuote(recipient)}`).join(" ");
@@ -57,7 +57,7 @@ export function archiveCommands(step: ArchiveStep, plan: Plan): StepCommands {
   };
 }
 
-/** From the machine that the archives are for: a file for every node, each of which has a working folder of its own. */
+/** Returns commands that fetch one archive per node over SSH. They run on the machine that stores the archives. */
 function archiveFromNodes(plan: Plan, file: string, recipients: string): StepCommands {
   const kept = allSteps(plan).filter((step) => step.kind === "back-up" || step.kind === "snapshot");
   const of = nodesOfSteps(plan);
@@ -75,7 +75,9 @@ function archiveFromNodes(plan: Plan, file: string, recipients: string): StepCom
   };
 }
 
-/** The new file beside its target, dot-named: in the manifests folder the kubelet would run any other. */
+/**
+ * Returns the staging path next to the target. It starts with a dot, so that the kubelet ignores it in the manifest directory.
+ */
 function stagedAt(object: string, plan: Plan): string {
   const path = realPath(object, plan);
   const slash = path.lastIndexOf("/") + 1;
@@ -107,14 +109,17 @@ export function stageCommands({ object, content, mode, owner }: StageStep, plan:
 }
 
 interface Way<C extends Content> {
-  /** `old` is null for a file that was not there; umask 077 keeps the new one to its owner until it has its mode. */
+  /**
+   * Returns the commands that write the staged file. `old` is null for a new file, which umask 077 protects until its mode is
+   * set.
+   */
   commands(
     content: C,
     files: { readonly old: string | null; readonly staged: string; readonly plan: Plan },
   ): readonly string[];
 }
 
-/** How a person writes each form. The runbook stops at a form without a row, before anything is changed. */
+/** The manual commands for each form of content. For any other form, the runbook stops before anything is changed. */
 const ways: { readonly [Form in Content["form"]]?: Way<ContentOf<Form>> } = {
   anchors: { commands: () => [] },
   "pem-certificate": {
@@ -187,7 +192,7 @@ export function swapCommands({ object, becomesLink, isKept }: SwapStep, plan: Pl
   const link = becomesLink ? [linkCommand(realPath(object, plan), datedAt(object, plan))] : [];
   const unlink = becomesLink ? [`rm -f ${shellQuote(datedAt(object, plan))}`] : [];
   if (guard?.presence === "absent") {
-    // As the tool does: link(2) fails where something is by now.
+    // Like the engine, use link(2), which fails if the file has been created in the meantime.
     return {
       run: [`ln ${staged} ${path} && rm -f ${staged} && sync`, ...link],
       undo: isKept === true ? [] : [`rm -f ${path} && sync`, ...unlink],
@@ -203,7 +208,7 @@ export function swapCommands({ object, becomesLink, isKept }: SwapStep, plan: Pl
   };
 }
 
-/** Where the kubelet would keep what was made with this plan. */
+/** Returns the dated file name that the kubelet would use for a certificate issued at the time of the plan. */
 function datedAt(object: string, plan: Plan): string {
   return datedName(realPath(object, plan), Date.parse(plan.createdAt));
 }

@@ -1,4 +1,4 @@
-// How the work by hand begins: where it keeps its files, and the shell functions of its steps.
+// Builds the preamble of a runbook: its working directory and the shell functions that its steps use.
 import type { Plan } from "../core/model/plan.ts";
 import {
   anchors,
@@ -13,7 +13,7 @@ import { stateOnNode } from "../core/model/state-places.ts";
 import { isAuthorityStep, issueSteps } from "../core/plan/steps.ts";
 import { shellQuote } from "./shell.ts";
 
-/** 12 hex digits that name the working folder of a plan that is done by hand. */
+/** Returns the first 12 hex digits of the plan's digest, which name the working directory of a runbook or script. */
 export function shortDigest({ digest }: Plan): string {
   return digest
     .replace(/^sha256:/, "")
@@ -21,13 +21,13 @@ export function shortDigest({ digest }: Plan): string {
     .replace(/[^0-9a-f]/g, "0");
 }
 
-/** What is typed first in every shell: the functions that the steps use, and the working folder. */
+/** Returns the lines that the operator runs first in every shell. They enter the working directory and define the functions. */
 export function preamble(plan: Plan, stateDirectory: string): readonly string[] {
   const root = plan.root.replace(/\/$/, "");
   const isLive = plan.phases.some(({ id }) => id === "restart" || id === "prove-live");
   return [
     "set -u; umask 077",
-    // Over several nodes what is done by hand is done on them, where their own lock and pending keys are.
+    // With several nodes, the runbook is run on each node, where its own lock and pending keys are stored.
     `S=${shellQuote(plan.nodes === undefined ? stateDirectory : `/${stateOnNode}`)}`,
     `W="$S/by-hand-${shortDigest(plan)}"`,
     'mkdir -p -m 0700 "$W/before" && cd "$W"',

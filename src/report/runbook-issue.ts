@@ -1,4 +1,4 @@
-// Shell commands of the steps that bring a certificate: issued here, installed from elsewhere, taken as it is.
+// Builds the runbook commands that issue a certificate, install an externally signed one, or reuse an existing one.
 import { parseAddress } from "../core/model/address.ts";
 import type {
   Correction,
@@ -83,14 +83,14 @@ function selfSignedCommands(step: IssueStep, template: Template, plan: Plan): St
   };
 }
 
-/** The subject is the old one's, or that of the role. */
+/** Returns the command that creates the CSR. It keeps the old subject unless the plan corrects it. */
 function requestOf({ correction }: IssueStep, name: string): string {
   if (correction?.subject === undefined)
     return `openssl x509 -x509toreq -in ${name}.old.crt -signkey ${name}.key -out ${name}.csr`;
   return `openssl req -new -key ${name}.key -subj ${shellQuote(subjectArgument(correction.subject))} -out ${name}.csr`;
 }
 
-/** What the role asks for in the place of what the old certificate has. */
+/** Returns the commands that replace the old certificate's extensions with those that its role requires. */
 function correctExtensions(
   { usages = [], anew, withoutSans = [] }: Correction,
   file: string,
@@ -120,7 +120,7 @@ function correctExtensions(
   ];
 }
 
-/** Of an authority that an earlier step has made, the working files. */
+/** Returns the CA's certificate and key files. For a CA that an earlier step issued, these are the working files. */
 function issuerFiles(step: IssueStep, plan: Plan): readonly [string, string] {
   if (step.authoritySha256 !== issuedHere)
     return [at(step.authorityCertificate, plan), at(step.authorityKey, plan)];
@@ -128,7 +128,7 @@ function issuerFiles(step: IssueStep, plan: Plan): readonly [string, string] {
   return [`${authority}.crt`, `${authority}.key`];
 }
 
-/** Without an old certificate: subject and extensions as the plan has them. */
+/** Returns the commands that create a CSR and extensions from the plan, if there is no old certificate to copy them from. */
 function requestCommands(
   { commonName, organizations, usages }: Extract<IssueTemplate, { readonly form: "profile" }>,
   { name, add }: { readonly name: string; readonly add: string },
@@ -159,7 +159,7 @@ function escapeRdn(value: string): string {
   return value.replace(/[\\/+]/g, String.raw`\$&`);
 }
 
-/** A new self-signed authority; a configuration of its own, since openssl's default one differs from host to host. */
+/** Returns the commands that create a self-signed CA. They write an openssl configuration, because the default varies by host. */
 function authorityCommands(step: IssueStep, commonName: string): StepCommands {
   const name = work(step.slot);
   const lines = [
@@ -188,7 +188,10 @@ function authorityCommands(step: IssueStep, commonName: string): StepCommands {
   };
 }
 
-/** The same authority once more. On another node the certificate is fetched from where it was made: by then it has to be there. */
+/**
+ * Returns the commands that renew a CA with its existing key. Other nodes copy the certificate from the node that issued it, so
+ * that node's step must be done first.
+ */
 function successorCommands(
   step: IssueStep,
   { certificate, index, sameAs, keepsSerial }: RenewedAuthority,
@@ -243,7 +246,7 @@ export function installCommands(step: InstallStep, plan: Plan): StepCommands {
   };
 }
 
-/** Relative to the state directory, which the preamble calls S. */
+/** Returns the path of a pending key's file in the state directory, which the preamble stores in `$S`. */
 function pendingAt(file: string): string {
   return `"$S"${shellQuote(parseAddress(file).path)}`;
 }
@@ -268,7 +271,7 @@ export function takeCommands(step: TakeStep, plan: Plan): StepCommands {
   };
 }
 
-// Shell commands that take out old certificates and keys, and make new keys like them.
+// Shell commands that extract old certificates and keys, and generate new keys in the same format.
 
 function takeOld(template: Template, name: string, plan: Plan): readonly string[] {
   if (template.form === "kubeconfig") {
@@ -285,7 +288,7 @@ function keyCommands(
   { name, plan }: { readonly name: string; readonly plan: Plan },
 ): readonly string[] {
   if (key.mode === "keep") return [oldKey(template, name, plan)];
-  // What is made again after an old certificate is not stored as that one's key was.
+  // A recreated certificate does not take its key format from the old key, except in a kubeconfig.
   const isLike = !recreates || template.form === "kubeconfig";
   return [...newKey(key.algorithm, name), ...(isLike ? likeOldKey(template, name, plan) : [])];
 }
@@ -309,7 +312,7 @@ export function newKey(algorithm: string, name: string): readonly string[] {
   return [`openssl ecparam -name ${curve} -genkey -noout -out ${name}.key`];
 }
 
-/** The new key in the PEM type of the old one: PKCS#1 and SEC 1 stay, PKCS#8 stays. */
+/** Returns the commands that convert the new key to the PEM type of the old one: PKCS#1, SEC 1 or PKCS#8. */
 function likeOldKey(template: Template, name: string, plan: Plan): readonly string[] {
   if (template.form === "pem")
     return [`key_like ${at(template.key ?? template.certificate, plan)} ${name}.key`];

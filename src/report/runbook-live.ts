@@ -1,4 +1,4 @@
-// The shell commands of the steps on a live node: etcd's snapshot, restarts, proof from the listeners.
+// Builds the runbook commands for a running node: the etcd snapshot, restarts, health checks and verification of listeners.
 import { parseAddress } from "../core/model/address.ts";
 import { urlOf } from "../core/model/live.ts";
 import type {
@@ -44,7 +44,7 @@ export function containerSelector({ consumer, pod }: BounceStep): string {
   return pod === undefined ? consumer : `@${pod.name}`;
 }
 
-/** The operator's commands are theirs, the other half is the usual one. */
+/** Returns the restart commands. If the operator has customized only the stop or the start, the other uses the default. */
 function restartCommands(step: BounceStep): readonly string[] {
   const { consumer, unit, graceSeconds, commands } = step;
   const name = shellQuote(containerSelector(step));
@@ -72,7 +72,7 @@ function wellCommands({ health, demands }: BounceStep): readonly string[] {
   ];
 }
 
-/** Every member is asked; who reads it compares leader and term himself. */
+/** Returns the commands that query the health of every etcd member. The operator has to compare the leaders and terms. */
 export function gateCommands({ nodes }: Plan): StepCommands {
   const [first] = nodes?.members ?? [];
   if (!first) return { run: ["# etcd is elsewhere"], undo: ["# nothing to undo"] };
@@ -89,7 +89,10 @@ export function gateCommands({ nodes }: Plan): StepCommands {
   };
 }
 
-/** A condition may be as old as the outage: the lease is what a kubelet that lives renews every 10 s (Kubernetes 1.14 and later). */
+/**
+ * Returns the commands that check whether nodes are ready. They also show the leases, because a node's condition may predate the
+ * outage. A running kubelet renews its lease every 10 s (Kubernetes 1.14 and later).
+ */
 export function readyCommands({ id, of, apis }: ReadyStep): StepCommands {
   const [first] = apis;
   if (!first) return { run: ["# no API server to ask"], undo: ["# nothing to undo"] };
@@ -115,7 +118,7 @@ export function proveLiveCommands({ demands, api }: ProveLiveStep): StepCommands
   };
 }
 
-/** Compare with the serials printed in the phase before. */
+/** Returns the command that shows the served certificate, to compare with the serial numbers from the previous phase. */
 function servedCommand({ endpoint, id }: ServedDemand): string {
   const name = endpoint.serverName === null ? "" : ` ${shellQuote(endpoint.serverName)}`;
   return `served ${shellQuote(endpoint.host)} ${endpoint.port}${name} # ${id.replace(/[^\w./:@-]/g, "_")}`;

@@ -1,20 +1,20 @@
-// What the commands of a runbook share: what they are, where objects lie, what working files are called.
+// Shared helpers for runbook commands: the real paths of objects and the names of working files.
 import { parseAddress } from "../core/model/address.ts";
 import type { Guard, Plan } from "../core/model/plan.ts";
 import { shellQuote } from "./shell.ts";
 
-/** Commands of a step, how to undo it; both are lines of sh. */
+/** The shell lines that perform a step, and those that undo it. */
 export interface StepCommands {
   readonly run: readonly string[];
   readonly undo: readonly string[];
 }
 
-/** Where the object really is on the machine: below the plan's root, behind links. */
+/** Returns the path of an object on this machine, below the plan's root and with symlinks resolved. */
 export function realPath(address: string, plan: Plan): string {
   const guard = guardOf(address, plan);
   const { store, path: own } = parseAddress(address);
   const path = guard?.link ?? own;
-  // Answers lie wherever the operator has them.
+  // Externally signed certificates are at a path that the operator chose, not below the root.
   if (store === "answer") return path;
   return plan.root === "/" ? path : `${plan.root.replace(/\/$/, "")}${path}`;
 }
@@ -27,7 +27,7 @@ export function at(address: string, plan: Plan): string {
   return shellQuote(realPath(address, plan));
 }
 
-/** Base name of a slot's working files: letters, digits, dots and dashes only. */
+/** Returns the base name of a slot's working files. Characters other than letters, digits, dots and dashes become `_`. */
 export function work(slot: string): string {
   return slot.replace(/[^A-Za-z0-9.-]+/g, "_");
 }

@@ -1,4 +1,4 @@
-// Shell commands that read back what is in place.
+// Builds the runbook commands that verify a new certificate by reading it back.
 import { parseAddress } from "../core/model/address.ts";
 import type { IssueStep, MakingStep, Template } from "../core/model/making-step.ts";
 import type { Plan, ProveStep } from "../core/model/plan.ts";
@@ -18,7 +18,7 @@ export function proveCommands(step: ProveStep, plan: Plan): StepCommands {
     return { run: readBack(place.object, place.template, { name: work(step.slot), plan }), undo: [":"] };
   }
   if (issue?.kind === "install") {
-    // What was installed begins with its leaf, whatever was there before.
+    // An installed file starts with its leaf certificate, regardless of the old order.
     const template = issue.template.form === "pem" ? { ...issue.template, index: 0 } : issue.template;
     const object = template.form === "pem" ? template.certificate : template.file;
     return { run: readBack(object, template, { name: work(step.slot), plan }), undo: [":"] };
@@ -31,7 +31,7 @@ export function proveCommands(step: ProveStep, plan: Plan): StepCommands {
   return { run: readBack(copy.object, template, { name: work(user.slot), plan }), undo: [":"] };
 }
 
-/** Where the new certificate is read back: where the old one was, or where the missing one belongs. */
+/** Returns the location from which to read back the new certificate: that of the old one, or that of the recreated file. */
 function placeOf(
   { template, recreates, slot }: IssueStep,
   plan: Plan,

@@ -1,4 +1,4 @@
-// `runs list` and `runs show` for people.
+// Renders the text output of `runs list`, `runs show` and `runs prune`.
 import { AppError, type ErrorCode } from "../core/model/errors.ts";
 import type { Actor, RunFailure, RunStepSummary, RunSummary } from "../core/model/run.ts";
 import { decodeReasons } from "../core/model/decode-reason.ts";
@@ -11,7 +11,7 @@ import type { ErrorMessages } from "./messages/types.ts";
 import { formatTable } from "./table.ts";
 import { toolCommand } from "./tool-command.ts";
 
-/** One row per run, in the order given; ended by a newline. */
+/** Renders a table with one row per run, in the given order, with a trailing newline. */
 export function renderRuns(list: readonly RunSummary[], { lang }: { readonly lang: Language }): string {
   const text = messagesFor(lang).runs;
   if (list.length === 0) return `${text.none}\n`;
@@ -26,7 +26,7 @@ export function renderRuns(list: readonly RunSummary[], { lang }: { readonly lan
   return formatTable([text.columns, ...rows]);
 }
 
-/** What is to be forgotten, in the order given; ended by a newline. */
+/** Renders the table of runs that `runs prune` would delete, in the given order, with a trailing newline. */
 export function renderPrunable(
   list: readonly Pick<RunSummary, "run" | "startedAt" | "state" | "actor">[],
   { lang }: { readonly lang: Language },
@@ -43,11 +43,11 @@ export function renderPrunable(
 
 export interface RunTextOptions {
   readonly lang: Language;
-  /** The words of this call that choose the node, repeated in every command. */
+  /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
 }
 
-/** Everything about one run, ended by a newline. */
+/** Renders the details of one run, with a trailing newline. */
 export function renderRun(original: RunSummary, { lang, again = [] }: RunTextOptions): string {
   const tool = toolCommand(again);
   const text = messagesFor(lang).runs;
@@ -98,7 +98,7 @@ function personOf(actor: Actor): string {
   return actor.sudoUser === null ? actor.user : `${actor.sudoUser} (sudo ${actor.user})`;
 }
 
-/** What failed, in words, and what helps: it is the first question about a run that failed. */
+/** Returns the rows with the error of a failed run and the advice for it. */
 function failureRows(
   { failure }: RunSummary,
   { lang, again = [] }: RunTextOptions,
@@ -120,7 +120,7 @@ function failureRows(
   ];
 }
 
-/** null for one that only another version of the tool knows. */
+/** Reconstructs the error of a failed run. Returns null if this version does not know its code or cannot parse it. */
 function errorOf({ code, detail }: RunFailure, messages: ErrorMessages): AppError | null {
   if (!Object.hasOwn(messages, code)) return null;
   try {
@@ -132,7 +132,7 @@ function errorOf({ code, detail }: RunFailure, messages: ErrorMessages): AppErro
   }
 }
 
-/** Steps that were not begun are one line, however many there are. */
+/** Returns one row per step. Steps that were not started share one row. */
 function stepRows(run: RunSummary, text: Messages["runs"]): readonly (readonly string[])[] {
   const isOpenStep = (step: RunStepSummary): boolean =>
     run.state !== "succeeded" && progressOf(step, text) === text.progress.open;
@@ -148,7 +148,7 @@ function stepRows(run: RunSummary, text: Messages["runs"]): readonly (readonly s
   ];
 }
 
-/** A run that succeeded has done every step, also where there was nothing to change and the journal is silent. */
+/** Returns a step's status. In a successful run, steps without a journal entry had nothing to change and count as done. */
 function endedAs(run: RunSummary, step: RunStepSummary, text: Messages["runs"]): string {
   const progress = progressOf(step, text);
   return run.state === "succeeded" && progress === text.progress.open ? text.progress.done : progress;
@@ -171,7 +171,7 @@ function progressOf(step: RunStepSummary, { progress, date }: Messages["runs"]):
   return step.intentAt === undefined ? progress.open : `${progress.begun} ${date(step.intentAt)}`;
 }
 
-/** The first 12 hex digits; words (`absent`) stay whole. */
+/** Shortens a hash to 12 hex digits. Other values, such as `absent`, are returned unchanged. */
 function short(hash: string): string {
   return /^[0-9a-f]{64}$/.test(hash) ? hash.slice(0, 12) : hash;
 }

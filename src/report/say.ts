@@ -1,7 +1,7 @@
-// The sentence of a value of any code, from a table of sentences.
+// Looks up the message for a coded value.
 import type { MessagesOf } from "./messages/types.ts";
 
-/** The sentence of a value of any code. */
+/** Returns the message that `table` defines for the code of `value`. */
 export function say<U extends { readonly code: string }>(value: U, table: MessagesOf<U>): string {
   const code: U["code"] = value.code;
   // The table's type ties code and value together; the compiler cannot follow that through a generic union.

@@ -1,12 +1,12 @@
-// What a cluster needs, as one sentence and what follows from it, for the page of `perennial serve` and whatever else reads the daemon.
+// Describes a cluster's status as a headline and a detail, for the dashboard and other clients of the daemon.
 import type { Language } from "./language.ts";
 import { serveEn } from "./messages/serve-en.ts";
 import { serveZh } from "./messages/serve-zh.ts";
 import { say } from "./say.ts";
 
-/** Instants are ms since 1970. */
+/** The main reason for a cluster's status. Timestamps are in ms since the epoch. */
 export type StandingReason =
-  /** Certificates have ended; `served` when it is what a process presents. */
+  /** Stored certificates have expired. `served-ended` is used for a certificate that a process presents. */
   | { readonly code: "ended"; readonly count: number; readonly at: number }
   | { readonly code: "authority-ended"; readonly name: string; readonly at: number }
   | { readonly code: "served-ended"; readonly subject: string; readonly node: string; readonly at: number }
@@ -14,7 +14,7 @@ export type StandingReason =
   | { readonly code: "etcd-unwell" }
   | { readonly code: "api-unwell" }
   | { readonly code: "run-open"; readonly run: string }
-  /** On disk it is renewed, and a process still has the old one. */
+  /** The certificate on disk was renewed, but a process still uses the old one. */
   | { readonly code: "not-restarted"; readonly names: readonly string[] }
   | { readonly code: "copies-differ"; readonly count: number }
   /** Objects in the API or running pods hold an outdated certificate. */
@@ -25,7 +25,7 @@ export type StandingReason =
   | { readonly code: "held"; readonly by: string; readonly since: number }
   | { readonly code: "renewing"; readonly done: number; readonly nodes: number }
   | { readonly code: "undoing" }
-  /** `reason` is the tool's or the system's own sentence. */
+  /** The cluster could not be scanned. The detail `said` has the error message. */
   | { readonly code: "no-answer"; readonly since: number }
   | { readonly code: "node-silent"; readonly nodes: readonly string[] }
   | { readonly code: "file-broken"; readonly path: string }
@@ -39,23 +39,23 @@ export type StandingDetail =
   /** Certificates have expired, but the control plane works without them. */
   | { readonly code: "not-in-use" }
   | { readonly code: "restart-only" }
-  /** A run without options leaves them alone. */
+  /** A run without options does not renew these certificates. */
   | { readonly code: "not-selected" }
   | { readonly code: "rolling" }
   | { readonly code: "outage" }
-  /** Why it gives no answer. */
+  /** The error message that explains why the cluster could not be scanned. */
   | { readonly code: "said"; readonly text: Readonly<Record<Language, string>> }
   /** Why no plan can be made. */
   | { readonly code: "no-plan"; readonly text: Readonly<Record<Language, string>> }
   | { readonly code: "once-more" }
   | { readonly code: "paused"; readonly failures: number }
-  /** Its plan is approved for a window that is to come. */
+  /** The plan is approved for a future maintenance window. */
   | { readonly code: "starts"; readonly at: number }
   | { readonly code: "warnings"; readonly count: number }
   | { readonly code: "resume-or-undo" }
   | { readonly code: "run-first"; readonly run: string };
 
-/** `now`: when it is read. */
+/** Returns the headline of a cluster's status. Times are described relative to `now`. */
 export function standingText(reason: StandingReason, now: number, lang: Language): string {
   return say(reason, wordsOf(lang).reasons(now));
 }

@@ -1,7 +1,7 @@
-// Values as words of a POSIX shell command, for hints and runbooks.
+// Quotes values for POSIX shell commands in hints and runbooks.
 import { safeText } from "./escape.ts";
 
-/** The text as one word: bare when harmless, in any script; single-quoted otherwise; bytes that a terminal does not show go through `printf`. */
+/** Quotes text as one shell word. Harmless text stays unquoted, and text with invisible characters is encoded with `printf`. */
 export function shellQuote(text: string): string {
   const isSeen = safeText(text) === text;
   if (isSeen && /^[\p{L}\p{M}\p{N}_@%+=:,./-]+$/u.test(text)) return text;
@@ -9,7 +9,7 @@ export function shellQuote(text: string): string {
   return `"$(printf '${[...new TextEncoder().encode(text)].map(printfByte).join("")}')"`;
 }
 
-/** One byte inside a single-quoted printf format (POSIX printf: octal escapes, `%%`). */
+/** Encodes one byte for a single-quoted printf format, with a POSIX octal escape if needed. */
 function printfByte(byte: number): string {
   const char = String.fromCharCode(byte);
   if (/[A-Za-z0-9_@+=:,./ -]/.test(char)) return char;

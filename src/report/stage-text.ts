@@ -1,4 +1,4 @@
-// The later stages of a run as text: their rules and previews in a plan, their events, and what they leave behind.
+// Renders the API stages of a run: their rules and previews in a plan, their events, and the work that remains.
 import { formatObjectName, formatResource } from "../core/model/api-object.ts";
 import { formatWorkload } from "../core/model/ca-copies.ts";
 import type { RunEvent } from "../core/model/event.ts";
@@ -23,7 +23,7 @@ import { toolCommand } from "./tool-command.ts";
 
 export interface StageTextOptions {
   readonly lang: Language;
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
   /** The options that select the cluster, repeated in every command. */
   readonly again: readonly string[];
@@ -118,7 +118,7 @@ function previewLines(survey: Survey, options: StageTextOptions): readonly strin
   return lines.length === 0 ? [words.rule.nothing] : lines;
 }
 
-/** Returns what the stages leave behind, followed by the commands that deal with it. */
+/** Returns the lines about work that the stages did not do, followed by the commands that do it. */
 export function remainingLines(
   outcomes: readonly StageOutcome[],
   options: StageTextOptions,
@@ -127,7 +127,7 @@ export function remainingLines(
   return [...leftLines(outcomes, options), ...actionLines(actions, options.lang).map((line) => `-> ${line}`)];
 }
 
-/** Returns the `Next` line for what the stages leave behind, if there is one. */
+/** Returns the `Next` line for work that the stages did not do, if there is one. */
 export function remainingNextLines(
   outcomes: readonly StageOutcome[],
   { lang, again }: Omit<StageTextOptions, "at">,
@@ -136,7 +136,7 @@ export function remainingNextLines(
   return actionLines(actions, lang).map(messagesFor(lang).nextStep.here);
 }
 
-/** Returns the objects and workloads that the stages leave behind. */
+/** Lists the objects and workloads that the stages did not check, update or restart. */
 export function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions): readonly string[] {
   const { lang } = options;
   const { stages: words, check } = messagesFor(lang);

@@ -1,4 +1,4 @@
-// What `report` knows of each kind of step, a row each: its line, how people do it by hand, its call in the script. A new kind is a row here.
+// Defines, for each kind of step, its description, its runbook commands and its call in the script. Add new kinds here.
 import type { Capabilities } from "../core/model/capabilities.ts";
 import { parseAddress } from "../core/model/address.ts";
 import type { ArchiveStep, Content, Phase, PhaseId, Plan, ProveStep, Step } from "../core/model/plan.ts";
@@ -24,7 +24,7 @@ import { anchorsOf, codecOf, getsCertificate, partsOf, sourcesOfContent } from "
 
 type Words = Pick<Messages, "plan" | "steps" | "phases">;
 
-/** Where a step stands in the script; `number` is its place in the phase, from 1. */
+/** The context of a step in the script. `number` is its position in the phase, starting at 1. */
 export interface ScriptPlace {
   readonly plan: Plan;
   readonly numbers: Numbers;
@@ -32,10 +32,10 @@ export interface ScriptPlace {
 }
 
 interface Row<S extends Step> {
-  /** The same in the plan and in the headings of the runbook. */
+  /** Returns the step's description, which the plan and the runbook share. */
   line(step: S, words: Words): string;
   byHand(step: S, plan: Plan): StepCommands;
-  /** Calls of the functions in core/shell/script-*.sh; null for what they cannot do. */
+  /** Returns calls of the functions in core/shell/script-*.sh, or null if the script does not support the step. */
   script(step: S, place: ScriptPlace): readonly string[] | null;
 }
 
@@ -46,7 +46,7 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
     line: ({ name, authority, isSelfSigned }, { plan, steps }) =>
       isSelfSigned ? plan.selfSignedStep(name) : steps.issue.line(name, authority),
     byHand: issueCommands,
-    // It starts from an old certificate, of which everything stays.
+    // The script can only renew an existing certificate without corrections.
     script: (step, { numbers }) =>
       (step.template.form === "pem" || step.template.form === "kubeconfig") &&
       !step.recreates &&
@@ -104,7 +104,7 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
         ? steps.bounce.line(consumer, timeoutSeconds)
         : steps.bounce.ifNeeded(consumer, reloadSeconds),
     byHand: bounceCommands,
-    // An etcd that systemd runs and the operator's own commands are for the runbook.
+    // The script does not support systemd units or custom commands. The runbook does.
     script: ({ commands, unit }, { number }) =>
       commands === undefined && unit === undefined ? [`bounce ${number}`] : null,
   },
@@ -121,12 +121,12 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
   },
 };
 
-/** The table pairs each kind with its own steps; the union of rows cannot say so. */
+/** Returns the renderers for a step's kind. The type is wider than the row, so pass them only the same step. */
 export function rowOf({ kind }: Step): Row<Step> {
   return rows[kind];
 }
 
-/** A file that is not there yet has neither mode nor owner for the script. */
+/** Returns the script's call for an object. Returns null for a new file, whose mode and owner the script does not know. */
 function ofObject(call: string, object: string, { plan, numbers }: ScriptPlace): readonly string[] | null {
   const guard = plan.guards.find(({ address }) => address === object);
   return guard?.presence === "absent" ? null : [`${call} ${objectNumber(numbers, object)}`];
@@ -137,7 +137,7 @@ function isKnown(content: Content): boolean {
   return ["pem", "kubeconfig"].includes(codecOf(content).name) && partsOf(content).length > 0 && isPlain;
 }
 
-/** A certificate where its old one was, or a copy: every certificate in it. */
+/** Returns the calls that verify every certificate in the file of a slot or a copy. */
 function proofCalls({ name, slot }: ProveStep, { plan, numbers }: ScriptPlace): readonly string[] {
   const path = `/${name.replace(/#.*$/, "")}`;
   const stage = numbers.objects.find(
@@ -150,7 +150,7 @@ function proofCalls({ name, slot }: ProveStep, { plan, numbers }: ScriptPlace): 
 
 function archiveWords(step: ArchiveStep, { comma }: Messages["plan"]): ArchiveWords {
   const keysOf = step.cluster?.keysOf ?? [];
-  // Enough of each to tell it from others: those of post-quantum keys have 1,959 letters.
+  // Abbreviate the recipients, because a post-quantum key has 1,959 characters.
   const recipients = step.recipients.map((text) =>
     text.length <= 28 ? text : `${text.slice(0, 16)}...${text.slice(-8)}`,
   );
@@ -204,7 +204,7 @@ export function describePhase(
   return id === "ready" ? line : `${line}${on}`;
 }
 
-/** Ids of the steps that the script cannot do, in order. */
+/** Returns the IDs of the steps that the script does not support, in order. */
 export function unsupportedSteps(plan: Plan, numbers: Numbers): readonly string[] {
   const steps = allSteps(plan).filter(
     (step) => rowOf(step).script(step, { plan, numbers, number: 1 }) === null,

@@ -2,17 +2,17 @@
 import { displayWidth } from "../core/model/display-width.ts";
 
 export interface TableOptions {
-  /** Least width of a column including its padding; kubeadm: 10. */
+  /** The minimum width of a column, including padding. Defaults to kubeadm's 10. */
   readonly minWidth?: number;
-  /** Spaces after the widest cell; kubeadm: 3. */
+  /** The number of spaces after the widest cell. Defaults to kubeadm's 3. */
   readonly padding?: number;
-  /** Changes a finished line, e.g. adds colour; the widths do not see it. */
+  /** Transforms a finished line, for example to add colour. It does not affect column widths. */
   readonly paint?: (line: string, row: number) => string;
 }
 
 /**
- * Rows as aligned lines, each ended by a newline. The last cell of a row is not padded
- * (kubeadm's own `%-8v` is made by the caller), empty columns keep their width: tabwriter without flags.
+ * Formats rows as aligned lines, each with a trailing newline. As in tabwriter without flags, empty columns keep their width and
+ * the last cell is not padded. The caller adds kubeadm's own `%-8v` padding.
  */
 export function formatTable(rows: readonly (readonly string[])[], options: TableOptions = {}): string {
   const { minWidth = 10, padding = 3, paint = keepLine } = options;
@@ -24,7 +24,7 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
 }
 
 export interface Narrow extends TableOptions {
-  /** Columns of the terminal. */
+  /** The terminal width in columns. */
   readonly width: number;
 }
 
@@ -33,7 +33,7 @@ export function fits(rows: readonly (readonly string[])[], { width, ...options }
   return lines.every((line) => displayWidth(line.trimEnd()) <= width);
 }
 
-/** Rows without the columns that can be missed, the first of `spare` first, until they fit. */
+/** Drops the columns listed in `spare`, in that order, until the rows fit the terminal. */
 export function fittingRows(
   rows: readonly (readonly string[])[],
   spare: readonly number[],

@@ -1,4 +1,4 @@
-// Instants and spans as text, by hand: `Intl` costs more than the whole answer.
+// Formats timestamps and durations. It avoids `Intl`, which takes longer to load than a command takes to run.
 
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const minuteMs = 60_000;
@@ -23,24 +23,24 @@ function printedDate(at: number): Date {
   return new Date(isLocal ? at - new Date(at).getTimezoneOffset() * minuteMs : at);
 }
 
-/** kubeadm's layout `Jan 02, 2006 15:04 MST`, in UTC except within {@link inLocalTime}. `at` is ms since the epoch. */
+/** Formats `at` (ms since the epoch) in kubeadm's layout `Jan 02, 2006 15:04 MST`. Uses UTC except within {@link inLocalTime}. */
 export function formatDate(at: number): string {
   const date = printedDate(at);
   const day = String(date.getUTCDate()).padStart(2, "0");
   return `${months[date.getUTCMonth()] ?? ""} ${day}, ${yearOf(date)} ${clockOf(date)}${isLocal ? "" : " UTC"}`;
 }
 
-/** `Nov 22, 2027`. */
+/** Formats a day as `Nov 22, 2027`. */
 export function formatDay(at: number): string {
   return formatDate(at).slice(0, "Nov 22, 2027".length);
 }
 
-/** `2027-11-22`. */
+/** Formats a day as `2027-11-22`. */
 export function formatDayIso(at: number): string {
   return formatDateIso(at).slice(0, "2027-11-22".length);
 }
 
-/** `2027-11-22 15:35 UTC`: what Chinese sentences use. */
+/** Formats a timestamp as `2027-11-22 15:35 UTC`, for Chinese messages. */
 export function formatDateIso(at: number): string {
   const date = printedDate(at);
   const [month, day] = [date.getUTCMonth() + 1, date.getUTCDate()].map((n) => String(n).padStart(2, "0"));
@@ -60,12 +60,12 @@ export function dateParts(at: number) {
   };
 }
 
-/** RFC 3339 with seconds, as in kubeadm's JSON: `2027-11-22T14:21:27Z`. */
+/** Formats a timestamp as RFC 3339 with whole seconds, like kubeadm's JSON: `2027-11-22T14:21:27Z`. */
 export function formatInstant(at: number): string {
   return new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
 }
 
-/** Kubernetes' duration.ShortHumanDuration: `364d`, `9y`, `<invalid>` when over; one second of tolerance. */
+/** Formats a duration like Kubernetes' duration.ShortHumanDuration: `364d`, `9y`, or `<invalid>` if it is below -1 s. */
 export function formatResidual(spanMs: number): string {
   const seconds = Math.trunc(spanMs / 1000);
   if (seconds < -1) return "<invalid>";
@@ -82,7 +82,7 @@ export interface Span {
   readonly unit: "minute" | "hour" | "day";
 }
 
-/** A span in the largest unit of which there are at least two; the sign is dropped. */
+/** Rounds the absolute value of a duration down to the largest unit of which it has at least two. */
 function roundSpan(spanMs: number): Span {
   const span = Math.abs(spanMs);
   if (span >= 2 * dayMs) return { count: Math.floor(span / dayMs), unit: "day" };
@@ -90,13 +90,13 @@ function roundSpan(spanMs: number): Span {
   return { count: Math.floor(span / minuteMs), unit: "minute" };
 }
 
-/** `386 days`, `1 hour`. */
+/** Formats a duration in English, such as `386 days` or `1 minute`. */
 export function spanEn(spanMs: number): string {
   const { count, unit } = roundSpan(spanMs);
   return `${count} ${unit}${count === 1 ? "" : "s"}`;
 }
 
-/** `386 天`, `1 小时`. */
+/** Formats a duration in Chinese, such as `386 天` or `1 分钟`. */
 export function spanZh(spanMs: number): string {
   const { count, unit } = roundSpan(spanMs);
   return `${count} ${{ minute: "分钟", hour: "小时", day: "天" }[unit]}`;
@@ -110,7 +110,7 @@ function clockOf(date: Date): string {
   return `${String(date.getUTCHours()).padStart(2, "0")}:${String(date.getUTCMinutes()).padStart(2, "0")}`;
 }
 
-/** Two hours from `at`, as `--window` takes them. */
+/** Returns a `--window` value for the two hours that start at `at`. */
 export function nextWindow(at: number): string {
   const text = (instant: number): string => new Date(instant).toISOString().replace(/:\d\d\.\d+Z$/, "Z");
   return `${text(at)}/${text(at + 2 * 3_600_000)}`;

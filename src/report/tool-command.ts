@@ -17,10 +17,10 @@ export interface Invocation {
   readonly kubectlOptions: readonly string[];
 }
 
-/** Returns the command line for `args`, which begin with the command and are quoted for the shell. */
+/** A builder of this tool's command lines. `args` starts with the subcommand and is already quoted for the shell. */
 export type Tool = Invocation & ((args: string) => string);
 
-/** `again` are the arguments that select the nodes, such as `["--root", "/mnt/m1"]`. They come last in a command. */
+/** Creates a command builder that appends `again`, the arguments that select the nodes, such as `["--root", "/mnt/m1"]`. */
 export function toolCommand(again: readonly string[], program = programName()): Tool {
   const options = pairsOf(again);
   const find = (name: string) => options.find(([word]) => word === name);
@@ -51,12 +51,12 @@ export function sudoCommand(tool: Tool, args: string): string {
   return tool.isCluster ? tool(args) : `sudo ${tool(args)}`;
 }
 
-/** The words for a root alone; none for the live node. */
+/** Returns the `--root` arguments for a root, or none for the live node. */
 export function rootArguments(root: string): readonly string[] {
   return root === "/" ? [] : [flags.root, root];
 }
 
-/** The root of this call as a word of the shell, to stand before a path of the node; empty for the live node. */
+/** Returns this call's root, quoted for the shell, as a prefix for paths on the node. Empty for the live node. */
 export function rootWord(tool: Tool): string {
   return tool.root === "/" ? "" : shellQuote(tool.root);
 }
@@ -65,7 +65,7 @@ const clusterWords = ["-f", "-k", "-K"];
 const fileWords = [flags.root, flags.profile, "--set", flags.kubeconfig, flags.context, flags.stateDir];
 const liveWords = ["--probe", flags.noProbe, flags.runtime];
 const withValue: ReadonlySet<string> = new Set(["-f", ...fileWords, flags.runtime, flags.facts]);
-/** Which of these words a command takes; every other one takes what chooses files of a node or a cluster (test/cli/hints.test.ts). */
+/** The options that each command accepts (see test/cli/hints.test.ts). Other commands accept `clusterWords` and `fileWords`. */
 const taken: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     ["verify", "plan", "renew", "apply", "resume", "rollback"].map((command) => [
@@ -73,7 +73,7 @@ const taken: Readonly<Record<string, readonly string[]>> = {
       [...clusterWords, ...fileWords, ...liveWords],
     ]),
   ),
-  // Collected facts are read by few commands; all others are typed on the node.
+  // Only a few commands accept collected facts. All others are run on the node.
   check: [...clusterWords, ...fileWords, flags.facts],
   diagnose: [...clusterWords, ...fileWords, flags.facts],
   init: [...fileWords, ...liveWords],
@@ -85,13 +85,13 @@ const taken: Readonly<Record<string, readonly string[]>> = {
   completion: [],
 };
 
-/** `args` begins with the command; what it says itself is not said twice. */
+/** Returns the options in `again` that the command in `args` accepts and does not already specify. */
 function fitting(again: readonly string[], args: string): readonly string[] {
   const own = args.split(" ");
   const command = own[0]?.startsWith("-") === true ? "" : (own[0] ?? "");
   const takes = taken[command] ?? [...clusterWords, ...fileWords];
   const profile = own.find((_, at) => own[at - 1] === flags.profile);
-  // Parameters are those of one profile.
+  // `--set` parameters apply to one profile only.
   const isOtherProfile = profile !== undefined && !again.includes(profile);
   const saysProbe = own.includes("--probe") || own.includes(flags.noProbe);
   return pairsOf(again)
@@ -105,7 +105,7 @@ function fitting(again: readonly string[], args: string): readonly string[] {
     .flat();
 }
 
-/** Each option with its value. */
+/** Groups each option with its value. */
 function pairsOf(words: readonly string[]): readonly (readonly [string, ...string[]])[] {
   const pairs: (readonly [string, ...string[]])[] = [];
   for (let at = 0; at < words.length; at += 1) {

@@ -1,4 +1,4 @@
-// `verify` for people and programs: what `check` says, with a table of what the running node proved.
+// Renders the result of `verify` as text and as JSON: the output of `check`, plus the results of the live checks.
 import type { CheckResult } from "../core/model/check.ts";
 import { assertNever } from "../core/model/errors.ts";
 import type { Proof } from "../core/model/verification.ts";
@@ -21,7 +21,7 @@ export interface Verified {
   readonly proofs: readonly Proof[];
 }
 
-/** The whole answer, ended by a newline. */
+/** Renders the complete output of `verify`, with a trailing newline. */
 export function renderVerify({ check, proofs }: Verified, options: CheckTextOptions): string {
   const { lang, wide, color, width = Number.POSITIVE_INFINITY } = options;
   const context = { result: check, messages: messagesFor(lang), wide, paint: painter(color) };
@@ -36,12 +36,12 @@ export function renderVerify({ check, proofs }: Verified, options: CheckTextOpti
   return parts.filter((part) => part !== "").join("\n");
 }
 
-/** An object was created and deleted: that is not nothing. */
+/** Checks whether `verify` created and deleted a test object, in which case it must not claim to have changed nothing. */
 function hasWritten(proofs: readonly Proof[]): boolean {
   return proofs.some(({ kind, outcome }) => kind === "write" && outcome === "proved");
 }
 
-/** The object of `check -o json` with `proofs[]` beside it; documented in docs/reference/json.md. */
+/** Returns the object of `check -o json` with an additional `proofs[]`. It is documented in docs/reference/json.md. */
 export function verifyToJson({ check, proofs }: Verified, options: CheckJsonOptions): object {
   return { ...checkToJson(check, options), proofs: proofs.map(proofToJson) };
 }

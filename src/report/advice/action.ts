@@ -8,7 +8,7 @@ export type ActionParams<C extends ActionCode> = ActionWords[C] extends (params:
   ? P
   : never;
 
-/** Where a command is typed. */
+/** The machine on which the operator runs a command. */
 export type RunOn =
   | { readonly place: "here" | "each-node" | "control-plane-node" }
   | { readonly place: "node"; readonly node: string };
@@ -53,17 +53,17 @@ export function onControlPlane(action: Action): Action {
   return { ...action, runOn: { place: "control-plane-node" } };
 }
 
-/** True for an action that {@link shell} made and that has not been located yet. */
+/** Checks whether an action was created by {@link shell} and has not been given a location by {@link locate} yet. */
 export function needsNode({ runOn }: Action): boolean {
   return runOn.place === "node" && runOn.node === "";
 }
 
-/** Sets where the actions of {@link shell} are typed. */
+/** Sets the machine on which the actions created by {@link shell} are run. */
 export function locate(actions: readonly Action[], runOn: RunOn): readonly Action[] {
   return actions.map((action) => (needsNode(action) ? { ...action, runOn } : action));
 }
 
-/** Returns the place of a node's commands: this machine if `node` is null or empty. */
+/** Returns where to run the commands for a node: on this machine if `node` is null or empty, otherwise on that node. */
 export function placeOfNode(node: string | null): RunOn {
   return node === null || node === "" ? { place: "here" } : { place: "node", node };
 }
@@ -84,12 +84,12 @@ const followUps: ReadonlySet<ActionCode> = new Set([
   "then-roll-back",
 ]);
 
-/** True for an action that works only after the action before it. */
+/** Checks whether an action works only after the action before it. */
 export function isFollowUp({ code }: Action): boolean {
   return followUps.has(code);
 }
 
-/** Keeps the first of equal actions. */
+/** Removes duplicate actions and keeps the order. */
 export function distinctActions(actions: readonly Action[]): readonly Action[] {
   return [...new Map(actions.map((action) => [JSON.stringify(action), action])).values()];
 }

@@ -1,4 +1,4 @@
-// What remains to be done in the cluster's API after a plan without stages: a script, a runbook, or a run on files only.
+// Builds the commands that update the cluster's API after a plan without stages: a script, a runbook, or a run on files only.
 import { parseAddress } from "../../core/model/address.ts";
 import { formatObjectName, type ObjectName } from "../../core/model/api-object.ts";
 import { formatWorkload, workloadObject } from "../../core/model/ca-copies.ts";
@@ -29,7 +29,10 @@ export function stageOptions({ request }: Plan): readonly string[] {
   ];
 }
 
-/** A due in-memory certificate is named, because repeating `--within` could renew the nodes' certificates again. */
+/**
+ * Returns the `renew` command that runs the plan's API stage. Workloads whose in-memory certificate is due are selected by name,
+ * because repeating `--within` could renew the nodes' certificates again.
+ */
 export function stageCommand(plan: Plan, tool: Tool): string {
   const due = (plan.preview ?? [])
     .flatMap(({ workloads }) => workloads)

@@ -46,7 +46,7 @@ export function rollBack(command: string): Action {
   return run("rollback", command);
 }
 
-/** Continuing comes last, because operators type the last line. */
+/** Returns the actions that roll back or resume a run. Resuming comes last, because operators run the last line. */
 export function resumeOrRollBack(tool: Tool): readonly Action[] {
   return [rollBack(tool("rollback last")), resumeRun(tool("resume"))];
 }
@@ -55,12 +55,12 @@ export function showRun(id: string, tool: Tool): Action {
   return run("show-run", tool(`runs show ${id}`));
 }
 
-/** The three things to do with an interrupted run. */
+/** Returns the actions for an interrupted run: show it, roll it back, or resume it. */
 export function finishRun(id: string, tool: Tool): readonly Action[] {
   return [showRun(id, tool), rollBack(tool(`rollback ${id}`)), run("finish-run", tool("resume"))];
 }
 
-/** A resumed run repeats its plan, whereas a new plan takes account of what has been repaired since. */
+/** Returns the action that closes a run and checks again. Unlike a resumed run, a new plan accounts for repairs made since. */
 export function closeAndCheck(id: string, tool: Tool): Action {
   return run("close-and-check", `${tool(`runs close ${id}`)} && ${tool("")}`);
 }
@@ -77,7 +77,7 @@ export function allowLink(target: string): Action {
   return note("repeat-if-intended", { option: `${flags.allowLinksTo} ${shellQuote(target)}` });
 }
 
-/** The two steps of a renewal with an external CA. `names` is empty for all certificates that are due. */
+/** Returns the two steps of a renewal with an external CA. `names` is empty for all certificates that are due. */
 export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[] {
   return [
     run("write-requests", tool(`renew ${names === "" ? "" : `${names} `}${flags.csrDir} DIR`)),
@@ -85,17 +85,17 @@ export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[]
   ];
 }
 
-/** Renews all nodes in one run, with the cluster file that `init` writes. */
+/** Returns the actions that write a cluster file with `init` and then renew all nodes in one run. */
 export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
   return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewTogether(authorities))];
 }
 
-/** The two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
+/** Returns the two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
 export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
   return run("renew-control-plane", `${tool("init")} && ${renewTogether(authorities)}`);
 }
 
-/** `isShared` is true if one node was read without a cluster file and other nodes have the CAs too. */
+/** Returns the actions that renew CAs. `isShared` is true if they are also on other nodes and no cluster file is in use. */
 export function renewCas(names: readonly string[], tool: Tool, isShared = false): readonly Action[] {
   if (isShared) return renewAllNodes(tool, names);
   return [run("renew-ca", renewAuthorities(names, tool))];
@@ -106,7 +106,7 @@ export function renewFromControlPlane(tool: Tool, authorities: readonly string[]
   return when(!tool.isCluster, onControlPlane(run("renew-worker", renewTogether(authorities))));
 }
 
-/** The procedure of a distribution that renews its own certificates. The first action is the usual one. */
+/** Returns the procedures of a distribution that renews its own certificates. The first action is the usual one. */
 export function ownerProcedure({ renews, ways, order, title }: Owner): readonly Action[] {
   if (renews === "by-hand") return ways.map((way) => note("owner-by-hand", { tools: way.run.join(", ") }));
   if (ways.length === 0) return [note("owner-documentation", { title })];
@@ -119,7 +119,7 @@ export function ownerProcedure({ renews, ways, order, title }: Owner): readonly 
   );
 }
 
-/** Types an etcdctl command on the member that was queried, or on any control-plane node. */
+/** Locates an etcdctl action on the member that was queried, or else on any control-plane node. */
 export function onEtcdMember(client: EtcdClient | undefined, action: Action): Action {
   return client === undefined ? onControlPlane(action) : onNode(client.node, action);
 }
@@ -143,7 +143,7 @@ export function etcdRemedies(
   return distinctActions(actions);
 }
 
-/** Advice for a row that cannot be read or written. `file` holds the database's connection settings. */
+/** Returns the advice for a row that cannot be read or written. `file` holds the database's connection settings. */
 export function checkDatabase(file: string): Action {
   return note("check-database", { file: shellQuote(file) });
 }

@@ -1,4 +1,4 @@
-// The one command that `diagnose` ends with: the same in every language, whole, and true for the node that was looked at.
+// Builds the command that `diagnose` recommends for the diagnosed node. It is the same in every language.
 import { baseName } from "../../core/kubeconfig/program.ts";
 import type { OtherFault, Step } from "../../core/model/diagnosis.ts";
 import { etcdctl, makeRoom } from "./commands/etcdctl.ts";
@@ -30,7 +30,7 @@ type Commands = {
   ) => string | null;
 };
 
-/** null where nothing is to be done. Every string in `step` is safe to show. */
+/** Returns the command for a step, or null if there is nothing to do. The strings in `step` must already be safe to display. */
 export function stepCommand(step: Step, context: StepContext): string | null {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.
@@ -107,7 +107,7 @@ const commands: Commands = {
   "container-log": ({ component }, { tool }) => logCommand({ consumer: component }, tool),
   "unit-log": ({ unit, isMeant }, { tool }) =>
     isMeant ? diagnoseJournal(unit) : logCommand({ consumer: unit, unit }, tool),
-  // Over SSH from here: that node may have nothing of this tool. A renewal adds the names that its node lacks.
+  // Runs over SSH, because the tool may not be installed on that node. A renewal adds the node's missing SANs.
   "renew-there": (_, { tool }) => onAllNodes("renew etcd-server etcd-peer", tool),
   kubeconfig: ({ from, to }, { root }) => {
     const target = shellQuote(belowRoot(root, to));
@@ -127,22 +127,22 @@ function onAllNodes(args: string, tool: Tool): string {
   return `{ [ -e cluster.yaml ] || ${tool("init")}; } && ${toolCommand(["-f", "cluster.yaml"])(args)}`;
 }
 
-/** Root on a master often has no kubeconfig of its own, and that of another machine leads to another cluster. */
+/** Prefers the node's admin kubeconfig: root often has no default kubeconfig, and another machine's may name another cluster. */
 function kubectl({ tool, root, admin }: StepContext): string {
   return admin === undefined ? kubectlBeside(tool) : kubectlAs({ path: belowRoot(root, admin) });
 }
 
-/** Of a cluster a bare name means those of all nodes. */
+/** Keeps the node prefix with a cluster file, where a bare name would select the certificate on all nodes. */
 function nameOf(slot: string, tool: Tool): string {
   return tool.isCluster ? slot : slot.slice(slot.indexOf("/") + 1);
 }
 
-/** Without a name the API server gets it. */
+/** Returns the `--add-san` option. Without a certificate name, it applies to the API server. */
 function addSan(name: string, san: string): string {
   return `${flags.addSan} ${name === "apiserver" ? "" : `${shellQuote(name)}=`}${shellQuote(san)}`;
 }
 
-/** An image or an unknown form has no text: the node's own logs say the same. */
+/** Returns the command that unpacks and diagnoses a file. For a format without text, it diagnoses the kubelet's journal. */
 function unpackCommand(path: string, { form, isPacked }: UnreadForm): string {
   if (form === "damaged") return `gzip -tv ${shellQuote(path)}`;
   const opened = openingCommand(isPacked ? "-" : path, form);
@@ -151,7 +151,7 @@ function unpackCommand(path: string, { form, isPacked }: UnreadForm): string {
   return [...packed, opened, plainTool("diagnose -")].join(" | ");
 }
 
-/** Each only looks, but for those that give etcd its room and administrators their rights back. */
+/** Returns the command for a problem unrelated to certificates. All are read-only except for `etcd-full` and `admin-unbound`. */
 function faultCommand(fault: OtherFault, context: StepContext): string {
   const { root } = context;
   const lookers: Readonly<Record<OtherFault, string>> = {

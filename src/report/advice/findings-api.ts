@@ -11,7 +11,7 @@ import type { FindingAdvisers, Subject } from "./subject.ts";
 /** Up to this number, each object is reported with its own certificates and dates. */
 const maxSeparate = 5;
 
-/** Returns the command that restarts these workloads, with a warning if that may lose data. */
+/** Returns the action that restarts these workloads, with a warning if that may lose data. */
 export function restartNamed(workloads: readonly Workload[], tool: Tool): Action {
   const options = workloads.map((one) => `${flags.restart} ${shellQuote(formatWorkload(one))}`);
   const mayLoseData = workloads.some(({ kind, hasEmptyDir }) => kind === "pod" || hasEmptyDir);
@@ -39,7 +39,7 @@ function adviseCopies(verdict: StaleCopy["verdict"], object: string | null, tool
   }
 }
 
-/** Returns null if the objects have to be reported one by one. */
+/** Returns one piece of advice for many outdated objects, or null if they have to be reported one by one. */
 export function adviseCopyGroup(
   subjects: readonly Subject<"api-copy-outdated">[],
   tool: Tool,

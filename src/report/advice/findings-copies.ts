@@ -59,7 +59,7 @@ export function useKubeadmProfile(command: string): Action {
   return run("use-kubeadm-profile", command);
 }
 
-/** `command` is `check` or `plan`. */
+/** Returns the advice for a platform version that is too old. `command` is `check` or `plan`. */
 export function adviseOldPlatform(command: string, tool: Tool): readonly Action[] {
   return [
     run("set-platform-version", tool(`${command} ${flags.set} tkeVersion=VERSION`)),

@@ -34,7 +34,10 @@ export function recreate(command: string): Action {
   return renew("recreate", command);
 }
 
-/** One command, because the file is missing between its two parts. The planner's verdict on the current facts does not apply to it. */
+/**
+ * Returns the actions that move a damaged file aside and recreate it. Where possible they form one command, because the file is
+ * missing in between. They are not marked as renewals: the planner's verdict on the current facts does not apply.
+ */
 export function recreateDamaged(path: string, renewal: string, tool: Tool): readonly Action[] {
   // With a cluster file, the two parts are typed on different machines.
   if (tool.isCluster) return [shell("move-damaged-aside", asideCommand(path)), run("then-recreate", renewal)];

@@ -27,7 +27,7 @@ import { renewAnomaly, renewIfCaIsRight, replacePairs } from "./findings-identit
 import { adviseExternalCa, renewalOrObstacles } from "./obstacles.ts";
 import type { Subject } from "./subject.ts";
 
-/** Returns null if the findings have to be reported one by one. */
+/** A function that advises on several findings of one code. It returns null if they have to be reported one by one. */
 export type GroupAdviser<C extends FindingCode> = (
   subjects: readonly Subject<C>[],
   tool: Tool,

@@ -104,7 +104,10 @@ export function hasHostedAdvice(code: FindingCode): boolean {
   return code in advisers;
 }
 
-/** `usual` is the advice for a node. A finding without advice of its own keeps the actions that need no node. */
+/**
+ * Returns the advice for a finding about a hosted control plane. `usual` is the advice for a node. A finding without specific
+ * advice keeps those of its actions that need no node.
+ */
 export function adviseHosted<C extends FindingCode>(
   code: C,
   subject: Subject<C>,

@@ -31,7 +31,10 @@ function awaitReload(consumer: string, tool: Tool): Action {
   return run("await-reload", tool("verify"), { consumer });
 }
 
-/** `diagnose` reads the logs of a node in a cluster file only with `--probe`. Otherwise it has to run on that node. */
+/**
+ * Returns the action that runs `diagnose` on a node's logs. With a cluster file but without `--probe`, it has to run on that
+ * node.
+ */
 export function explainLogs(tool: Tool, node = ""): Action {
   if (!tool.isCluster || tool.isProbe) return run("explain-logs", tool("diagnose"));
   const action = run("explain-logs-there", remoteTool("diagnose"));

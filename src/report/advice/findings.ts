@@ -54,7 +54,10 @@ export function adviseGroup(
   return actions === null ? null : finish(actions, findings, scope);
 }
 
-/** False if this tool never writes the certificate, or the planner refuses to. A finding with an obstacle has its own advice for that. */
+/**
+ * Checks whether `renew` can be advised: false if this tool never writes the certificate, or the planner refuses to. It is true
+ * for a finding with an obstacle, whose own advice handles that.
+ */
 export function isRenewable({ unwritten, refusals, params }: AnyFinding): boolean {
   return (unwritten === undefined && refusals === undefined) || "obstacle" in params;
 }

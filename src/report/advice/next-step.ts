@@ -19,7 +19,7 @@ export function adviseNextStep(step: NextStep, scope: Scope): readonly Action[] 
   return [...when(step.isClockInDoubt, next(clockCommand)), ...adviseByCode(step, scope)];
 }
 
-/** True if the actions are commands that need no explanation, and are typed in this order. */
+/** Checks whether the actions are only commands that need no explanation and are run in this order. */
 export function isPlainSequence(actions: readonly Action[]): boolean {
   return actions.every(({ code }) => code === "next");
 }

@@ -12,7 +12,10 @@ import { belowRoot, bundleBelow } from "../below-root.ts";
 
 type NoticeOf<C extends Notice["code"]> = Extract<Notice, { readonly code: C }>;
 
-/** Writes the signing certificate to its own file, and names that in the manifest. The new manifest is hidden until it is complete, or the kubelet would run both. */
+/**
+ * Returns the action that writes the signing certificate to its own file and points the manifest to it. The new manifest is
+ * hidden until it is complete, because the kubelet would otherwise run both.
+ */
 export function splitSigningBundle({
   file,
   flag,
@@ -110,7 +113,7 @@ function withLocalPaths(notice: Notice, root: string): Notice {
   return notice.code === "signing-bundle" ? bundleBelow(root, notice) : notice;
 }
 
-/** `root` is the root of the plan. */
+/** Returns the actions for a notice. `root` is the root of the plan. */
 export function adviseNotice(notice: Notice, root: string, tool: Tool): readonly Action[] {
   return locate(adviseUnlocated(withLocalPaths(notice, root), tool), placeOfNode(null));
 }

@@ -46,7 +46,7 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
   }
 }
 
-/** Returns the command that renews certificates without a known consumer. */
+/** Returns the action that renews certificates without a known consumer. */
 export function renewUntraced(
   slots: readonly string[],
   { needsControlPlane }: { readonly needsControlPlane?: true },

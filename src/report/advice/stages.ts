@@ -1,4 +1,4 @@
-// What to do about the objects and workloads that the stages of a run leave behind.
+// Advice for the API objects and workloads that the stages of a run did not update or restart.
 import { formatWorkload } from "../../core/model/ca-copies.ts";
 import type { StageOutcome, Survey } from "../../core/model/stage.ts";
 import { flags } from "../flags.ts";
@@ -11,7 +11,7 @@ export function withoutRun(survey: Survey): StageOutcome {
   return { survey, updated: [], restarted: [], failedObjects: [], failedWorkloads: [] };
 }
 
-/** True if something that the rule or the operator selected is not done. Objects and workloads that are only listed do not count. */
+/** Checks whether work selected by the rule or the operator remains. Objects and workloads that are only listed do not count. */
 export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOutcome): boolean {
   return (
     failedObjects.length + failedWorkloads.length > 0 ||
@@ -20,7 +20,7 @@ export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOu
   );
 }
 
-/** The action with the code `next` comes last. It never restarts a pod that may lose data. */
+/** Returns the advice for unfinished stage work. The action `next` comes last and never restarts a pod that may lose data. */
 export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): readonly Action[] {
   const copies = outcomes.flatMap(({ survey }) => survey.copies);
   const workloads = outcomes.flatMap(({ survey }) => survey.workloads);

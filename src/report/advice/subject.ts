@@ -6,9 +6,9 @@ import type { Action } from "./action.ts";
 
 /** A finding, prepared for building commands. */
 export interface Subject<C extends FindingCode = FindingCode> {
-  /** Paths in them are those on this machine, below `--root`. */
+  /** The finding's parameters, with paths translated to this machine (below `--root`). */
   readonly params: FindingParams[C];
-  /** As in kubeadm's table: `apiserver`. */
+  /** The certificate's name as in kubeadm's table, such as `apiserver`. */
   readonly name: string;
   readonly node: string;
   /** The path on this machine, below `--root`. */

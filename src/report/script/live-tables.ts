@@ -1,4 +1,4 @@
-// What runs, as tables of the shell: processes, when they are well, what they have to present, where etcd is.
+// Generates the script's lookup functions for a running node: processes, health checks, expected certificates and etcd access.
 import { type Endpoint, type HealthCheck, urlHost } from "../../core/model/live.ts";
 import type { BounceStep, EtcdAccess, ProveLiveStep, ServedDemand } from "../../core/model/live-step.ts";
 import type { Plan, Step } from "../../core/model/plan.ts";
@@ -31,7 +31,7 @@ export function liveTables(plan: Plan, numbers: Numbers): readonly string[] {
   ];
 }
 
-/** Whether anything that the script dials has an address of IPv6. */
+/** Checks whether the script connects to any IPv6 address. */
 export function dialsIpv6(plan: Plan): boolean {
   return allSteps(plan)
     .flatMap(endpointsOf)

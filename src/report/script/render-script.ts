@@ -1,4 +1,4 @@
-// A plan as one POSIX sh script for a host without Node: the same steps, checks, stops and way back.
+// Renders a plan as a POSIX sh script for a host without Node.js, with the same steps, checks and rollback.
 import * as shell from "../../core/shell/shell.gen.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Phase, PhaseId, Plan } from "../../core/model/plan.ts";
@@ -30,13 +30,13 @@ import { usersOf } from "../../core/codec/content.ts";
 
 export interface ScriptOptions {
   readonly lang: Language;
-  /** Where lock and before-images are kept; `/var/lib/perennial` below the root when not given. */
+  /** The directory for the lock and backups. Defaults to `/var/lib/perennial` below the root. */
   readonly stateDirectory?: string;
   /** The options that select the node, repeated in commands of this tool. */
   readonly again?: readonly string[];
 }
 
-/** For plans that do more than write files: restarts, proof from the listeners, etcd's snapshot. */
+/** The shell functions for plans that do more than write files: restarts, verification of listeners, and the etcd snapshot. */
 export const shellLive = [
   [shell.containers, shell.nodeRuntime, shell.scriptProcesses, shell.scriptServed, shell.scriptSnapshot].join(
     "\n\n",
@@ -44,8 +44,8 @@ export const shellLive = [
 ];
 
 /**
- * The script, ended by a newline.
- * @throws AppError refused, script-unsupported (names the steps that only the tool can do)
+ * Renders the script, with a trailing newline.
+ * @throws AppError `refused`, or `script-unsupported` with the steps that only this tool can perform
  */
 export function renderScript(plan: Plan, { lang, stateDirectory, again }: ScriptOptions): string {
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
@@ -76,7 +76,7 @@ export function renderScript(plan: Plan, { lang, stateDirectory, again }: Script
     .join("\n\n")}\n`;
 }
 
-/** Ids of the steps in a script, in order: held against those of the plan. */
+/** Returns the IDs of the steps in a script, in order, for comparison with those of the plan. */
 export function scriptStepIds(script: string): string[] {
   return [...script.matchAll(/^ {2}# step (.*)$/gm)].map((match) => match[1] ?? "");
 }
@@ -96,7 +96,7 @@ function head(plan: Plan, { lang, stateDirectory }: ScriptOptions): readonly str
     "export LC_ALL=C",
     'export PATH="$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"',
     "unset OPENSSL_CONF 2>/dev/null || :",
-    // `openssl x509` of OpenSSL 3 reads all the system's authorities, whatever it is asked; and none of them is to be believed here.
+    // In OpenSSL 3, `openssl x509` always loads the system's CAs, none of which should be trusted here.
     "export SSL_CERT_FILE=/dev/null",
     "",
     `ROOT=${root === "" ? "''" : shellQuote(root)}`,
@@ -106,7 +106,7 @@ function head(plan: Plan, { lang, stateDirectory }: ScriptOptions): readonly str
   ];
 }
 
-/** What is left to people when the script has done its part. */
+/** Returns the manual steps that remain after the script, as shell comments. */
 function byHand({ manual = [] }: Plan, lang: ScriptOptions["lang"]): readonly string[] {
   if (manual.length === 0) return [];
   const { plan: words } = messagesFor(lang);
@@ -134,7 +134,7 @@ function values(plan: Plan, numbers: Numbers): readonly string[] {
     step.kind === "swap" ? [objectNumber(numbers, step.object)] : [],
   );
   const bounced = allSteps(plan).flatMap((step) => (step.kind === "bounce" ? [containerSelector(step)] : []));
-  // With steps that restart, nothing is left to be restarted by hand.
+  // This list is empty if the plan has its own restart steps.
   const restarts = plan.notices.flatMap((notice) =>
     notice.code === "restart-needed" ? notice.consumers : [],
   );
@@ -164,7 +164,7 @@ function shellFunction(name: string, lines: readonly string[]): readonly string[
   return [`${name}() {`, ...(lines.length === 0 ? [":"] : lines).map((line) => `  ${line}`), "}"];
 }
 
-/** Every kubeconfig that is read or written has to be one that awk can read, before anything is done. */
+/** Returns the checks that awk can parse every kubeconfig that is read or written. They run before any change. */
 function layoutLines(plan: Plan): readonly string[] {
   const places = allSteps(plan).flatMap((step): readonly (readonly [string, string])[] => {
     if (step.kind === "stage") return usersOf(step.content).map((user) => [step.object, user]);
@@ -178,7 +178,7 @@ function layoutLines(plan: Plan): readonly string[] {
   return [...new Set(lines)];
 }
 
-/** The functions in the plan's order; a phase that the plan has not does nothing. */
+/** Returns one shell function per phase. Phases that the plan does not have get an empty function. */
 function phases(plan: Plan, numbers: Numbers): readonly string[] {
   const planned = new Set(plan.phases.map(({ id }) => id));
   const missing = (Object.keys(messagesFor("en").phases) as PhaseId[]).filter((id) => !planned.has(id));

@@ -1,4 +1,4 @@
-// The plan as tables of the shell: what is object 3, what is slot 2, what is guarded. Every value is one quoted word.
+// Generates the script's lookup functions for the plan's objects, slots and guards. Every value is quoted as one shell word.
 import { parseAddress } from "../../core/model/address.ts";
 import type { Content, Guard, Plan, StageStep } from "../../core/model/plan.ts";
 import type { IssueStep, TakeStep, Template } from "../../core/model/making-step.ts";
@@ -9,7 +9,7 @@ import { newKey } from "../runbook-issue.ts";
 import { shellQuote } from "../shell.ts";
 import { partsOf } from "../../core/codec/content.ts";
 
-/** Objects and slots by their numbers, from 1. */
+/** The objects and slots of a plan. The script refers to them by position, starting at 1. */
 export interface Numbers {
   readonly objects: readonly StageStep[];
   readonly slots: readonly (IssueStep | TakeStep)[];
@@ -31,7 +31,7 @@ export function slotNumber({ slots }: Numbers, slot: string): number {
   return slots.findIndex((step) => step.slot === slot) + 1;
 }
 
-/** Where the bytes are, below the root, behind links. */
+/** Returns the path of an object relative to the root, with symlinks resolved. */
 export function placeOf(address: string, plan: Plan): string {
   const guard = plan.guards.find((one) => one.address === address);
   return guard?.link ?? parseAddress(address).path;
@@ -48,7 +48,7 @@ export function guardLines(plan: Plan, use: Guard["use"]): readonly string[] {
     });
 }
 
-/** As `stat -c %a` prints it. */
+/** Formats a mode as `stat -c %a` prints it. */
 function plainMode(mode = ""): string {
   return mode.replace(/^0+(?=.)/, "");
 }
@@ -103,12 +103,12 @@ function issueWords(step: IssueStep, plan: Plan): readonly string[] {
   ];
 }
 
-/** A hash as openssl prints a fingerprint: AB:CD. */
+/** Formats a hash as an openssl fingerprint: `AB:CD`. */
 function printOf(sha256: string): string {
   return shellQuote((sha256.toUpperCase().match(/../g) ?? []).join(":"));
 }
 
-/** As openssl prints it, which shortens no IPv6 address. */
+/** Formats a SAN as openssl prints it, without compressing IPv6 addresses. */
 function sanText({ kind, value }: IssueStep["addSans"][number]): string {
   const bytes = kind === "ip" ? tryParseIpAddress(value) : undefined;
   if (!bytes) return `${kind === "ip" ? "IP" : "DNS"}:${value}`;
@@ -119,7 +119,7 @@ function sanText({ kind, value }: IssueStep["addSans"][number]): string {
   return `IP:${groups.join(":")}`;
 }
 
-/** `new_key` makes `$t.key` with the algorithm of the slot. */
+/** Returns the shell function `new_key`, which generates `$t.key` with the algorithm of the current slot. */
 export function keyTable({ slots }: Numbers): readonly string[] {
   const algorithms = new Set(
     slots.flatMap((step) =>
@@ -138,7 +138,7 @@ export function keyTable({ slots }: Numbers): readonly string[] {
   ];
 }
 
-/** `content N` prints the object's new bytes; `check_content N FILE` finds every certificate and key in it. */
+/** Returns two shell functions: `content N` prints an object's new content, and `check_content N FILE` verifies it in a file. */
 export function contentTables(numbers: Numbers): readonly string[] {
   return [
     ...inCase(
@@ -154,7 +154,7 @@ export function contentTables(numbers: Numbers): readonly string[] {
   ];
 }
 
-/** Part after part, each from what the one before has written. */
+/** Returns the command that applies each part of the content to the output of the previous part. */
 function contentCommand(content: Content, numbers: Numbers): string {
   const commands = partsOf(content).map((part, at, { length }) => {
     const from = at === 0 ? '"$real"' : `"$W/new-part.${at - 1}"`;
@@ -171,7 +171,7 @@ function contentCommand(content: Content, numbers: Numbers): string {
   return commands.join(" && ");
 }
 
-/** Commands that find the certificates of a content in a file. */
+/** Returns the commands that check that `file` contains the certificates and keys of `content`. */
 export function checksOf(content: Content, numbers: Numbers, file: string): readonly string[] {
   return partsOf(content).map((part) => {
     const slot = slotNumber(numbers, part.slot);
@@ -181,7 +181,7 @@ export function checksOf(content: Content, numbers: Numbers, file: string): read
   });
 }
 
-/** A function that chooses by its first argument, a number from 1. */
+/** Returns a shell function that runs one of `bodies`, selected by its first argument (starting at 1). */
 export function inCase(name: string, bodies: readonly (readonly string[])[]): readonly string[] {
   return [
     `${name}() {`,

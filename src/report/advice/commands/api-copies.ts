@@ -3,7 +3,10 @@ import type { ObjectName } from "../../../core/model/api-object.ts";
 import { shellQuote } from "../../shell.ts";
 import { kubectlAs } from "./processes.ts";
 
-/** `path` is an admin kubeconfig. The controller-manager signs the ConfigMap again automatically. */
+/**
+ * Returns the command that writes the CA certificate at `caPath` into the cluster-info ConfigMap. `path` is an admin kubeconfig.
+ * The controller-manager signs the ConfigMap again automatically.
+ */
 export function updateClusterInfo({
   path,
   caPath,

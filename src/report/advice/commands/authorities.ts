@@ -1,4 +1,4 @@
-// The command that gives CAs a new certificate for their own key: what trusts the key trusts it as before, until a later day.
+// Builds the commands that renew a CA certificate with its existing key, or restore it from a kubeconfig.
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { toolCommand } from "../../tool-command.ts";
@@ -11,12 +11,12 @@ export function renewAuthorities(names: readonly string[], tool: Tool, isShared 
   return tool(["renew", ...words].join(" "));
 }
 
-/** The same for all nodes, by the file that `init` writes; without a name whatever is due. */
+/** Returns the command that renews the named CAs on all nodes of cluster.yaml. Without names, it renews the due certificates. */
 export function renewTogether(names: readonly string[] = []): string {
   return renewAuthorities(names, toolCommand(["-f", "cluster.yaml"]));
 }
 
-/** Puts the CA that a kubeconfig embeds into `path`; what was there stays beside it. */
+/** Returns the command that writes the CA embedded in a kubeconfig to `path`. The old file is kept as `PATH.renamed`. */
 export function authorityFrom(kubeconfig: string, path: string): string {
   const [from, to, kept] = [shellQuote(kubeconfig), shellQuote(path), shellQuote(`${path}.renamed`)];
   return `cp -p ${to} ${kept} && grep -m 1 certificate-authority-data ${from} | cut -d: -f2 | base64 -di > ${to}`;

@@ -1,14 +1,17 @@
-// The commands that bring a lost CA back with its key.
+// Builds the commands that restore a lost CA certificate and its key.
 import { shellQuote } from "../../shell.ts";
 import { rootWord } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
 
-/** kubeadm's `ca.key`, cfssl's `ca-key.pem`. */
+/** Returns the path of a certificate's key: `ca.key` for kubeadm, `ca-key.pem` for cfssl. */
 function keyOf(certificate: string): string {
   return certificate.replace(/\.[^./]+$/, (end) => (end === ".pem" ? "-key.pem" : ".key"));
 }
 
-/** Paths are the node's own; `found` is an old certificate on it. */
+/**
+ * Returns two commands that restore the CA certificate at `path` and its key: `far` copies them from another node, and `near`
+ * from the old certificate `found` on the same node. Both arguments are paths on the node.
+ */
 export function authorityCopies(
   path: string,
   found: string,

@@ -1,16 +1,16 @@
-// etcd's own commands as they are typed on a member: its client lies in etcd's container, and etcd answers to who has a certificate.
+// Builds etcdctl commands to run on an etcd member. They use the etcdctl in etcd's container, with a client certificate.
 import { type EtcdClient, type Objection, formatMemberId } from "../../../core/model/quorum.ts";
 import { shellQuote } from "../../shell.ts";
 import { insideCommand } from "./processes.ts";
 
 const pki = "/etc/kubernetes/pki/etcd";
-/** Before 3.4 etcdctl speaks the older API unless it is told. */
+/** Before 3.4, etcdctl defaults to the v2 API. */
 const api = "ETCDCTL_API=3";
-/** Among the files of the etcd that is in the node's own network, whichever runtime has it. */
+/** Enters the mount namespace of the etcd process in the node's network namespace. This works with any container runtime. */
 const besideEtcd = "nsenter -m -t $(pgrep -xo --ns $$ --nslist net etcd)";
 const ofKubeadm = `${api} ${besideEtcd} /usr/local/bin/etcdctl --endpoints https://localhost:2379 --cacert ${pki}/ca.crt --cert ${pki}/server.crt --key ${pki}/server.key`;
 
-/** Where no member was seen, it is the command for a master that kubeadm made. */
+/** Returns an etcdctl command with the arguments `words`. Without `client`, it assumes a kubeadm control-plane node. */
 export function etcdctl(words: string, client?: EtcdClient): string {
   if (client === undefined) return `${ofKubeadm} ${words}`;
   const { container, url, authority, certificate, key } = client;
@@ -19,8 +19,9 @@ export function etcdctl(words: string, client?: EtcdClient): string {
 }
 
 /**
- * Gives up old revisions, returns their space, lets etcd write again (https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota). The API
- * server cannot compact a full etcd: its compactor writes first.
+ * Returns the command that compacts and defragments etcd and clears its alarm, so that it accepts writes again
+ * (https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota). The API server cannot compact a full etcd, because its compactor
+ * writes first.
  */
 export function makeRoom(client?: EtcdClient): string {
   return [
@@ -31,7 +32,7 @@ export function makeRoom(client?: EtcdClient): string {
   ].join("; ");
 }
 
-/** What helps against one objection. */
+/** Returns the command that resolves an objection of the quorum gate, or null if there is none. */
 export function cureOf(objection: Objection, client?: EtcdClient): string | null {
   if (objection.code === "alarm" && objection.kind === "NOSPACE") return makeRoom(client);
   return objection.code === "learner"

@@ -1,34 +1,37 @@
-// What to do about a certificate's end: its renewal, or what helps where a renewal would be refused.
+// Builds commands that repair or install a file, and identifies the refusals that apply to a whole node or run.
 import { decodeAddress } from "../../../core/model/address.ts";
 import type { Refusal, RefusalCode } from "../../../core/model/refusal.ts";
 import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 
-/** Moves what is at `address` (formatAddress, or a path) out of the way; the old bytes stay. */
+/** Returns the command that renames a file to `PATH.damaged`. `address` is a path or a result of `formatAddress`. */
 export function asideCommand(address: string): string {
   const path = address.replace(/^(?:file:)?[^/]*:/, "").replace(/#.*$/, "");
   return `mv ${shellQuote(path)} ${shellQuote(`${path}.damaged`)}`;
 }
 
-/** Replaces an empty directory with an empty file, which a renewal recreates. Without the file, the runtime would create the directory again. */
+/**
+ * Returns the command that replaces an empty directory with an empty file, which a renewal recreates. Without the file, the
+ * container runtime would create the directory again.
+ */
 export function replaceDirectoryCommand(path: string): string {
   return `rmdir ${shellQuote(path)} && install -m 600 /dev/null ${shellQuote(path)}`;
 }
 
-/** Takes the password off a key at `address` (formatAddress, or a path); openssl asks for it. */
+/** Returns the command that decrypts a key; openssl prompts for the password. `address` is a path or a formatted address. */
 export function decryptCommand(address: string): string {
   const path = address.replace(/^(?:file:)?[^/]*:/, "");
   const [key, plain] = [shellQuote(path), shellQuote(`${path}.plain`)];
   return `openssl pkey -in ${key} -out ${plain} && chmod 0600 ${plain} && mv ${plain} ${key}`;
 }
 
-/** Is this call about the nodes of a cluster file? */
+/** Checks whether the tool was called with a cluster file. */
 export function isOfCluster(tool: Tool): boolean {
   return tool.isCluster;
 }
 
-/** Installs what lies beside the answer at `address` (formatAddress), once it was signed again. */
+/** Returns the `renew --signed` command for the directory of the signed certificate at `address` (see `formatAddress`). */
 export function installCommand(address: string, tool: Tool, ...options: readonly string[]): string {
   const folder = decodeAddress(address).path.replace(/\/[^/]*$/, "");
   return tool(["renew", flags.signed, shellQuote(folder === "" ? "/" : folder), ...options].join(" "));
@@ -36,7 +39,7 @@ export function installCommand(address: string, tool: Tool, ...options: readonly
 
 /** Reasons that hold for a whole node or run: naming other certificates does not avoid them. */
 const ofNodes: ReadonlySet<RefusalCode> = new Set([
-  // One command for the authority does all that hangs on it.
+  // Renewing the CA also renews all certificates that it signed.
   "authority-expired",
   "authority-ending",
   "authority-key-absent",
@@ -56,11 +59,14 @@ const ofNodes: ReadonlySet<RefusalCode> = new Set([
 ]);
 
 export function holdsForAll(refusal: Refusal): boolean {
-  // A database that is out of reach would hand the old certificates out again.
+  // An unreachable database would distribute the old certificates again.
   return ofNodes.has(refusal.code) || ("address" in refusal && decodeAddress(refusal.address).kind === "row");
 }
 
-/** Moves the folder of a run out of `runs/`, by the path of its journal: no command finds it open then, and its backup stays. */
+/**
+ * Returns the command that moves a run's directory out of `runs/`, given the path of its journal. The run then no longer counts
+ * as unfinished, and its backup is kept.
+ */
 export function setAside(journal: string): string {
   const folder = journal.replace(/\/journal\.jsonl$/, "");
   return `mv ${shellQuote(folder)} ${shellQuote(folder.replace(/\/runs\/[^/]*$/, "/"))}`;

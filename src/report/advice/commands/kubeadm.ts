@@ -1,4 +1,4 @@
-// The kubeadm command that makes one certificate or kubeconfig anew: what to run when there is nothing left to renew.
+// Builds the kubeadm commands that recreate a missing certificate or kubeconfig.
 import { shellQuote } from "../../shell.ts";
 
 const certificates: ReadonlySet<string> = new Set([
@@ -18,7 +18,10 @@ const kubeconfigs: ReadonlySet<string> = new Set([
   "super-admin",
 ]);
 
-/** Source: cmd/kubeadm/app/cmd/phases/init/{certs,kubeconfig}.go. null for names kubeadm does not make. */
+/**
+ * Returns the `kubeadm init phase` command that creates the named certificate or kubeconfig, or null if kubeadm has none. Source:
+ * cmd/kubeadm/app/cmd/phases/init/{certs,kubeconfig}.go.
+ */
 export function kubeadmPhase(name: string): string | null {
   if (certificates.has(name)) return `kubeadm init phase certs ${name} --config FILE`;
   const base = name.replace(/\.conf$/, "");
@@ -27,7 +30,10 @@ export function kubeadmPhase(name: string): string | null {
     : null;
 }
 
-/** Only with the cluster's configuration does the file dial the cluster's address. Its name is not that of the master's own. */
+/**
+ * Returns the command that creates a kubeconfig for a node's kubelet. It passes the cluster's configuration, which provides the
+ * server address. The file name differs from that of the control-plane node's own kubelet.conf.
+ */
 export function kubeletLogin(node: string): string {
   const [config, made] = [`kubeadm-for-${node}.yaml`, `kubelet-${node}.conf`].map(shellQuote);
   return [

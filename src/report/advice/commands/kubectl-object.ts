@@ -1,28 +1,28 @@
-// kubectl's commands on what a control plane in an API is made of: its Secrets and ConfigMaps, and the workloads that run it.
+// Builds kubectl commands for the Secrets, ConfigMaps and workloads of a control plane that runs in another cluster.
 import type { ObjectAddress } from "../../../core/model/address.ts";
 import { kubectlBeside } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
 
 export interface ObjectCommands {
-  /** `secrets/hosted-demo-kube-certs` */
+  /** The resource and name, such as `secrets/hosted-demo-kube-certs`. */
   readonly object: string;
   readonly namespace: string;
-  /** What is in it, keys left out. */
+  /** Shows the object's certificates without printing private keys. */
   readonly look: string;
-  /** Takes the one value out of it. */
+  /** Removes the addressed field from the object's data. */
   readonly drop: string;
   readonly log: string;
   readonly restart: string;
-  /** Of a roll-out that was paused. */
+  /** Resumes a paused rollout. */
   readonly resume: string;
   readonly scale: string;
-  /** Makes an immutable one anew, with the same values. */
+  /** Recreates an immutable object as a mutable one with the same values. */
   readonly thaw: string;
   may(verb: string): string;
 }
 
-/** Returns null if no object is named, as for a process that no workload runs. */
+/** Returns the kubectl commands for an object, or null if the address names no namespaced object. */
 export function objectCommands(
   { object: named, field }: Pick<ObjectAddress, "object" | "field">,
   tool: Tool,

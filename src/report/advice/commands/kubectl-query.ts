@@ -1,4 +1,4 @@
-// What kubectl answers about a request that was refused and a lock that a pod holds, as commands to type.
+// Builds kubectl commands that investigate a rejected API request, or a lock held by a pod.
 import { splitObjectPath } from "../../../core/model/address.ts";
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { Tool } from "../../tool-command.ts";
@@ -6,7 +6,7 @@ import { shellQuote } from "../../shell.ts";
 
 type Refused = ErrorParams["api-refused"];
 
-/** `/api/v1/…` and `/apis/GROUP/VERSION/…`; null for what is no object, as `/version`. */
+/** Parses `/api/v1/…` and `/apis/GROUP/VERSION/…`. Returns null for a non-resource path such as `/version`. */
 function resourceIn(path: string): {
   readonly group: string;
   readonly namespace: string | null;
@@ -23,8 +23,8 @@ function resourceIn(path: string): {
 }
 
 /**
- * Whether the same user may do that: `kubectl auth can-i list secrets -n shop`. The server's message knows the right best: some requests need
- * another one than their method says.
+ * Returns the command that checks the permission for a rejected request, such as `kubectl auth can-i list secrets -n shop`. The
+ * verb comes from the server's message if possible, because some requests need a different verb than their method implies.
  */
 export function rightQuestion({ verb, path, message, kubectl }: Refused): string {
   const right = /cannot ([a-z]+) (?:resource|path) /.exec(message)?.[1] ?? verb;
@@ -38,23 +38,23 @@ export function rightQuestion({ verb, path, message, kubectl }: Refused): string
   return [...words, what, ...part, ...where].map(shellQuote).join(" ");
 }
 
-/** Which kinds of that group the server has. */
+/** Returns the command that lists the resources in the API group of a rejected request. */
 export function kindsQuestion({ path, kubectl }: Refused): string {
   const group = resourceIn(path)?.group ?? "";
   return ["kubectl", ...kubectl, "api-resources", `--api-group=${group}`].map(shellQuote).join(" ");
 }
 
-/** What the same server answers the same user. */
+/** Returns the `kubectl get --raw` command for `path`, with the server and user of the rejected request. */
 export function rawQuestion({ kubectl }: Pick<Refused, "kubectl">, path: string): string {
   return ["kubectl", ...kubectl, "get", "--raw", path].map(shellQuote).join(" ");
 }
 
-/** kubectl with the way to the cluster that the tool's own commands take. */
+/** Returns `kubectl` with the `--kubeconfig` and `--context` options that this tool was called with. */
 export function kubectlBeside(tool: Tool): string {
   return ["kubectl", ...tool.kubectlOptions.map(shellQuote)].join(" ");
 }
 
-/** What shows the run in a pod that holds a lock, and what ends it; null for a lock of a process on a host. */
+/** Returns the commands that show the log of the pod holding a lock and delete that pod. Returns null if no pod holds it. */
 export function lockingPod(
   { host, path }: ErrorParams["locked"],
   tool: Tool,

@@ -1,4 +1,4 @@
-// The command that makes the kubelet's client certificate what the kubelet expects: a link of its own to a dated file.
+// Builds the command that turns the kubelet's client certificate into a symlink to a dated file, as the kubelet expects.
 import { shellQuote } from "../../shell.ts";
 
 export function linkCommand(path: string, dated: string): string {

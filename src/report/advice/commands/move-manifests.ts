@@ -1,7 +1,7 @@
-// The command that takes manifests out of the kubelet's folder, the same in every sentence and language.
+// Builds the command that moves manifests out of the kubelet's manifest directory.
 import { shellQuote } from "../../shell.ts";
 
-/** Beside that folder: on the same file system, and below the same root. */
+/** Returns the command that moves manifests to a sibling directory, which is on the same file system and below the same root. */
 export function awayCommand(paths: readonly string[]): string {
   const folder = shellQuote((paths[0] ?? "").replace(/(?:\/[^/]*){2}$/, "/manifests-kept"));
   return `mkdir -p ${folder} && mv ${paths.map(shellQuote).join(" ")} ${folder}/`;

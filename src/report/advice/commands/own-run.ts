@@ -1,11 +1,11 @@
-// Whose run an answer speaks of decides what is typed, and where: a node's own run is not reached by `-f`, a cluster's not without.
+// Adapts advised commands to the owner of a run. A cluster's run is only found with `-f`, and a node's own run only without it.
 import type { FindingParams } from "../../../core/model/finding.ts";
 import { rootArguments, toolCommand } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
 
 type Whose = Pick<FindingParams["run-unfinished"], "own" | "cluster" | "needsProbe">;
 
-/** The tool's command line where the run is; that of this call for a run of what the call is about. */
+/** Returns the command builder whose options select the given run. `ofCall` is used if the run belongs to this call's target. */
 export function toolForRun({ own, cluster, needsProbe }: Whose, ofCall: Tool): Tool {
   const probe = needsProbe === true ? ["--probe"] : [];
   if (cluster !== undefined) return toolCommand(["-f", "FILE", ...probe]);

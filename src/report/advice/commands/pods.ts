@@ -1,4 +1,4 @@
-// kubectl for what `verify` found through the API, with the kubeconfig by which it asked.
+// Builds kubectl commands for problems that `verify` found through the API. They use the same kubeconfig as `verify`.
 import { formatResource, tryParseObjectName } from "../../../core/model/api-object.ts";
 import type { FindingParams, SweptPart } from "../../../core/model/finding.ts";
 import { shellQuote } from "../../shell.ts";
@@ -23,7 +23,7 @@ export function deletePod(about: Pod): string {
   return onPod("delete pod", about);
 }
 
-/** The kubelet puts its node's name behind that of a static pod. */
+/** Checks whether a pod is the mirror of a static pod. The kubelet appends the node's name to the name of such a pod. */
 export function isMirror(pod: string, node: string): boolean {
   return pod.endsWith(`-${node}`);
 }

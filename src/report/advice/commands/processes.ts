@@ -1,4 +1,5 @@
-// What a person types about one process, with the programs that come with whatever runs it: a node with docker or containerd may have no crictl.
+// Builds commands that inspect or stop a process. They use the runtime's own client, because a node with Docker or containerd may
+// have no crictl.
 import { parseObjectPath } from "../../../core/model/address.ts";
 import type { Container, Supervised } from "../../../core/model/live.ts";
 import type { Refusal } from "../../../core/model/refusal.ts";
@@ -9,7 +10,7 @@ import type { Tool } from "../../tool-command.ts";
 type Process = Supervised & { readonly consumer: string };
 type Runtime = Pick<Container, "through">;
 
-/** Prints the end of its newest log, dead or alive. */
+/** Returns the command that prints the last lines of a process's newest log, even if the process has exited. */
 export function logCommand({ consumer, unit, workload, container }: Process, tool: Tool): string {
   const { object } = parseObjectPath(workload ?? "");
   if (object?.namespace != null)
@@ -17,7 +18,7 @@ export function logCommand({ consumer, unit, workload, container }: Process, too
   if (container === undefined && (unit !== undefined || consumer === "kubelet"))
     return journalEnd([unit ?? consumer], tool);
   const called = shellQuote(container?.name ?? consumer);
-  // docker may write to the journal; every other runtime writes the files that the kubelet names.
+  // Docker may log to the systemd journal. Every other runtime writes the files that the kubelet specifies.
   return container !== undefined && programOf(container) === "docker"
     ? `docker logs --tail 50 $(docker ps -lq -f label=io.kubernetes.container.name=${called})`
     : `tail -n 50 "$(ls -t ${rootWord(tool)}/var/log/pods/kube-system_*/${called}/*.log | head -n 1)"`;
@@ -28,43 +29,43 @@ function journalOf(units: readonly string[], tool: Tool): string {
   return ["journalctl", ...root, ...units.map((unit) => `-u ${shellQuote(unit)}`)].join(" ");
 }
 
-/** Without the pager, which cuts long lines where the cause stands. */
+/** Returns the command that prints the last journal lines of systemd units. It disables the pager, which truncates long lines. */
 export function journalEnd(units: readonly string[], tool: Tool, lines = 50): string {
   return `${journalOf(units, tool)} -n ${lines} --no-pager`;
 }
 
-/** The newest lines of the kubelet that have the word. */
+/** Returns the command that prints the kubelet's newest log lines that contain `word`. */
 export function kubeletSays(word: string, tool: Tool): string {
   return `${journalOf(["kubelet"], tool)} | grep -i ${shellQuote(word)} | tail -n 20`;
 }
 
-/** Typed on the node itself. */
+/** Returns the command that pipes a unit's journal into `perennial diagnose`. It has to run on the node itself. */
 export function diagnoseJournal(unit: string): string {
   return `journalctl -u ${shellQuote(unit)} -n 200 --no-pager | perennial diagnose -`;
 }
 
-/** The file of a unit; on the running node with its drop-ins. */
+/** Returns the command that prints a systemd unit file. On a live node, the output includes the unit's drop-ins. */
 export function unitText(path: string, tool: Tool): string {
   return rootWord(tool) === ""
     ? `systemctl --no-pager cat ${shellQuote(path.replace(/^.*\//, ""))}`
     : `cat ${shellQuote(path)}`;
 }
 
-/** The unit in `systemd etcd.service`; null where something else was asked. */
+/** Returns the unit in a supervisor description such as `systemd etcd.service`, or null for another supervisor. */
 export function unitAsked(through: string): string | null {
   return /^systemd (\S+)$/.exec(through)?.[1] ?? null;
 }
 
-/** The journal of what stops a process: its own unit's, or the container runtime's. */
+/** Returns the command that prints the journal of a process's systemd unit, or else that of the container runtimes. */
 export function stopperLog(through: string, tool: Tool): string {
   const unit = unitAsked(through);
   return journalEnd(unit === null ? ["containerd", "docker", "crio"] : [unit], tool, 100);
 }
 
-/** Without --all a unit that was stopped is not listed. */
+/** The command that lists the units of the container runtimes. `--all` includes stopped units. */
 export const runtimeStates = "systemctl --no-pager list-units --all 'containerd*' 'docker*' 'crio*'";
 
-/** Ends a process so that it stays away; null for one that runs neither in a container nor as a unit. */
+/** Returns the command that stops a process and prevents its restart, or null if it is neither a container nor a unit. */
 export function keepStopped({
   container,
   through,
@@ -74,7 +75,10 @@ export function keepStopped({
   return unit === null ? null : `systemctl stop ${shellQuote(unit)}`;
 }
 
-/** Ends the running containers of a pod that no runtime was asked about. `socket` is the one that the kubelet dials; `only` selects one container. */
+/**
+ * Returns the command that stops a pod's running containers when their IDs are unknown. `socket` is the kubelet's CRI socket, and
+ * `only` selects one container.
+ */
 export function stopPodCommand(
   pod: string,
   socket: string,
@@ -100,28 +104,30 @@ export function stopPodCommand(
     docker: `docker stop $(docker ps -q ${options("-f label=")} -f label=io.kubernetes.docker.type=container)`,
     // Containers that have exited are listed as well, and have no task.
     ctr: `${client} tasks ls -q | grep -Fx "$(${client} containers ls -q ${filter})" | xargs -n 1 ${client} tasks kill`,
-    // Without a time it kills at once.
+    // Without a timeout, crictl kills the container immediately.
     crictl: `${client} stop -t 60 $(${client} ps -q ${options("--label ")})`,
   }[programOf(runtime)];
 }
 
-/** Ends a running container; the kubelet starts the next one. */
+/** Returns the command that stops a running container. The kubelet then starts a new one. */
 export function stopCommand(container: Container): string {
   const verb = { docker: "stop -t 60", ctr: "tasks kill", crictl: "stop -t 60" }[programOf(container)];
   return `${clientOf(container)} ${verb} ${idOf(container)}`;
 }
 
-/** What stands before a program that is to run inside of it. Only docker can set a variable there. */
+/** Returns the prefix that runs a program inside a container. Only Docker supports setting the environment `variable`. */
 export function insideCommand(container: Container, variable: string): string {
   const verbs = { docker: `exec -e ${variable}`, ctr: "tasks exec --exec-id by-hand", crictl: "exec" };
   return `${clientOf(container)} ${verbs[programOf(container)]} ${idOf(container)}`;
 }
 
-/** kubectl with a kubeconfig of the node; with `server` it asks that API server and no load balancer. */
+/**
+ * Returns `kubectl` with a kubeconfig of the node. With `server`, it connects to that API server, bypassing any load balancer.
+ */
 export function kubectlAs({ path, server }: { readonly path?: string; readonly server?: string }): string {
   const words = [
     ...(path === undefined ? [] : ["--kubeconfig", path]),
-    // Every API server has this name, and not every one that of its loopback address.
+    // Every API server's certificate has this name, but not every one has the loopback address.
     ...(server === undefined ? [] : ["--server", server, "--tls-server-name", "kubernetes"]),
   ];
   return ["kubectl", ...words.map(shellQuote)].join(" ");
@@ -131,7 +137,7 @@ function socketOf({ through }: Runtime): string {
   return through.replace(/^\S+ ?(?:unix:\/\/)?/, "");
 }
 
-/** By the program that was asked, or the name of the CRI's socket: dockershim.sock, cri-dockerd.sock, containerd.sock. */
+/** Chooses the client by the program that was queried, or by the socket: dockershim.sock, cri-dockerd.sock, containerd.sock. */
 function programOf(container: Runtime): "docker" | "ctr" | "crictl" {
   const asked = container.through.replace(/ .*\//, " ");
   if (asked.includes("docker")) return "docker";

@@ -4,7 +4,7 @@ import { belowRoot } from "../../below-root.ts";
 import { asideCommand, replaceDirectoryCommand } from "./files.ts";
 import { shellQuote } from "../../shell.ts";
 
-/** `root` is the root of the nodes that have no access of their own. */
+/** Returns the command that performs a file repair. `root` applies to files whose `access` does not specify a location. */
 export function repairCommand(repair: FileRepair, root: string): string {
   const onNode = (file: NodeFile, build: (path: string) => string): string => commandOn(file, root, build);
   if (!("from" in repair))

@@ -1,9 +1,9 @@
-// The command that looks for the manifest of a static pod on a whole node, whatever it is called there.
+// Builds the command that searches a whole node for the manifest of a static pod, under any file name.
 import { shellQuote } from "../../shell.ts";
 import { rootWord } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
 
-/** kubeadm gives each of them this label. */
+/** Returns a `find` command that searches for the `component` label, which kubeadm sets in every static pod manifest. */
 export function searchCommand(component: string, tool: Tool): string {
   const root = rootWord(tool);
   const label = shellQuote(`component: ${component}`);

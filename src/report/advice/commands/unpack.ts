@@ -1,7 +1,7 @@
-// The program that opens a file which this tool does not read by itself, and whose output it does.
+// Builds the command that converts an unsupported file format, such as an archive, into output that this tool can read.
 import { shellQuote } from "../../shell.ts";
 
-/** Reading FILE, or, for `-`, standard input. */
+/** For each format, the command that reads FILE and the command that reads standard input. */
 const programs: Readonly<Record<string, readonly [file: string, input: string]>> = {
   gzip: ["gzip -dc FILE", "gzip -dc"],
   xz: ["xz -dc FILE", "xz -dc"],
@@ -18,7 +18,7 @@ const programs: Readonly<Record<string, readonly [file: string, input: string]>>
   "java-keystore": ["keytool -list -rfc -keystore FILE", "keytool -list -rfc -keystore /dev/stdin"],
 };
 
-/** null for a form that has no text in it: an image, a program. */
+/** Returns the command that prints the content of `path` (`-` for stdin), or null for a format without text, such as an image. */
 export function openingCommand(path: string, form: string): string | null {
   const program = programs[form];
   if (program === undefined) return null;
