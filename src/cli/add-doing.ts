@@ -1,4 +1,4 @@
-// The commands that plan and renew: plan, renew, apply.
+// Defines the commands `plan`, `renew` and `apply`.
 import type { Command } from "commander";
 import { type Parts, liveCommand, output, renewCommand } from "./command-parts.ts";
 import type { ApplyOptions, RenewCommandOptions } from "./commands/renew.ts";

@@ -1,11 +1,11 @@
-// The command that lets a cluster renew a control plane by itself: job.
+// Defines the command `job`, which renews a hosted control plane from inside its cluster.
 import type { Command } from "commander";
 import { toolVersion } from "../app/version.ts";
 import type { Parts } from "./command-parts.ts";
 import type { JobOptions } from "./commands/job.ts";
 import { collect, defaultWithin } from "./options.ts";
 
-/** At night, once a day: most days it finds nothing due. */
+/** Once a day, at night. Most runs find nothing due. */
 const usualSchedule = "17 3 * * *";
 
 export function addJob(program: Command, { io, words, done }: Parts): void {

@@ -1,4 +1,4 @@
-// The commands of the lab.
+// Defines the `lab` commands.
 import type { Command } from "commander";
 import { type Parts, output } from "./command-parts.ts";
 import type {

@@ -1,4 +1,4 @@
-// The commands that look and change nothing on a node: check, inspect, copies, verify, diagnose, collect, init.
+// Defines the commands that change nothing on a node: check, inspect, copies, verify, diagnose, collect and init.
 import type { Command } from "commander";
 import { type Parts, liveCommand, output } from "./command-parts.ts";
 import type { CheckOptions } from "./commands/check.ts";

@@ -1,4 +1,4 @@
-// The commands for runs: resume, rollback, runs.
+// Defines the commands `resume`, `rollback` and `runs`.
 import { type Command, Option } from "commander";
 import { type Parts, liveCommand, output } from "./command-parts.ts";
 import type { PruneOptions, ResumeOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
@@ -12,7 +12,7 @@ export function addRuns(program: Command, { io, words, done }: Parts): void {
     .option("--window <from/to>", words.options.window)
     .option("--accept-clock", words.options.acceptClock)
     .option("--min-ready <n|n%>", words.options.minReady)
-    // It asks nothing; who adds it out of habit means the same.
+    // `resume` needs no confirmation, but accepts --yes because operators add it out of habit.
     .addOption(new Option("-y, --yes", words.options.yes).hideHelp())
     .addOption(output(words, "table", "json"))
     .action(async (run: string | undefined, _: unknown, command: Command) => {

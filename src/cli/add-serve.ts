@@ -1,4 +1,4 @@
-// `perennial serve`.
+// Defines the command `serve`.
 import type { Command } from "commander";
 import type { Parts } from "./command-parts.ts";
 import type { ServeOptions } from "./commands/serve.ts";

@@ -7,7 +7,7 @@ import { formatInstant } from "../report/time.ts";
 import type { Io } from "./io.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
-/** Prints nothing if the plan did not renew the cluster CA. */
+/** Prints what still holds the old CA certificate. Prints nothing if the plan did not renew the cluster CA. */
 export function reportOldCaCopies(
   plan: Plan,
   options: NodeOptions & { readonly output: string },

@@ -1,23 +1,25 @@
-// A cluster file of a control plane that another cluster runs in pods says what options of a call say: they take its place, so that one way goes on from here.
+// Expands the cluster file of a hosted control plane into the equivalent options, so that commands need only one code path.
 import { readFile } from "node:fs/promises";
 import { argumentsOf, readClusterFile } from "../app/session/cluster-files.ts";
 import type { Cluster } from "../core/model/cluster.ts";
 import { textOf } from "../core/policy/text-form.ts";
 
-/** Null for every other file and for a folder. */
+/** Reads the cluster file of a hosted control plane. Returns null for any other file and for a directory. */
 export async function clusterInApi(path: string): Promise<Cluster | null> {
   if (!(await mayBeOfApi(path))) return null;
   const cluster = await readClusterFile(path);
   return cluster.api === undefined ? null : cluster;
 }
 
-/** A quick look: what cannot be read or is no such file is reported later, when the session opens it. */
+/** Checks cheaply whether a file may describe a hosted control plane. Errors are reported later, when the session opens it. */
 async function mayBeOfApi(path: string): Promise<boolean> {
   const text = await readFile(path).then(textOf, () => null);
   return text !== null && /^profile:/m.test(text) && !/^nodes:/m.test(text);
 }
 
-/** The words of a call with `-f FILE` replaced by the options that the file stands for, if it does; what the call itself says wins. */
+/**
+ * Replaces `-f FILE` with the equivalent options if the file describes a hosted control plane. Explicit options take precedence.
+ */
 export async function withoutApiFile(words: readonly string[]): Promise<readonly string[]> {
   const at = words.findIndex((word) => /^(?:-f|--file(?:=|$))/.test(word));
   const word = words[at];
@@ -27,7 +29,7 @@ export async function withoutApiFile(words: readonly string[]): Promise<readonly
   const found = path === undefined ? null : await clusterInApi(path);
   if (found === null) return words;
   const options = argumentsOf(found, "");
-  // Each is a flag and its value.
+  // The options alternate between a flag and its value.
   const wanted = options.filter((_, index) => {
     const flag = index - (index % 2);
     return !isSaid(options[flag] ?? "", options[flag + 1] ?? "", words);

@@ -1,9 +1,11 @@
-// How this call can be typed again: by its name where the shell finds it, else by its path.
+// Determines the program name for advised commands: the usual name if it is on the PATH, otherwise the path that was used.
 import { existsSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { shellQuote } from "../report/shell.ts";
 
-/** `called`: what was typed, as the launcher passes it on; null for nothing to change. */
+/**
+ * Returns the name to use in advised commands, or null for the default. The launcher passes the typed name in PERENNIAL_CALLED.
+ */
 export function ownName(environment: Readonly<Record<string, string | undefined>>): string | null {
   const called = environment["PERENNIAL_CALLED"] ?? "";
   const name = called.slice(called.lastIndexOf("/") + 1);

@@ -1,8 +1,8 @@
-// A command as the operator would type it, quoted for sh.
+// Builds a command line of this tool, quoted for sh.
 import { shellQuote } from "../report/shell.ts";
 import { toolCommand } from "../report/tool-command.ts";
 
-/** `again`: the words that choose the node; those come along that the command takes. */
+/** Quotes `words` as a command line, and appends those node-selecting options in `again` that the command accepts. */
 export function commandLine(words: readonly string[], again: readonly string[]): string {
   return toolCommand(again)(words.map(shellQuote).join(" "));
 }

@@ -1,4 +1,4 @@
-// What every command of the command line is made with.
+// Shared helpers and types for defining commands.
 import { type Command, Option } from "commander";
 import type { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
@@ -17,7 +17,7 @@ export function output(words: Words, ...forms: readonly string[]): Option {
   return new Option(`-o, --output <${forms.join("|")}>`, words.options.output).choices(forms).default(first);
 }
 
-/** A command for a node that may be running. */
+/** Defines a command that can connect to a running node, with the node and probe options. */
 export function liveCommand(
   program: Command,
   name: "verify" | "apply" | "resume" | "rollback",
@@ -27,7 +27,7 @@ export function liveCommand(
   return addLiveOptions(addNodeOptions(described(program, name, words), words), words, restarts);
 }
 
-/** The same for commands that choose what is renewed. */
+/** Defines a command that selects certificates for renewal, with the node, probe and renewal options. */
 export function renewCommand(program: Command, name: "plan" | "renew", words: Words): Command {
   return addLiveOptions(addRenewOptions(described(program, name, words), words), words);
 }

@@ -1,4 +1,4 @@
-// Who answers before anything is changed: a person at a terminal, or `--yes`.
+// Obtains confirmation before a change, from a prompt on the terminal or from `--yes`.
 import { AppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { issueSteps, stageSteps } from "../core/plan/steps.ts";
@@ -12,24 +12,24 @@ import type { Io } from "./io.ts";
 export interface Asked {
   readonly isYes: boolean;
   readonly command: string;
-  /** The command that shows what would be done; without it that stands above. */
+  /** The command that previews the change. If absent, the preview has already been printed. */
   readonly look?: string;
-  /** What has to be typed; default `yes`. */
+  /** The word that the operator has to type. Defaults to `yes`. */
   readonly word?: string;
-  /** Lines for an operator without a terminal, who has to know them before `--yes`. */
+  /** Warnings to include in the error if there is no terminal, so that the operator sees them before passing `--yes`. */
   readonly warning?: readonly string[];
-  /** The plan is for one of several masters: a no leads to the renewal of all. */
+  /** True if the plan covers one of several control-plane nodes. Declining then advises renewing all of them. */
   readonly isOneOfSeveral?: boolean;
   readonly io: Io;
 }
 
-/** A clock that may be ahead is held against another one by a person. */
+/** Prompts the operator to confirm the time if the plan suspects that the clock is ahead. */
 export async function confirmClock(plan: Plan, how: Asked): Promise<void> {
   const doubt = plan.notices.find((notice) => notice.code === "clock-ahead");
   if (doubt) await confirm(cliMessages(how.io.lang).ask.clock(doubt.now), how);
 }
 
-/** What was put together and not copied is a guess that only a person can confirm. */
+/** Prompts the operator to confirm the names of certificates that were inferred instead of copied from an old certificate. */
 export async function confirmReconstructed(plan: Plan, how: Asked): Promise<void> {
   const slots = plan.notices.flatMap((notice) => (notice.code === "reconstructed" ? notice.slots : []));
   if (slots.length === 0) return;
@@ -49,7 +49,10 @@ export async function confirmReconstructed(plan: Plan, how: Asked): Promise<void
   await confirm([...question, areNamesRight].join("\n"), how);
 }
 
-/** Without a terminal no question can be asked: `--yes` must be given. */
+/**
+ * Prompts for confirmation unless `--yes` was given.
+ * @throws AppError `confirmation-needed` without a terminal, `output-lost`, `declined`
+ */
 export async function confirm(
   question: string,
   { isYes, command, look = "", word = "yes", warning = [], isOneOfSeveral = false, io }: Asked,
@@ -60,7 +63,7 @@ export async function confirm(
     const known = warning.length === 0 ? {} : { warning };
     throw new AppError("confirmation-needed", { command, look, typed, ...known });
   }
-  // Without a plan on the screen there is no question.
+  // Do not prompt if the plan could not be printed.
   const cause = io.unwritten();
   if (cause !== null) throw new AppError("output-lost", { cause, work: "not-begun", hasJournal: false });
   const answer = await io.ask(question);

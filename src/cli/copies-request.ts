@@ -9,7 +9,7 @@ import type { RenewOptions } from "./options.ts";
 
 type CopiesRequest = Pick<RenewRequest, "copies" | "namedCopies" | "restartsWorkloads" | "namedWorkloads">;
 
-/** @throws AppError `value-invalid`, `usage` */
+/** Parses `--copies`, `--copy`, `--restart` and `--restart-workloads`. @throws AppError `value-invalid`, `usage` */
 export function parseCopiesRequest(options: RenewOptions): CopiesRequest {
   const { copies: given = "known", copy = [], restart = [], restartWorkloads } = options;
   const copies = copiesModes.find((mode) => mode === given);

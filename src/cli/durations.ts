@@ -1,4 +1,4 @@
-// Durations, instants and windows as operators write them: `30d`, `12h`, `8760h0m0s` (kubeadm's form), `1y`.
+// Parses timestamps, maintenance windows, and durations such as `30d`, `12h`, `1y` or kubeadm's `8760h0m0s`.
 import { tryParseDuration } from "../core/model/duration.ts";
 import { AppError } from "../core/model/errors.ts";
 
@@ -9,10 +9,10 @@ export function parseDuration(text: string): number {
   throw new AppError("value-invalid", { what: "duration", value: text, expected: "30d, 12h, 8760h, 1y" });
 }
 
-/** An instant: `2027-11-22`, `2027-11-22T15:35:00Z`; a day alone is its first moment in UTC. Milliseconds. */
+/** Parses `2027-11-22` (midnight UTC) or `2027-11-22T15:35:00Z` into ms since the epoch. @throws AppError `value-invalid` */
 export function parseInstant(text: string): number {
   const [, day = "", time = ""] = /^(\d{4}-\d{2}-\d{2})(T.*)?$/.exec(text) ?? [];
-  // Date.parse takes February 30th for March 2nd.
+  // Date.parse accepts February 30 as March 2.
   const isDay = !Number.isNaN(Date.parse(day)) && new Date(Date.parse(day)).toISOString().startsWith(day);
   const at =
     isDay && /^\d{4}-\d{2}-\d{2}(T\d{2}:\d{2}(:\d{2})?(\.\d+)?(Z|[+-]\d{2}:\d{2}))?$/.test(`${day}${time}`)
@@ -29,8 +29,9 @@ export function parseInstant(text: string): number {
 }
 
 /**
- * An ISO 8601 interval of two instants, `2026-11-22T22:00/2026-11-23T02:00`: local time unless a zone is given, ms. The second
- * one takes the zone of its own; `value-invalid` for anything else, an end before its beginning included.
+ * Parses an ISO 8601 interval such as `2026-11-22T22:00/2026-11-23T02:00` into ms since the epoch. Each timestamp is in local
+ * time unless it has its own zone.
+ * @throws AppError `value-invalid` for any other format, or unless the end is after the start
  */
 export function parseWindow(text: string): { readonly fromAt: number; readonly toAt: number } {
   const [from = "", to = "", ...more] = text.split("/");
@@ -43,10 +44,10 @@ export function parseWindow(text: string): { readonly fromAt: number; readonly t
   });
 }
 
-/** NaN for what is no date with a time. */
+/** Parses a date with a time of day. Returns NaN if it is invalid. */
 function localInstant(text: string): number {
   const [, day = ""] = /^(\d{4}-\d{2}-\d{2})T\d{2}:\d{2}(?::\d{2})?(?:Z|[+-]\d{2}:\d{2})?$/.exec(text) ?? [];
-  // Date.parse takes February 30th for March 2nd.
+  // Date.parse accepts February 30 as March 2.
   const isDay = !Number.isNaN(Date.parse(day)) && new Date(Date.parse(day)).toISOString().startsWith(day);
   return isDay ? Date.parse(text) : Number.NaN;
 }

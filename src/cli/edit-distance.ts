@@ -1,6 +1,6 @@
-// How far apart two words are.
+// Measures the similarity of two words, for suggesting a command.
 
-/** Insertions, deletions and replacements from one word to the other (Levenshtein). */
+/** Returns the Levenshtein distance: the number of insertions, deletions and substitutions between two words. */
 export function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let index = 0; index < from.length; index++) {

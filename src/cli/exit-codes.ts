@@ -1,4 +1,4 @@
-// Exit codes (architecture, section 5), each from one place.
+// Defines the exit codes, and maps errors, signals and findings to them.
 import type { ErrorCode } from "../core/model/errors.ts";
 import type { Severity } from "../core/model/finding.ts";
 
@@ -62,12 +62,12 @@ export function exitCodeOfError(code: ErrorCode): number {
   return special[code] ?? exitCodes.failed;
 }
 
-/** 128 + the signal's number, as a shell expects. */
+/** Returns 128 plus the number of the signal (SIGTERM or SIGINT), as a shell expects. */
 export function exitCodeOfSignal(signal: string): number {
   return signal === "SIGTERM" ? 143 : 130;
 }
 
-/** Any finding from warning up is "attention". */
+/** Returns `attention` if the worst finding is a warning or critical, otherwise `ok`. */
 export function exitCodeOfFindings(worst: Severity | null): number {
   return worst === "critical" || worst === "warning" ? exitCodes.attention : exitCodes.ok;
 }

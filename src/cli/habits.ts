@@ -1,5 +1,5 @@
-// What people type who know kubeadm and kubectl: the same here. `perennial certs check-expiration` is `check`, `perennial certs renew all` is
-// `renew --all`, and the word behind `--dry-run` is a name or a file unless it says how.
+// Accepts kubeadm's and kubectl's syntax. `perennial certs check-expiration` means `check`, and `perennial certs renew all` means
+// `renew --all`. The argument after `--dry-run` is its value only if it is `client`, `server` or `none`.
 
 const commands: Readonly<Record<string, readonly string[]>> = {
   "check-expiration": ["check"],
@@ -7,13 +7,13 @@ const commands: Readonly<Record<string, readonly string[]>> = {
   "generate-csr": ["renew", "--csr-dir", "."],
 };
 
-/** kubeadm's flags that mean something here; the value stays. */
+/** The kubeadm flags that have an equivalent here. */
 const options: Readonly<Record<string, (value: string) => readonly string[]>> = {
   "--rootfs": (value) => ["--root", value],
   "--cert-dir": (value) => ["--set", `pkiDir=${value}`],
 };
 
-/** The words of this tool for those of kubeadm and kubectl; all others as they are. */
+/** Translates kubeadm-style and kubectl-style arguments into this tool's own. Other arguments are returned unchanged. */
 export function ownWords(typed: readonly string[]): readonly string[] {
   const words = withDryRun(typed);
   const [first, second = "", ...rest] = words;

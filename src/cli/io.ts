@@ -1,30 +1,33 @@
-// The terminal, as an argument: commands write and ask through it, tests put another one in.
+// The interface through which commands print and prompt, so that tests can replace the terminal.
 import type { Language } from "../report/language.ts";
 
 export interface Io {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly lang: Language;
-  /** The whole call behind the program's name. */
+  /** The command-line arguments, without the program name. */
   readonly words: readonly string[];
-  /** The answer goes to stdout, everything else to stderr. */
+  /** Writes a result to stdout. All other output goes to stderr through `err`. */
   out(text: string): void;
   err(text: string): void;
-  /** The system's code since stdout takes no more (`ENOSPC`), else null. `out` never throws: a run goes on to its end, its journal is the record. */
+  /**
+   * Returns the error code, such as `ENOSPC`, if a write to stdout has failed, otherwise null. `out` never throws, so that a run
+   * can finish and be recorded in its journal.
+   */
   unwritten(): string | null;
-  /** True when a person can be asked. */
+  /** True if the operator can be prompted on a terminal. */
   readonly isInteractive: boolean;
   readonly hasColor: boolean;
   readonly width: number | null;
-  /** One line from the person. */
+  /** Prompts for one line of input. */
   ask(question: string): Promise<string>;
-  /** One line that is not shown: typed without echo, or, without a terminal, the next line of standard input. */
+  /** Prompts for one line without echo. Without a terminal, it reads the next line of standard input. */
   askSecret(question: string): Promise<string>;
   readInput(): Promise<Uint8Array>;
-  /** Standard input piece by piece, for what may be larger than memory; ends early when the signal is aborted. */
+  /** Streams standard input, which may be larger than memory. Stops early if `signal` is aborted. */
   input(): AsyncIterable<Uint8Array>;
-  /** Aborted by the first SIGINT or SIGTERM with the signal's name as reason. */
+  /** Aborted by the first SIGINT or SIGTERM, with the signal's name as the reason. */
   readonly signal: AbortSignal;
   readonly now: () => number;
-  /** False when `now` is not the machine's clock: nothing on the machine speaks of it then. */
+  /** False if `now` is simulated. The machine's files and other clocks are then not compared with it. */
   readonly isMachineClock: boolean;
 }

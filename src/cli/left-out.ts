@@ -1,4 +1,4 @@
-// What a plan should have done and could not, told at the end of the command that did the rest.
+// Reports, at the end of a command, the due certificates that its plan could not renew.
 import { encodeDecision } from "../core/model/encode-records.ts";
 import type { AppError } from "../core/model/errors.ts";
 import { hasReason } from "../core/model/reason.ts";
@@ -24,9 +24,9 @@ type Decided = Pick<Plan, "decisions" | "request" | "notices">;
 interface Told {
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Pick<Io, "lang" | "out" | "err">;
-  /** A plan that was made for this call is made anew by the same command; one that was saved is not. */
+  /** True if the plan was saved earlier. Repeating the command then does not create a new plan. */
   readonly isPlanSaved: boolean;
-  /** The way on for what only a CA elsewhere can sign. */
+  /** The advice for certificates that only an external CA can sign. */
   readonly advice?: readonly string[];
   /** Why certificates were left out because their files cannot be replaced. */
   readonly unwritable?: readonly AppError[];
@@ -34,14 +34,17 @@ interface Told {
   readonly isCaShared?: boolean;
 }
 
-/** The line of `-o json`, before anything is done. */
+/** Prints the `left-out` line of `-o json`, before the run starts. */
 export function writeLeftOut(plan: Decided, { options, io }: Pick<Told, "options" | "io">): void {
   const leftOut = leftOutOf(plan).map(({ decision }) => encodeDecision(decision));
   if (options.output !== "json" || leftOut.length === 0) return;
   io.out(`${JSON.stringify({ type: "left-out", slots: leftOut })}\n`);
 }
 
-/** The rest is done by now: the exit code says that something due was not. Below a CA that has ended nothing is worth anything. */
+/**
+ * Reports the due certificates and CAs that the plan left out, and returns the final exit code. A successful `code` becomes
+ * `attention` if a certificate was left out or a CA has expired.
+ */
 export function tellLeftOut(plan: Decided, code: number, told: Told): number {
   const { options, io } = told;
   const due = plan.notices.find((notice) => notice.code === "authority-due");
@@ -53,7 +56,7 @@ export function tellLeftOut(plan: Decided, code: number, told: Told): number {
   io.err(
     `hint: ${renewAuthorities(due.authorities, toolCommand(nodeArguments(options)), told.isCaShared === true || due.members !== undefined)}\n`,
   );
-  // Who named authorities has got what was asked for.
+  // If the operator named CAs to renew, another expired CA does not change the exit code.
   const isMissed = due.hasEnded && (plan.request.authorities ?? []).length === 0;
   return ended === exitCodes.ok && isMissed ? exitCodes.attention : ended;
 }
@@ -109,14 +112,14 @@ function isUnwritable({ decision }: LeftOut): boolean {
   );
 }
 
-/** Root would read it: why one certificate was left out is why all of these were. */
+/** Checks whether a certificate was left out for lack of read permission. These are reported together. */
 function isUnread({ decision }: LeftOut): boolean {
   return decision.reasons.some(
     (reason) => (reason.code === "unreadable" || reason.code === "not-usable") && isForbidden(reason.reason),
   );
 }
 
-/** Those that an explicit word puts back or makes anew, with all that hangs on them. */
+/** Returns the missing CAs that `--recreate-authority` can restore or recreate. */
 function missingAuthorities(leftOut: readonly LeftOut[]): readonly string[] {
   const names = leftOut.flatMap(({ decision }) =>
     decision.reasons.flatMap((reason) =>

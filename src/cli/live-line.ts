@@ -1,13 +1,13 @@
-// Redraws one line at the bottom of a terminal while nodes are read or a run works; other lines are written above it.
+// Redraws a status line at the bottom of the terminal during a read or a run. Other output is written above it.
 import type { RunEvent } from "../core/model/event.ts";
 import { type LiveState, afterEvent, liveLine, reading } from "../report/live-line.ts";
 import type { Io } from "./io.ts";
 
 export interface LiveLine {
   tell(event: RunEvent): void;
-  /** Who is waited for while nodes are read. */
+  /** Shows the process that is being waited for while nodes are read. */
   waitFor(process: string): void;
-  /** Writes something that stays. */
+  /** Calls `write` to print permanent output above the status line. */
   print(write: () => void): void;
   close(): void;
 }
@@ -15,7 +15,7 @@ export interface LiveLine {
 const clear = "\r\u001b[K";
 const everyMs = 1000;
 
-/** null where a line cannot be redrawn: a pipe, `NO_COLOR`, `TERM=dumb`. */
+/** Starts the status line. Returns null if it cannot be redrawn: in a pipe, with `NO_COLOR`, or with `TERM=dumb`. */
 export function openLiveLine(io: Io): LiveLine | null {
   const { lang, width, hasColor } = io;
   const now = (): number => io.now();
@@ -57,7 +57,7 @@ export function openLiveLine(io: Io): LiveLine | null {
   };
 }
 
-/** Shows that `read` is at work when it takes longer than a second. */
+/** Runs `read`, and shows a status line if it takes longer than a second. */
 export async function whileReading<T>(
   io: Io,
   read: (onWait: (process: string) => void) => Promise<T>,

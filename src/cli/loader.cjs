@@ -1,5 +1,6 @@
-// Starts the bundle from its V8 code cache, which saves compiling it at every start. A cache that V8 refuses (another version of Node.js) or
-// that is not there only costs time. The build makes bundle and cache together; nothing is written at run time.
+// Starts the bundle from its V8 code cache, which avoids compiling it at every start. A cache that is missing or that V8 rejects
+// (another version of Node.js) only costs time. The build creates the bundle and the cache together; nothing is written at run
+// time.
 "use strict";
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
@@ -29,7 +30,7 @@ function start(script, filename) {
   );
 }
 
-/** V8 takes the cache of another processor for its own when the versions are equal, and crashes. */
+/** Returns the cache's file name. It includes the architecture, because V8 accepts another one's cache and then crashes. */
 function cacheOf(name) {
   return `${name}.${process.arch}.cache`;
 }
@@ -42,7 +43,7 @@ function readCache(file) {
   }
 }
 
-/** The small bundle has these commands only, no clusters, and no API, which a profile may be of; everything else, options in front included, is for the whole one. */
+/** Chooses the bundle. The small one supports only `check` and `version` as the first argument, without `-f` or `--profile`. */
 function bundleFor([word, ...others]) {
   const isSmall = ["check", "version", "--version", "-V"].includes(word);
   return isSmall && !others.some((other) => /^(?:-f|--file|--profile)/.test(other)) ? "check" : "perennial";

@@ -1,24 +1,24 @@
-// commander's own words in the chosen language.
+// Translates commander's built-in help text.
 import type { Argument, Command, Option } from "commander";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "../report/wrap.ts";
 import type { Words } from "./command-parts.ts";
 import type { Io } from "./io.ts";
 
-/** commander adds `(default: [])`, in English, and the choices that the flags show already. */
+/** Returns an option's description. It replaces commander's, which appends an English `(default: [])` and repeats the choices. */
 function optionText({ description, defaultValue, flags }: Option, words: Words): string {
   const value: unknown = defaultValue;
   if (typeof value !== "string" || value === "" || flags.startsWith("--root")) return description;
   return `${description}${words.byDefault(value)}`;
 }
 
-/** The same for an argument. */
+/** Returns an argument's description with its translated default. */
 function argumentText({ description, defaultValue }: Argument, words: Words): string {
   const value: unknown = defaultValue;
   return typeof value === "string" ? `${description}${words.byDefault(value)}` : description;
 }
 
-/** Headings and the help option in the chosen language, errors thrown instead of printed, for every command. */
+/** Translates the help of a command and its subcommands, and makes commander throw errors instead of printing them. */
 export function localise(command: Command, words: Words, io: Io): void {
   const titles: Readonly<Record<string, string>> = {
     "Usage:": words.headings.usage,
@@ -33,7 +33,7 @@ export function localise(command: Command, words: Words, io: Io): void {
       styleTitle: (title) => titles[title] ?? title,
       optionDescription: (option) => optionText(option, words),
       argumentDescription: (argument) => argumentText(argument, words),
-      // Chinese has two columns per character, and no spaces to break at.
+      // Chinese characters are two columns wide, and there are no spaces to break at.
       displayWidth,
       boxWrap: (text, width) =>
         text
@@ -41,7 +41,7 @@ export function localise(command: Command, words: Words, io: Io): void {
           .map((line) => wrapText(line, width))
           .join("\n"),
     })
-    // commander puts a space behind its headings; a wide colon has its own.
+    // commander adds a space after headings, which a full-width colon does not need.
     .configureOutput({
       writeOut: (text) => io.out(text.replaceAll("： ", "：")),
       writeErr: () => {},

@@ -1,4 +1,4 @@
-// Entry point: arguments in, exit code out. Every error ends here as an `error:` line and `hint:` lines on stderr.
+// The entry point of the command line. It prints every error as an `error:` line and `hint:` lines on stderr.
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { formatError, reasonOf, errorLines, renderClosedError, renderError } from "../report/error-text.ts";
@@ -22,9 +22,9 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
   };
   const program = createProgram(io, finish, words[0]);
   const { path } = commandTyped({ program, words });
-  // What chose the node is repeated in every command that an error names.
+  // Record the options that select the node, so that the commands advised by an error can repeat them.
   program.hook("preAction", (_, command) => {
-    // A lab's --runtime is what it brings, no choice of a node.
+    // For `lab`, --runtime configures the lab and does not select a node.
     again = path[0] === "lab" ? [] : nodeArgumentsIn(command.optsWithGlobals());
     const { parent } = command;
     const name = parent && parent !== program ? `${parent.name()} ${command.name()}` : command.name();
@@ -37,19 +37,19 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
     const explained = explainUsage(error, { program, words, lang: io.lang });
     const isOfEarlierRun = path[0] === "resume" || path[0] === "rollback";
     if (explained !== null) exitCode = explain(explained, io, { again, changes, isOfEarlierRun });
-    // Told already.
+    // The lost output has already been reported.
     if (isAppError(explained, "output-lost")) return exitCode;
   }
   return delivered(exitCode, io, { again, changes });
 }
 
-/** `-f` with the file of a control plane that a cluster runs in pods. */
+/** Expands `-f FILE` for a hosted control plane. The code for that is loaded only if `-f` is given. */
 async function withoutApiFile(words: readonly string[]): Promise<readonly string[]> {
   if (!words.some((word) => /^(?:-f|--file)/.test(word))) return words;
   return (await import("./api-files.ts")).withoutApiFile(words);
 }
 
-/** Commands that may change something: what became of that is said when their output is lost. */
+/** The commands that may change something. If their output is lost, the error reports whether they succeeded. */
 const changing: Readonly<Record<string, "run" | "other">> = {
   renew: "run",
   apply: "run",
@@ -66,12 +66,12 @@ const changing: Readonly<Record<string, "run" | "other">> = {
 };
 
 interface Spoken {
-  /** The words that chose the node. */
+  /** The arguments that select the node. */
   readonly again: readonly string[];
   readonly changes: "run" | "other" | "nothing";
 }
 
-/** An answer that did not arrive is no success; the code of what failed itself stays. */
+/** Returns the final exit code. If stdout could not be written, it reports that and turns a success into a failure. */
 function delivered(exitCode: number, io: Io, { again, changes }: Spoken): number {
   const cause = io.unwritten();
   if (cause === null) return exitCode;
@@ -88,7 +88,7 @@ function explain(
   { again, changes, isOfEarlierRun }: Spoken & { readonly isOfEarlierRun: boolean },
 ): number {
   const error = internalOf(interruptedBefore(thrown, io), changes === "nothing");
-  // A run that was begun ends with a result, unless the tool itself is at fault.
+  // A started run returns a result instead of throwing. So no run is open here, except an earlier one or after an internal error.
   const render = isOfEarlierRun || error.code === "internal" ? renderError : renderClosedError;
   const isData = io.environment["PERENNIAL_ERROR_FORMAT"] === "json";
   io.err(
@@ -104,7 +104,7 @@ function internalOf(error: unknown, onlyReads: boolean): AppError {
   return isAppError(error) ? error : new AppError("internal", { reason: reasonOf(error), onlyReads });
 }
 
-/** Before a run there is nothing to settle: what was aborted throws the signal's name. A run that was begun ends with a result, and throws nothing. */
+/** Converts an abort into an `interrupted` error marked `isBefore`. A started run returns a result instead of throwing. */
 function interruptedBefore(thrown: unknown, { signal }: Io): unknown {
   if (isAppError(thrown, "interrupted"))
     return new AppError("interrupted", { ...thrown.params, isBefore: true }, { cause: thrown });
@@ -116,7 +116,7 @@ function languageOf(words: readonly string[]): Language {
   const at = words.indexOf("--lang");
   const flag =
     at >= 0 ? words[at + 1] : words.find((word) => word.startsWith("--lang="))?.slice("--lang=".length);
-  // Another one is refused later, in the language of the locale.
+  // An unsupported language is rejected later, in the language of the locale.
   return chooseLanguage({
     flag: flag !== undefined && isLanguage(flag) ? flag : undefined,
     env: process.env,
@@ -125,10 +125,10 @@ function languageOf(words: readonly string[]): Language {
 
 const awakeMs = 60_000;
 
-/** Called by the launcher. */
+/** Runs the command line of this process and sets its exit code. The launcher calls this. */
 export async function run(): Promise<void> {
   const words = process.argv.slice(2);
-  // Node ends with 0 when nothing is left to wait for, whatever was still awaited: a command that is not done is no success.
+  // Node.js exits with 0 when the event loop is empty, even if a promise is pending. An unfinished command must not succeed.
   process.exitCode = exitCodes.failed;
   const awake = setInterval(() => {}, awakeMs);
   try {

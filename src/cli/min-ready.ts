@@ -1,15 +1,15 @@
-// `--min-ready` and `--batch`: so many nodes, or a share of them.
+// Parses `--min-ready` and `--batch`, which take a number or a percentage of nodes.
 import type { BatchSize, MinReady } from "../core/model/readiness.ts";
 import { AppError } from "../core/model/errors.ts";
 
-/** Nothing when the option was not given. @throws AppError `value-invalid` */
+/** Parses `--min-ready`. Returns an empty object if it was not given. @throws AppError `value-invalid` */
 export function minReadyOf({ minReady }: { readonly minReady?: string }): {
   readonly minReady?: MinReady | null;
 } {
   return minReady === undefined ? {} : { minReady: parseMinReady(minReady) };
 }
 
-/** `5`, `75%`; null for `0`, which waits for none. @throws AppError `value-invalid` */
+/** Parses `5` or `75%`. Returns null for `0`, which disables waiting. @throws AppError `value-invalid` */
 function parseMinReady(text: string): MinReady | null {
   const size = parseSize(text);
   if (size === null)
@@ -21,7 +21,7 @@ function parseMinReady(text: string): MinReady | null {
   return (size.form === "nodes" ? size.count : size.percent) === 0 ? null : size;
 }
 
-/** `10`, `10%`. @throws AppError `value-invalid` */
+/** Parses a `--batch` value such as `10` or `10%`. @throws AppError `value-invalid` */
 export function parseBatch(text: string): BatchSize {
   const size = parseSize(text);
   if (size !== null && (size.form === "nodes" ? size.count : size.percent) > 0) return size;

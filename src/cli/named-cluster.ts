@@ -11,7 +11,7 @@ import { clusterCommands, type NodeOptions } from "./options.ts";
 type ClusterOptions = Pick<NodeOptions, "kubeconfig" | "context">;
 const names = ["kubeconfig", "context"] as const;
 
-/** Returns null if neither flag is given. */
+/** Compares the cluster that `--kubeconfig` and `--context` name with the session's nodes. Returns null if neither is given. */
 export async function compareWithFlags(
   session: Session,
   { kubeconfig, context }: ClusterOptions,
@@ -22,7 +22,11 @@ export async function compareWithFlags(
   return compareNamedCluster(session, { kubeconfig: kubeconfig ?? null, context: context ?? null }, io.now());
 }
 
-/** The root command declares both flags, so the parser accepts them everywhere. @throws AppError `usage` if this call has no use for them */
+/**
+ * Rejects `--kubeconfig` and `--context` where they have no effect. The parser accepts them everywhere, because the root command
+ * declares them.
+ * @throws AppError `usage`
+ */
 export function refuseUnusedFlags(
   command: string,
   options: ClusterOptions & { readonly facts?: string; readonly bundle?: string; readonly script?: boolean },
@@ -39,7 +43,7 @@ export function refuseUnusedFlags(
   throw new AppError("usage", { reason: messages(io).unused(flags[given], call) });
 }
 
-/** In a directory of cluster files, each file's own value applies. @throws AppError `usage` if a flag has another value */
+/** Rejects a flag that conflicts with the value in one of a directory's cluster files. @throws AppError `usage` */
 export function refuseOverriddenFlags(
   given: ClusterOptions,
   { path, ...used }: ClusterOptions & { readonly path: string },

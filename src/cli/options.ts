@@ -1,4 +1,4 @@
-// Options that several commands share. What they mean is in requests.ts, which loads much more.
+// Defines the options that several commands share. They are interpreted in requests.ts, which loads much more code.
 import type { Command } from "commander";
 import type { CliMessages } from "../report/cli-messages.ts";
 import { flags } from "../report/flags.ts";
@@ -8,7 +8,7 @@ export interface NodeOptions {
   readonly profile?: string;
   readonly set: readonly string[];
   readonly stateDir?: string;
-  /** For a control plane that lives in a cluster's API. */
+  /** The kubeconfig of the cluster that hosts the control plane, or of the cluster that the nodes must belong to. */
   readonly kubeconfig?: string;
   readonly context?: string;
   readonly allowLinksTo?: readonly string[];
@@ -16,7 +16,7 @@ export interface NodeOptions {
   readonly runtime?: string;
   readonly askPass?: boolean;
   readonly askBecomePass?: boolean;
-  /** `--file`: a cluster file or a folder of them, for the commands of {@link clusterCommands}. */
+  /** `--file`: a cluster file or a directory of them, for the commands in {@link clusterCommands}. */
   readonly file?: string;
 }
 
@@ -45,7 +45,7 @@ export interface RenewOptions extends NodeOptions {
 
 export const defaultWithin = "30d";
 
-/** For options that may be given more than once. */
+/** Appends a value to a repeatable option. */
 export function collect(value: string, previous: readonly string[]): readonly string[] {
   return [...previous, value];
 }
@@ -85,7 +85,9 @@ export function addRenewOptions(command: Command, messages: CliMessages): Comman
     .option("--backup-recipient <age1...|file>", options.backupRecipient, collect, []);
 }
 
-/** The bare command too: its name is the program's. Everything else would work on this machine in place of the cluster. */
+/**
+ * The commands that accept `-f`; `perennial` stands for the overview. Others would act on this machine instead of the cluster.
+ */
 export const clusterCommands: ReadonlySet<string> = new Set([
   "perennial",
   "check",
@@ -105,7 +107,7 @@ export const clusterCommands: ReadonlySet<string> = new Set([
   "runs prune",
 ]);
 
-/** For commands that take a whole cluster. */
+/** Adds `-f` and the password options to a command that can act on a whole cluster. */
 export function addClusterOption(command: Command, { options }: CliMessages): Command {
   return command
     .option("-f, --file <file|dir>", options.file)
@@ -113,7 +115,7 @@ export function addClusterOption(command: Command, { options }: CliMessages): Co
     .option("-K, --ask-become-pass", options.askBecomePass);
 }
 
-/** The options of {@link addPlanningOptions} that are about the other nodes of a cluster. */
+/** The options that {@link addPlanningOptions} adds for planning across the nodes of a cluster. */
 export interface PlanningOptions {
   readonly acceptOutage?: boolean;
   readonly skipUnreachable?: boolean;
@@ -128,7 +130,7 @@ export function planningOptionIn(options: PlanningOptions): string | null {
   return given === undefined ? null : flags[given];
 }
 
-/** For commands that plan for one node or a whole cluster. */
+/** Adds the cluster options and the {@link PlanningOptions} to a command that creates a plan. */
 export function addPlanningOptions(command: Command, messages: CliMessages): Command {
   const { options } = messages;
   return addClusterOption(command, messages)
@@ -138,7 +140,9 @@ export function addPlanningOptions(command: Command, messages: CliMessages): Com
     .option("--batch <n|n%>", options.batch);
 }
 
-/** For commands that look at what runs, or restart it: their help says which. */
+/**
+ * Adds `--probe`, `--no-probe` and `--runtime`. `restarts` selects help text that says whether the command restarts processes.
+ */
 export function addLiveOptions(
   command: Command,
   { options }: CliMessages,
@@ -152,7 +156,7 @@ export function addLiveOptions(
     .option("--runtime <name>", options.runtime);
 }
 
-/** As kubectl's: `--dry-run`, `--dry-run=client` or `=server`; `none` is the real thing. */
+/** Checks whether `--dry-run` is in effect. As in kubectl, `client` and `server` enable it and `none` does not. */
 export function isDryRun({ dryRun }: { readonly dryRun?: string | true }): boolean {
   return dryRun !== undefined && dryRun !== "none";
 }
@@ -165,14 +169,14 @@ export function addRunOptions(command: Command, { options }: CliMessages): Comma
     .option("--break-lock", options.breakLock);
 }
 
-/** {@link nodeArguments} of any command's options; commands without a node have none. */
+/** Returns the {@link nodeArguments} for the options of any command. Empty for a command that selects no node. */
 export function nodeArgumentsIn(
   options: Partial<NodeOptions> & { readonly facts?: string },
 ): readonly string[] {
   return nodeArguments({ ...options, root: options.root ?? "/", set: options.set ?? [] });
 }
 
-/** What to type to act on the same node again: the options of this call that choose it. */
+/** Returns the options of this call that select its nodes, for advised commands to repeat. */
 export function nodeArguments(options: NodeOptions & { readonly facts?: string }): readonly string[] {
   return [
     ...(options.file === undefined ? [] : ["-f", options.file]),

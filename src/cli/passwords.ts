@@ -1,10 +1,14 @@
-// `--ask-pass` and `--ask-become-pass`: asked once, before anything is reached, for all nodes. Kept in memory; in no argument, environment or file.
+// Prompts for the passwords of `--ask-pass` and `--ask-become-pass`, once for all nodes, before any connection. They stay in
+// memory and never appear in arguments, the environment or files.
 import type { Passwords } from "../app/session/session.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
 import type { NodeOptions } from "./options.ts";
 
-/** The login's first. An empty answer for sudo takes the login's, as with Ansible. @throws AppError `input-unreadable`, `interrupted` */
+/**
+ * Prompts for the SSH password, then for the sudo password. As in Ansible, an empty sudo password defaults to the SSH password.
+ * @throws AppError `input-unreadable`, `interrupted`
+ */
 export async function askPasswords({ askPass, askBecomePass }: NodeOptions, io: Io): Promise<Passwords> {
   const { passwords: words } = cliMessages(io.lang).ask;
   const login = askPass === true ? await io.askSecret(words.ssh) : null;

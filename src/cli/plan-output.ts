@@ -1,4 +1,4 @@
-// What a plan prints, and how it is shown, confirmed and applied in one go.
+// Prints and saves plans, and runs the sequence of showing, confirming and applying one.
 import { encodePlan } from "../core/model/encode-records.ts";
 import { applyPlan } from "../app/run/apply.ts";
 import type { Session } from "../app/session/session.ts";
@@ -38,7 +38,7 @@ export interface PlanOptions extends RenewOptions {
   readonly output: string;
 }
 
-/** How a plan is shown. */
+/** The options that control how a plan is printed. */
 type ShownOptions = NodeOptions & Pick<PlanOptions, "out" | "runbook" | "detailedExitcode" | "output">;
 
 interface Told<T> {
@@ -49,7 +49,7 @@ interface Told<T> {
   readonly step?: NextStep;
 }
 
-/** The answer of `plan`, and its exit code. */
+/** Prints a plan, saves it if `--out` is given, and returns the exit code. @throws AppError `refused` if the plan has refusals */
 export function tellPlan(plan: Plan, told: Told<ShownOptions>): number {
   const { options, io } = told;
   refuseText(plan, options.output);
@@ -59,7 +59,9 @@ export function tellPlan(plan: Plan, told: Told<ShownOptions>): number {
   return planExitCode(plan, options);
 }
 
-/** The plan of a script or a runbook has its work in the API only as a preview. */
+/**
+ * Returns the exit code of `plan`. For `--detailed-exitcode`, previewed API work counts too: scripts and runbooks have no stages.
+ */
 export function planExitCode(
   plan: Plan,
   { detailedExitcode }: Pick<PlanOptions, "detailedExitcode">,
@@ -85,7 +87,7 @@ function planAs(plan: Plan, told: Told<ShownOptions>): string {
   );
 }
 
-/** The same words, for the command that does it. */
+/** Converts the arguments of a `plan` or dry run into the command that performs it. */
 function doneBy(words: readonly string[]): string {
   const isOfPlan = /^--(?:dry-run|runbook|detailed-exitcode)(?:=|$)/;
   const kept = ownWords(words)
@@ -109,7 +111,7 @@ function planText(
   });
 }
 
-/** For people the error says it all; data is printed whole before it. */
+/** Throws a plan's refusals before any text output. JSON and YAML output is printed in full before the error. */
 function refuseText(plan: Plan, output: string): void {
   if (output !== "table" || plan.refusals.length === 0) return;
   throw new AppError("refused", { refusals: plan.refusals });
@@ -132,7 +134,7 @@ type Applied = Told<RunCommandOptions & NodeOptions & { readonly output: string 
   readonly command: string;
 };
 
-/** Shows the plan, asks, does it and tells what came of it; the exit code. Nothing is asked when nothing is due. */
+/** Prints the plan, prompts for confirmation if it has changes, applies it and reports the result. Returns the exit code. */
 export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhead): Promise<number> {
   const { options, io, session, command } = applied;
   const words = cliMessages(io.lang);
@@ -145,7 +147,7 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
     io.out(options.output === "json" ? `${JSON.stringify(nothing)}\n` : `${nothingWords(plan, words)}\n`);
     return reportStages((plan.preview ?? []).map(withoutRun), { options, io, isListed: true });
   }
-  // As data the plan is not shown; a saved one can be read where it lies.
+  // With -o json the plan is not printed, so advise `plan` as the preview. A saved plan can be read from its file.
   const look = options.output === "json" && command === "renew" ? { look: "plan" } : {};
   const asked = { isYes, command, io, ...look, isOneOfSeveral: isOneOfSeveral(plan) };
   await confirmClock(plan, asked);
@@ -157,7 +159,7 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
   return reportRun(result, { plan, options: atRoot(options, session), io });
 }
 
-/** What to type afterwards names the same tree from any folder. */
+/** Returns the options with an absolute `root`, so that advised commands work from any directory. */
 export function atRoot<T extends NodeOptions>(options: T, { cluster, places }: Session): T {
   const [place] = places;
   return cluster === null && place ? { ...options, root: place.root } : options;

@@ -1,12 +1,12 @@
-// `--process NAME.stop=COMMAND`: how the operator has a process stopped, started, looked at.
+// Parses `--process NAME.stop=COMMAND`: the operator's custom commands to stop, start or check a process.
 import { AppError } from "../core/model/errors.ts";
 import type { CommandsByProcess } from "../core/model/live.ts";
 
 const expected = "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, a line each";
-/** The kernel takes 128 KiB in one word; that is more than an operator reads before saying yes. */
+/** The maximum length of a command. The kernel allows 128 KiB, but an operator has to read it before approving the plan. */
 const longest = 4096;
 
-/** Whether there is such a process is for the node to say. Throws `value-invalid`. */
+/** Parses the values of `--process`. Process names are validated later, against the node. @throws AppError `value-invalid` */
 export function parseProcessCommands(texts: readonly string[]): CommandsByProcess {
   const all = new Map<string, Map<string, string>>();
   for (const text of texts) {

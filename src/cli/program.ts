@@ -1,4 +1,4 @@
-// The command line's shape: every command and option once; what they do is loaded when it is asked for.
+// Builds the tree of commands and options. The implementation of each command is loaded on demand.
 import { Argument, Command, Option } from "commander";
 import { toolVersion } from "../app/version.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -44,13 +44,13 @@ const groups = [
   { commands: ["completion", "manual"], add: addCompletion },
 ] as const;
 
-/** Making every command takes longer than most of them run: a first word that is a command needs its own group only. */
+/** Returns only the group of the command `first`, if it is one. Registering every command takes longer than most of them run. */
 function groupsFor(first: string | undefined): readonly (typeof groups)[number][] {
   const own = groups.filter(({ commands }) => commands.some((command) => command === first));
   return own.length > 0 ? own : groups;
 }
 
-/** `finish` gets the exit code of the command that ran; `first` is the first word of the command line. */
+/** Creates the commander program. `finish` receives the exit code of the command, and `first` is the first argument. */
 export function createProgram(io: Io, finish: Finish, first?: string): Command {
   const words = cliMessages(io.lang);
   const program = new Command("perennial");
@@ -63,7 +63,7 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
     .showSuggestionAfterError(true)
     .enablePositionalOptions(false);
   addClusterOption(addNodeOptions(program, words), words);
-  // Words that are no command would be arguments of the bare command: commander then knows nothing to suggest.
+  // commander treats an unknown command as an argument of the root command, and would not suggest a correction.
   program.argument("[word...]").action(async (strangers: readonly string[], options: NodeOptions) => {
     const [stranger] = strangers;
     if (stranger !== undefined) throw unknownCommand(stranger, program, words);
@@ -80,7 +80,7 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
   return program;
 }
 
-/** A language without sentences would be English without a word. */
+/** Defines `--lang`. It rejects unsupported languages instead of silently falling back to English. */
 function languageOption({ options, usage }: Words): Option {
   return new Option("--lang <en|zh>", options.lang).argParser((value) => {
     if (isLanguage(value)) return value;
@@ -88,7 +88,7 @@ function languageOption({ options, usage }: Words): Option {
   });
 }
 
-/** What `-f` would say to a command for one node, and what only makes sense with it: neither is passed over. */
+/** Rejects `-f` where it cannot be used, and the options that need `-f` if it is missing. */
 function refuseMisplaced(
   command: string,
   options: Partial<NodeOptions> & PlanningOptions,
@@ -151,7 +151,7 @@ function addVersion(program: Command, { io, words, done }: Parts): void {
     });
 }
 
-/** Both are about every command: these are made anew, whichever group this one belongs to. */
+/** Defines `completion` and `manual`. Both create a new program, because they need all commands to be registered. */
 function addCompletion(program: Command, { io, words, done }: Parts): void {
   const whole = (): Command => createProgram(io, () => {});
   program

@@ -1,4 +1,4 @@
-// What a command's options mean: which node, which profile, which renewal.
+// Converts command-line options into the requests of the use cases: the node, the profile and the renewal.
 import { resolve } from "node:path";
 import type { CollectedNode } from "../app/session/collected-node.ts";
 import { type LiveChoice, runtimeNames } from "../app/session/place.ts";
@@ -16,7 +16,7 @@ import type { Io } from "./io.ts";
 import type { NodeOptions, RenewOptions } from "./options.ts";
 import { parseProcessCommands } from "./process-commands.ts";
 
-/** `--facts FILE`; `-` is standard input. Throws `input-unreadable`, `facts-damaged`. */
+/** Loads the node that `--facts FILE` describes; `-` is stdin. @throws AppError `usage`, `input-unreadable`, `facts-damaged` */
 export async function factsNodeOf(
   path: string,
   io: Io,
@@ -31,7 +31,7 @@ export async function factsNodeOf(
   return collectedNode(await unpackedFacts(saved, path), path);
 }
 
-/** A directory that stands for a node has no processes of ours, unless the operator says that it has. */
+/** Returns how to find the node's processes, or null to use files only. With `--root`, processes are used only with `--probe`. */
 export function liveChoiceOf({ root, probe, runtime }: NodeOptions): LiveChoice | null {
   const known = runtimeNames.find((name) => name === runtime);
   if (runtime !== undefined && known === undefined)
@@ -53,7 +53,7 @@ export function profileChoiceOf(options: NodeOptions): ProfileChoice {
 }
 
 export function renewRequestOf(names: readonly string[], options: RenewOptions): RenewRequest {
-  // kubeadm's `renew all` is a name there and the option here.
+  // Accept kubeadm's `renew all` as `--all`.
   const isAll = options.all === true || names.includes("all");
   if (options.keepKey === true && options.keyAlgorithm !== undefined) {
     throw new AppError("usage", {
@@ -80,7 +80,7 @@ export function renewRequestOf(names: readonly string[], options: RenewOptions):
   };
 }
 
-/** Commands for processes that no step restarts would be ignored without a word. */
+/** Parses `--process`. It is rejected in files-only mode, where the commands would be silently ignored. */
 function processesOf(options: RenewOptions): Pick<RenewRequest, "processes"> {
   const { process: texts = [] } = options;
   if (texts.length === 0) return {};
@@ -91,7 +91,10 @@ function processesOf(options: RenewOptions): Pick<RenewRequest, "processes"> {
   return { processes: parseProcessCommands(texts) };
 }
 
-/** `--backup-to` with `--backup-recipient`; null without. Throws `usage`, `recipient-invalid`, `archive-target`. */
+/**
+ * Parses `--backup-to` and `--backup-recipient`. Returns null if neither is given.
+ * @throws AppError `usage`, `recipient-invalid`, `archive-target`
+ */
 export async function archiveOf({
   backupTo,
   backupRecipient = [],
@@ -104,7 +107,7 @@ export async function archiveOf({
   return chooseArchive(backupTo, backupRecipient);
 }
 
-/** `front-proxy-ca`, or `front-proxy-ca=new` for a new one although the old one may be found. */
+/** Parses `front-proxy-ca`, or `front-proxy-ca=new`, which creates a new CA even if the old one can be found. */
 function parseAuthority(text: string): { readonly name: string; readonly anew: boolean } {
   const [, name = "", how] = /^([^=]+)(?:=(.*))?$/s.exec(text) ?? [];
   if (name !== "" && (how === undefined || how === "new")) return { name, anew: how === "new" };
@@ -115,7 +118,7 @@ function parseAuthority(text: string): { readonly name: string; readonly anew: b
   });
 }
 
-/** Absent without `--authority`, without which the other two mean nothing. */
+/** Parses `--authority`, and the two options that require it: `--authority-key` and `--authority-validity`. */
 function authoritiesOf({
   authority = [],
   authorityKey,
@@ -139,7 +142,7 @@ function authoritiesOf({
   };
 }
 
-/** `m2:/etc/kubernetes/pki/etcd/ca.key` lies on a node, anything else on this machine. */
+/** Parses a key's location: `m2:/etc/kubernetes/pki/etcd/ca.key` is on a node, and any other path is on this machine. */
 function keyAddress(text: string): StoredAddress {
   const [, node = "", path = ""] = /^([A-Za-z0-9][A-Za-z0-9.-]*):(\/.*)$/s.exec(text) ?? [];
   return node === "" ? { store: "answer", node: "", path: resolve(text) } : fileAddress(node, path);
@@ -151,13 +154,13 @@ function positive(what: "--validity" | "--authority-validity", text: string): nu
   throw new AppError("value-invalid", { what, value: text, expected: "more than nothing" });
 }
 
-/** `lb.example`, `10.0.0.9`, `fd00::9`, each with `SLOT=` before it if need be; `dns:` and `ip:` may be said. */
+/** Parses an `--add-san` value: `lb.example`, `10.0.0.9` or `fd00::9`, with optional `SLOT=` and `dns:` or `ip:` prefixes. */
 function parseSan(text: string): RenewRequest["addSans"][number] {
   const at = text.indexOf("=");
   const slot = at < 0 ? null : text.slice(0, at);
   const [, kind = "", rest = ""] = /^(?:(dns|ip):)?(.*)$/is.exec(text.slice(at + 1)) ?? [];
   if (tryParseIpAddress(rest) && kind.toLowerCase() !== "dns") return { slot, kind: "ip", value: rest };
-  // A last label of digits is half an address, not a name (RFC 1123 section 2.1).
+  // A numeric last label indicates an incomplete IP address, not a host name (RFC 1123 section 2.1).
   const isName = kind.toLowerCase() !== "ip" && !/(^|\.)\d+$/.test(rest);
   if (
     isName &&

@@ -1,4 +1,4 @@
-// What renew, apply, resume and rollback say while they work and when they end, and with which exit code.
+// Prints the progress and the result of renew, apply, resume and rollback, and chooses their exit code.
 import { encodeError } from "../core/model/encode-records.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { RunOptions, RunResult } from "../app/run/apply.ts";
@@ -29,7 +29,7 @@ import { adviseError } from "../report/advice/errors.ts";
 import { wordActions } from "../report/action-text.ts";
 
 export interface RunCommandOptions {
-  /** `apply --window`, `resume --window`, as typed. */
+  /** The unparsed value of `--window`, for `apply` and `resume`. */
   readonly window?: string;
   readonly yes?: boolean;
   readonly ticket?: string;
@@ -44,7 +44,7 @@ export interface Watched {
   readonly session: Session;
 }
 
-/** Where messages say that runs are kept: the operator's part, and on the nodes of a cluster what is replaced. */
+/** Returns the directories that messages name for a run: the local state directory and, for a cluster, the one on its nodes. */
 export function keptAt({ stateDirectory, cluster }: Session): {
   readonly stateDirectory: string;
   readonly nodeDirectory?: string;
@@ -56,7 +56,7 @@ export function keptAt({ stateDirectory, cluster }: Session): {
 
 const toldAsData = new WeakSet<AppError>();
 
-/** With `-o json` an error is a line as well, once, also that of a run which never began. */
+/** Runs `action`. With `-o json`, it also prints a thrown error as a JSON line, once, even if the run never started. */
 export async function failingAsData<T>(
   {
     options,
@@ -67,7 +67,7 @@ export async function failingAsData<T>(
   try {
     return await action();
   } catch (error) {
-    // Its sentence, on stderr, leaves out what only programs compare: the hashes of files.
+    // The message on stderr omits details that only programs need, such as file hashes.
     if (options.output === "json" && isAppError(error) && !toldAsData.has(error)) {
       toldAsData.add(error);
       const actions = wordActions(renderClosedError(error, "en", nodeArgumentsIn(options)).actions, "en");
@@ -78,8 +78,8 @@ export async function failingAsData<T>(
 }
 
 /**
- * Runs `action` and tells what happens: lines, with one live line below them on a terminal; with `-o json` one JSON object per line.
- * The first Ctrl-C is answered at once, though the run stops at its next safe point only.
+ * Runs `action` and prints its events: as text with a status line on a terminal, or with `-o json` as one object per line. The
+ * first Ctrl-C is acknowledged immediately, although the run stops only at its next safe point.
  */
 export async function watched<T>(
   { options, io, session }: Watched,
@@ -108,7 +108,7 @@ export async function watched<T>(
         ...(options.window === undefined ? {} : { window: parseWindow(options.window) }),
         signal: io.signal,
         onEvent,
-        // No line is redrawn between the phases of a run, where this is asked.
+        // This prompt appears between phases, when the status line is not being redrawn.
         approveCopies: (copies, isApproved) =>
           approveCopies(copies, { isApproved, output: options.output }, io),
         isYes: options.yes === true,
@@ -126,7 +126,7 @@ interface Reported {
   readonly io: Io;
 }
 
-/** The closing lines of a run that was applied or resumed, and its exit code. */
+/** Prints the result of a run that was applied or resumed, and returns its exit code. */
 export function reportRun(result: RunResult, { plan, options, io }: Reported): number {
   const words = cliMessages(io.lang);
   const say = (line: string): void => (options.output === "json" ? undefined : io.out(`${line}\n`));
@@ -134,7 +134,7 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
   const again = nodeArguments(options);
   if (result.outcome === "succeeded") {
     const counts = { issued: result.issued.length, files: result.changed.length };
-    // The last lines are what people do next, and this is nothing to do next.
+    // Print this first, because operators take the last lines as the next thing to do.
     say(words.undoWith(commandLine(["rollback", result.run], again), replacesExpired(plan)));
     say(
       allSteps(plan).length === 0
@@ -164,7 +164,7 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
   return reportFailure(result, again, io);
 }
 
-/** Copies that the run could not reach: until they are renewed by hand they hold what was replaced. */
+/** Lists the copies that the run could not reach. They hold the old certificate until the operator updates them. */
 function tellManual(
   plan: Plan,
   { options, io, report }: Omit<Reported, "plan"> & { readonly report: string },
@@ -177,25 +177,25 @@ function tellManual(
   io.out(`${words.manual.left(objects.join(check.comma), report)}\n`);
 }
 
-/** A run that succeeded has done every step of its plan. It counts as verified on the running servers only if it checked a listener. */
+/** Checks whether the plan verifies a certificate on a listener. Only then is a successful run reported as verified live. */
 function isProvedLive(plan: Plan): boolean {
   return allSteps(plan).some((step) => step.kind === "prove-live" && step.demands.length > 0);
 }
 
-/** Of a run that was interrupted its own last lines say all there is to say. */
+/** Formats the error of a run. An interruption gets no hints, because the run's closing lines already have them. */
 export function toldError(error: AppError, again: readonly string[], io: Io): string {
   if (error.code !== "interrupted") return formatError(error, io.lang, again);
   return `error: ${renderError(error, io.lang, again).error}\n`;
 }
 
-/** What taking the run back failed with, where that is why it is still open. */
+/** Returns a hint with the error of the automatic rollback, if its failure is why the run is still open. */
 function notTakenBack({ error, notTakenBack: why }: RunResult, again: readonly string[], io: Io): string {
-  // A node's own error tells its causes itself.
+  // A `node-failed` error already lists its causes.
   if (error?.code === "node-failed" || why === undefined) return "";
   return `hint: ${cliMessages(io.lang).notTakenBack(renderError(why, io.lang, again).error)}\n`;
 }
 
-/** Their own hints say how to go on and how to undo, and that the run is open. */
+/** Errors whose own hints already explain that the run is open, and how to resume it or roll it back. */
 const saysItAll: ReadonlySet<string> = new Set(["node-failed", "workers-failed", "stage-api-lost"]);
 
 /** True if the error's own advice already explains how to continue and how to roll back. */
@@ -205,7 +205,7 @@ function advisesResumeAndRollback({ error }: RunResult, again: readonly string[]
   return codes.has("resume") && codes.has("rollback");
 }
 
-/** Others have written the run's files: another try meets the same. */
+/** Checks whether another process has changed the run's files, in which case a retry would fail in the same way. */
 function isOvertaken(error: unknown): boolean {
   return (
     isAppError(error) &&
@@ -238,7 +238,7 @@ function reportFailure(result: RunResult, again: readonly string[], io: Io): num
   }
 }
 
-/** 128 + the signal's number, as a shell expects, when a signal ended it before anything was changed. */
+/** Returns 128 plus the signal's number if a signal ended the run before any change, otherwise null. */
 function signalCode(result: RunResult): number | null {
   if (result.error?.code !== "interrupted") return null;
   const { signal } = result.error.params as { readonly signal: string };

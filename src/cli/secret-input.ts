@@ -1,11 +1,14 @@
-// A secret line: from the terminal without echo, else the next line of standard input.
+// Reads a password from the terminal without echo, or from the next line of standard input.
 import { readSync } from "node:fs";
 import type { ReadStream } from "node:tty";
 import { AppError } from "../core/model/errors.ts";
 
 const limitBytes = 4096;
 
-/** A byte at a time: what stands behind the line is somebody else's. @throws AppError `input-unreadable` at the end of input */
+/**
+ * Reads a password line from stdin, byte by byte so that the input after it is not consumed.
+ * @throws AppError `no-password` at the end of input, `input-unreadable`
+ */
 export function nextLine(): string {
   const bytes: number[] = [];
   const byte = Buffer.alloc(1);
@@ -21,7 +24,7 @@ export function nextLine(): string {
   return passwordIn(Buffer.from(bytes));
 }
 
-/** The line of a file as editors save it: with a byte order mark, or a carriage return. @throws AppError `input-unreadable` for UTF-16 */
+/** Decodes a password line, removing a byte order mark and a carriage return. @throws AppError `input-unreadable` for UTF-16 */
 export function passwordIn(line: Buffer): string {
   if (line.includes(0))
     throw new AppError("input-unreadable", { path: "-", reason: "it is UTF-16: save it as UTF-8" });
@@ -31,7 +34,7 @@ export function passwordIn(line: Buffer): string {
 const lineFeed = 10;
 const waitMs = 20;
 
-/** A pipe that somebody made non-blocking says EAGAIN until there is something. */
+/** Reads one byte, and returns false at the end of input. It retries on EAGAIN, which an empty non-blocking pipe returns. */
 function readByte(byte: Buffer): boolean {
   for (;;) {
     try {
@@ -47,7 +50,7 @@ function readByte(byte: Buffer): boolean {
 
 const keys = { interrupt: "\u0003", end: "\u0004", erase: ["\u007f", "\b"] } as const;
 
-/** Ctrl-C ends the command as it would anywhere. @throws AppError `interrupted` */
+/** Prompts for a line on the terminal without echo. @throws AppError `interrupted` on Ctrl-C */
 export async function askWithoutEcho(
   terminal: ReadStream,
   question: string,

@@ -1,4 +1,4 @@
-// The places that a command line means, open for its command: a lone node, or the nodes of `-f`, one cluster after the other.
+// Opens the sessions that a command line selects: a single node, or the nodes of `-f`, one cluster at a time.
 import { resolveParams } from "../core/profile/profile.ts";
 import type { ProfileChoice } from "../app/read/gather.ts";
 import { isProfilePath } from "../core/profile/is-profile-path.ts";
@@ -31,7 +31,9 @@ export async function withSession<T>(
   return withSessionOf(options.file ?? null, opening, action);
 }
 
-/** Like {@link withSession}, for commands on existing runs. A run stores its profile, so these work if the profile file is missing or broken. */
+/**
+ * Works like {@link withSession}, but tolerates a missing or invalid profile file, because an existing run stores its profile.
+ */
 export async function withRunSession<T>(
   options: NodeOptions,
   io: Io,
@@ -75,7 +77,9 @@ interface Opening {
   readonly isProfileOptional?: boolean;
 }
 
-/** `file`: of a cluster; null for the lone node that the options name. */
+/**
+ * Opens a session, runs `action` and closes it. `file` is a cluster file, or null for the single node that the options select.
+ */
 async function withSessionOf<T>(
   file: string | null,
   { options, io, passwords, guard = refuseOtherCluster, isProfileOptional = false }: Opening,
@@ -110,7 +114,7 @@ async function withSessionOf<T>(
     return closedBehind(await openApi(profile, { ...lone, kubeconfig, context }), action);
   }
   const cluster = await readClusterFile(file);
-  // What the cluster file says, unless the call says otherwise.
+  // Options on the command line override the cluster file.
   const wanted = { id: given.id ?? cluster.profile, params: { ...cluster.params, ...given.params } };
   const session = await openCluster(cluster, {
     ...common,
@@ -135,11 +139,11 @@ export interface Answered<T> {
   readonly exitCode: number;
 }
 
-/** What came of one cluster file, or of the lone node; in a folder a file that is not in order does not stop the others. */
+/** The result or the error for one cluster file, or for a single node. In a directory, an error does not stop the other files. */
 type Answer<T> = {
-  /** Empty for the lone node. */
+  /** The path of the cluster file. Empty for a single node. */
   readonly path: string;
-  /** What to type to ask the same places again. */
+  /** The arguments that select the same nodes again. */
   readonly again: readonly string[];
   readonly exitCode: number;
 } & ({ readonly answer: T } | { readonly error: AppError });
@@ -150,7 +154,10 @@ export interface Answers<T> {
   readonly exitCode: number;
 }
 
-/** For commands that look. One cluster after the other: each is read in parallel already. Without a folder its one error is thrown. */
+/**
+ * Runs a read-only query on each selected cluster in turn; the nodes of one cluster are already read in parallel. For a directory
+ * of cluster files, errors are returned per file. Otherwise they are thrown.
+ */
 export async function eachSession<T>(
   { guard, ...options }: NodeOptions & Pick<Opening, "guard">,
   io: Io,
@@ -165,7 +172,7 @@ export async function eachSession<T>(
   if (isFolder && options.stateDir !== undefined)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--state-dir", "--file DIR") });
   let asked: Promise<Passwords> | null = null;
-  // Once for all files of a folder, and not for a file that is not in order.
+  // Prompt once for all files, and only after one of them has proved valid.
   const passwords = (): Promise<Passwords> => (asked ??= askPasswords(options, io));
   const answers: Answer<T>[] = [];
   for (const path of paths) {
@@ -189,33 +196,33 @@ export async function eachSession<T>(
   return { ...answersOf(answers), isFolder };
 }
 
-/** Of the files of a folder. */
+/** Combines the results for a directory of cluster files, with the worst exit code. */
 export function answersOf<T>(answers: Answers<T>["answers"]): Answers<T> {
   return { isFolder: true, answers, exitCode: worstOf(answers.map(({ exitCode }) => exitCode)) };
 }
 
-/** Of a lone node, or of facts that were collected from one. */
+/** Wraps the result for a single node, or for facts that were collected from one. */
 export function oneAnswer<T>({ answer, exitCode }: Answered<T>, again: readonly string[]): Answers<T> {
   return { isFolder: false, answers: [{ path: "", again, answer, exitCode }], exitCode };
 }
 
-/** An error is worse than a finding, a file that is not in order worse than a certificate that is not. */
+/** Returns the most severe exit code. Errors and invalid files rank above findings. */
 function worstOf(codes: readonly number[]): number {
   const order = [exitCodes.failed, exitCodes.usage, exitCodes.refused, exitCodes.attention];
   return order.find((code) => codes.includes(code)) ?? Math.max(...codes);
 }
 
 interface Forms<T> {
-  /** Of `-o`. */
+  /** The value of `-o`. */
   readonly output: string;
-  /** Of the object around several clusters. */
+  /** The `kind` of the JSON object that wraps several clusters. */
   readonly kind: string;
   readonly at: number;
   readonly data: (answer: T, again: readonly string[], exitCode: number) => unknown;
   readonly text: (answer: T, again: readonly string[]) => string;
 }
 
-/** Prints what was answered; the exit code. */
+/** Prints the results in the chosen format and returns the exit code. */
 export function tellAnswers<T>(
   found: Answers<T>,
   { output, kind, at, data, text }: Forms<T>,

@@ -1,4 +1,4 @@
-// What the command line asks during the later stages of a run, and what it prints about them at the end.
+// Prompts during the API stages of a run, and prints their results at the end.
 import type { StageOutcome, StaleCopy } from "../core/model/stage.ts";
 import { wordActions } from "../report/action-text.ts";
 import { adviseStages, isIncomplete } from "../report/advice/stages.ts";
@@ -9,7 +9,9 @@ import { exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
-/** Without `--yes` and without a terminal the answer is no. The run then lists the objects. */
+/**
+ * Prompts for approval to update the listed copies. Returns false without `--yes` or a terminal; the run then only lists them.
+ */
 export async function approveCopies(
   copies: readonly StaleCopy[],
   { isApproved, output }: { readonly isApproved: boolean; readonly output: string },
@@ -32,7 +34,7 @@ interface Told {
   readonly isListed?: boolean;
 }
 
-/** Returns the exit code of a run that succeeded, or that had nothing to do. */
+/** Prints the outcomes of the stages, and returns the exit code of a run that succeeded or had nothing to do. */
 export function reportStages(
   outcomes: readonly StageOutcome[],
   { options, io, isListed = false }: Told,

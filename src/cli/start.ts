@@ -1,4 +1,4 @@
-// What the launcher loads: nothing but the call.
+// The module that the launcher loads. It only starts the command line.
 import { run } from "./main.ts";
 
 void run();

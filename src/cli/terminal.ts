@@ -1,4 +1,4 @@
-// The real terminal behind Io.
+// Implements `Io` for the real terminal.
 import { setMaxListeners } from "node:events";
 import { fstatSync, writeSync } from "node:fs";
 import type { Language } from "../report/language.ts";
@@ -6,7 +6,10 @@ import { ownName } from "./called-name.ts";
 import type { Io } from "./io.ts";
 import { defaultProgramName, setProgramName } from "../report/program-name.ts";
 
-/** Getters, so that a command pays only for what it uses: touching process.stdin or process.stdout loads node's terminal and network code. */
+/**
+ * Creates the `Io` of this process. It uses getters, because accessing process.stdin or process.stdout loads Node's terminal and
+ * network modules, which most commands do not need.
+ */
 export function terminal(lang: Language, words: readonly string[]): Io {
   const { env } = process;
   const mayBeTerminal = isCharacterDevice(1);
@@ -20,14 +23,14 @@ export function terminal(lang: Language, words: readonly string[]): Io {
     out(text) {
       unwritten ??= writeAll(1, text);
     },
-    // When stderr takes nothing there is no place left to say so.
+    // There is nowhere to report a failure to write to stderr.
     err: (text) => void writeAll(2, text),
     unwritten: () => unwritten,
     get isInteractive() {
       return process.stdin.isTTY && process.stderr.isTTY;
     },
     hasColor: wantsColor(env, mayBeTerminal),
-    // A serial console, or ssh -tt from a script, says that it has 0 columns.
+    // A serial console, or ssh -tt from a script, reports 0 columns.
     width:
       mayBeTerminal && process.stdout.isTTY && process.stdout.columns > 0 ? process.stdout.columns : null,
     ask,
@@ -48,13 +51,13 @@ export function terminal(lang: Language, words: readonly string[]): Io {
 
 function abortOnSignals(): AbortController {
   const controller = new AbortController();
-  // Every listener that is looked at, and every process asked, listens to the one signal at the same time.
+  // All concurrent probes and process queries listen to this one signal.
   setMaxListeners(0, controller.signal);
   for (const name of ["SIGINT", "SIGTERM"] as const) process.once(name, () => controller.abort(name));
   return controller;
 }
 
-/** False for pipes, files and /dev/null (major 1, "mem"), found out without loading anything. */
+/** Checks whether a descriptor may be a terminal, without loading modules. False for pipes, files and /dev/null (major 1). */
 function isCharacterDevice(descriptor: number): boolean {
   try {
     const stats = fstatSync(descriptor);
@@ -64,7 +67,7 @@ function isCharacterDevice(descriptor: number): boolean {
   }
 }
 
-/** https://no-color.org; FORCE_COLOR wins over a pipe, TERM=dumb has none. */
+/** Decides whether to use colour (https://no-color.org). FORCE_COLOR enables it even in a pipe, and TERM=dumb disables it. */
 function wantsColor(env: NodeJS.ProcessEnv, isTerminal: boolean): boolean {
   if (env["NO_COLOR"]) return false;
   if (env["FORCE_COLOR"] && env["FORCE_COLOR"] !== "0") return true;
@@ -72,8 +75,8 @@ function wantsColor(env: NodeJS.ProcessEnv, isTerminal: boolean): boolean {
 }
 
 /**
- * Synchronous, so that nothing is lost when the process exits; a reader that went away (`| head`) is no error of ours. Otherwise the system's
- * code when not all of it could be written (a full disk), else null.
+ * Writes synchronously, so that nothing is lost when the process exits. Returns the error code if the write fails, as on a full
+ * disk, otherwise null. A closed pipe (`| head`) is not an error.
  */
 function writeAll(descriptor: number, text: string): string | null {
   let rest = Buffer.from(text);
@@ -111,7 +114,7 @@ async function readInput(): Promise<Uint8Array> {
   return Buffer.concat(chunks);
 }
 
-/** A terminal or pipe without an end is left when the person wants to go. */
+/** Streams stdin until it ends or `signal` is aborted, so that Ctrl-C interrupts an endless pipe. */
 async function* inputUntil(signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const { stdin } = process;
   const stop = (): void => void stdin.destroy();

@@ -1,4 +1,4 @@
-// What commander refuses, in our words: which word, what is known instead, and the command whose help says more.
+// Converts commander's errors into translated usage errors, with suggestions and the command whose help to read.
 import { type Command, CommanderError } from "commander";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
@@ -11,7 +11,10 @@ export interface Typed {
   readonly lang: Language;
 }
 
-/** Usage errors name the command that was typed; null when commander only left after printing help; anything else as it is. */
+/**
+ * Converts a thrown value into a `usage` error that names the typed command. Returns null if commander only printed help, and
+ * returns any other error unchanged.
+ */
 export function explainUsage(thrown: unknown, typed: Typed): unknown {
   const { path } = commandTyped(typed);
   const command = path.length === 0 ? {} : { command: path.join(" ") };
@@ -21,7 +24,7 @@ export function explainUsage(thrown: unknown, typed: Typed): unknown {
   return reason === null ? null : new AppError("usage", { ...command, reason });
 }
 
-/** The first words that are commands: `["runs", "show"]`. */
+/** Finds the subcommand that the arguments select, and its path, such as `["runs", "show"]`. */
 export function commandTyped({ program, words }: Pick<Typed, "program" | "words">): {
   readonly command: Command;
   readonly path: readonly string[];
@@ -65,7 +68,7 @@ function reasonOf(error: CommanderError, typed: Typed): string | null {
   return suggestion === undefined ? reason : `${reason}${usage.didYouMean(suggestion)}`;
 }
 
-/** commander prints its help as an answer and as a fault alike: `help` was asked for, or the word behind a command is missing or unknown. */
+/** Returns why commander printed help: a missing or unknown subcommand. Returns null if the operator requested the help. */
 function helpReason(typed: Typed, usage: Words["usage"]): string | null {
   const { command, path } = commandTyped(typed);
   const operands = typed.words.filter((word) => !word.startsWith("-"));

@@ -1,9 +1,11 @@
-// A file that the operator asked for with `--out`: only for themselves to read.
+// Writes the file that `--out` names, readable only by its owner.
 import { chmodSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { AppError } from "../core/model/errors.ts";
 
-/** `mode`: 0o700 for what its owner may run; that holds for a file that was there as well. @throws AppError `out-failed` */
+/**
+ * Writes an output file. Mode 0o700 makes it executable, and is applied to an existing file too. @throws AppError `out-failed`
+ */
 export function writeOut(path: string, content: string | Uint8Array, mode = 0o600): void {
   try {
     writeFileSync(path, content, { mode });

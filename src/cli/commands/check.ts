@@ -29,7 +29,7 @@ export interface CheckOptions extends NodeOptions {
   readonly output: string;
 }
 
-/** Exit 3 for any finding from warning up. */
+/** Runs `check`. Returns exit code 3 if any finding is a warning or critical. */
 export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   const at = options.at === undefined ? io.now() : parseInstant(options.at);
   const withinMs = parseDuration(options.within) * 1000;
@@ -75,7 +75,7 @@ function checkSessions(options: CheckOptions, request: CheckRequest, io: Io): Pr
   });
 }
 
-/** What only shows beside other clusters. */
+/** Adds the findings that only a comparison of clusters reveals, such as a shared CA. */
 function compareClusters(found: Answers<CheckResult>): Answers<CheckResult> {
   const results = found.answers.flatMap((one) => ("answer" in one ? [one.answer] : []));
   if (results.length < 2) return found;
@@ -88,11 +88,11 @@ function compareClusters(found: Answers<CheckResult>): Answers<CheckResult> {
   );
 }
 
-/** All clusters are one text: a metric is described once. */
+/** Prints the metrics of all clusters as one document, because each metric may be described only once. */
 async function tellMetrics(found: Answers<CheckResult>, at: number, io: Io): Promise<number> {
   const { renderPrometheus } = await import("../../report/prometheus.ts");
   const read = found.answers.filter((one) => "answer" in one);
-  // kubeadm calls every cluster `kubernetes`: the series of one would hide those of the other.
+  // kubeadm names every cluster `kubernetes`. Use the file name if names collide, so that the series stay distinct.
   const results = read.map(({ answer, path }) =>
     read.some((other) => other.path !== path && other.answer.cluster === answer.cluster)
       ? { ...answer, cluster: basename(path) }

@@ -1,4 +1,5 @@
-// `perennial collect`: what `check --facts` needs of a node, as text; with `--bundle` that of all nodes and every answer about them.
+// `perennial collect`: prints a node's facts for `check --facts`. With `--bundle`, it writes a support archive with the facts of
+// all nodes and the output of several commands.
 import { resolve } from "node:path";
 import { extractBundle } from "../../report/advice/commands/saved-files.ts";
 import { type BundledText, packTexts } from "../../app/diagnose/bundle.ts";
@@ -18,7 +19,7 @@ export interface CollectOptions extends NodeOptions {
   readonly bundle?: string;
 }
 
-/** One command line, as `main` runs it. */
+/** A function that runs one command line, like `main`, and returns its exit code. */
 export type Answer = (words: readonly string[], io: Io) => Promise<number>;
 
 export async function runCollect(options: CollectOptions, io: Io, answer: Answer): Promise<number> {
@@ -42,7 +43,7 @@ export async function runCollect(options: CollectOptions, io: Io, answer: Answer
   return exitCodes.ok;
 }
 
-/** Every question opens the way to the nodes anew; a password is typed once. */
+/** Returns an `Io` that prompts for each password only once, although every command in the bundle reconnects to the nodes. */
 function askingOnce(io: Io): Io {
   const secrets = new Map<string, Promise<string>>();
   const askSecret = (question: string): Promise<string> => {
@@ -60,7 +61,7 @@ interface Bundling {
   readonly answer: Answer;
 }
 
-/** What a person would ask for, one after the other. All of these print no keys and change nothing. */
+/** The commands whose output goes into a bundle. None of them prints keys or changes a node. */
 const questions: readonly (readonly [file: string, ...words: readonly string[]])[] = [
   ["version.txt", "version"],
   ["check.txt", "check"],
@@ -84,7 +85,7 @@ async function runBundle(path: string, bundling: Bundling): Promise<number> {
   return exitCodes.ok;
 }
 
-/** As on a terminal: the command, what it says, how it ends. */
+/** Runs a command and returns a transcript with the command, its output and its exit code. */
 async function answered(words: readonly string[], { io, answer }: Bundling): Promise<string> {
   const said: string[] = [];
   const hear = (text: string): void => void said.push(text);
@@ -93,7 +94,7 @@ async function answered(words: readonly string[], { io, answer }: Bundling): Pro
   return `$ perennial ${words.join(" ")}\n${said.join("\n")}\n(exit ${code})\n`;
 }
 
-/** A node that cannot be asked is named with the reason, and the others are there all the same. */
+/** Collects the facts of every node. For a node that fails, the bundle contains the error instead. */
 async function factsOf({ options, io, logLines }: Bundling): Promise<readonly BundledText[]> {
   return withSession(options, io, async ({ places }) => {
     const texts = places.map(async (place): Promise<readonly BundledText[]> => {

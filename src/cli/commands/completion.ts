@@ -1,10 +1,10 @@
-// Completion for bash, zsh and fish: a script that knows the commands and options of this version, and starts no other program.
+// Generates completion scripts for bash, zsh and fish. They list this version's commands and options, and run no program.
 import type { Command } from "commander";
 
 export type Shell = "bash" | "zsh" | "fish";
 
 interface Entry {
-  /** `runs show`; empty for the program itself. */
+  /** The command, such as `runs show`. Empty for the program itself. */
   readonly path: string;
   readonly commands: readonly { readonly name: string; readonly text: string }[];
   readonly options: readonly {
@@ -14,7 +14,7 @@ interface Entry {
   }[];
 }
 
-/** `program` has all commands. */
+/** Returns the completion script for `shell`. `program` must have all commands registered. */
 export function completionFor(program: Command, shell: Shell): string {
   const entries = entriesOf(program, []);
   switch (shell) {
@@ -42,7 +42,7 @@ function entriesOf(command: Command, path: readonly string[]): readonly Entry[] 
   return [own, ...children.flatMap((child) => entriesOf(child, [...path, child.name()]))];
 }
 
-/** Words of the command that stand on the line decide; what is no word of ours is a file. */
+/** Returns the bash script. It completes the subcommands and options of the command typed so far, or else file names. */
 function bash(entries: readonly Entry[]): string {
   const cases = entries.map(({ path, commands, options }) => {
     const words = [...commands.map(({ name }) => name), ...options.flatMap(({ flags }) => flags)];

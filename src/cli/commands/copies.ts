@@ -12,7 +12,10 @@ export interface CopiesOptions extends NodeOptions {
   readonly output: string;
 }
 
-/** The API of a cluster is looked through where a kubeconfig or a context is named. Exit 3 when something could not be looked through. */
+/**
+ * Runs `copies`. It also searches a cluster's API if `--kubeconfig` or `--context` is given. Returns exit code 3 if something
+ * could not be searched.
+ */
 export async function runCopies(names: readonly string[], options: CopiesOptions, io: Io): Promise<number> {
   const { kubeconfig = null, context = null, output } = options;
   const at = io.now();

@@ -20,7 +20,7 @@ export interface DiagnoseOptions extends NodeOptions {
   readonly output: string;
 }
 
-/** Exit 3 when a cause is confirmed or likely, or a node could not be asked. */
+/** Runs `diagnose`. Returns exit code 3 if a cause is confirmed or likely, or if a node could not be read. */
 export async function runDiagnose(
   files: readonly string[],
   options: DiagnoseOptions,

@@ -31,12 +31,15 @@ export interface InitOptions extends NodeOptions {
   readonly worker: readonly string[];
 }
 
-/** A file that is there already is never replaced. @throws AppError `file-exists`, `cluster-invalid`, `not-a-node` */
+/**
+ * Runs `init`. It never overwrites an existing file.
+ * @throws AppError `file-exists`, `cluster-invalid`, `not-a-node`
+ */
 export async function runInit(options: InitOptions, io: Io): Promise<number> {
   const named = namedNodes(options);
   const at = io.now();
   const { draft, next } = await withSession(options, io, (session) =>
-    // What does not answer is waited for, masters that are dead above all.
+    // This can take a while, because control-plane nodes that are down have to time out.
     whileReading(io, async () => {
       const found = await draftCluster(session, { named, at, signal: io.signal });
       const drafted = {
@@ -55,14 +58,14 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
     }),
   );
   const text = renderClusterDraft(draft, io.lang);
-  // What a manifest calls a node may be no name at all.
+  // Validate the draft, because a name taken from a manifest may not be a valid node name.
   parseCluster(text, resolve(options.out));
   writeNew(options.out, text);
   io.out(closing({ draft, next }, options, io));
   return exitCodes.ok;
 }
 
-/** Kubeadm calls every cluster the same, and the folders of runs have the cluster's name: `prod.yaml` is the cluster prod. */
+/** Names the cluster after its file (`prod.yaml` is `prod`). kubeadm's default name would make clusters share a run directory. */
 function nameByFile(path: string): ClusterSign | null {
   const name = basename(path).replace(/\.ya?ml$/i, "");
   if (name === "cluster" || !clusterNamePattern.test(name)) return null;
@@ -78,7 +81,7 @@ function profileSeenFrom(clusterFile: string, profile: string | null): string | 
 
 interface Found {
   readonly draft: ClusterDraft;
-  /** Of the node that it was written on; null where it was written elsewhere. */
+  /** The next step for the node on which `init` ran. Null if it did not run on a node. */
   readonly next: NextStep | null;
 }
 
@@ -106,7 +109,7 @@ function closing({ draft, next }: Found, options: InitOptions, io: Io): string {
   ].join("\n");
 }
 
-/** As `--node` takes it; how the node itself is reached needs no address. */
+/** Formats a node as `--node` takes it. The local node needs no address. */
 function nodeText({ name, address, reach }: DraftNode): string {
   return safeText(reach !== null || address === null ? name : `${name}=${address.value}`);
 }

@@ -26,7 +26,7 @@ export interface InspectOptions {
   readonly serverName?: string;
 }
 
-/** Exit 3 when something is damaged, encrypted counts as well, expired as attention. */
+/** Runs `inspect`. Returns exit code 3 if an input is empty, damaged or unsupported, or a certificate is not currently valid. */
 export async function runInspect(files: readonly string[], options: InspectOptions, io: Io): Promise<number> {
   const at = options.at === undefined ? io.now() : parseInstant(options.at);
   if (options.serverName !== undefined && files.every((file) => listenerIn(file, options) === null))
@@ -55,7 +55,7 @@ async function inspectOne(
     : inspectFile(word, at, options.root);
 }
 
-/** Below another root nothing is dialled: every word is a path there. */
+/** Parses an argument as a listener. With `--root` or `--facts`, every argument is a path and this returns null. */
 function listenerIn(word: string, { root, facts }: InspectOptions): Listener | null {
   return root === "/" && facts === undefined ? listenerOf(word) : null;
 }

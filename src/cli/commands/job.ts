@@ -1,4 +1,4 @@
-// `perennial job`: manifests on stdout or as a kustomize base, or applied and followed.
+// `perennial job`: prints the Job's manifests, writes them as a kustomize base, or applies them and follows the Job.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
@@ -76,7 +76,7 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
   }
 }
 
-/** One command for every pod: it goes on with what another one has left, and then renews what is due. */
+/** Returns the arguments of every pod: resume any interrupted run, then renew the certificates that are due. */
 function wordsFor(
   { chosen, session }: ReachedApi,
   { options: { within }, io }: { readonly options: JobOptions; readonly io: Io },
@@ -117,7 +117,7 @@ function documents(objects: readonly Json[]): string {
   return objects.map(renderYaml).join("---\n");
 }
 
-/** Comments for people, with the call that makes another Job. */
+/** Returns the header comment of the manifests, including the command that creates another Job. */
 function headOf({ options, io, manifests }: Made): string {
   const call = `${programName()} ${io.words.map(shellQuote).join(" ")}`;
   const again = `${call} | ${kubectl({ options })} apply -f -`;
@@ -128,7 +128,7 @@ function headOf({ options, io, manifests }: Made): string {
     .join("");
 }
 
-/** What is there of an earlier one is written anew. */
+/** Writes the manifests as a kustomize base, overwriting the files of an earlier one. */
 function writeBase(folder: string, { options, io, manifests }: Made): void {
   const { rights, state, cronJob, job } = manifests;
   const files = { rights, state, cronjob: [cronJob], job: [job] };
@@ -150,7 +150,7 @@ function writeBase(folder: string, { options, io, manifests }: Made): void {
   io.err(`${cliMessages(io.lang).job.written(safeText(folder), apply)}\n`);
 }
 
-/** The exit code of the Job's last pod where it is waited for. */
+/** Applies the manifests. With `--wait`, it follows the Job and returns the exit code of its last pod. */
 async function applied({ options, io, manifests, reached }: Made): Promise<number> {
   const words = cliMessages(io.lang).job;
   const { client, chosen } = reached;

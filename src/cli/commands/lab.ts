@@ -1,4 +1,4 @@
-// `perennial lab up|expire|status|down`: a cluster to break and to repair, on this machine.
+// `perennial lab up|expire|status|down`: manages a simulated cluster on this machine for practising recovery.
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
@@ -54,7 +54,7 @@ export interface LabRunOptions extends LabOptions {
   readonly host: string;
 }
 
-/** The cluster on the morning ten days after its anniversary. */
+/** By default, `lab expire` makes the certificates expire ten days ago. */
 const agoMs = 10 * 86_400_000;
 const mostHosts = 7;
 const mostWorkers = 100;
@@ -90,7 +90,7 @@ export async function runLabUp(options: LabUpOptions, io: Io): Promise<number> {
   return showStatus(lab, "table", io);
 }
 
-/** 0 also for a cluster that is not well: that is what is rehearsed. */
+/** Creates a lab from collected facts. Returns exit code 0 even if the cluster is unhealthy, which a rehearsal often intends. */
 async function rehearse(
   facts: readonly string[],
   options: LabUpOptions,
@@ -113,7 +113,7 @@ async function rehearse(
   return exitCodes.ok;
 }
 
-/** What runs the containers, and the folder of real programs, if the environment names one. */
+/** Returns the container runtime, and the directory of real Kubernetes binaries if KUBEBUILDER_ASSETS is set. */
 function programsOf(
   { runtime }: LabUpOptions,
   io: Io,
@@ -153,7 +153,7 @@ export async function runLabExpire({ dir, at, ca }: LabExpireOptions, io: Io): P
   if (lab.network) await hostsExpire(lab, lab.network, options);
   else {
     await labExpire(lab, options);
-    // What has to give up, gives up: an API server waits for etcd for twenty seconds.
+    // Wait until a component fails. An API server gives up on etcd after twenty seconds.
     const until = performance.now() + 25_000 * lab.pace;
     while (performance.now() < until && (await isAllWell(lab))) await sleep(200);
   }
@@ -179,7 +179,7 @@ export async function runLabDown({ dir }: LabOptions, io: Io): Promise<number> {
   return exitCodes.ok;
 }
 
-/** Started by the lab itself. */
+/** Runs one simulated component. Only the lab itself calls this hidden command. */
 export async function runLabPart(
   role: string,
   words: readonly string[],

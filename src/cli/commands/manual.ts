@@ -1,9 +1,9 @@
-// The manual page, made of what `--help` says: `man perennial` and the command line cannot disagree.
+// Generates the man page from the command definitions, so that it always matches `--help`.
 import type { Command, Option } from "commander";
 import { toolVersion } from "../../app/version.ts";
 import type { Words } from "../command-parts.ts";
 
-/** roff reads a leading point, a backslash and a hyphen in its own way. */
+/** Escapes the characters that are special in roff: backslashes, hyphens, and a leading dot or apostrophe. */
 function safe(text: string): string {
   return text
     .replaceAll("\\", "\\e")
@@ -11,7 +11,7 @@ function safe(text: string): string {
     .replace(/^([.'])/gm, "\\&$1");
 }
 
-/** `program` has all commands. */
+/** Returns the man page in roff format. `program` must have all commands registered. */
 export function manualPage(program: Command, exits: Words["exits"]): string {
   const help = program.createHelp();
   const commands = help.visibleCommands(program).filter((command) => command.name() !== "help");

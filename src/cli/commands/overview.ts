@@ -1,4 +1,5 @@
-// Bare `perennial`: the files of the places, what that means, the next command. It reads no log, and probes only the local API server.
+// `perennial` without a command: checks the nodes' files and prints the impact and the next command. It reads no logs, and probes
+// only the local API server.
 import { checkStored, readStored } from "../../app/check/check-places.ts";
 import { diagnosesOf } from "../../app/diagnose/diagnose-places.ts";
 import { factsOf } from "../../app/read/read-places.ts";
@@ -25,7 +26,7 @@ interface Overview {
   readonly hasPeers: boolean;
 }
 
-/** One screen: what is dead or dying, why, which recovery, the next command; nothing is changed. */
+/** Prints a one-screen overview of the problems, their causes, the recovery and the next command. Changes nothing. */
 export async function runOverview(options: OverviewCommandOptions, io: Io): Promise<number> {
   const request = { at: io.now(), withinMs: parseDuration(options.within) * 1000 };
   const found = await eachSession(options, io, async (session) => {
@@ -36,7 +37,7 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     const isSingleNode = session.cluster === null && facts !== null && !result.runsWorkloads;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
     const hasPeers = isSingleNode && memberCountBeyondNode(facts) !== null;
-    // A clock from the past makes dates look well.
+    // A clock that is behind makes expired certificates look valid.
     const isClockWrong = diagnoses.some(({ cause }) => cause === "clock-wrong");
     const exitCode =
       isClockWrong || result.outage !== undefined ? exitCodes.attention : exitCodeOfFindings(result.worst);

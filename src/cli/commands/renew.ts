@@ -65,7 +65,7 @@ interface How<T> {
   readonly io: Io;
 }
 
-/** Of a renewal here, or of the answers of a CA elsewhere. */
+/** Plans a renewal, or with `--signed` the installation of certificates that an external CA has signed. */
 async function makePlan(
   names: readonly string[],
   session: Session,
@@ -100,7 +100,9 @@ async function makePlan(
   return markSharedCaRefusals(session, plan, io.now());
 }
 
-/** What is installed is what came back. @throws AppError `usage` */
+/**
+ * Rejects options that select certificates, because `--signed` installs whatever is in its directory. @throws AppError `usage`
+ */
 function refuseChoice(names: readonly string[], request: RenewRequest): void {
   const {
     all,
@@ -116,7 +118,7 @@ function refuseChoice(names: readonly string[], request: RenewRequest): void {
     throw new AppError("usage", { reason: "--signed takes what is in DIR: no names, no other choice" });
 }
 
-/** The script instead of the plan: on stdout, or in a file that its owner may run. */
+/** Prints the plan as a script, or writes it to an executable file. */
 function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: How<PlanOptions>): number {
   const script = renderScript(plan, {
     lang: io.lang,
@@ -126,7 +128,7 @@ function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: H
   if (options.out === undefined) io.out(script);
   else {
     writeOut(options.out, script, 0o700);
-    // With --probe the tree is the running node's own.
+    // With --probe, the root belongs to the running node and is not a copy.
     const isOfCopy = plan.root !== "/" && options.probe !== true;
     io.err(
       `${cliMessages(io.lang).scriptSaved(safeText(options.out), scriptCommands(options.out, isOfCopy))}\n`,
@@ -188,7 +190,7 @@ async function printWorkerNextStep(
     io.err(`hint: ${line}\n`);
 }
 
-/** Answers that fit nothing and requests without an answer have been shown with the plan. */
+/** Returns exit code 3 if signed certificates are missing, unreadable or match no CSR. The plan has already listed them. */
 function tellUnsettled(plan: Plan, code: number, io: Io): number {
   const isUnsettled = plan.notices.some(
     (notice) =>
@@ -217,7 +219,7 @@ async function applySaved(path: string, given: ApplyOptions, io: Io): Promise<nu
   const plan = parsePlan(path, readPlanFile(path));
   if (given.approved !== undefined && given.approved !== plan.digest)
     throw new AppError("digest-differs", { approved: given.approved, found: plan.digest });
-  // A plan for another root is applied there, and commands that are named afterwards say so.
+  // Without --root or -f, use the plan's root. Advised commands then include it.
   const root = given.root === "/" && given.file === undefined ? plan.root : given.root;
   const options = { ...given, root, allowLinksTo: plan.request.allowLinksTo };
   // The plan has its own copy of the profile. A file is needed only to locate a control plane in an API.

@@ -1,4 +1,4 @@
-// `perennial renew --csr-dir DIR`: requests for what a CA elsewhere has to sign; and what to say of them.
+// `perennial renew --csr-dir DIR`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
 import { join } from "node:path";
 import { encodeDecision } from "../../core/model/encode-records.ts";
 import type { SigningRequest } from "../../app/plan/pending-requests.ts";
@@ -59,7 +59,7 @@ function tellRequested({ requests, leftOut }: Requested, told: Told): number {
   return tellMissing(leftOut, options, io);
 }
 
-/** A certificate that is not there has no successor to ask for. */
+/** Reports the certificates for which no CSR was created because they are missing. Returns the exit code. */
 function tellMissing(leftOut: readonly Decision[], options: RequestCommandOptions, io: Io): number {
   if (leftOut.length === 0) return exitCodes.ok;
   if (options.output === "json")
@@ -74,7 +74,7 @@ function tellMissing(leftOut: readonly Decision[], options: RequestCommandOption
 
 interface Told {
   readonly options: RequestCommandOptions;
-  /** Where the keys wait; null when each waits on its own node of several. */
+  /** The directory of the pending keys. Null for a cluster, where each key is stored on its own node. */
   readonly pending: string | null;
   readonly io: Io;
 }
@@ -98,7 +98,7 @@ function tellRequests(made: readonly SigningRequest[], { options, pending, io }:
   );
 }
 
-/** The next command for slots that only a CA elsewhere can sign; none for the others. */
+/** Returns the advice for left-out certificates that only an external CA can sign. Empty if there are none. */
 export async function adviceForOutside(
   leftOut: readonly LeftOut[],
   waitingSlots: () => Promise<ReadonlySet<string>>,

@@ -62,7 +62,7 @@ export async function runResume(
   return failingAsData({ options, io }, () => withRunSession(options, io, action));
 }
 
-/** Ends the run that was cut short, before another one is begun; the exit code. Says nothing when there is none. */
+/** Resumes any interrupted run before a new one starts, and returns the exit code. Prints nothing if there is none. */
 export async function resumeFirst(
   session: Session,
   options: NodeOptions & RunCommandOptions & { readonly output: string },
@@ -72,7 +72,7 @@ export async function resumeFirst(
   return resumed === null ? exitCodes.ok : tellResumed(resumed, options, io);
 }
 
-/** The closing lines of a resume, and its exit code. */
+/** Prints the result of `resume` and returns its exit code. */
 function tellResumed(resumed: Resumed | null, options: ResumeOptions, io: Io): number {
   const words = cliMessages(io.lang);
   if (resumed === null) {
@@ -80,7 +80,7 @@ function tellResumed(resumed: Resumed | null, options: ResumeOptions, io: Io): n
     return exitCodes.ok;
   }
   const { result, plan } = resumed;
-  // A rollback that was cut short is what `resume` finishes then.
+  // `resume` also completes an interrupted rollback.
   if (result.outcome === "rolled-back" && result.error === null) {
     const { authorities = [] } = plan.request;
     io.out(`${undoneLine(result, { authorities, options, io })}\n`);
@@ -107,7 +107,10 @@ async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<num
   });
 }
 
-/** Going back is a move, too: what would be dead again is named, and asked for in its own word. `--yes` answers that as well. */
+/**
+ * Prompts before a rollback. If it restores expired certificates, this lists them and requires a different confirmation word.
+ * `--yes` skips both prompts.
+ */
 async function confirmRollback(outlook: Outlook, options: ResumeOptions, io: Io): Promise<void> {
   const { run } = outlook;
   const isYes = options.yes === true;
@@ -122,7 +125,7 @@ async function confirmRollback(outlook: Outlook, options: ResumeOptions, io: Io)
 }
 
 interface Undone {
-  /** Renewed by the run, and put back: below one that has ended nothing can be renewed but with it. */
+  /** The expired CAs that the rollback restored. The advised renewal has to include them. */
   readonly authorities: readonly string[];
   readonly options: ResumeOptions;
   readonly io: Io;
@@ -140,7 +143,7 @@ function undoneLine({ run, restarted, down }: RunResult, { authorities, options,
   return [undone, ...renderDown(down ?? [], { lang: io.lang, verify, renew })].join("\n");
 }
 
-/** The closing lines of a rollback, and its exit code. */
+/** Prints the result of a rollback and returns its exit code. */
 function tellRolledBack(result: RunResult, undone: Undone): number {
   const { options, io } = undone;
   const words = cliMessages(io.lang);
@@ -170,7 +173,7 @@ export async function runRunsList(options: RunsOptions, io: Io): Promise<number>
   });
 }
 
-/** An open run over several nodes is none of this node's, but works here, so it is listed. */
+/** Prints the unfinished cluster runs that involve this node, although they are not among its own runs. */
 async function tellClusterRuns(session: Session, options: RunsOptions, io: Io): Promise<void> {
   const root = session.places[0]?.root ?? "/";
   const context = { at: io.now(), nodes: [], root, again: nodeArguments(options) };
@@ -191,7 +194,7 @@ export async function runRunsShow(run: string, options: RunsOptions, io: Io): Pr
 
 export type RunsReportOptions = NodeOptions & { readonly format: "md" | "html"; readonly out?: string };
 
-/** Without `--out` the document is the answer. */
+/** Runs `runs report`. Prints the report unless `--out` names a file. */
 export async function runRunsReport(run: string, options: RunsReportOptions, io: Io): Promise<number> {
   const text = await withRunSession(options, io, async (session) => {
     const { stateDirectory } = session;
@@ -233,7 +236,7 @@ export type PruneOptions = NodeOptions & {
   readonly yes?: boolean;
 };
 
-/** With a run goes the way back to before it: what goes is shown, and asked about. */
+/** Runs `runs prune`. It lists the runs and prompts first, because a deleted run can no longer be rolled back. */
 export async function runRunsPrune(options: PruneOptions, io: Io): Promise<number> {
   if (!/^\d+$/.test(options.keep)) {
     throw new AppError("value-invalid", { what: "--keep", value: options.keep, expected: "a number" });

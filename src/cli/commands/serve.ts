@@ -1,4 +1,4 @@
-// `perennial serve`: the daemon, with HTTP in front of it.
+// `perennial serve`: starts the daemon and its HTTP server.
 import { homedir, userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -33,7 +33,7 @@ export interface ServeOptions {
   readonly printRules?: string | true;
 }
 
-/** Looks at the same time: each is a process that mostly waits for other machines. */
+/** The number of concurrent scans. Each is a child process that mostly waits for other machines. */
 const atOnce = 4;
 
 export async function runServe(folder: string | undefined, options: ServeOptions, io: Io): Promise<number> {
@@ -53,7 +53,7 @@ export async function runServe(folder: string | undefined, options: ServeOptions
   try {
     const what = simulated === undefined ? real(folder, state, options) : invented(simulated, io);
     const log = makeLog((line) => io.err(line), machineClock.now);
-    // Before anything is begun: a file that is not in order ends the start.
+    // Read this first, so that an invalid file prevents the daemon from starting.
     const config = options.notify === undefined ? null : await readNotifyConfig(options.notify);
     const service = await startDaemon({ ...what, clock: machineClock, random: Math.random, atOnce, log });
     const memory = simulated === undefined ? join(state, "notified.json") : null;
@@ -66,7 +66,7 @@ export async function runServe(folder: string | undefined, options: ServeOptions
         webConfig: options.webConfig ?? null,
         log,
       });
-      // stderr is the log, which programs read.
+      // Print to stdout, because stderr carries the machine-readable log.
       io.out(`${serveWords(io.lang).listening(http.url)}\n`);
       await ended(io.signal);
       await http.close();
@@ -81,7 +81,7 @@ export async function runServe(folder: string | undefined, options: ServeOptions
   return exitCodes.ok;
 }
 
-/** Beside the loader that was started. */
+/** Returns the directory of the dashboard's files, next to the loader that started this process. */
 function pageFolder(): string {
   return join(dirname(process.argv[1] ?? ""), "web");
 }
@@ -124,7 +124,7 @@ function real(
   };
 }
 
-/** The address has a password in it: it is in a file that others cannot read, in no argument. */
+/** Opens the database whose URL is in the file at `path`. The URL contains a password, so it is never passed as an argument. */
 function postgresqlIn(path: string): OpenSql {
   return openPostgresql(readSecretFile(path).trim());
 }

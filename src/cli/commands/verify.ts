@@ -15,7 +15,10 @@ export interface VerifyOptions extends NodeOptions {
   readonly output: string;
 }
 
-/** Exit 3 for any finding from warning up, of what is stored or of what runs. Writes are proved, so two clusters are never asked at once. */
+/**
+ * Runs `verify`. Returns exit code 3 if any finding is a warning or critical. Clusters are verified one at a time, because the
+ * verification writes to the API.
+ */
 export async function runVerify(options: VerifyOptions, io: Io): Promise<number> {
   const at = io.now();
   const request = {
