@@ -43,7 +43,7 @@ export function adoptAcrossNodes(facts: Facts): Facts {
   return withSlots(facts, adopted);
 }
 
-/** Returns an untraced certificate as a renewal by name adopts it, or null if no CA that was read signed it. */
+/** Returns an untraced certificate as renewable, as when it is requested by name. Null if no known CA signed it. */
 export function adoptUntraced(facts: Facts, untraced: SlotFacts): SlotFacts | null {
   if (untraced.slot.isUntraced !== true) return null;
   const signers = findSigners(facts);

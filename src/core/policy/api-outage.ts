@@ -1,4 +1,4 @@
-// Decides from probes of a running node whether its API server is out for a reason other than the stored certificates.
+// Uses probes of a running node to decide whether its API server is down for a reason other than the stored certificates.
 import type { AnyFinding, FindingParams } from "../model/finding.ts";
 import { type Endpoint, type ServedFacts, hostPort } from "../model/live.ts";
 import type { ApiOutage } from "../model/outage.ts";
@@ -8,7 +8,7 @@ import type { Facts } from "./facts.ts";
 export interface ApiProbes {
   readonly endpoint: Endpoint;
   readonly served: ServedFacts;
-  /** null if the node runs no etcd member. */
+  /** The result of probing etcd, or null if the node runs no member. */
   readonly etcd: ServedFacts | null;
   /** True if the API server is a static pod and no kubelet runs to start it. */
   readonly isKubeletDown: boolean;
@@ -16,7 +16,7 @@ export interface ApiProbes {
   readonly startedAt: number | null;
 }
 
-/** The API server generates its loopback certificate at startup, for one year before Kubernetes 1.33. */
+/** The lifetime of the loopback certificate that an API server generates at startup, before Kubernetes 1.33. */
 const loopbackMs = 365 * 86_400_000;
 
 /** Returns true if a finding can explain an outage. An administrator's kubeconfig cannot: no process reads it. */
@@ -29,7 +29,7 @@ export function mayExplainOutage(findings: readonly AnyFinding[]): boolean {
   );
 }
 
-/** True if etcd has raised its alarm for a full database. */
+/** Checks whether etcd has raised its NOSPACE alarm for a full database. */
 export function isEtcdFull({ detail }: FindingParams["etcd-unwell"]): boolean {
   return String(detail).startsWith("NOSPACE");
 }

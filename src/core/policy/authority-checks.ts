@@ -1,4 +1,4 @@
-// What is wrong with an authority as it is stored: its dates, its key, its shape. Pure.
+// Checks a stored CA: its dates, its key and its structure. Pure.
 import { membersExpiredApart } from "./several-members.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import { publicKeyFingerprint } from "../pki/fingerprints.ts";
@@ -85,7 +85,7 @@ function authorityDates(
   return isForDecades(signing) ? [report("lives-for-decades", "info", { notAfter: signing.notAfter })] : [];
 }
 
-/** A root whose key is here, or on another node of the cluster: that key signs the same CA once more. */
+/** Returns the key path of a root CA that can be renewed, because its key is on this or another node of the cluster. */
 function ownKey(facts: Facts, authority: AuthorityFacts): { readonly key?: string } {
   const { key, signing, slot } = authority;
   if (signing === null || !isSignedBy(signing, signing)) return {};
@@ -139,7 +139,7 @@ function authorityShape(authority: AuthorityFacts): readonly AnyFinding[] {
           }),
         ]),
     ...authority.signing.anomalies
-      // kubeadm up to 1.2x gives its CAs serial 0 (facts/kubeadm, X.509 profile).
+      // Older kubeadm versions (up to 1.2x) give their CAs serial number 0.
       .filter((anomaly) => anomaly !== "serial-zero")
       .map((anomaly) => report("certificate-anomaly", "warning", { anomaly, keptBy: "authority" })),
   ];

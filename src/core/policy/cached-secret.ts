@@ -1,4 +1,5 @@
-// A TLS Secret that a process caches in a JSON file, as k3s and RKE2 do in `dynamic-cert.json` (rancher/dynamiclistener storage/file).
+// Reads a TLS Secret cached in a JSON file, such as the `dynamic-cert.json` of k3s and RKE2 (rancher/dynamiclistener
+// storage/file).
 import { decodeBase64 } from "../kubeconfig/base64.ts";
 
 /** Returns the PEM of `tls.crt`, or null if the bytes are not such a file. The private key next to it is never decoded. */

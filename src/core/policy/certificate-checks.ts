@@ -1,4 +1,4 @@
-// Checks of one certificate slot: each function is named for the fault it finds and returns what it found.
+// Runs all checks on one certificate slot. Each check is named after the problem that it finds and returns its findings.
 import type { AnyFinding, Severity } from "../model/finding.ts";
 import {
   type Facts,
@@ -70,7 +70,7 @@ const checks: readonly Check[] = [
   trustedFileDiffers,
 ];
 
-/** All findings of one slot. A slot that cannot be judged gets the one finding that says why. */
+/** Returns all findings for a slot. A slot whose certificate cannot be read gets only the finding that explains why. */
 export function checkSlot(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
   const findings = judged(facts, context).map((finding) => withRepair(finding, facts, context));
   if (isWritten(facts, context)) return findings;
@@ -97,7 +97,7 @@ function judged(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] 
   return checks.flatMap((check) => check(readable));
 }
 
-/** For slots whose authority's key is on no node of the cluster. */
+/** Reports the CAs whose key is on no node of the cluster. */
 export function externallyManaged(facts: Facts): readonly AnyFinding[] {
   const external = [...facts.authorities.values()].filter(
     (authority) => isExternallyManaged(authority) && !twinWithKey(facts, authority),
@@ -110,11 +110,11 @@ export function externallyManaged(facts: Facts): readonly AnyFinding[] {
   );
 }
 
-// Checks of copies: whose they are, and whether they still are what the original is.
+// Checks of copies: whether they have an original, and whether they still match it.
 
 function copyOfNothing({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
   if (facts.slot.management !== "copy" || originalOf(context.facts, facts)) return [];
-  // The original's own finding says what is wrong; whose copy this is cannot be told before that is mended.
+  // The unreadable original has its own finding. The copy cannot be matched until that is fixed.
   if (hiddenOriginal(context.facts, facts) !== null) return [];
   if (olderClusterOf(context.facts, facts) !== null) return [];
   return [report("copy-of-nothing", "info", { subject: formatName(parseName(leaf.subjectDer)) })];
@@ -146,7 +146,7 @@ function keyInClear({ facts, report }: Readable): readonly AnyFinding[] {
     : [];
 }
 
-// Checks of when a certificate holds: over, ending, not begun, longer than its authority.
+// Checks of the validity period: expired, expiring, not yet valid, or outliving the CA.
 
 export function expired({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
   const { notAfter } = leaf;
@@ -162,7 +162,7 @@ export function expired({ facts, leaf, report, context }: Readable): readonly An
     ];
   }
   if (!endsWithin(leaf, at, context.withinMs) || isOfOtherCluster(facts, context)) return [];
-  // The kubelet renews a linked certificate by itself while it is valid.
+  // The kubelet rotates a symlinked certificate automatically while it is valid.
   const rotates =
     rotatesItself(facts, at) || (facts.slot.isRotatedByKubelet === true && !isRotationOverdue(leaf, at));
   return [
@@ -174,7 +174,7 @@ export function expired({ facts, leaf, report, context }: Readable): readonly An
   ];
 }
 
-/** A copy of an authority's certificate gets the new one with the authority, whose own finding says so. */
+/** Checks whether a slot holds a copy of a CA certificate that is renewed with the CA, and is covered by the CA's finding. */
 function isAuthoritysOwn({ slot }: SlotFacts, leaf: Certificate, { authorities }: Facts): boolean {
   if (slot.management !== "observe") return false;
   return [...authorities.values()].some(
@@ -185,14 +185,17 @@ function isAuthoritysOwn({ slot }: SlotFacts, leaf: Certificate, { authorities }
   );
 }
 
-/** What we would renew is critical; what somebody else has to see to is a warning; other clusters are not ours to judge. */
+/**
+ * Returns the severity of an expired certificate: critical if the cluster needs it, info for another cluster's, otherwise
+ * warning.
+ */
 function severityOfExpiry(facts: SlotFacts, context: CheckContext): Severity {
   const { management } = facts.slot;
   if (isOfOtherCluster(facts, context)) return "info";
   if (isKubeletServer(facts.slot))
     return kubeletVerification(context.facts.inventory) === "verified" ? "critical" : "warning";
   if (management === "copy") return originalOf(context.facts, facts) ? "critical" : "warning";
-  // What a process names has to be there and valid, also when this tool does not renew it.
+  // A certificate that a process refers to must be valid, even if Perennial does not renew it.
   return management === "observe" && facts.slot.optional ? "warning" : "critical";
 }
 
@@ -204,7 +207,7 @@ function notYetValid({ leaf, report, context }: Readable): readonly AnyFinding[]
 }
 
 function outlivesAuthority({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
-  // The node's own: the one beside the key, on another node, may end on another day.
+  // Use the node's own copy of the CA. The copy next to the key, on another node, may have a different expiry date.
   const authority = namedAuthority(context.facts, facts.slot);
   if (!authority?.signing || leaf.notAfter <= authority.signing.notAfter) return [];
   return [

@@ -1,4 +1,4 @@
-// The chain of all checks: Facts -> Finding[], worst first. No clock, no file; every fault is reported, not the first only.
+// Runs all checks on the facts and returns every finding, most severe first. Reads neither the clock nor any file.
 import { formatAddress } from "../model/address.ts";
 import type { AnyFinding, Severity } from "../model/finding.ts";
 import type { DiscoveryNote, NodeInventory } from "../model/inventory.ts";
@@ -18,7 +18,7 @@ import { platformFindings, managerFindings } from "./platform-checks.ts";
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
 
-/** Every finding about what is stored, sorted by severity, then node, then name. */
+/** Returns all findings about stored files, sorted by severity, node and name. A clock finding comes first. */
 export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[] {
   const context = { facts, ...options };
   const all = [
@@ -46,12 +46,12 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
   return [...clockFindings(facts), ...withoutGuesses(unique(all).map(asUnread), facts).sort(order)];
 }
 
-/** A file that this user cannot read may hide anything: one line says so, wherever the file was named. */
+/** Raises a finding to critical if the current user cannot read the file, because the file may hide any problem. */
 function asUnread(finding: AnyFinding): AnyFinding {
   return isUnreadableForUs(finding) ? { ...finding, severity: "critical" } : finding;
 }
 
-/** Where the manifest that names the node could not be read, that a certificate has another name means nothing. */
+/** Drops `common-name-unexpected` findings for nodes whose name is uncertain because access to a manifest was denied. */
 function withoutGuesses(findings: readonly AnyFinding[], { inventory }: Facts): AnyFinding[] {
   const unnamed = new Set(
     inventory.nodes.flatMap(({ notes }) =>
@@ -63,7 +63,7 @@ function withoutGuesses(findings: readonly AnyFinding[], { inventory }: Facts): 
   return findings.filter(({ code, node }) => code !== "common-name-unexpected" || !unnamed.has(node));
 }
 
-/** Severe ones first, otherwise in the order given. */
+/** Sorts findings by severity, most severe first, and otherwise keeps their order. */
 export function worstFirst(findings: readonly AnyFinding[]): readonly AnyFinding[] {
   return findings.toSorted((a, b) => rank[a.severity] - rank[b.severity]);
 }
@@ -90,7 +90,7 @@ function checkKeyPair(pair: KeyPairFacts, facts: Facts): readonly AnyFinding[] {
   ];
 }
 
-/** The pair cannot be made anew: a half that is gone stops the API server at its next start. */
+/** Checks one file of the service account key pair. It cannot be regenerated, and the API server does not start without it. */
 function halfFindings(slot: KeyPairFacts["slot"], half: Stored<unknown>): readonly AnyFinding[] {
   if (half.state === "present") return [];
   const { path } = half.address;
@@ -108,7 +108,7 @@ function halfFindings(slot: KeyPairFacts["slot"], half: Stored<unknown>): readon
     : [report("key-broken", "critical", { path, reason: half.reason })];
 }
 
-/** That the platform's own kubeconfig is left alone is said in other words. */
+/** Returns the node's notes, except those about the platform's token kubeconfigs, which have a separate finding. */
 function notesBesides({ notes, platform }: NodeInventory): readonly DiscoveryNote[] {
   return notes.filter(
     ({ code, address }) =>
@@ -151,7 +151,7 @@ function noteFinding(note: DiscoveryNote): readonly AnyFinding[] {
   }
 }
 
-/** The same object can be reached through two slots (a combined file); its mode is one finding. */
+/** Removes duplicate file findings, which occur when two slots share one file. */
 function unique(findings: readonly AnyFinding[]): AnyFinding[] {
   const seen = new Set<string>();
   return findings.filter((finding) => {

@@ -1,4 +1,4 @@
-// A clock that is far ahead makes good certificates look expired: what this machine last knew of the time may say so. Pure.
+// Detects a clock that is far ahead, which makes valid certificates look expired, from the last time the machine recorded. Pure.
 import { addressAt } from "../model/address.ts";
 import type { Unseen } from "../model/clock.ts";
 import type { AnyFinding, FindingParams } from "../model/finding.ts";
@@ -7,12 +7,12 @@ import type { Certificate } from "../pki/certificate.ts";
 import type { Facts } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
 
-/** Less is a copy that was taken lately, a machine that was off for some days, or a hardware clock in local time. */
+/** Shorter gaps are normal: a recent copy, a machine that was off for a few days, or a hardware clock in local time. */
 const shortestMs = 7 * 86_400_000;
 
 type Ahead = FindingParams["clock-ahead"];
 
-/** The surest sign of a stretch without a trace in which certificates ended that were valid when it began; null when there is none. */
+/** Returns the strongest evidence of a long gap in recorded activity during which valid certificates expired, or null. */
 export function clockAhead({ at: now, clock = [], slots, authorities }: Facts): Ahead | null {
   const certificates = [
     ...[...slots.values()].flatMap(({ certificate }) =>
@@ -30,7 +30,7 @@ function hasEndedIn(certificate: Certificate, { at, until }: Unseen): boolean {
   return certificate.notBefore <= at && !isExpired(certificate, at) && isExpired(certificate, until);
 }
 
-/** Before all others: it decides whether their dates mean anything. */
+/** Returns the `clock-ahead` finding, if any. It is listed first because it puts the dates in all other findings in doubt. */
 export function clockFindings(facts: Facts): readonly AnyFinding[] {
   const ahead = clockAhead(facts);
   if (ahead === null) return [];

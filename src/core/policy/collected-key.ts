@@ -1,4 +1,5 @@
-// What `perennial collect` puts where a private key was: its public half, or why there is none (bin/perennial-collect).
+// Parses the placeholder that `perennial collect` writes for a private key: its public key, or the reason why there is none
+// (bin/perennial-collect).
 import { parsePem } from "../pki/pem.ts";
 
 export type CollectedKey =
@@ -8,7 +9,7 @@ export type CollectedKey =
   | { readonly state: "broken" }
   | { readonly state: "unread" };
 
-/** null when nothing stands for a key there. */
+/** Returns the first key placeholder in PEM content, or null if there is none. */
 export function collectedKeyOf(bytes: Uint8Array): CollectedKey | null {
   for (const { label, der } of parsePem(bytes).blocks) {
     switch (label) {

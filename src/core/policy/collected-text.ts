@@ -1,11 +1,12 @@
-// The text of `perennial collect` <-> its sections. It may have been through a terminal, a mail, a chat: CRLF, quote marks, spaces at
-// both ends of a line, wrapped base64, text around it, sections pasted twice or in another order. What is damaged is named.
+// Splits the output of `perennial collect` into sections and reports any damage. The text may have passed through a terminal,
+// email or chat, so the parser tolerates CRLF, quote markers, surrounding text and whitespace, wrapped base64, and repeated or
+// reordered sections.
 //
 //   === perennial facts 1 ===
-//   @3 file /etc/kubernetes/pki/ca.crt      number, and a title for people
+//   @3 file /etc/kubernetes/pki/ca.crt      section number and a readable title
 //   a2luZCBmaWxlCnBhdGgg...                 base64 of the section
-//   @3 end 4039223812 1120                  cksum (POSIX) and length of the base64 without line ends
-//   === perennial facts end 54 ===          how many sections there are
+//   @3 end 4039223812 1120                  POSIX cksum and length of the base64 without line breaks
+//   === perennial facts end 54 ===          number of sections
 import { AppError } from "../model/errors.ts";
 import type { FactsDamage } from "../model/faults.ts";
 import { textOf } from "./text-form.ts";
@@ -16,7 +17,10 @@ export interface CollectedSection {
   readonly bytes: Uint8Array;
 }
 
-/** Every section, in order. Throws `facts-damaged` with all that is wrong; `path` is only for that. */
+/**
+ * Returns all sections in order. `path` is used only in the error.
+ * @throws AppError `facts-damaged` with a list of all damage
+ */
 export function parseCollectedText(text: Uint8Array, path: string): readonly CollectedSection[] {
   const found = scan((textOf(text) ?? "").split(/\r\n|\r|\n/));
   const damages = damagesOf(found);
@@ -38,7 +42,7 @@ interface Open {
   body: string;
 }
 
-/** Without quote marks, other margins, and what a clipboard adds. */
+/** Strips quote markers, surrounding whitespace and the invisible characters that a clipboard adds. */
 function withoutMargins(line: string): string {
   return line.replace(/[\u200b\ufeff]/g, "").replace(/^[\s>|]+|\s+$/g, "");
 }
@@ -65,7 +69,7 @@ function noteFrame(found: Scan, line: string, number: string): void {
   else found.version = number;
 }
 
-/** Ends the open section, with its end line if that is what comes; a good copy of a section wins over a bad one. */
+/** Closes the open section and validates it against the end line, if any. An intact copy of a section overrides a damaged one. */
 function closed(found: Scan, open: Open | null, end: RegExpExecArray | null): null {
   if (open === null) return null;
   const { number, title, body } = open;
@@ -73,7 +77,7 @@ function closed(found: Scan, open: Open | null, end: RegExpExecArray | null): nu
   if (isOwn && Number(end[3]) === body.length && Number(end[2]) === cksum(body)) {
     const bytes = Buffer.from(body, "base64");
     const known = found.whole.get(number);
-    // Two nodes pasted into one file must not become a third one.
+    // Output of two nodes pasted into one file must not be merged.
     if (known && Buffer.compare(known.bytes, bytes) !== 0)
       found.twice.set(number, { section: number, title, fault: "two-contents" });
     found.whole.set(number, { number, title, bytes });
@@ -110,7 +114,7 @@ const crcTable = Uint32Array.from({ length: 256 }, (_, index) => {
   return value;
 });
 
-/** The sum that cksum(1) prints (POSIX.1-2017, cksum) for ASCII text. */
+/** Computes the checksum that cksum(1) prints for ASCII text (POSIX.1-2017, cksum). */
 export function cksum(text: string): number {
   let sum = 0;
   const add = (byte: number): void => {

@@ -1,4 +1,4 @@
-// Sections of collected facts -> what they say of the node: files, folders, logs, served certificates.
+// Parses the sections of collected facts into a node's files, directories, logs and served certificates.
 import { parseRunning } from "../kubeconfig/running-commands.ts";
 import { AppError } from "../model/errors.ts";
 import type { RunningCommand } from "../model/processes.ts";
@@ -9,16 +9,18 @@ export type CollectedFile =
   | {
       readonly state: "found";
       readonly path: string;
-      /** Public halves stand for keys; what is neither certificate nor configuration is left out. */
+      /**
+       * The certificates and configuration in the file. Private keys are replaced by their public keys; other content is omitted.
+       */
       readonly bytes: Uint8Array;
-      /** Of the file on the node. */
+      /** The size of the original file on the node. */
       readonly size: number;
       readonly mode: number;
       readonly uid: number;
       readonly gid: number;
       readonly mtimeMs: number;
       readonly link: string | null;
-      /** False for a kubeconfig in JSON, of which nothing is collected but its attributes. */
+      /** False for a JSON kubeconfig, of which only the file attributes are collected. */
       readonly hasContent: boolean;
     }
   | { readonly state: "absent"; readonly path: string; readonly danglingLink: string | null }
@@ -32,16 +34,16 @@ export type CollectedFolder =
   | { readonly state: "unreadable"; readonly reason: ReasonOrText };
 
 export interface Collected {
-  /** What the node's own clock said, ms since the epoch. */
+  /** The node's time at collection, in ms since the epoch. */
   readonly at: number;
-  /** null when a directory stood for the node. */
+  /** The host name, or null if the facts were collected from a directory instead of a running node. */
   readonly hostName: string | null;
   readonly files: ReadonlyMap<string, CollectedFile>;
   readonly folders: ReadonlyMap<string, CollectedFolder>;
   readonly logs: readonly CollectedLog[];
-  /** Programs of a control plane that ran outside of containers. */
+  /** The control-plane programs that ran outside containers. */
   readonly running: readonly RunningCommand[];
-  /** PEM of the chain by `127.0.0.1:6443`. */
+  /** The served PEM chains by endpoint, such as `127.0.0.1:6443`. */
   readonly served: ReadonlyMap<string, Uint8Array>;
 }
 
@@ -51,7 +53,10 @@ export interface CollectedLog {
   readonly text: string;
 }
 
-/** Throws `facts-damaged`; `path` is where the text came from. */
+/**
+ * Parses the output of `perennial collect`. `path` names its source in errors.
+ * @throws AppError `facts-damaged`
+ */
 export function parseCollected(text: Uint8Array, path: string): Collected {
   const files = new Map<string, CollectedFile>();
   const folders = new Map<string, CollectedFolder>();
@@ -89,7 +94,7 @@ function fieldsOf(text: string): Fields {
   );
 }
 
-/** Fields, an empty line, the content. */
+/** Splits a section into its header fields and its content, which an empty line separates. */
 function partsOf({ bytes }: CollectedSection): { readonly fields: Fields; readonly content: Uint8Array } {
   const buffer = Buffer.from(bytes);
   const end = buffer.indexOf("\n\n");
@@ -130,7 +135,7 @@ function fileOf(path: string, fields: Fields, content: Uint8Array): CollectedFil
   }
 }
 
-/** A file of which nothing may leave the node is not an empty file. */
+/** Substitutes a placeholder if all of a file's content was withheld, so that the file does not look empty. */
 function contentOf(content: Uint8Array, size: number): Uint8Array {
   return content.length === 0 && size > 0 ? Buffer.from(`${size} bytes left out\n`) : content;
 }

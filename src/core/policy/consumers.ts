@@ -1,29 +1,34 @@
-// The defaults of the Kubernetes components: where they listen, what they need, how long they take. A profile can replace them, and add
-// consumers of its own (core/profile/declared-consumer.ts).
+// The defaults of the Kubernetes components: ports, dependencies and timeouts. A profile can override them and add its own
+// consumers (core/profile/declared-consumer.ts).
 import type { ProcessSlot } from "../model/live.ts";
 import { componentOrder, restartPosition } from "../profile/declared-consumer.ts";
 
 export interface ConsumerKind {
   readonly name: string;
-  /** Where it says that it is well, unless its flags say otherwise. */
+  /** The port of the health endpoint, unless a flag overrides it. */
   readonly port: number;
-  /** `http`: that port has no certificate. */
+  /** The scheme of `port`. An `http` port has no certificate. */
   readonly scheme: "http" | "https";
-  /** From the polite signal to the other one. */
+  /** The time between SIGTERM and SIGKILL. */
   readonly graceSeconds: number;
-  /** From the stop until it is well and presents what it has to; the API server waits for etcd and for its own caches. */
+  /**
+   * The time allowed from the stop until it is healthy and serves the right certificate. The API server waits for etcd and
+   * caches.
+   */
   readonly timeoutSeconds: number;
-  /** Since which version it reads changed files by itself, and how long that takes (facts/reload-and-order 2.1). */
+  /** The first version that reloads changed files automatically, and how long a reload takes. */
   readonly reload?: { readonly since: string; readonly seconds: number };
-  /** Whose health is part of its own. */
+  /** The component that must be healthy for this one to be healthy. */
   readonly needs?: string;
   /** Its other usual ports with a certificate (https://kubernetes.io/docs/reference/networking/ports-and-protocols/). */
   readonly otherPorts?: readonly number[];
-  /** Since which version it watches its files, and how long a reload takes then. Older versions are restarted if a certificate has expired. */
+  /** The first version that watches its files, and its reload time. Older versions are restarted if a certificate has expired. */
   readonly promptReload?: { readonly since: string; readonly seconds: number };
-  /** It writes its own PEM pairs while it runs and has them in memory then, so their time says nothing. */
+  /**
+   * True if it rewrites its PEM files while running and already holds them in memory, so their modification time is irrelevant.
+   */
   readonly rotates?: true;
-  /** Of several one works, and the others wait for its lease to end. */
+  /** True if it uses leader election: one instance is active, and the others wait for its lease to expire. */
   readonly leads?: true;
 }
 
@@ -44,17 +49,18 @@ const kinds: readonly ConsumerKind[] = [
     graceSeconds: 60,
     timeoutSeconds: 120,
     otherPorts: [2380, 4001],
-    // At every handshake.
+    // etcd reloads on every handshake.
     reload: { since: "3.2", seconds: 5 },
   },
   {
     name: "kube-apiserver",
     port: 6443,
     scheme: "https",
-    // Open watches always use it up. It covers requests in flight and a load balancer's health checks (HAProxy's default: 6 s).
+    // Open watches always use the full period. It covers requests in flight and load balancer health checks (HAProxy default: 6
+    // s).
     graceSeconds: 15,
     timeoutSeconds: 180,
-    // Once a minute.
+    // The API server polls its files once a minute.
     reload: { since: "1.19", seconds: 90 },
     needs: "etcd",
     otherPorts: [8443],
@@ -93,15 +99,17 @@ const byName: ReadonlyMap<string, ConsumerKind> = new Map(kinds.map((kind) => [k
 
 export const restartOrder: readonly string[] = [...componentOrder.keys()];
 
-/** Judges others by what they report, and is started once enough of them do. */
+/**
+ * The controller-manager's name. It evicts pods from nodes that do not report, so it starts only after enough nodes are ready.
+ */
 export const judge = "kube-controller-manager";
 
-/** Undefined for what is none of Kubernetes' own. */
+/** Returns the defaults of a Kubernetes component, or undefined for any other consumer. */
 export function kindOf(consumer: string): ConsumerKind | undefined {
   return byName.get(consumer);
 }
 
-/** Those with a certificate on some port, whose logs and starts say something about certificates. */
+/** The components that serve TLS on some port, and whose logs and start times are therefore relevant to certificates. */
 export const servers: readonly string[] = kinds
   .filter((kind) => portsOf(kind).length > 0)
   .map(({ name }) => name);
@@ -129,12 +137,14 @@ export function neededBy({ consumer, declared }: ProcessSlot): string | undefine
   return declared?.needs ?? kindOf(consumer)?.needs;
 }
 
-/** While one of them starts, those on other nodes go on: API servers, and what is none of Kubernetes' own, such as a network's agent. */
+/**
+ * Checks whether a consumer is restarted on one node at a time: API servers, and non-Kubernetes processes such as network agents.
+ */
 export function isOneByOne(consumer: string): boolean {
   return consumer === "kube-apiserver" || kindOf(consumer) === undefined;
 }
 
-/** Those that need the API server and that nothing else needs: they are restarted side by side. */
+/** Checks whether a consumer depends on the API server and has no dependents. Such consumers are restarted in parallel. */
 export function isClient(consumer: string): boolean {
   return kindOf(consumer)?.needs === "kube-apiserver";
 }

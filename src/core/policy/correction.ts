@@ -1,4 +1,4 @@
-// What a renewal does not take over from the old certificate: mistakes that its role shows. Pure.
+// Finds the properties of an old certificate that contradict its role, which a renewal corrects instead of copying. Pure.
 import type { ExpectedIdentity } from "../model/inventory.ts";
 import type { Correction } from "../model/making-step.ts";
 import { attempt, isAppError } from "../model/errors.ts";
@@ -19,13 +19,13 @@ export interface Name {
 }
 
 export interface Corrected {
-  /** null when the old certificate is as its role wants it. */
+  /** The correction, or null if the old certificate fits its role. */
   readonly correction: Correction | null;
-  /** Names that flags and kubeconfigs ask for and the old one lacks. */
+  /** The SANs that flags and kubeconfigs require and the old certificate lacks. */
   readonly addSans: readonly Name[];
 }
 
-/** `leaf` is the old certificate: the slot's own, or one that a missing certificate is made after. */
+/** Returns the corrections for a renewal. `leaf` is the slot's old certificate, or the template for a missing one. */
 export function correctionOf(facts: Facts, slot: SlotFacts, leaf: Certificate): Corrected {
   const { expected } = slot.slot;
   const subject = subjectOfRole(facts, slot, leaf);
@@ -55,7 +55,7 @@ function isOfEncoding(anomaly: string): boolean {
   return anomaly === "non-der-critical-false" || anomaly === "critical-identifier";
 }
 
-/** Without a role the right extensions are not known. */
+/** Returns the reason to rebuild the extensions, if any. Except for an old X.509 version, that requires a known role. */
 function whyAnew(leaf: Certificate, { usages }: ExpectedIdentity): Correction["anew"] {
   if (leaf.version < 3) return "old-version";
   if (usages.length === 0) return undefined;
@@ -63,7 +63,7 @@ function whyAnew(leaf: Certificate, { usages }: ExpectedIdentity): Correction["a
   return basicConstraints(leaf)?.isCa === true ? "was-authority" : undefined;
 }
 
-/** Usages that the role does not need stay, unless the certificate was somebody else's. */
+/** Returns the corrected usages. Extra usages are kept, unless the certificate is rebuilt or had another identity. */
 function usagesOfRole(
   leaf: Certificate,
   { usages: expected }: ExpectedIdentity,
@@ -100,13 +100,16 @@ function subjectOfRole(facts: Facts, slot: SlotFacts, leaf: Certificate): Correc
   };
 }
 
-/** Where every version gives the same organization the rights hang on it: `system:nodes`, `system:masters`. */
+/** Checks whether an organization is missing that every version sets and that grants permissions, such as `system:nodes`. */
 function lacksItsGroup(sets: ExpectedIdentity["organizations"], found: readonly string[]): boolean {
   const [only = [], ...others] = sets ?? [];
   return others.length === 0 && only.some((organization) => !found.includes(organization));
 }
 
-/** `super-admin.conf` copied over `admin.conf` is a way in where a role binding is missing: a correction must not lock the operator out. */
+/**
+ * Detects `super-admin.conf` copied over `admin.conf`. That works around a missing role binding, so correcting it could lock the
+ * operator out.
+ */
 function isOtherAdministrator({ slot }: SlotFacts, found: readonly string[]): boolean {
   const sets = slot.expected.organizations ?? [];
   const isKubeconfig = slot.holder.form === "kubeconfig" && slot.management !== "kubelet";
@@ -118,7 +121,7 @@ interface Held {
   readonly name: string;
 }
 
-/** A name that belongs to no role or host may be meant; one that belongs to another role or to another host is a mistake. */
+/** Checks whether the common name belongs to another role or host. A name that belongs to neither may be intentional. */
 function isSomebodyElses(facts: Facts, slot: SlotFacts, { leaf, name }: Held): boolean {
   const { id, management } = slot.slot;
   const isOfOther = [...facts.slots.values()].some(
@@ -129,7 +132,7 @@ function isSomebodyElses(facts: Facts, slot: SlotFacts, { leaf, name }: Held): b
   return name.startsWith("system:node:") || (isNamedAfterHost(slot) && isForOtherHost(slot, leaf));
 }
 
-/** etcd's certificates have the name of their host, and so have their files' neighbours no other. */
+/** Checks whether the slot's expected common name is the host name, as for etcd's certificates. */
 function isNamedAfterHost({ slot: { expected, node } }: SlotFacts): boolean {
   return expected.commonNames?.length === 1 && expected.commonNames[0] === node;
 }
@@ -144,7 +147,10 @@ export function isLoopback(value: string): boolean {
   return value === "localhost" || value === "::1" || value.startsWith("127.");
 }
 
-/** A host may have another name than its node: only where the node's own servers say so is the other one wrong. */
+/**
+ * Checks whether a kubelet certificate names another node. Host and node names may differ, so the node's serving certificates
+ * must confirm the mismatch.
+ */
 function isOtherNode(facts: Facts, { slot: { node } }: SlotFacts, name: string): boolean {
   const [, other] = /^system:node:(.+)$/.exec(name) ?? [];
   if (other === undefined) return false;
@@ -157,13 +163,13 @@ function isOtherNode(facts: Facts, { slot: { node } }: SlotFacts, name: string):
   return names.has(node) && !names.has(other);
 }
 
-/** Whole for a certificate that is made by its role, else what today's flags ask for. */
+/** Returns all SANs of the role if the certificate is rebuilt, and otherwise those that the current flags require. */
 function namesOfRole(facts: Facts, { slot }: SlotFacts, isAnew: boolean): readonly Name[] {
   const whole = isAnew ? facts.remains?.roles.get(slot.id)?.names : undefined;
   return whole ?? slot.expected.sans;
 }
 
-/** Two files that were exchanged: what this role's certificate is called stands in the other one. */
+/** Returns the SANs of this role's certificate if it is stored in another slot, as happens when two files were swapped. */
 function namesElsewhere(facts: Facts, { slot }: SlotFacts): readonly Name[] {
   const { commonNames, sans } = slot.expected;
   if (sans.length === 0 || commonNames === null) return [];
@@ -189,7 +195,7 @@ function missingNames(leaf: Certificate, wanted: readonly Name[]): readonly Name
     .map(({ kind, value }) => ({ kind, value }));
 }
 
-/** The other's host name and addresses; a name that clients share (a load balancer's) is neither. */
+/** Returns the other host's name and IP addresses, to be removed. Shared DNS names, such as a load balancer's, are kept. */
 function namesOfOtherHost(leaf: Certificate, own: readonly Name[]): readonly Name[] {
   const host = commonName(parseName(leaf.subjectDer));
   const wanted = new Set(own.map(({ value }) => value));

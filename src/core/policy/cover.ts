@@ -1,5 +1,5 @@
-// What an answer does not cover, or what its reader would not think of: names that could not be read, pods beside the known ones, manifests that
-// are copied or gone, a kubelet that does not rotate, another owner. Pure.
+// Reports gaps in a check's coverage and easily missed problems: unreadable referenced files, additional static pods, copied or
+// missing manifests, a kubelet that does not rotate, and certificates managed by another tool. Pure.
 import { addressAt, fileAddress } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { NodeInventory } from "../model/inventory.ts";
@@ -33,7 +33,7 @@ function ownerOf({ node, owner }: NodeInventory): readonly AnyFinding[] {
   return [findingOf(subject(node, owner.id), fileAddress(node, "/"))("renewed-elsewhere", "info", { owner })];
 }
 
-/** Each path once, however many processes name it. */
+/** Reports each unreadable referenced path once, even if several processes refer to it. */
 function unread(place: NodeInventory): readonly AnyFinding[] {
   const { node, processes = [] } = place;
   const all = processes.flatMap(({ name: process, unread: names }) =>
@@ -78,13 +78,13 @@ function manifests({
   ];
 }
 
-/** What a kubelet dials that is told nothing: docker's shim, which 1.24 removed, and containerd since. */
+/** Returns the kubelet's default runtime socket: dockershim before Kubernetes 1.24, containerd since. */
 function usualSocket(consumers: NodeInventory["consumers"]): string {
   const version = consumers.find(({ name }) => name === "kube-apiserver")?.version ?? "";
   return Number(version.split(".")[1]) < 24 ? "/var/run/dockershim.sock" : "/run/containerd/containerd.sock";
 }
 
-/** A static pod that is none of the control plane's own and logs in with what ends: what it does stops, too. */
+/** Reports static pods outside the control plane that authenticate with an expired or expiring certificate. */
 function podsOfOthers(
   { consumers }: NodeInventory,
   { facts, withinMs }: { readonly facts: Facts; readonly withinMs: number },
@@ -112,7 +112,7 @@ function podsOfOthers(
   });
 }
 
-/** The certificate's own finding says when it ends; this one why the kubelet does nothing about it. */
+/** Reports why the kubelet is not rotating a certificate. The expiry date has a separate finding. */
 function rotation(slot: SlotFacts, at: number, withinMs: number): readonly AnyFinding[] {
   const state = rotationOf(slot, at);
   if (state === "works" || slot.certificate.state !== "present") return [];

@@ -1,4 +1,4 @@
-// Facts: what was read, parsed, at one instant. Checks and plans are pure functions of them.
+// Defines facts: the parsed state of the nodes at one point in time. Checks and plans are pure functions of them.
 import type { Profile } from "../profile/profile.ts";
 import type { ClockWitness } from "../model/clock.ts";
 import type { Address, NodeName } from "../model/address.ts";
@@ -19,13 +19,13 @@ import { equalBytes } from "../pki/der.ts";
 import type { HardLinks, Permissions } from "../model/file-record.ts";
 import type { Reason, ReasonOrText } from "../model/reason.ts";
 
-/** One object as it was read; key by formatAddress of the object. */
+/** The raw result of reading one object. `Readings` maps formatted addresses to these. */
 export type ObjectReading =
   | {
       readonly state: "present";
       readonly bytes: Uint8Array;
       readonly facts: ObjectFacts;
-      /** Set for collected facts: the bytes hold the public half where the node's file holds a private key. */
+      /** True for collected facts, where `bytes` holds a public key in place of each private key. */
       readonly isKeyFree?: true;
     }
   | { readonly state: "absent"; readonly address: Address; readonly danglingLink: string | null }
@@ -33,21 +33,24 @@ export type ObjectReading =
 
 export type Readings = ReadonlyMap<string, ObjectReading>;
 
-/** What a guard compares, and what the checks of modes and owners look at. */
+/** The hash and attributes of a stored object, used by guards and by the checks of modes and owners. */
 export interface ObjectFacts {
   readonly address: Address;
   readonly sha256: string;
   readonly size: number;
-  /** Of a file. */
+  /** The mode and owner. Set only for files. */
   readonly permissions?: Permissions;
   readonly link: string | null;
   readonly linkLeavesTree: boolean;
   readonly hardLinks?: HardLinks;
-  /** ms since the epoch; not guarded, for it says nothing of the content. Absent for an object that is not there. */
+  /** The modification time in ms since the epoch. Absent for a missing object. Guards ignore it. */
   readonly mtimeMs?: number;
 }
 
-/** `not-a-key` is a whole file of something else. Missing, unreadable and broken are three different things; each knows the object it speaks of. */
+/**
+ * The state of a stored certificate or key: present, missing, unreadable (it could not be read) or broken (it could not be
+ * parsed). The fault `not-a-key` means an intact file with other content.
+ */
 export type Stored<T> =
   | { readonly state: "present"; readonly value: T }
   | { readonly state: "missing"; readonly address: Address; readonly danglingLink: string | null }
@@ -66,7 +69,7 @@ export type Stored<T> =
       readonly reason: Reason;
       readonly bytes: number;
     }
-  /** `reason` is the format of the key. */
+  /** `reason` is the format of the encrypted key. */
   | {
       readonly state: "broken";
       readonly address: Address;
@@ -75,16 +78,16 @@ export type Stored<T> =
     };
 
 export interface CertificateFacts {
-  /** Every certificate of the slot in file order; never empty. */
+  /** All certificates of the slot, in file order. Never empty. */
   readonly certificates: readonly Certificate[];
-  /** The one that is the slot's: the first (RFC 8446 section 4.4.2), unless only a later one fits the key. */
+  /** The slot's own certificate: the first (RFC 8446 section 4.4.2), unless only a later one matches the key. */
   readonly leaf: Certificate;
   readonly leafIndex: number;
-  /** Damage beside the readable certificates, e.g. a second block without its END line. */
+  /** The line of a truncated PEM block in a file that also has readable certificates, or null. */
   readonly truncatedAtLine: number | null;
 }
 
-/** Public facts of a private key; the key itself does not travel. */
+/** The public properties of a private key. Facts never hold the key itself. */
 export interface KeyFacts {
   readonly spkiDer: Uint8Array;
   readonly spec: KeySpec;
@@ -95,23 +98,23 @@ export interface SlotFacts {
   readonly slot: CertificateSlot;
   readonly certificate: Stored<CertificateFacts>;
   readonly key: Stored<KeyFacts>;
-  /** Why its files cannot be replaced. Known only while a plan is made, see app/plan/unwritable-leaves.ts. */
+  /** The reason why the slot's files cannot be replaced. Set only during planning; see app/plan/unwritable-leaves.ts. */
   readonly unwritable?: ReasonOrText;
-  /** Set for kubeconfigs: trust anchors that they have for the cluster of the user's context. */
+  /** The CA certificates that the slot's kubeconfig embeds for the user's cluster, or null if there are none. */
   readonly trusted: readonly Certificate[] | null;
-  /** Likewise: where these stand, and what is dialled there. */
+  /** The kubeconfig's entry for the user's cluster. */
   readonly cluster?: ClusterEntry;
   readonly objects: readonly ObjectFacts[];
 }
 
-/** A kubeconfig's entry below `clusters:`. */
+/** An entry in the `clusters` list of a kubeconfig. */
 export interface ClusterEntry {
   readonly object: ObjectFacts;
   readonly name: string;
   readonly server: string | null;
-  /** False when its CA is a path, or is not there. */
+  /** True if the CA is embedded, and false if it is a file path or absent. */
   readonly isEmbedded: boolean;
-  /** The file that it names as its CA; no certificates where that was not read. */
+  /** The CA file that the entry refers to. `certificates` is empty if that file was not read. */
   readonly named?: { readonly file: Address; readonly certificates: readonly Certificate[] };
 }
 
@@ -119,47 +122,47 @@ export interface AuthorityFacts {
   readonly slot: AuthoritySlot;
   readonly certificate: Stored<CertificateFacts>;
   readonly key: Stored<KeyFacts>;
-  /** The certificate of the bundle that the key belongs to; the first one when there is no key. */
+  /** The certificate in the bundle that matches the key, or the first one if there is no key. */
   readonly signing: Certificate | null;
-  /** Where that one stands, when the CA's own file does not hold it: an intermediate found behind a leaf that it signed. */
+  /** The file that holds `signing` if it is not the CA's own file, as for an intermediate stored after a leaf that it signed. */
   readonly signingAt?: ObjectFacts;
   readonly objects: readonly ObjectFacts[];
-  /** Set when the plan makes it: there is nothing yet to look at, or, with `isRenewed`, the old certificate of the same key. */
+  /** Set if the plan issues this CA. With `isRenewed`, the other fields describe the old certificate for the same key. */
   readonly toBeMade?: { readonly notAfter: number; readonly isRenewed?: true };
 }
 
 export interface KeyPairFacts {
   readonly slot: KeyPairSlot;
   readonly privateKey: Stored<KeyFacts>;
-  /** SubjectPublicKeyInfo of every key that tokens are verified with; the flag may name a public key, a private key or a certificate. */
+  /** The SubjectPublicKeyInfo of each key that verifies tokens. The file may hold public keys, private keys or certificates. */
   readonly publicKeys: Stored<readonly Uint8Array[]>;
   readonly objects: readonly ObjectFacts[];
 }
 
 export interface Facts {
-  /** ms since the epoch: the one instant all checks answer for. */
+  /** The time at which all checks are evaluated, in ms since the epoch. */
   readonly at: number;
   readonly inventory: Inventory;
   /** The profile that the inventory was made with; absent for a read-only distribution. */
   readonly profile?: Profile;
   readonly slots: ReadonlyMap<SlotId, SlotFacts>;
-  /** By `NODE/NAME`. */
+  /** The CAs, by `NODE/NAME`. */
   readonly authorities: ReadonlyMap<SlotId, AuthorityFacts>;
   readonly keyPairs: readonly KeyPairFacts[];
-  /** Files with members that a renewed authority changes. */
+  /** The settings whose values change when a CA is renewed. */
   readonly settings?: readonly SettingFacts[];
-  /** Manifests that somebody has moved away, and where each was found. */
+  /** The static pod manifests that were moved away, and where each was found. */
   readonly movedManifests?: readonly MovedManifest[];
-  /** What was found to make missing things again; looked for by plans only. */
+  /** The backups and defaults from which missing files can be recreated. Collected only for planning. */
   readonly remains?: Remains;
-  /** Who else says what time it is; absent when no clock was asked. */
+  /** Independent evidence of the current time. Absent if the clock was not checked. */
   readonly clock?: readonly ClockWitness[];
-  /** The key of authorities that the operator named a file for. */
+  /** The CA key that the operator supplied as a file. */
   readonly authorityKey?: GivenKey;
 }
 
 export interface MovedManifest {
-  /** Where it belongs. */
+  /** The manifest's proper location. */
   readonly manifest: Address;
   readonly found: ObjectFacts;
 }
@@ -171,13 +174,13 @@ export interface SettingFacts {
 
 export interface GivenKey {
   readonly key: Stored<KeyFacts>;
-  /** null when there is no such file. */
+  /** The key file, or null if it does not exist. */
   readonly object: ObjectFacts | null;
 }
 
 /**
- * The facts of the authority that a slot names: on the slot's own node, or, when its key is not there, the same authority on
- * another node of the cluster that has it. Workers have no keys of CAs.
+ * Returns the CA that signs a slot. If the slot's node lacks the CA key, as workers do, returns the same CA from a node that has
+ * it.
  */
 export function authorityOf(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
   const own = namedAuthority(facts, slot);
@@ -196,7 +199,7 @@ export function plannedExpiry(authority: AuthorityFacts | null): number | undefi
   return authority?.toBeMade?.notAfter ?? authority?.signing?.notAfter;
 }
 
-/** The same CA where another node of the cluster has its key; undefined when none has. */
+/** Returns the same CA on another node that has its key, or undefined. */
 export function twinWithKey(facts: Facts, own: AuthorityFacts): AuthorityFacts | undefined {
   return [...facts.authorities.values()].find((other) => isTwinWithKey(other, own));
 }
@@ -207,7 +210,7 @@ function isTwinWithKey(other: AuthorityFacts, own: AuthorityFacts): boolean {
   return isSame && other.key.state === "present" && a !== undefined && b !== undefined && equalBytes(a, b);
 }
 
-/** A CA whose certificate is here and whose key is not: kubeadm's "externally managed". */
+/** Checks whether a CA's certificate is present without its key, which kubeadm calls "externally managed". */
 export function isExternallyManaged(authority: AuthorityFacts): boolean {
   return (
     authority.certificate.state === "present" &&
@@ -221,33 +224,33 @@ export function workerFlag({ inventory }: Facts, node: NodeName): { readonly isW
   return inventory.nodes.some((one) => one.node === node && one.isWorker) ? { isWorker: true } : {};
 }
 
-/** No peer accepts it: it has ended, or its CA has. */
+/** Checks whether peers reject a slot's certificate because it or its CA has expired. */
 export function isSlotRefused(facts: Facts, slot: SlotId): boolean {
   const found = facts.slots.get(slot);
   const signing = found ? authorityOf(facts, found.slot)?.signing : undefined;
   return isSlotExpired(facts, slot) || (signing != null && isExpired(signing, facts.at));
 }
 
-/** As it is stored now; nothing that is missing or broken has ended. */
+/** Checks whether a slot's stored certificate has expired. Returns false if it is missing or broken. */
 export function isSlotExpired({ slots, at }: Facts, slot: SlotId): boolean {
   const certificate = slots.get(slot)?.certificate;
   return certificate?.state === "present" && isExpired(certificate.value.leaf, at);
 }
 
-/** A file found where backups and copies lie. */
+/** A file found in a backup or copy location. */
 export interface Remain {
   readonly address: Address;
   readonly bytes: Uint8Array;
   readonly facts: ObjectFacts;
 }
 
-/** What a role is when no old certificate is found. */
+/** The identity that a slot gets if no old certificate is found. */
 export interface RoleDefaults {
-  /** kubeadm's choice for the version that runs here. */
+  /** The organizations that kubeadm sets in the installed version. */
   readonly organizations: readonly string[];
-  /** Every name with who says so; null when the role has names and nothing says which. */
+  /** The SANs, each with its source. Null if the role needs SANs and they are unknown. */
   readonly names: readonly ExpectedSan[] | null;
-  /** True when a process of this node uses it. */
+  /** True if a process on this node uses the certificate. */
   readonly isUsedHere: boolean;
 }
 
@@ -258,19 +261,19 @@ export interface AuthorityRemains {
 
 export interface Remains {
   readonly roles: ReadonlyMap<SlotId, RoleDefaults>;
-  /** Files that may hold an old certificate of the slot (for kubeconfigs: an old kubeconfig), the best place first. */
+  /** The files that may hold an old certificate or kubeconfig of each slot, best location first. */
   readonly certificates: ReadonlyMap<SlotId, readonly Remain[]>;
-  /** By `NODE/NAME` of the authority. */
+  /** The old copies of each CA, by `NODE/NAME`. */
   readonly authorities: ReadonlyMap<SlotId, readonly AuthorityRemains[]>;
-  /** Where old halves of key pairs lie: paths of private keys, by slot id. */
+  /** The paths of old service account private keys, by slot ID. */
   readonly keyPairs: ReadonlyMap<SlotId, readonly string[]>;
-  /** Authorities that `--recreate-authority` may make, by name, with their common name. */
+  /** The CAs that `--recreate-authority` may create, as a map from name to common name. */
   readonly recreatable: ReadonlyMap<string, string>;
-  /** Where the API is for each node on which a file is missing, best first, with the file that says so. */
+  /** The API server URLs for each node with a missing file, best first, each with the file that it came from. */
   readonly servers: ReadonlyMap<NodeName, readonly { readonly url: string; readonly path: string }[]>;
-  /** Name of the cluster in kubeconfigs that are here, or kubeadm's own. */
+  /** The cluster name in the existing kubeconfigs, or kubeadm's default. */
   readonly clusterName: string;
-  /** The kubelet's bootstrap kubeconfig when it is not there. */
+  /** The path of the kubelet's bootstrap kubeconfig if that file is missing, otherwise null. */
   readonly missingBootstrap: string | null;
   /** Set if kubeadm configures the cluster. `validity` comes from its configuration file on a node. */
   readonly kubeadm?: { readonly validity: ConfiguredValidity | null };

@@ -1,4 +1,4 @@
-// One way to make a finding about a slot, so that no check builds the envelope itself.
+// Creates findings about a slot, so that checks do not fill in the common fields themselves.
 import type { Address } from "../model/address.ts";
 import type { AnyFinding, Finding, FindingCode, FindingParams, Severity } from "../model/finding.ts";
 import type { SlotId } from "../model/inventory.ts";
@@ -9,7 +9,10 @@ export interface Subject {
   readonly name: string;
 }
 
-/** `findingOf(slot, address)("certificate-expired", "critical", { notAfter })`. */
+/**
+ * Returns a function that creates findings about one subject and address.
+ * Example: `findingOf(slot, address)("certificate-expired", "critical", { notAfter })`.
+ */
 export function findingOf(
   subject: Subject,
   address: Address,

@@ -1,4 +1,5 @@
-// Which processes have the certificate of an authority in memory: they read it when they start, and verify their peers with it until they end. Pure.
+// Finds the processes that hold a CA certificate in memory. They read it at startup and verify peers with it until they exit.
+// Pure.
 import type { NodeName } from "../model/address.ts";
 import type { SlotId } from "../model/inventory.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
@@ -7,11 +8,13 @@ import { authorityOf, type AuthorityFacts, type Facts } from "./facts.ts";
 export interface Holder {
   readonly node: NodeName;
   readonly consumer: string;
-  /** Slots whose bytes it loads. */
+  /** The slots that the process loads. */
   readonly reads: readonly SlotId[];
 }
 
-/** True when its profile says so, or it names a file with the certificate, or reads a kubeconfig that trusts it. */
+/**
+ * Checks whether a process holds a CA: by its profile, through a file that it refers to, or through a kubeconfig that it reads.
+ */
 export function holdsAuthority(
   facts: Facts,
   holder: Holder,
@@ -39,7 +42,10 @@ function namedBy({ inventory }: Facts, { node, consumer }: Holder): ReadonlySet<
   return new Set(files.flatMap(({ role, path }) => (role === "authority" ? [path] : [])));
 }
 
-/** Members of etcd ask each other for certificates of the CA that signed their own, whether a flag could be read or not. */
+/**
+ * Checks whether this is etcd and the CA signed its certificates. Members verify each other with that CA, even if no flag was
+ * read.
+ */
 function verifiesOwn(facts: Facts, { consumer, reads }: Holder, spkiDer: Uint8Array): boolean {
   if (consumer !== "etcd") return false;
   return reads.some((id) => {

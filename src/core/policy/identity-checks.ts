@@ -1,4 +1,4 @@
-// Checks of what a certificate says of itself: names, usages, shape, and what it allows its holder.
+// Checks the content of a certificate: names, usages, structure, and the permissions that it grants.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Correction } from "../model/making-step.ts";
 import { basicConstraints, extendedKeyUsages, subjectAltNames } from "../pki/extensions.ts";
@@ -8,7 +8,7 @@ import { correctionOf } from "./correction.ts";
 import type { Readable } from "./readable-slot.ts";
 import { isExpired } from "../model/validity.ts";
 
-/** Whether a renewal mends this: only then is it an advice. */
+/** Returns `{ isCorrected: true }` if a renewal corrects this part of the certificate. Only then is a renewal advised. */
 function ifCorrected(
   { facts, leaf, context }: Readable,
   part: keyof Correction,
@@ -19,7 +19,7 @@ function ifCorrected(
   return correction?.[part] === undefined ? {} : { isCorrected: true };
 }
 
-/** Clients look at a server's alternative names alone: whose name it has otherwise, and what else it may be used for, is its maker's choice. */
+/** Checks for a serving-only slot. Clients verify only its SANs, so its subject and extra usages are not reported. */
 function isServerOnly({ slot }: Readable["facts"]): boolean {
   return slot.expected.usages.length === 1 && slot.expected.usages[0] === "serverAuth";
 }
@@ -65,14 +65,14 @@ export function usageDiffers({ facts, leaf, report }: Readable): readonly AnyFin
   const { usages: expected, organizations: known } = facts.slot.expected;
   if (expected.length === 0) return [];
   const found = extendedKeyUsages(leaf)?.usages;
-  // crypto/x509 (checkChainForKeyUsage) asks only a certificate that has the extension.
+  // crypto/x509 (checkChainForKeyUsage) checks usages only if the certificate has the extension.
   if (found === undefined) return [report("usage-missing", "info", { missing: expected, isUnlimited: true })];
   if (found.includes("any")) return [];
   const lost = expected.filter((usage) => !found.includes(usage));
   const extra = found.filter((usage) => !expected.includes(usage));
   return [
     ...(lost.length > 0 ? [report("usage-missing", "critical", { missing: lost })] : []),
-    // One that stays as somebody made it may have more roles than this one.
+    // A certificate without a fixed identity may serve more roles than this one.
     ...(extra.length > 0 && known !== null && (lost.length > 0 || !isServerOnly(facts))
       ? [report("usage-unexpected", "warning", { unexpected: extra })]
       : []),
@@ -100,7 +100,7 @@ export function moreThanOneCertificate({ stored, leaf, report, facts }: Readable
 export function anomalies({ leaf, report, facts }: Readable): readonly AnyFinding[] {
   const subject = parseName(leaf.subjectDer);
   const hasNul = subject.rdns.flat().some(({ value }) => value.includes("\0"));
-  // kubeadm gives its CAs serial 0, and a process may name one.
+  // kubeadm gives its CAs serial number 0, and a process may refer to such a CA.
   const isKubeadmsAuthority = facts.slot.management === "observe" && basicConstraints(leaf)?.isCa === true;
   const told = leaf.anomalies.filter((anomaly) => !(isKubeadmsAuthority && anomaly === "serial-zero"));
   return told.map((anomaly) => {

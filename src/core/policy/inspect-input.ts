@@ -1,10 +1,10 @@
-// The bytes of a file as `inspect` reads them: text in UTF-8 whatever people saved it in, DER as it is, everything else named. Pure.
+// Prepares a file for `inspect`: converts text to UTF-8, passes DER through, and identifies other formats. Pure.
 import { Buffer } from "node:buffer";
 import { decodeBase64 } from "../kubeconfig/base64.ts";
 import type { ForeignForm } from "../model/unread-form.ts";
 import { textFormOf, textOf, formHeadBytes } from "./text-form.ts";
 
-/** What other programs open. */
+/** A format that must be opened or unpacked with another program. */
 export type ClosedForm = ForeignForm | "pkcs12" | "java-keystore" | "gzip";
 
 export type InspectInput =
@@ -22,7 +22,7 @@ export function inputOf(bytes: Uint8Array): InspectInput {
   return { state: "open", bytes: isPlain ? bytes : Buffer.from(textOf(bytes) ?? "", "utf8") };
 }
 
-/** SEQUENCE { INTEGER 3, SEQUENCE ... } (RFC 7292, section 4). */
+/** Detects PKCS#12: SEQUENCE { INTEGER 3, SEQUENCE ... } (RFC 7292, section 4). */
 function isPkcs12(bytes: Uint8Array): boolean {
   if (bytes[0] !== 0x30) return false;
   const length = bytes[1] ?? 0;
@@ -30,13 +30,13 @@ function isPkcs12(bytes: Uint8Array): boolean {
   return bytes[at] === 2 && bytes[at + 1] === 1 && bytes[at + 2] === 3 && bytes[at + 3] === 0x30;
 }
 
-/** JKS and JCEKS. */
+/** Detects the JKS and JCEKS formats. */
 function isJavaKeystore(bytes: Uint8Array): boolean {
   const magic = Buffer.from(bytes.subarray(0, 4)).toString("hex");
   return magic === "feedfeed" || magic === "cececece";
 }
 
-/** A value of a Secret that was copied without decoding it; null when the text is no base64 of a text or of DER. */
+/** Decodes a Secret value that was copied as base64. Returns null unless the input is base64 of text or DER. */
 export function unwrapped(bytes: Uint8Array): Uint8Array | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
   const digits = text
@@ -49,7 +49,9 @@ export function unwrapped(bytes: Uint8Array): Uint8Array | null {
   return inner[0] === 0x30 || textOf(inner) !== null ? inner : null;
 }
 
-/** Without what chats, web pages and editors put into a text: fences, spaces that do not break, line ends of other systems. null for none of it. */
+/**
+ * Removes what chats, web pages and editors add to text: code fences, special spaces and CR line breaks. Null if nothing changes.
+ */
 export function tidied(bytes: Uint8Array): Uint8Array | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
   const clean = text
@@ -57,7 +59,7 @@ export function tidied(bytes: Uint8Array): Uint8Array | null {
     .replace(/[\u00a0\u2007\u202f]/g, " ")
     .replace(/[\u200b\ufeff]/g, "")
     .replace(/^\s*(?:```|~~~).*$/gm, "");
-  // As YAML holds it, or as a mail quotes it.
+  // PEM may be indented in YAML or quoted in an email.
   const isIndented = /^[ \t>|]+-----BEGIN /m.test(clean);
   return asBytes(isIndented ? clean.replace(/^[ \t>|]+/gm, "") : clean, text);
 }

@@ -1,4 +1,4 @@
-// Secrets and ConfigMaps as kubectl prints them, YAML or JSON, alone or in a List: their values, each with its place. Pure.
+// Extracts the values of Secrets and ConfigMaps from kubectl's YAML or JSON output, for single objects and lists. Pure.
 import { attempt, isAppError } from "../model/errors.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../model/foreign-json.ts";
 import { decodeBase64 } from "../kubeconfig/base64.ts";
@@ -7,16 +7,16 @@ import { isNull, type YamlNode } from "../kubeconfig/yaml-tree.ts";
 
 /** One value of one object. */
 export interface ObjectValue {
-  /** `secrets/istio-system/demo-kube-certs/ca.crt`: as in the API's paths, then the key. */
+  /** The object's API path followed by the key, such as `secrets/istio-system/demo-kube-certs/ca.crt`. */
   readonly where: string;
-  /** null when it is no base64, which every value of `data` in a Secret has to be. */
+  /** The decoded value, or null if it should be base64 and is not. */
   readonly bytes: Uint8Array | null;
 }
 
-/** More than one file of a node: `kubectl get secrets -A` of a large cluster. */
+/** Parser limits, sized for `kubectl get secrets -A` on a large cluster. */
 const limits = { sizeBytes: 8 << 20, tokens: 600_000, nodes: 300_000 };
 
-/** Before anything is parsed: most files are something else. */
+/** A quick filter applied before parsing, because most files hold no such objects. */
 const looksLikeIt =
   /\bkind["']?\s*:\s*["']?(?:Secret|ConfigMap|List|SecretList|ConfigMapList)\b|"tls\.crt"\s*:/;
 
@@ -24,11 +24,11 @@ const plurals: Readonly<Record<string, string>> = { Secret: "secrets", ConfigMap
 
 export interface FoundObjects {
   readonly values: readonly ObjectValue[];
-  /** The line at which a list was cut short; null for a whole one. */
+  /** The line at which the input is truncated, or null if it is complete. */
   readonly cutAt: number | null;
 }
 
-/** null when these are no such objects. */
+/** Returns the values of all Secrets and ConfigMaps in the input, or null if it has none or is too large. */
 export function objectValues(bytes: Uint8Array): FoundObjects | null {
   if (bytes.length > limits.sizeBytes) return null;
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
@@ -38,7 +38,7 @@ export function objectValues(bytes: Uint8Array): FoundObjects | null {
     .flatMap(membersOf)
     .filter((object) => Object.hasOwn(plurals, textOf(object["kind"])));
   if (objects.length === 0) return null;
-  // kubectl prints the kind of a list behind its items.
+  // kubectl prints a list's kind after its items, so a missing kind indicates truncation.
   const isOpen = isCut || documents.some((one) => one["kind"] === undefined && one["items"] !== undefined);
   return { values: objects.flatMap(valuesOf), cutAt: isOpen ? text.trimEnd().split("\n").length : null };
 }
@@ -49,7 +49,7 @@ interface Documents {
 }
 
 function documentsOf(text: string): Documents {
-  // The yaml package reads JSON, too, but in many times the time.
+  // The yaml package also parses JSON, but much more slowly.
   if (text.trimStart().startsWith("{")) {
     const whole = jsonOf(text);
     if (whole !== null) return { documents: [whole], isCut: false };
@@ -58,7 +58,7 @@ function documentsOf(text: string): Documents {
   }
   const whole = yamlOf(text);
   if (whole !== null) return { documents: whole, isCut: false };
-  // A line that was cut in the middle is what no parser takes.
+  // Drop the last line, because a partial line does not parse.
   return { documents: yamlOf(text.slice(0, text.lastIndexOf("\n") + 1)) ?? [], isCut: true };
 }
 
@@ -75,7 +75,7 @@ function jsonOf(text: string): Json | null {
   }
 }
 
-/** What stands before the cut, up to the last value that is whole, with the brackets that are missing. */
+/** Repairs truncated JSON by cutting it after the last complete value and closing the open brackets. */
 function closedJson(text: string): string {
   const open: string[] = [];
   let kept = { end: 0, open: "" };
@@ -90,14 +90,14 @@ function closedJson(text: string): string {
     if (char === '"') isText = true;
     else if (char === "{" || char === "[") open.push(char === "{" ? "}" : "]");
     else if (char === "}" || char === "]") open.pop();
-    // Behind a comma, and behind a bracket that closes, everything before is whole.
+    // Everything before a comma or a closing bracket is complete.
     if (char === "," || char === "}" || char === "]")
       kept = { end: char === "," ? at : at + 1, open: open.toReversed().join("") };
   }
   return text.slice(0, kept.end) + kept.open;
 }
 
-/** The object itself, or what a List holds. */
+/** Returns the items of a list, or the object itself. */
 function membersOf(object: Json): readonly Json[] {
   // A Secret that a Go program has written to a file has no kind.
   if (object["kind"] === undefined && "tls.crt" in objectOf(object["data"]))

@@ -1,4 +1,4 @@
-// `inspect`: everything in one file, with its position. Pure; damage is an item of the answer, never an exception.
+// Lists everything in a file, with positions, for `inspect`. Pure. Damage is reported in the result and never thrown.
 import { type AppError, attempt, isAppError } from "../model/errors.ts";
 import type { InspectResult, InspectedItem } from "../model/inspect.ts";
 import { reasonOf } from "../model/error-reason.ts";
@@ -25,7 +25,9 @@ type Found = Omit<InspectResult, "at" | "path">;
 type CertificateItem = Extract<InspectedItem, { kind: "certificate" }>;
 type KeyItem = Extract<InspectedItem, { kind: "private-key" }>;
 
-/** Objects of Kubernetes, PEM, DER or kubeconfig, told by the content, in whatever encoding they were saved. */
+/**
+ * Lists the content of a file. Detects Kubernetes objects, PEM, DER and kubeconfigs by content, in any supported text encoding.
+ */
 export function inspect(saved: Uint8Array): Found {
   const input = inputOf(saved);
   if (input.state === "closed")
@@ -60,13 +62,13 @@ function inspectPlain(bytes: Uint8Array): Found {
   return paired({ form: "kubeconfig", items: kubeconfigItems(kubeconfig), faults: [] });
 }
 
-/** What a listener shows: DER, the leaf first. */
+/** Lists the certificates from a TLS handshake. `chain` holds them in DER, the leaf first. */
 export function inspectHandshake(chain: readonly Uint8Array[]): Found {
   const items = chain.map((der, index) => certificateItem(der, `handshake ${index + 1}`));
   return { form: "handshake", items, faults: [] };
 }
 
-/** Values hold anything; what is neither PEM nor a kubeconfig is left out. */
+/** Lists the items in one value of a Secret or ConfigMap. Values that are neither PEM nor a kubeconfig are skipped. */
 function valueItems({ where, bytes }: ObjectValue): readonly InspectedItem[] {
   if (bytes === null)
     return [{ kind: "broken", where, code: "base64-malformed", reason: "it is not base64" satisfies Reason }];
@@ -77,7 +79,9 @@ function valueItems({ where, bytes }: ObjectValue): readonly InspectedItem[] {
   return kubeconfigItems(kubeconfig).map((item) => ({ ...item, where: `${where} ${item.where}` }));
 }
 
-/** Blocks and faults of PEM that is part of something larger; the first block is where all of it is, the others have their lines. */
+/**
+ * Lists the blocks and errors of embedded PEM. The first block is located by `where` alone, and the others also by line number.
+ */
 function pemItems(bytes: Uint8Array, where: string): readonly InspectedItem[] {
   const { blocks, faults } = parsePem(bytes);
   const first = blocks[0]?.line ?? 0;
@@ -116,7 +120,7 @@ function inspectBlock(block: PemBlock, where: string): InspectedItem {
   return { kind: "other", where, label: block.label };
 }
 
-/** The block by itself, headers included: an encrypted key is told by them. */
+/** Re-encodes one PEM block with its headers, which identify an encrypted key. */
 function pemOf(block: PemBlock): Uint8Array {
   const plain = encodePem(block.label, block.der);
   const headers = Object.entries(block.headers).map(([name, value]) => `${name}: ${value}\n`);
@@ -215,7 +219,7 @@ function kubeconfigItems(kubeconfig: Kubeconfig): readonly InspectedItem[] {
   });
 }
 
-/** Tells each certificate where its key is, and each key which certificates it fits. */
+/** Links each certificate to its private key, and each key to the certificates that it matches. */
 function paired(found: Found): Found {
   const keys = found.items.filter((item): item is KeyItem => item.kind === "private-key");
   const certificates = found.items.filter((item): item is CertificateItem => item.kind === "certificate");

@@ -1,10 +1,10 @@
-// A CA's key that belongs to an intermediate whose certificate is not in the CA's file: it stands behind the leafs that it signed. Pure.
+// Handles a CA key that belongs to an intermediate whose certificate is stored only after the leaves that it signed. Pure.
 import { isAuthority } from "../pki/extensions.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { isSignedBy } from "../pki/verify.ts";
 import type { AuthorityFacts, SlotFacts } from "./facts.ts";
 
-/** The authority as it can sign: with the intermediate in the place of a certificate that the key does not belong to. */
+/** Returns the CA with the matching intermediate as its signing certificate, if its key does not match its own certificate. */
 export function withIntermediate(authority: AuthorityFacts, slots: readonly SlotFacts[]): AuthorityFacts {
   const { certificate, key, signing, slot } = authority;
   if (certificate.state !== "present" || key.state !== "present" || signing === null) return authority;

@@ -1,4 +1,4 @@
-// Checks of what binds a certificate: its key, who signed it, what its kubeconfig trusts.
+// Checks a certificate's key, its issuer, and the CA that its kubeconfig trusts.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
@@ -29,7 +29,7 @@ export function keyDoesNotMatch({ facts, leaf, report }: Readable): readonly Any
   return [report("key-does-not-match", "critical", { certificateSpki, keySpki })];
 }
 
-/** True when a key of the slot is known and belongs to its certificate. */
+/** Checks whether a key is present and matches the certificate. */
 export function hasMatchingKey(certificate: Certificate, key: Stored<KeyFacts>): boolean {
   return key.state === "present" && isSamePublicKey(certificate.spkiDer, key.value.spkiDer);
 }
@@ -38,7 +38,7 @@ export function wrongIssuer({ facts, stored, leaf, report, context }: Readable):
   const authority = authorityOf(context.facts, facts.slot);
   if (authority?.certificate.state !== "present" || isOfOtherCluster(facts, context)) return [];
   const anchors = authority.certificate.value.certificates;
-  // Where a leaf lies in the CA's place, that is the fault, and what the real CA signed has none.
+  // If the CA file holds a leaf certificate, that is the problem, and the certificates that the real CA signed are not reported.
   if (!anchors.some(isAuthority)) return [];
   const intermediates = stored.certificates.filter((certificate) => certificate !== leaf);
   if (hasPath(leaf, intermediates, anchors) || isRenamed(context.facts, authority)) return [];
@@ -47,10 +47,13 @@ export function wrongIssuer({ facts, stored, leaf, report, context }: Readable):
   return [report("wrong-issuer", "critical", { authority: authority.slot.name, issuer, sameName })];
 }
 
-/** As Go's crypto/x509 (maxChainSignatureChecks): a hostile bundle must not cost more than this. */
+/** Limits the cost of a hostile bundle, like maxChainSignatureChecks in Go's crypto/x509. */
 const maxSignatureChecks = 100;
 
-/** Signature by signature, not by name: two authorities may share one subject. Each certificate is looked at once. */
+/**
+ * Checks whether a leaf chains to one of the anchors. Verifies signatures, because two CAs may share a subject. Each intermediate
+ * is visited once.
+ */
 export function hasPath(
   leaf: Certificate,
   intermediates: readonly Certificate[],
@@ -75,7 +78,7 @@ export function hasPath(
   return false;
 }
 
-/** True when a kubeconfig trusts none of the certificates of this node's CA: its user refuses the API server. */
+/** Checks whether a kubeconfig trusts none of this node's CA certificates, so that its user rejects the API server. */
 export function trustsAnother(facts: Facts, slot: SlotFacts): boolean {
   const authority = authorityOf(facts, slot.slot);
   // An adopted kubeconfig may be for another server, such as a webhook.
@@ -84,12 +87,12 @@ export function trustsAnother(facts: Facts, slot: SlotFacts): boolean {
   return !slot.trusted.some((anchor) => onDisk.some((other) => isSameAuthority(anchor, other)));
 }
 
-/** The key alone is not enough: Go looks an issuer up by the bytes of its name. */
+/** Compares subject and key. The key alone is not enough, because Go looks up an issuer by the bytes of its name. */
 function isSameAuthority(one: Certificate, other: Certificate): boolean {
   return equalBytes(one.subjectDer, other.subjectDer) && isSamePublicKey(one.spkiDer, other.spkiDer);
 }
 
-/** The certificate of before that a kubeconfig holds, where the CA on disk has one that lasts longer. */
+/** Returns the CA certificate embedded in a kubeconfig if the stored certificate of the same CA expires later, otherwise null. */
 export function olderTrust(facts: Facts, { slot, trusted, cluster }: SlotFacts): Certificate | null {
   const signing = authorityOf(facts, slot)?.signing;
   if (!signing || trusted === null || cluster?.isEmbedded !== true || isExpired(signing, facts.at))
@@ -100,7 +103,7 @@ export function olderTrust(facts: Facts, { slot, trusted, cluster }: SlotFacts):
   return last !== undefined && last.notAfter < signing.notAfter ? last : null;
 }
 
-/** Before the day from which `kubeconfigAuthorityDiffers` tells it. */
+/** Warns that the old CA certificate in a kubeconfig expires soon. After its expiry, `kubeconfigAuthorityDiffers` reports it. */
 export function trustEndsSoon({ facts, context: { facts: all, withinMs } }: Readable): readonly AnyFinding[] {
   const { slot, cluster } = facts;
   const [old, authority] = [olderTrust(all, facts), authorityOf(all, slot)];
@@ -120,8 +123,7 @@ export function trustEndsSoon({ facts, context: { facts: all, withinMs } }: Read
 }
 
 /**
- * When the CA that a kubeconfig trusts has ended, while the one on disk, of the same key, goes on: its user refuses the API server. null
- * otherwise.
+ * Returns the expiry date of a kubeconfig's CA certificate if it has expired while the stored one is still valid, otherwise null.
  */
 function trustEndedAt(facts: Facts, { slot, trusted }: SlotFacts): number | null {
   const { at } = facts;
@@ -133,7 +135,7 @@ function trustEndedAt(facts: Facts, { slot, trusted }: SlotFacts): number | null
   return known.length > 0 && isExpired({ notAfter: last }, at) ? last : null;
 }
 
-/** The kubeconfig's user does not believe the API server of this node. */
+/** Checks whether a kubeconfig rejects this node's API server, because the CA that it trusts is different or has expired. */
 export function refusesServer(facts: Facts, slot: SlotFacts): boolean {
   return trustsAnother(facts, slot) || trustEndedAt(facts, slot) !== null;
 }
@@ -145,7 +147,7 @@ export function kubeconfigAuthorityDiffers({ facts, report, context }: Readable)
   const { slot, cluster } = facts;
   const { object, name, isEmbedded } = cluster;
   const { path } = object.address;
-  // Of somebody's own kubeconfigs another check tells whose they are.
+  // A separate check covers users' kubeconfigs that match no original.
   if (slot.management === "copy" && !originalOf(context.facts, facts)) return [];
   const isMended = isEmbedded && slot.management !== "observe" ? ({ isMended: true } as const) : {};
   return [
@@ -159,7 +161,7 @@ export function kubeconfigAuthorityDiffers({ facts, report, context }: Readable)
   ];
 }
 
-/** A warning only: a load balancer in front of the API servers may have a CA of its own. */
+/** Reports a kubeconfig whose CA file differs from the node's CA. It is only a warning: a load balancer may have its own CA. */
 export function trustedFileDiffers({
   facts: { slot, cluster },
   report,
@@ -170,7 +172,7 @@ export function trustedFileDiffers({
   if (!cluster || !file || certificates.length === 0 || !isIssued(slot) || !authority?.signing) return [];
   if (slot.isAdopted) return [];
   const own = authority.certificate.state === "present" ? authority.certificate.value.certificates : [];
-  // An end that the node's CA shares has a finding of its own.
+  // If the node's CA has expired too, that has its own finding.
   const hasEnded = isExpired(authority.signing, facts.at);
   const usable = certificates.filter((one) => hasEnded || !isExpired(one, facts.at));
   if (usable.some((one) => own.some((other) => isSameAuthority(one, other) || isSignedBy(other, one))))
@@ -184,7 +186,7 @@ export function trustedFileDiffers({
   ];
 }
 
-/** A user in somebody's kubeconfig whose cluster trusts another CA than ours. */
+/** Checks whether a user's kubeconfig entry belongs to another cluster, because it trusts a different CA. */
 export function isOfOtherCluster(facts: SlotFacts, { facts: all }: CheckContext): boolean {
   if (facts.slot.management !== "copy" || facts.trusted === null || originalOf(all, facts)) return false;
   const authority = authorityOf(all, facts.slot);

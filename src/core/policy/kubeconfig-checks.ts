@@ -1,4 +1,5 @@
-// Checks of what a kubeconfig leads to: another cluster of before, an address that is no longer here, a file that does not rotate. Pure.
+// Checks kubeconfigs for a previous cluster's credentials, an outdated address, and a client certificate that cannot rotate.
+// Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import { subjectAltNames } from "../pki/extensions.ts";
 import { isLoopback } from "./correction.ts";
@@ -8,13 +9,13 @@ import { trustsAnother } from "./issuer-checks.ts";
 import { originalOf } from "./originals.ts";
 import type { Readable } from "./readable-slot.ts";
 
-/** `https://192.0.2.11:6443` gives `192.0.2.11`; the brackets of IPv6 are no part of it. */
+/** Returns the host of a server URL, such as `192.0.2.11` for `https://192.0.2.11:6443`. IPv6 brackets are removed. */
 function hostOfServer(server: string | null | undefined): string {
   const match = /^https?:\/\/(?:\[([^\]]+)\]|([^:/?#]+))/i.exec(server ?? "");
   return (match?.[1] ?? match?.[2] ?? "").toLowerCase();
 }
 
-/** The kubeconfig of this node whose identity people copy. */
+/** Returns the node's admin kubeconfig from which a user's copy would be made. */
 function administratorOf(facts: Facts, { slot }: SlotFacts): SlotFacts | undefined {
   return slot.copyOf
     .map((id) => facts.slots.get(id))
@@ -22,8 +23,8 @@ function administratorOf(facts: Facts, { slot }: SlotFacts): SlotFacts | undefin
 }
 
 /**
- * A copy that dials this cluster and is of another CA: it was left by a cluster that was here before. Null for a kubeconfig of a cluster
- * elsewhere, which is no fault.
+ * Detects a copy that connects to this cluster's address but has another CA, left over from a previous cluster. Returns the path
+ * of the current admin kubeconfig, or null otherwise, including for a kubeconfig of an unrelated cluster.
  */
 export function olderClusterOf(facts: Facts, slot: SlotFacts): { readonly original: string } | null {
   if (slot.slot.management !== "copy" || slot.certificate.state !== "present") return null;
@@ -49,8 +50,9 @@ export function ofOlderCluster({ facts, report, context }: Readable): readonly A
 }
 
 /**
- * The kubelet refuses to replace a file where it expects its own link (client-go, certificate_store.go: updateSymlink). `dated`: where it would
- * keep one that begins at `notBefore`. null for a link, and for every other certificate.
+ * Detects a kubelet client certificate that is a regular file instead of a symlink, which the kubelet refuses to replace
+ * (client-go, certificate_store.go: updateSymlink). `dated` is the name that the kubelet would use for a certificate from
+ * `notBefore`. Returns null for a symlink and for all other certificates.
  */
 export function plainClient(
   { slot: { holder, management }, objects: [object] }: SlotFacts,
@@ -66,7 +68,10 @@ export function isRotatedName(path: string): boolean {
   return path.endsWith("/kubelet-client-current.pem");
 }
 
-/** `kubelet-client-2026-11-22-16-00-00.pem` for `kubelet-client-current.pem`: the name that the kubelet gives what it gets at that instant. */
+/**
+ * Returns the name that the kubelet gives a certificate received at `at`, such as `kubelet-client-2026-11-22-16-00-00.pem` for
+ * `kubelet-client-current.pem`.
+ */
 export function datedName(path: string, at: number): string {
   const [date = "", time = ""] = new Date(at).toISOString().split(/[T.]/);
   return path.replace(/current(?=[^/]*$)/, `${date}-${time.replaceAll(":", "-")}`);
@@ -77,7 +82,7 @@ export function clientIsNoLink({ facts, leaf, report }: Readable): readonly AnyF
   return found === null ? [] : [report("kubelet-client-no-link", "warning", found)];
 }
 
-/** Of the nodes whose own API server has moved: kubeconfigs that dial where it was. */
+/** Reports kubeconfigs that still connect to the previous address of an API server. */
 export function formerAddresses(facts: Facts): readonly AnyFinding[] {
   const former = new Map(facts.inventory.nodes.flatMap(({ node }) => formerOf(facts, node)));
   const seen = new Set<string>();
@@ -95,8 +100,8 @@ export function formerAddresses(facts: Facts): readonly AnyFinding[] {
 }
 
 /**
- * kubeadm writes the node's own addresses, and no other, into etcd's certificates: what stands there and in no flag any more is where the
- * node was. An address that another node has today is not a former one.
+ * Returns pairs of a node's previous and current address. kubeadm puts only the node's own addresses into etcd's certificates, so
+ * one that is there but in no node's flags is a previous address.
  */
 function formerOf(facts: Facts, node: string): readonly (readonly [string, string])[] {
   const own = [...facts.slots.values()].filter(({ slot }) => slot.node === node);

@@ -8,7 +8,7 @@ export function isKubeletServer({ name }: Pick<CertificateSlot, "name">): boolea
   return name === kubeletServerName;
 }
 
-/** An API server verifies kubelets only if it has `--kubelet-certificate-authority`, which kubeadm does not set. */
+/** Determines whether API servers verify kubelets. That needs `--kubelet-certificate-authority`, which kubeadm does not set. */
 export function kubeletVerification({ nodes }: Inventory): KubeletVerification {
   const servers = nodes
     .flatMap(({ processes = [] }) => processes)

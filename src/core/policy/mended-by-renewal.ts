@@ -1,4 +1,4 @@
-// Which findings `renew` without names sees to, and what may stand in its way.
+// Determines which findings a plain `renew` resolves, and what may prevent that.
 import type { AnyFinding } from "../model/finding.ts";
 
 const mended: ReadonlySet<AnyFinding["code"]> = new Set([
@@ -13,24 +13,24 @@ const mended: ReadonlySet<AnyFinding["code"]> = new Set([
   "replica-differs",
 ] as const);
 
-/** These are never made anew: everything that exists hangs on them. */
+/** CAs and keys that are never recreated, because all existing certificates or tokens depend on them. */
 const neverMade: ReadonlySet<string> = new Set(["ca", "etcd-ca", "sa"]);
 
 export function isNeverMade(name: string): boolean {
   return neverMade.has(name);
 }
 
-/** Also of what is signed elsewhere: then a renewal makes requests. */
+/** Checks whether a renewal resolves a finding. Includes certificates of an external CA, which are renewed through CSRs. */
 export function isMendedByRenewal(finding: AnyFinding): boolean {
   if (finding.severity === "info" || isNeverMade(finding.name)) return false;
-  // Endings say themselves who sees to them.
+  // Findings about expiry carry their own obstacle, which says who renews the certificate.
   if (finding.unwritten !== undefined && obstacleOf(finding) === null) return false;
   if (finding.code === "kubeconfig-authority-differs") return finding.params.isMended === true;
   if (finding.code === "file-truncated") return finding.params.isRenewable === true;
   return mended.has(finding.code);
 }
 
-/** Why it cannot be signed on the node; null when it can. */
+/** Returns the code of the obstacle that prevents renewing a finding's certificate on the node, or null. */
 export function obstacleOf({ params }: AnyFinding): string | null {
   return "obstacle" in params ? (params.obstacle?.code ?? null) : null;
 }

@@ -1,11 +1,11 @@
-// The facts of several nodes as the facts of their cluster.
+// Merges the facts of several nodes into the facts of their cluster.
 import { adoptAcrossNodes } from "./adoption.ts";
 import type { Facts, Remains } from "./facts.ts";
 import { withSharedNames } from "./shared-certificates.ts";
 
 /**
- * Nodes stay in the order given. All parts are of one profile and one instant, each node is in one of them: anything else is a
- * TypeError, and so is no part at all.
+ * Merges the facts of nodes, keeping their order.
+ * @throws TypeError if there are no parts, they differ in profile or time, or a node occurs twice
  */
 export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   const [first] = parts;

@@ -1,11 +1,11 @@
-// What must be equal on all nodes of a cluster and is not: authorities, and the key pair of service accounts. Pure.
+// Finds CAs and service account keys that differ between the nodes of a cluster. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { NodeName } from "../model/address.ts";
 import { authorityIdentity, sha256Hex } from "../pki/fingerprints.ts";
 import type { AuthorityFacts, Facts, KeyPairFacts } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
 
-/** Empty for one node: there is nothing to compare. */
+/** Reports the nodes whose CA or service account keys differ from those of the majority. Empty for a single node. */
 export function nodeDifferences({ authorities, keyPairs, inventory }: Facts): readonly AnyFinding[] {
   if (inventory.nodes.length < 2) return [];
   return [
@@ -22,14 +22,16 @@ export function nodeDifferences({ authorities, keyPairs, inventory }: Facts): re
   ];
 }
 
-/** Keys by hash of their SubjectPublicKeyInfo, authorities with their name. */
+/**
+ * The keys of one CA or key pair on one node. A key is identified by its SubjectPublicKeyInfo hash, a CA by its key and subject.
+ */
 interface Keys<T> {
   readonly holder: T;
   readonly node: NodeName;
   readonly name: string;
-  /** What it signs with, where the key is here; else what stands first. */
+  /** The signing key if it is present, otherwise the first key in the file. */
   readonly signs: string;
-  /** What it believes: all of a bundle, since a rollover has both for a while. */
+  /** All trusted keys. A bundle holds both the old and the new one during a rotation. */
   readonly trusts: readonly string[];
 }
 
@@ -50,11 +52,13 @@ function pairKeys(holder: KeyPairFacts): readonly Keys<KeyPairFacts>[] {
 
 interface Stranger<T> {
   readonly holder: T;
-  /** Nodes that agree with one another and not with it. */
+  /** The nodes that agree with each other but not with this one. */
   readonly others: readonly NodeName[];
 }
 
-/** Of each name, those that do not believe what most sign with, or sign with what most do not believe. */
+/**
+ * Returns, for each name, the holders that do not trust the majority's signing key or whose own key the majority does not trust.
+ */
 function strangersAmong<T>(all: readonly Keys<T>[]): readonly Stranger<T>[] {
   return [...new Set(all.map(({ name }) => name))].flatMap((name) => {
     const same = all.filter((each) => each.name === name);

@@ -1,4 +1,4 @@
-// What is wrong with a file itself, whatever is in it: mode, owner, links. Pure.
+// Checks the attributes of a file, regardless of its content: mode, owner and symlinks. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
@@ -10,7 +10,9 @@ export function fileFindings(facts: Facts, slot: SlotFacts): readonly AnyFinding
   return slot.objects.flatMap((object) => objectFindings(slot.slot, object, keyPath, facts));
 }
 
-/** Mode, owner and links of one object. Keys and kubeconfigs 0600, certificates 0644 (CIS 1.1.13 to 1.1.21). */
+/**
+ * Checks one file's mode, owner and symlink. The limit is 0600 for keys and kubeconfigs, 0644 otherwise (CIS 1.1.13 to 1.1.21).
+ */
 export function objectFindings(
   subject: { readonly id: string; readonly node: string; readonly name: string },
   object: ObjectFacts,
@@ -22,7 +24,7 @@ export function objectFindings(
   const { path } = object.address;
   const report = findingOf(subject, object.address);
   const atMost = path === keyPath ? 0o600 : 0o644;
-  // Nothing is written on a read-only distribution, and snaps keep all their files behind the link `current`.
+  // Nothing is written on a read-only distribution, and snaps reach all their files through the symlink `current`.
   const isReadOnly = facts.inventory.nodes.some(
     ({ node, owner }) => node === subject.node && owner !== undefined,
   );
@@ -39,8 +41,7 @@ export function objectFindings(
 }
 
 /**
- * Root, or the owner of the node's CA certificate: a tree unpacked by an ordinary user is no finding.
- * Homes belong to their users.
+ * Accepts root or the owner of the node's CA files, as in a directory unpacked by an ordinary user. Files under /home are exempt.
  */
 function ownerIsExpected(object: ObjectFacts, facts: Facts): boolean {
   if (object.permissions?.uid === 0 || object.address.path.startsWith("/home/")) return true;
@@ -51,7 +52,7 @@ function ownerIsExpected(object: ObjectFacts, facts: Facts): boolean {
   return owners.length > 0 && owners.every((uid) => uid === object.permissions?.uid);
 }
 
-/** A unit with a `User=` of its own does not start once its keys belong to root. */
+/** Checks whether a unit with `User=` reads the file. Such a unit would not start if its keys belonged to root. */
 function isReadWithoutRoot({ address }: ObjectFacts, { inventory }: Facts): boolean {
   const { processes = [], certificates = [] } =
     inventory.nodes.find(({ node }) => node === address.node) ?? {};

@@ -1,4 +1,4 @@
-// Bytes read -> facts. Pure: what could not be read or parsed becomes a state, never an exception.
+// Parses the bytes that were read into facts. Pure. Read and parse errors become states and are never thrown.
 import { reasonOf } from "../model/error-reason.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { type Address, fileAddress, formatAddress } from "../model/address.ts";
@@ -28,7 +28,7 @@ import type {
   Stored,
 } from "./facts.ts";
 
-/** All facts of an inventory from the objects that were read; `at` is the instant they will be judged for. */
+/** Builds the facts of an inventory from the objects that were read. `at` is the time at which they will be evaluated. */
 export function observe(inventory: Inventory, readings: Readings, at: number): Facts {
   const slots = inventory.nodes.flatMap((node) =>
     node.certificates.map((slot) => observeSlot(slot, readings)),
@@ -51,7 +51,7 @@ export function observe(inventory: Inventory, readings: Readings, at: number): F
   };
 }
 
-/** Only where the old text stands. */
+/** Returns the settings whose files still hold the old value. */
 function settingsOf({ nodes }: Inventory, readings: Readings): Pick<Facts, "settings"> {
   const settings = nodes.flatMap((node) =>
     (node.settings ?? []).flatMap((setting) => {
@@ -76,7 +76,7 @@ function movedManifestsOf({ nodes }: Inventory, readings: Readings): Pick<Facts,
   return movedManifests.length === 0 ? {} : { movedManifests };
 }
 
-/** The objects (whole files, Secrets) whose bytes a slot is made of. */
+/** Returns the addresses of the files or Secrets that hold a slot's certificate and key. */
 export function objectsOfSlot(slot: CertificateSlot): readonly Address[] {
   if (slot.holder.form === "kubeconfig") return [slot.holder.file];
   const { certificate, key } = slot.holder;
@@ -98,7 +98,7 @@ function observeSlot(slot: CertificateSlot, readings: Readings): SlotFacts {
   return { slot, certificate, key, objects, ...trustOf(slot.namedBy, readings) };
 }
 
-/** What a kubeconfig trusts and dials, whether it embeds its user's certificate or names a file. */
+/** Returns the trusted CAs and the cluster entry of a kubeconfig, whether its client certificate is embedded or in a file. */
 function trustOf(
   place: { readonly file: Address; readonly cluster: string | null } | undefined,
   readings: Readings,
@@ -123,7 +123,7 @@ function trustOf(
   };
 }
 
-/** A relative path starts at the kubeconfig's folder. */
+/** Resolves and parses a kubeconfig's CA file. A relative path starts at the kubeconfig's directory. */
 function namedFile(
   kubeconfig: Address,
   path: string,
@@ -160,7 +160,7 @@ function observeAuthority(slot: AuthoritySlot, readings: Readings): AuthorityFac
   return { slot, certificate, key, signing, objects: objectFacts([slot.certificate, slot.key], readings) };
 }
 
-/** Go tries every certificate of a bundle: of several for one authority the one that lasts longest counts. */
+/** Selects the certificate that expires last if a bundle has several for one CA, because Go tries them all. */
 function withLastingSigner(stored: Stored<CertificateFacts>): Stored<CertificateFacts> {
   if (stored.state !== "present" || stored.value.certificates.length === 1) return stored;
   const { certificates, leaf: first } = stored.value;
@@ -180,7 +180,7 @@ function observeKeyPair(slot: KeyPairSlot, readings: Readings): KeyPairFacts {
   };
 }
 
-/** As client-go's keyutil.ParsePublicKeysPEM: public keys, private keys and certificates all count. */
+/** Reads public keys like client-go's keyutil.ParsePublicKeysPEM, which also accepts private keys and certificates. */
 function readPublicKeys(address: Address, bytes: Uint8Array): Stored<readonly Uint8Array[]> {
   const { blocks, faults } = parsePem(bytes);
   const found = blocks.filter(({ label }) => label === "PUBLIC KEY").map(({ der }) => der);
@@ -193,7 +193,7 @@ function readPublicKeys(address: Address, bytes: Uint8Array): Stored<readonly Ui
   return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", "no public key in the file");
 }
 
-/** Every certificate among PEM blocks, skipping what does not parse: for trust bundles, where each stands alone. */
+/** Parses all certificates in PEM content and skips invalid ones. Suitable for trust bundles, whose entries are independent. */
 export function certificatesIn(pem: Uint8Array): readonly Certificate[] {
   return parsePem(pem)
     .blocks.filter((block) => block.label === "CERTIFICATE")
@@ -237,7 +237,7 @@ function readCertificates(
 
 const hiddenByBom = "a byte order mark in front of it hides it from Kubernetes: remove the first three bytes";
 
-/** encoding/pem wants BEGIN at the start of a line; behind a byte order mark it does not see the block. */
+/** Checks whether a byte order mark hides the first block. Go's encoding/pem requires BEGIN at the start of a line. */
 function isHiddenByBom({ hasBom, blocks }: PemFile): boolean {
   return hasBom && blocks[0]?.start === 3;
 }
@@ -256,13 +256,13 @@ function chooseLeaf(
   return { certificates, leaf, leafIndex, truncatedAtLine };
 }
 
-/** A key by itself. */
+/** Parses the private key at an address, independently of any certificate. */
 export function readKeyAt(address: Address, readings: Readings): Stored<KeyFacts> {
   const read = keyReaderFor(readings.get(formatAddress(address)));
   return withReading(address, readings, (bytes) => read(address, bytes));
 }
 
-/** On a node itself a public half in the place of a key is a fault; in collected facts it is the key. */
+/** Chooses the key parser. A public key in place of a private key is an error on a node, but expected in collected facts. */
 function keyReaderFor(reading: ObjectReading | undefined): typeof readKey {
   return reading?.state === "present" && reading.isKeyFree === true ? readCollectedKey : readKey;
 }
@@ -302,7 +302,7 @@ function readKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
       return broken(address, "not-a-key", makeReason("no private key but {}", labels[0] ?? ""));
     return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", reasonOf(result));
   }
-  // What we can read and Kubernetes cannot: tls.LoadX509KeyPair and client-go take PEM only.
+  // Reject keys that parse here but not in Kubernetes: tls.LoadX509KeyPair and client-go accept only PEM.
   if (isHiddenByBom(pem)) return broken(address, "key", hiddenByBom);
   if (pem.blocks.length === 0) return broken(address, "key", "DER, where PEM is needed");
   const { spkiDer, spec } = result;
@@ -318,13 +318,15 @@ function readKubeconfig(address: Address, bytes: Uint8Array): Stored<Kubeconfig>
     : broken(address, "kubeconfig", reasonOf(result));
 }
 
-/** Most of a kubeconfig is base64, so that is where an interrupted write ends: in the middle of a line. */
+/**
+ * Checks whether a kubeconfig ends inside a base64 line. Most of the file is base64, so an interrupted write usually ends there.
+ */
 function endsInEmbeddedData(bytes: Uint8Array): boolean {
   const lastLine = bytes.subarray(bytes.lastIndexOf(0x0a) + 1);
   return /^ *[a-z-]+-data: /.test(Buffer.from(lastLine.subarray(0, 48)).toString("latin1"));
 }
 
-/** After a power failure, a file whose data was not written yet is empty, or filled with zeros (XFS). */
+/** Checks whether a file is empty or all zeros (XFS), as it is after a power failure before its data was written. */
 function isBlank(bytes: Uint8Array): boolean {
   return bytes.every((byte) => byte === 0);
 }

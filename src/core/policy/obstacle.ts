@@ -1,4 +1,4 @@
-// What stands between a certificate and its renewal by name: an advice to renew it would be refused.
+// Finds what prevents renewing a certificate by name, so that no advice suggests a renewal that would be refused.
 import type { Obstacle } from "../model/finding.ts";
 import {
   type AuthorityFacts,
@@ -18,7 +18,7 @@ import { chooseProcedures } from "./owner-procedures.ts";
 import { isRenamed } from "./renamed-authority.ts";
 import { isExpired } from "../model/validity.ts";
 
-/** Null when `renew NAME` works, as far as this can be told without looking at the certificate itself. */
+/** Returns the obstacle to `renew NAME`, or null if there is none. Defects in the certificate's content are not considered. */
 function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
   const { management } = slot.slot;
   if (slot.slot.isRotatedByKubelet) return { code: "kubelet-requests" };
@@ -48,12 +48,12 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
       : { code: "original-unreadable", original: hidden.slot.name };
   }
   const own = facts.slots.get(original.slot.id);
-  // A valid original is copied, nothing is signed.
+  // A valid original is copied, so nothing needs to be signed.
   if (!isExpired(original.leaf, facts.at) || own === undefined) return null;
   return obstacleOfOwn(facts, own);
 }
 
-/** True for an untraced certificate that `renew PATH` renews: here, or on a control-plane node if only workers were read. */
+/** Checks whether `renew PATH` renews an untraced certificate: here, or on a control-plane node if only workers were read. */
 export function isRenewableByName(facts: Facts, slot: SlotFacts): boolean {
   if (slot.slot.isUntraced !== true || (slot.slot.management === "copy" && originalOf(facts, slot)))
     return false;
@@ -66,7 +66,10 @@ export function isWorkersOnly({ inventory }: Facts): boolean {
   return inventory.nodes.every(({ isWorker }) => isWorker);
 }
 
-/** A worker knows the cluster's main CA, which is the only one that signs the serving certificates of kubelets. */
+/**
+ * Checks whether only a control-plane node can identify the signer. Workers know the main CA, which signs kubelet serving
+ * certificates.
+ */
 function needsControlPlane(facts: Facts, { slot }: SlotFacts): boolean {
   return slot.isSignerUnknown === true && !isKubeletServer(slot) && isWorkersOnly(facts);
 }
@@ -77,10 +80,10 @@ function obstacleOfOwn(facts: Facts, slot: SlotFacts): Obstacle | null {
   if (authority === null) return { code: "no-authority" };
   const { name } = authority.slot;
   if (isExternallyManaged(authority)) {
-    // Wherever it is signed, an authority that has ended makes it worthless.
+    // A certificate from an expired CA is invalid, wherever it is signed.
     if (authority.signing !== null && isExpired(authority.signing, facts.at))
       return { code: "authority-not-usable", authority: name };
-    // A request needs a certificate that it is made after.
+    // A CSR needs an existing certificate as its template.
     return slot.slot.management === "kubelet" && slot.certificate.state !== "present"
       ? { code: "kubelet-elsewhere", authority: name, node: slot.slot.node }
       : { code: "authority-elsewhere", authority: name, ...workerFlag(facts, slot.slot.node) };
@@ -101,13 +104,13 @@ function isForbiddenFile(stored: Stored<unknown>): boolean {
   return stored.state === "unreadable" && isForbidden(stored.reason);
 }
 
-/** One that is renewed when it is due signs again in the same run. */
+/** Checks whether a CA can sign. An expired CA counts if the profile renews it when due, because the same run renews it first. */
 function canSign(facts: Facts, { slot, signing, key }: AuthorityFacts): boolean {
   if (signing === null || !hasMatchingKey(signing, key)) return false;
   return slot.isRenewedWhenDue === true || !isExpired(signing, facts.at);
 }
 
-/** As a part of a finding's parameters. */
+/** Returns the `obstacle` field for a finding's parameters, or an empty object if there is no obstacle. */
 export function withObstacle(
   slot: SlotFacts,
   { facts }: { readonly facts: Facts },

@@ -1,4 +1,4 @@
-// Which slot a copy was made from, told by key or by subject and signature.
+// Finds the slot that a copy was made from, by its key or by its subject and signature.
 import type { Certificate } from "../pki/certificate.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { commonName, parseName } from "../pki/names.ts";
@@ -12,8 +12,8 @@ export interface Original {
 }
 
 /**
- * The slot whose identity a copy holds: the same public key, or the same subject and the same issuing authority.
- * The issuing authority is told by signature; an expired copy of last year still has it.
+ * Returns the slot whose identity a copy holds: the same public key, or the same subject and CA. The CA is identified by its
+ * signature, so an expired copy still matches.
  */
 export function originalOf(facts: Facts, copy: SlotFacts): Original | null {
   if (copy.certificate.state !== "present") return null;
@@ -37,8 +37,8 @@ export function originalOf(facts: Facts, copy: SlotFacts): Original | null {
 }
 
 /**
- * A slot that would be the original if it could be read: it should have the copy's subject, the copy was signed by our
- * authority, and its certificate is missing, unreadable or broken. Null when nothing hides: then it is a copy of nothing here.
+ * Returns the slot that would be a copy's original if its certificate were not missing, unreadable or broken. The slot must
+ * expect the copy's common name, and the cluster's CA must have signed the copy. Returns null if there is no such slot.
  */
 export function hiddenOriginal(facts: Facts, copy: SlotFacts): SlotFacts | null {
   if (copy.certificate.state !== "present") return null;

@@ -1,4 +1,4 @@
-// Which user and which cluster of a kubeconfig are those of this cluster, whatever its current context is. Pure.
+// Finds the user and cluster entries of a kubeconfig that belong to this cluster, regardless of the current context. Pure.
 import {
   type Kubeconfig,
   type KubeconfigCluster,
@@ -13,22 +13,22 @@ import { certificatesIn } from "./observe.ts";
 
 export interface OwnContext {
   readonly user: KubeconfigUser | undefined;
-  /** Name of the user's cluster; null when no context joins the two. */
+  /** The name of the user's cluster, or null if no context refers to the user. */
   readonly cluster: string | null;
-  /** Every `server:` that leads to this cluster. */
+  /** All `server` URLs of this cluster. */
   readonly servers: readonly string[];
 }
 
 export interface ThisCluster {
-  /** Certificates of its CA; empty when they are not here. */
+  /** The cluster's CA certificates. Empty if they are not available. */
   readonly anchors: readonly Certificate[];
-  /** Names that the kubeconfig's user can have. */
+  /** The common names expected for the kubeconfig's user. */
   readonly commonNames: readonly string[];
 }
 
 /**
- * The user whose certificate this cluster's CA has signed; else one whose cluster trusts that CA; else one of the expected name; else
- * that of the current context. Of several equal ones the current context's wins.
+ * Chooses the user of a kubeconfig that belongs to this cluster. In order of preference: one whose certificate the cluster's CA
+ * signed, one whose cluster trusts that CA, one with an expected name, and the current context's user, who also wins a tie.
  */
 export function ownContext(kubeconfig: Kubeconfig, here: ThisCluster): OwnContext {
   const current = currentUser(kubeconfig);
@@ -55,7 +55,7 @@ export function ownContext(kubeconfig: Kubeconfig, here: ThisCluster): OwnContex
   };
 }
 
-/** The cluster that a user is joined with: this one where there is a choice. */
+/** Returns the cluster that a context pairs with the user, preferring this cluster if there are several. */
 function clusterOf(
   { contexts, clusters, currentContext }: Kubeconfig,
   user: KubeconfigUser,

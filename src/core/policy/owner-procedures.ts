@@ -1,11 +1,11 @@
-// Which procedures of a read-only distribution renew a certificate in the node's present state.
+// Chooses the procedures of a read-only distribution that renew a certificate in the node's current state.
 import { type Owner, type OwnerWay, replacesAuthority } from "../model/owner.ts";
 import { equalBytes } from "../pki/der.ts";
 import { isAuthority } from "../pki/extensions.ts";
 import { roleOfSlot } from "./diagnose/slot-roles.ts";
 import { type Facts, type SlotFacts, isSlotExpired } from "./facts.ts";
 
-/** The API does not answer once one of these has expired. */
+/** The roles whose expiry makes the API unavailable. */
 const apiRoles: ReadonlySet<string> = new Set([
   "apiserver",
   "apiserver-etcd-client",
@@ -17,7 +17,7 @@ const apiRoles: ReadonlySet<string> = new Set([
 export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerWay[] {
   const { slot, certificate, key } = given;
   const ways = proceduresOf(facts, given, owner);
-  // A restart renews by date, so it may keep a file that has none.
+  // A restart renews files by expiry date, so it may keep a damaged file that has none.
   if (certificate.state === "broken" || key.state === "broken")
     return [ways.find((way) => way.for === "sooner") ?? ways.slice(0, 1)]
       .flat()
@@ -40,7 +40,9 @@ export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): 
   return [{ ...(all[0] ?? first), run: [...distinct.values()].flat() }, ...others];
 }
 
-/** Returns the expired CA of a certificate, where CAs are stored as certificates that are only read. */
+/**
+ * Returns a certificate's issuer if it has expired. Applies to read-only distributions, where CAs are ordinary monitored slots.
+ */
 export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts): SlotFacts | undefined {
   if (certificate.state !== "present" || slot.authority !== null) return undefined;
   const issuers = [...facts.slots.values()].filter(
@@ -53,7 +55,9 @@ export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts
   return issuers.every((issuer) => isSlotExpired(facts, issuer.slot.id)) ? issuers[0] : undefined;
 }
 
-/** The procedure for leaf certificates renews no CA, and what it signs with an expired CA is rejected. */
+/**
+ * Returns the procedures for a slot, or those for its CA if that has expired. The procedure for leaf certificates renews no CA.
+ */
 function proceduresOf(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerWay[] {
   const subject = holdsAuthority(given) ? given : (findExpiredIssuer(facts, given) ?? given);
   const { ownerWays } = subject.slot;
@@ -61,7 +65,7 @@ function proceduresOf(facts: Facts, given: SlotFacts, owner: Owner): readonly Ow
   return holdsAuthority(subject) ? owner.ways.filter(replacesAuthority) : owner.ways;
 }
 
-/** Only its name shows what a damaged file held. */
+/** Checks whether a slot holds a CA certificate. For a damaged file, only its name shows that. */
 function holdsAuthority({ slot, certificate }: SlotFacts): boolean {
   if (certificate.state === "present") return isAuthority(certificate.value.leaf);
   return certificate.state === "broken" && /\bca\.(?:crt|pem)$/.test(slot.name);

@@ -1,4 +1,4 @@
-// The first way of whatever renews a node's certificates, as one line; empty where none is known.
+// Formats the first procedure of the tool that renews a node's certificates as one line. Empty if none is known.
 import type { Inventory } from "../model/inventory.ts";
 
 export function ownerWay({ nodes }: Inventory, node: string): string {

@@ -1,4 +1,4 @@
-// What is to be said of a platform above the cluster: which it is, what it keeps by token, why it is left alone.
+// Reports the platform that manages the cluster: which it is, its token kubeconfigs, and why it is skipped, if it is.
 import type { Facts } from "./facts.ts";
 import { fileAddress } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
@@ -25,7 +25,9 @@ export function isManagerUnread({ profile, inventory }: Facts): boolean {
   return profile?.handsOut !== undefined && !inventory.nodes.some(({ handsOut }) => handsOut);
 }
 
-/** A remark only: no process reads the manager's copies, and a cluster may have no manager. */
+/**
+ * Reports that no manager node was read. It is informational: no process reads a manager's copies, and a cluster may have none.
+ */
 export function managerFindings(facts: Facts): readonly AnyFinding[] {
   const { inventory } = facts;
   const node = inventory.nodes[0]?.node;

@@ -1,18 +1,18 @@
-// Whether etcd is well enough to go on, and whether a member may be stopped. Pure: one reading in, objections out.
+// Decides from the status of etcd's members whether a run may continue and whether a member may be stopped. Pure.
 import type { NodeName } from "../model/address.ts";
 import type { MemberReading, MemberStatus, Objection } from "../model/quorum.ts";
 
-/** Entries that a healthy member may be behind while writes go on; etcd's own warning starts at 5,000. */
+/** The number of entries that a healthy member may lag behind during writes. etcd's own warning starts at 5,000. */
 const maxBehind = 1000n;
 
-/** Voters that have to agree (etcd, Documentation/faq: quorum is (n/2)+1). */
+/** Returns the number of voters that form a quorum: (n/2)+1 (etcd, Documentation/faq). */
 export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
 /**
- * Every member that the plan knows answers, agrees with the others and is close to them; no alarm, no learner. Empty means stable.
- * `readings`: one per member's node.
+ * Returns the reasons why etcd is not stable. It is stable if all members respond, agree and are up to date, and there is no
+ * alarm or learner. `readings` has one entry for each node with a member.
  */
 export function instability(readings: readonly MemberReading[]): readonly Objection[] {
   const seen = answered(readings);
@@ -26,7 +26,7 @@ export function instability(readings: readonly MemberReading[]): readonly Object
   ];
 }
 
-/** Empty when a linearizable read goes through some member and a quorum of voters agrees on one leader. */
+/** Returns the reasons why etcd has no quorum. Empty if a quorum of voters has a leader and serves linearizable reads. */
 export function quorumLack(readings: readonly MemberReading[]): readonly Objection[] {
   const voters = votersOf(readings);
   const healthy = healthyVoters(readings).length;
@@ -35,7 +35,7 @@ export function quorumLack(readings: readonly MemberReading[]): readonly Objecti
   return [...readings.flatMap(unreachable), { code: "too-few-voters", voters, healthy, needed }];
 }
 
-/** How many voters there are, and how many of them are well. */
+/** Counts all voters and the healthy ones. */
 export function votersIn(readings: readonly MemberReading[]): {
   readonly healthy: number;
   readonly voters: number;
@@ -43,7 +43,7 @@ export function votersIn(readings: readonly MemberReading[]): {
   return { healthy: healthyVoters(readings).length, voters: votersOf(readings) };
 }
 
-/** The arithmetic of a cluster that has lost a voter and cannot lose another; empty with all of them, or with some to spare. */
+/** Returns an objection if etcd has lost a voter and cannot lose another. Empty if all are healthy or one can be spared. */
 export function spareLack(readings: readonly MemberReading[]): readonly Objection[] {
   const { voters, healthy } = votersIn(readings);
   const needed = quorumOf(voters);
@@ -52,8 +52,8 @@ export function spareLack(readings: readonly MemberReading[]): readonly Objectio
 }
 
 /**
- * Why the member of `node` must not be stopped now. The law is healthy voters - 1 >= floor(n/2)+1; by default all others have
- * to be stable as well, since one of them may crash meanwhile.
+ * Returns the reasons why the member on `node` must not be stopped now. The other healthy voters must form a quorum, and they
+ * must be stable, because one of them may crash in the meantime.
  */
 export function stopObjections(readings: readonly MemberReading[], node: NodeName): readonly Objection[] {
   const voters = votersOf(readings);
@@ -65,17 +65,17 @@ export function stopObjections(readings: readonly MemberReading[], node: NodeNam
   return [...short, ...othersInstability(readings, node)];
 }
 
-/** Without what ails the member of `node`: that is no reason to leave it as it is. */
+/** Returns the instability of all members except the one on `node`, whose own problems are no reason not to restart it. */
 export function othersInstability(readings: readonly MemberReading[], node: NodeName): readonly Objection[] {
   return instability(readings).filter((objection) => !("node" in objection) || objection.node !== node);
 }
 
-/** True when nothing is lost by stopping `node`: there is no quorum that it could take away. */
+/** Checks whether the quorum is already lost, so that stopping a member cannot cost it. */
 export function hasNothingToLose(readings: readonly MemberReading[]): boolean {
   return quorumLack(readings).length > 0;
 }
 
-/** Node of the leader that a quorum agrees on; null without one, or when it is on no node of the plan. */
+/** Returns the node of the leader that a quorum agrees on. Null if there is none or it is on no node of the plan. */
 export function leaderNode(readings: readonly MemberReading[]): NodeName | null {
   const seen = answered(readings);
   const votes = new Map<string, number>();
@@ -86,7 +86,7 @@ export function leaderNode(readings: readonly MemberReading[]): NodeName | null 
   return seen.find(({ status }) => status.memberId === leader)?.node ?? null;
 }
 
-/** Who takes over leadership from `node`: a healthy voter elsewhere, one that is done already first. */
+/** Chooses the member that takes over leadership from `node`: another healthy voter, preferably one that is already renewed. */
 export function successorOf(
   readings: readonly MemberReading[],
   node: NodeName,
@@ -111,7 +111,7 @@ function answered(readings: readonly MemberReading[]): readonly Seen[] {
   return readings.flatMap(({ node, answer }) => ("unreachable" in answer ? [] : [{ node, status: answer }]));
 }
 
-/** As the members list them; without an answer, as many as were asked. */
+/** Returns the number of voters in the members' lists, and at least the number of members that were queried. */
 function votersOf(readings: readonly MemberReading[]): number {
   const lists = answered(readings).map(
     ({ status }) => status.members.filter(({ isLearner }) => !isLearner).length,
@@ -150,11 +150,11 @@ function disagreements(all: readonly MemberStatus[]): readonly Objection[] {
   ];
 }
 
-/** Against the highest index that was seen; the members are not read in one instant, so the bound is generous. */
+/** Reports members that lag behind the highest index seen. They are not read at the same moment, so the limit is generous. */
 function behind(seen: readonly Seen[]): readonly Objection[] {
   const highest = seen.reduce((max, { status }) => bigger(max, BigInt(status.raftIndex)), 0n);
   return seen.flatMap(({ node, status }) => {
-    // Before 3.4 nothing is known of what was applied: its own log says how far it has come.
+    // etcd before 3.4 does not report the applied index, so the raft index is used instead.
     const entries = highest - BigInt(status.appliedIndex ?? status.raftIndex);
     return entries > maxBehind ? [{ code: "behind" as const, node, entries: entries.toString() }] : [];
   });
@@ -192,7 +192,7 @@ function membership(readings: readonly MemberReading[], seen: readonly Seen[]): 
     ...members
       .filter(({ isLearner }) => isLearner)
       .map(({ id, name }) => ({ code: "learner" as const, memberId: id, name })),
-    // While somebody does not answer it is not known whose member that is.
+    // While a node does not respond, any unmatched member could be that node's.
     ...(isWhole ? members.filter(({ id, isLearner }) => !isLearner && !known.has(id)) : []).map(
       ({ id, name }) => ({ code: "member-unknown" as const, memberId: id, name }),
     ),

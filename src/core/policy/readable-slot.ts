@@ -1,4 +1,4 @@
-// A slot whose certificate could be read, as the checks of one certificate want it.
+// Defines the input of the checks that examine one readable certificate.
 import type { Address } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { Certificate } from "../pki/certificate.ts";
@@ -6,7 +6,7 @@ import type { CertificateFacts, Facts, SlotFacts } from "./facts.ts";
 import type { findingOf } from "./finding-of.ts";
 
 export interface CheckOptions {
-  /** A certificate that ends within this many ms is "expiring". */
+  /** A certificate that expires within this many ms is reported as expiring. */
   readonly withinMs: number;
 }
 
@@ -14,7 +14,7 @@ export interface CheckContext extends CheckOptions {
   readonly facts: Facts;
 }
 
-/** A readable slot, as most checks want it. */
+/** A slot whose certificate was parsed, with the context that its checks need. */
 export interface Readable {
   readonly facts: SlotFacts;
   readonly stored: CertificateFacts;

@@ -1,12 +1,12 @@
-// Who counts as ready: a condition may be as old as the outage, so a node counts only when its kubelet has spoken since the first look.
+// Decides which nodes are ready. A Ready condition may predate the outage, so a node counts only after a new heartbeat.
 import type { MinReady, NodeReport, Readiness, SilentNode } from "../model/readiness.ts";
 
-/** Heartbeats by name, as they were when each node was seen first. */
+/** The heartbeat of each node when it was first seen, by node name. */
 export type FirstLook = ReadonlyMap<string, string>;
 
 /**
- * `first` is compared, no clock is: the times are those of the nodes, which may be wrong, and without a controller-manager nothing takes a
- * condition back.
+ * Divides nodes into ready and silent ones. Heartbeats are compared with `first` instead of a clock, because node clocks may be
+ * wrong. The Ready condition alone is not enough, because only a running controller-manager resets it.
  */
 export function readinessOf(
   first: FirstLook,
@@ -26,7 +26,7 @@ function silenceOf(first: FirstLook, { name, isReady, reason, heartbeat }: NodeR
   return first.get(name) === heartbeat ? { node: name, why: "no-heartbeat", reason: "" } : null;
 }
 
-/** `of` everything that counts; more is never asked for than there is. */
+/** Returns the number of nodes that `need` requires out of a total of `of`. The result never exceeds the total. */
 export function neededOf(need: MinReady, of: number): number {
   if (need.form === "nodes") return Math.min(need.count, of);
   return Math.min(of, Math.ceil((of * need.percent) / 100));

@@ -1,8 +1,8 @@
-// Which processes read a changed certificate by themselves (facts/reload-and-order 2.1). Pure.
+// Determines which processes reload a changed certificate automatically. Pure.
 import type { KeepRunningReason, ProcessSlot } from "../model/live.ts";
 import { kindOf } from "./consumers.ts";
 
-/** null for processes that read their files once, and for those whose files follow late. */
+/** Returns the reason why a process needs no restart. Null if it reads its files only once or its mounted files update late. */
 export function reloadOf({
   consumer,
   version,
@@ -14,21 +14,22 @@ export function reloadOf({
   if (isInPod || seconds === null) return null;
   if (seconds !== undefined) return { code: "reloads-declared", seconds };
   const since = kindOf(consumer)?.reload?.since ?? null;
-  // No image says it. From 1.12 on kubeadm refuses an external etcd before 3.2.18 (constants.MinExternalEtcdVersion); what it presents will tell.
+  // A unit has no image that shows its version, but since 1.12 kubeadm rejects an external etcd before 3.2.18
+  // (constants.MinExternalEtcdVersion). The served certificate will show whether it reloaded.
   if (since !== null && version === null && unit !== undefined) return { code: "reloads-likely", since };
   if (since === null || version === null) return null;
   const [major = 0, minor = 0] = since.split(".").map(Number);
   return isAtLeast(version, major, minor) ? { code: "reloads", since, version } : null;
 }
 
-/** True for a process that watches its files, rather than reading them once a minute. */
+/** Checks whether a process watches its files, instead of polling them once a minute. */
 export function reloadsPromptly({ consumer, version, declared }: ProcessSlot): boolean {
   if (declared?.reloadSeconds !== undefined) return false;
   const [major, minor = 0] = kindOf(consumer)?.promptReload?.since.split(".").map(Number) ?? [];
   return major !== undefined && isAtLeast(version, major, minor);
 }
 
-/** A version that is not known is none. */
+/** Checks whether a version is at least `major`.`minor`. An unknown version counts as 0.0. */
 export function isAtLeast(version: string | null, major: number, minor: number): boolean {
   const [ownMajor = 0, ownMinor = 0] = (version ?? "").split(".").map(Number);
   return ownMajor > major || (ownMajor === major && ownMinor >= minor);

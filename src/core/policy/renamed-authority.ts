@@ -1,5 +1,5 @@
-// A CA that was made anew by hand, for its old key and under another name. Go compares the bytes of names, so the same letters in another
-// string type are another name: `openssl req -x509` writes UTF8String where kubeadm wrote PrintableString. Pure.
+// Detects a CA that was manually reissued with its old key and a different subject. Go compares names byte by byte, so another
+// string type is another name: `openssl req -x509` writes UTF8String where kubeadm wrote PrintableString. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
@@ -16,7 +16,7 @@ export function isRenamed(facts: Facts, authority: AuthorityFacts | null): boole
 export function authorityRenamed(facts: Facts, authority: AuthorityFacts): readonly AnyFinding[] {
   const leaf = disowned(facts, authority);
   if (leaf === undefined || authority.signing === null) return [];
-  // People merge other clusters into kubeconfigs of their own.
+  // Users merge other clusters into their own kubeconfigs.
   const holder = slotsOf(facts, authority).find(
     ({ slot, cluster, trusted }) =>
       slot.management !== "copy" &&
@@ -33,7 +33,9 @@ export function authorityRenamed(facts: Facts, authority: AuthorityFacts): reado
   ];
 }
 
-/** A leaf that its key has signed. Where any leaf knows a name in its file, that name is meant. */
+/**
+ * Returns a leaf that the CA's key signed under another issuer name. Returns undefined if any leaf uses a name in the CA's file.
+ */
 function disowned(facts: Facts, authority: AuthorityFacts): Certificate | undefined {
   const { certificate: stored, signing } = authority;
   if (stored.state !== "present" || signing === null) return undefined;

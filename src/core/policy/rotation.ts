@@ -1,14 +1,16 @@
-// Whether the kubelet can be relied on to renew its client certificate. Pure.
+// Determines whether the kubelet can be relied on to rotate its client certificate. Pure.
 import { endsWithin } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { SlotFacts } from "./facts.ts";
 
-/** client-go asks for the next one when 70 to 90 % of the lifetime are over (util/certificate, `jitteryDuration`): later than that it has failed. */
+/**
+ * client-go rotates after 70 to 90% of the lifetime (util/certificate, `jitteryDuration`). With less left, rotation has failed.
+ */
 const shareLeftAtTheLatest = 0.1;
 
 /**
- * `works` also for certificates that are not the kubelet's to rotate. Off is what KubeletConfiguration leaves it at when `rotateCertificates` is not
- * set; kubeadm sets it.
+ * Returns the state of a kubelet's certificate rotation, or `works` for certificates that the kubelet does not rotate. Rotation
+ * is off unless KubeletConfiguration sets `rotateCertificates`, which kubeadm does.
  */
 export function rotationOf({ slot, certificate }: SlotFacts, at: number): "works" | "off" | "overdue" {
   if (slot.management !== "kubelet" || slot.holder.form !== "pem") return "works";
@@ -22,7 +24,7 @@ export function isRotationOverdue({ notBefore, notAfter }: Certificate, at: numb
   return endsWithin({ notAfter }, at, (notAfter - notBefore) * shareLeftAtTheLatest);
 }
 
-/** True while the kubelet renews it by itself. */
+/** Checks whether the kubelet is rotating this certificate automatically. */
 export function rotatesItself(slot: SlotFacts, at: number): boolean {
   const { management, holder } = slot.slot;
   return management === "kubelet" && holder.form === "pem" && rotationOf(slot, at) === "works";

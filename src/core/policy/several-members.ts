@@ -1,11 +1,11 @@
-// Whether a node's etcd can be helped alone: one of several members whose certificates have expired may need the others. Pure.
+// Determines whether a single node can be recovered alone. An etcd member with expired certificates may need its peers. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Consumer } from "../model/inventory.ts";
 import { type Facts, isSlotRefused } from "./facts.ts";
 
 /**
- * How many members there are, when this one's certificates have expired and no other node is known: where the others' have as
- * well, a quorum has to come back together. Null when it is alone, well, or among nodes that are known.
+ * Returns the number of etcd members if only one node was read and its member's certificates have expired. If the others have
+ * expired too, a quorum must be recovered together. Null for a sole member, valid certificates, or several nodes.
  */
 export function membersExpiredApart(facts: Facts): number | null {
   return expiredMember(facts)?.members ?? null;
@@ -18,8 +18,8 @@ export function memberCountBeyondNode({ inventory }: Facts): number | null {
 }
 
 /**
- * True for a single node with an API server whose files do not tell whether other control-plane nodes exist: etcd is external, or only its
- * manifest could be read, which on the first node never names the others.
+ * Checks whether a single node with an API server may have unknown control-plane peers: etcd is external, or only its manifest
+ * was read, which on the first node never lists the others.
  */
 export function mayHaveUnknownPeers({ inventory }: Facts): boolean {
   const [node, ...others] = inventory.nodes;
@@ -31,8 +31,8 @@ export function mayHaveUnknownPeers({ inventory }: Facts): boolean {
 }
 
 /**
- * True if the findings suggest that the other control-plane nodes are affected too. Their certificates are issued together and expire
- * together, whereas a missing file or a single old certificate concerns this node alone.
+ * Checks whether the findings suggest that other control-plane nodes are affected too. Their certificates are issued together and
+ * expire together, whereas a missing file or a single old certificate concerns only this node.
  */
 export function isLikelyClusterWide(findings: readonly AnyFinding[]): boolean {
   if (findings.some(({ code }) => code === "authority-expired" || code === "authority-expiring")) return true;

@@ -1,10 +1,10 @@
-// Across clusters: a CA key that signs for more than one of them. Pure.
+// Finds CA keys that several clusters share. Pure.
 import { addressAt } from "../model/address.ts";
 import type { AuthorityRow, CheckResult } from "../model/check.ts";
 import { worstFirst, worstOf } from "./check.ts";
 import { findingOf } from "./finding-of.ts";
 
-/** The same results, with a finding in each cluster whose CA key another one has, too. */
+/** Adds a finding to each cluster that shares a CA key with another cluster. */
 export function withSharedAuthorities(results: readonly CheckResult[]): readonly CheckResult[] {
   const clustersOf = new Map<string, Set<string>>();
   for (const { cluster, authorities } of results)
@@ -30,7 +30,7 @@ export function withSharedAuthorities(results: readonly CheckResult[]): readonly
   });
 }
 
-/** The masters of a cluster have the same CAs. */
+/** Returns one row per CA key, because the control-plane nodes of a cluster have the same CAs. */
 function firstOfEach(rows: readonly AuthorityRow[]): readonly AuthorityRow[] {
   return [...new Map(rows.toReversed().map((row) => [row.keySha256, row])).values()].toReversed();
 }

@@ -1,4 +1,4 @@
-// Certificates that several nodes have in common: one is made for all of them, with every name that one of them needs. Pure.
+// Handles certificates that several nodes share. One is issued for all of them, with every SAN that any of them needs. Pure.
 import type { SlotId } from "../model/inventory.ts";
 import type { ExpectedSan } from "../model/inventory.ts";
 import { subjectAltNames } from "../pki/extensions.ts";
@@ -8,7 +8,7 @@ import type { AuthorityFacts, SlotFacts } from "./facts.ts";
 type Slots = ReadonlyMap<SlotId, SlotFacts>;
 type Authorities = ReadonlyMap<SlotId, AuthorityFacts>;
 
-/** Each of the shared ones expects what any of them expects or has. */
+/** Extends the expected SANs of each shared slot to all SANs that any slot sharing its certificate expects or has. */
 export function withSharedNames(slots: Slots, authorities: Authorities): Slots {
   const shared = [...slots.values()].filter(({ slot }) => slot.sharing === "shared");
   if (shared.length < 2) return slots;
@@ -30,7 +30,7 @@ function namesOf({ slot, certificate }: SlotFacts): readonly ExpectedSan[] {
   ];
 }
 
-/** True for two slots that get the same certificate: those below one authority, whatever file of it their nodes have. */
+/** Checks whether two slots get the same certificate: both are shared and their CAs have the same key. */
 export function isOneWith(
   authorities: Authorities,
   { slot: one }: SlotFacts,

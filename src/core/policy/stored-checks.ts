@@ -1,4 +1,4 @@
-// Checks of how a slot is stored: gone, unreadable, broken, cut off; its key likewise.
+// Checks whether a slot's certificate or key is missing, unreadable, broken or truncated.
 import type { AnyFinding } from "../model/finding.ts";
 import type { CertificateFacts, SlotFacts, Stored } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
@@ -36,7 +36,7 @@ export function absentOrUnusable(
   }
 }
 
-/** The kubeconfig is there, its user logs in by other means: discovery's note says so. */
+/** Checks whether a kubeconfig exists but authenticates without a certificate. A discovery note reports that. */
 function isWithoutCertificate({ slot, objects }: SlotFacts): boolean {
   return slot.holder.form === "kubeconfig" && objects.length > 0;
 }

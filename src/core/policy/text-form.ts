@@ -1,16 +1,16 @@
-// What the bytes of a "text file" are: text in one of the encodings that people save it in, packed text, or something else. Pure.
+// Detects whether a file is text, compressed text or another format, and decodes common text encodings. Pure.
 
 import type { ForeignForm } from "../model/unread-form.ts";
 
 export type TextEncoding = "utf-8" | "utf-16le" | "utf-16be";
 
 export type TextForm =
-  /** `utf-8` stands for everything that ASCII is a part of: GB18030 is told line by line. */
+  /** `utf-8` covers all ASCII-compatible encodings. GB18030 is detected line by line. */
   | { readonly kind: "text"; readonly encoding: TextEncoding; readonly markBytes: number }
   | { readonly kind: "gzip" }
   | { readonly kind: "foreign"; readonly form: ForeignForm };
 
-/** As many bytes of the beginning decide; fewer only where there are no more. */
+/** The number of leading bytes used to detect a file's format. */
 export const formHeadBytes = 4096;
 
 const marks: readonly (readonly [readonly number[], TextForm])[] = [
@@ -22,7 +22,7 @@ const marks: readonly (readonly [readonly number[], TextForm])[] = [
   [[0x1f, 0x8b, 8], { kind: "gzip" }],
 ];
 
-/** The numbers that file(1) knows them by. */
+/** Magic numbers, as used by file(1). */
 const signatures: readonly (readonly [string, ForeignForm])[] = [
   ["\u00fd7zXZ\u0000", "xz"],
   ["BZh", "bzip2"],
@@ -57,13 +57,13 @@ function startsWith(bytes: Uint8Array, signature: string): boolean {
   return Array.from(signature, (char) => char.charCodeAt(0)).every((byte, index) => bytes[index] === byte);
 }
 
-/** `BM` and `RIFF` may begin a text, too. */
+/** Detects WebP and BMP. `RIFF` and `BM` alone are not enough, because a text may begin with them. */
 function isWebpOrBitmap(head: Uint8Array): boolean {
   if (startsWith(head, "RIFF") && startsWith(head.subarray(8), "WEBP")) return true;
   return startsWith(head, "BM") && startsWith(head.subarray(6), "\u0000\u0000\u0000\u0000");
 }
 
-/** UTF-16 without a mark: spaces, digits and line ends have a zero beside them, always on the same side. */
+/** Detects UTF-16 without a byte order mark: its ASCII characters have a zero byte, always on the same side. */
 function wideEncoding(head: Uint8Array): "utf-16le" | "utf-16be" | null {
   const zeros = [0, 0];
   for (const [index, byte] of head.entries()) if (byte === 0) zeros[index % 2] = (zeros[index % 2] ?? 0) + 1;
@@ -74,7 +74,7 @@ function wideEncoding(head: Uint8Array): "utf-16le" | "utf-16be" | null {
   return null;
 }
 
-/** Text has tabs, line ends and escapes; of other control characters random bytes have one in ten. */
+/** Detects binary data. Text has few control characters besides whitespace and escapes; random bytes have about one in ten. */
 function isBinary(head: Uint8Array): boolean {
   let strange = 0;
   for (const byte of head) if (byte < 7 || (byte > 13 && byte < 27) || (byte > 27 && byte < 32)) strange += 1;
@@ -82,22 +82,22 @@ function isBinary(head: Uint8Array): boolean {
 }
 
 export interface TextPieces {
-  /** The text of as many bytes as are complete. */
+  /** Decodes a chunk and returns the text that is complete so far. */
   write(bytes: Uint8Array): string;
   end(): string;
 }
 
-/** Decodes piece by piece. Bytes that are in no encoding become U+FFFD: the line around them is still read. */
+/** Creates a streaming decoder. Invalid bytes become U+FFFD, so that the rest of their line is still read. */
 export function createTextDecoder(encoding: TextEncoding): TextPieces {
   if (encoding === "utf-8") return lineDecoder();
   const decoder = new TextDecoder(encoding, { ignoreBOM: true });
   return { write: (bytes) => decoder.decode(bytes, { stream: true }), end: () => decoder.decode() };
 }
 
-/** A line without an end is cut here. */
+/** The most bytes buffered while waiting for a line break. */
 const longestRest = 64 * 1024;
 
-/** UTF-8 and GB18030, told line by line: a log may hold both, and a line end is the same byte in either. */
+/** Decodes each line as UTF-8 or GB18030. A log may mix both, and the line break is the same byte in each. */
 function lineDecoder(): TextPieces {
   let rest = new Uint8Array();
   return {
@@ -138,7 +138,7 @@ function decodeLines(bytes: Uint8Array): string {
   return lines.join("");
 }
 
-/** null when the bytes are not in this encoding. */
+/** Decodes strictly. Returns null if the bytes are not valid in this encoding. */
 function decoded(bytes: Uint8Array, encoding: "utf-8" | "gb18030"): string | null {
   try {
     return new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -148,7 +148,7 @@ function decoded(bytes: Uint8Array, encoding: "utf-8" | "gb18030"): string | nul
   }
 }
 
-/** All bytes at once; null for what is not text. Packed text has to be unpacked before. */
+/** Decodes a whole file. Returns null if it is not text, which includes compressed text. */
 export function textOf(bytes: Uint8Array): string | null {
   const form = textFormOf(bytes.subarray(0, formHeadBytes));
   if (form.kind !== "text") return null;

@@ -1,9 +1,11 @@
-// Files that are there and closed to the user who asks: nothing follows from them about the node. Pure.
+// Detects files that the current user has no permission to read, which says nothing about the node's health. Pure.
 import type { Connective, ReasonTemplate } from "../model/reasons.ts";
 import type { AnyFinding, Finding } from "../model/finding.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 
-/** Root would read it; an I/O error, a directory in its place and the like are the node's own fault. */
+/**
+ * Checks whether a finding is only a lack of permission, which root would not have. I/O errors and the like are node problems.
+ */
 export function isUnreadableForUs(finding: AnyFinding): finding is Finding<"object-unreadable"> {
   return finding.code === "object-unreadable" && isForbidden(finding.params.reason);
 }
@@ -15,14 +17,16 @@ const causeLast: ReadonlySet<ReasonTemplate | Connective> = new Set([
   "failed to read the database's CA file {}: {}",
 ]);
 
-/** True if the final cause is a lack of permission, as in `its key PATH cannot be read: EACCES`. A path may contain the same letters. */
+/**
+ * Checks whether the final cause is a lack of permission, as in `its key PATH cannot be read: EACCES`. Paths are not searched.
+ */
 export function isForbidden(reason: ReasonOrText): boolean {
   if (typeof reason === "string") return /^(?:EACCES|EPERM)\b|: (?:EACCES|EPERM)$/.test(reason);
   if (reason.id === "{}: {}") return reason.args.some(isForbidden);
   return causeLast.has(reason.id) && isForbidden(reason.args.at(-1) ?? "");
 }
 
-/** True if the reason includes the error code of a system call, such as `ENOENT`. */
+/** Checks whether a reason includes the error code of a system call, such as `ENOENT`. */
 export function hasSystemCode(reason: ReasonOrText, code: `E${string}`): boolean {
   if (typeof reason === "string") return reason.split(/\W+/).includes(code);
   return reason.args.some((arg) => hasSystemCode(arg, code));

@@ -11,7 +11,7 @@ import { isDistribution, isOwnProgram } from "./programs.ts";
 const own = { owner: "node" } as const;
 const unknown = { owner: "unknown" } as const;
 
-/** No load balancer stands in front of these: the address names the node. */
+/** Ports that are never behind a load balancer, so the address identifies the node. */
 const nodePorts: ReadonlySet<number | undefined> = new Set([2379, 2380, 4001, 10250, 10257, 10259]);
 
 const k3sPorts: ReadonlySet<number | undefined> = new Set([6444, 9345]);
@@ -34,7 +34,9 @@ export function attribute(symptom: Symptom, node: NodeKnowledge): Attribution {
   return named ?? (lacksOtherEnd(symptom) ? unknown : writer);
 }
 
-/** Without a node, only the line itself can show that it is not about a control plane's own certificates. */
+/**
+ * Attributes a symptom without node facts. Returns null unless the line itself shows that it concerns another host or program.
+ */
 export function attributeLineAlone(symptom: Symptom): Extract<Attribution, { readonly role: string }> | null {
   const { code, component, params } = symptom;
   const { side, peer, service } = params;
@@ -49,7 +51,10 @@ export function attributeLineAlone(symptom: Symptom): Extract<Attribution, { rea
   return null;
 }
 
-/** The API server has clients everywhere and connects to etcd, kubelets and webhooks, so its name alone shows nothing. Neither does k3s'. */
+/**
+ * Checks whether a line does not identify the other end of the connection. The API server and k3s have many clients and connect
+ * to etcd, kubelets and webhooks, so their name alone is not enough.
+ */
 function lacksOtherEnd({ code, component, params: { side, peer, path } }: Symptom): boolean {
   if (!isRefusal(code) || path !== undefined) return false;
   return side === "client"
@@ -57,7 +62,7 @@ function lacksOtherEnd({ code, component, params: { side, peer, path } }: Sympto
     : side === undefined && (component === "kube-apiserver" || isDistribution(component ?? ""));
 }
 
-/** The line has the serial number or the exact expiry date of a stored certificate. */
+/** Checks whether the line contains the serial number or the exact expiry date of a stored certificate. */
 function isIdentified({ params: { serialHex, notAfter } }: Symptom, { facts }: NodeKnowledge): boolean {
   return [...facts.slots.values()].some((slot) => {
     const leaf = leafOf(slot);
@@ -69,7 +74,7 @@ function isIdentified({ params: { serialHex, notAfter } }: Symptom, { facts }: N
 }
 
 function attributeWriter({ host, component }: Symptom, node: NodeKnowledge): Attribution {
-  // Logs that were found on the node are its own, whatever name it had when they were written.
+  // Logs found on the node belong to it, even if it had another name when they were written.
   if (host !== undefined && node.areLogsRead !== true && isThisNode(host, node) === false)
     return { owner: "host", host, role: "writer" };
   if (component === null) return unknown;
@@ -105,7 +110,7 @@ function attributeServer({ symptom, server, writer }: Connection, node: NodeKnow
   if (!isHere && isUnnamed && slotsNamed(node, ["apiserver"]).length > 0) return unknown;
   if (!isHere) return { owner: "host", host: server, role: "server" };
   if (code !== "unknown-authority" && code !== "refused") return own;
-  // Trust is the client's setting.
+  // The trusted CAs are configured on the client.
   return writer.owner === "host" || writer.owner === "program" ? { ...writer, role: "verifier" } : writer;
 }
 
@@ -116,7 +121,7 @@ function attributeInProgram({ code, params }: Symptom, program: string | null): 
   return isRefusal(code) || isAboutItsFiles ? { owner: "program", program, role: "holder" } : unknown;
 }
 
-/** A server wrote the line about a client at another address. */
+/** Attributes a line that a server logged about a client at another address. */
 function attributePeer({ code, component, params }: Symptom, node: NodeKnowledge): Attribution | null {
   const { side, peer } = params;
   if (peer === undefined || (side !== "client" && side !== "served")) return null;
@@ -127,7 +132,7 @@ function attributePeer({ code, component, params }: Symptom, node: NodeKnowledge
   return component === null || code === "expired" ? null : { owner: "host", host: peer, role: "verifier" };
 }
 
-/** A line of an unknown writer names a file. */
+/** Attributes a line from an unknown program by the file that it names. */
 function attributePath(
   { params: { path } }: Symptom,
   writer: Attribution,

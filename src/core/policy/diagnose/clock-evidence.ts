@@ -1,10 +1,10 @@
-// What speaks against a node's clock: files that are younger than it, and machines that say another time.
+// Collects evidence that a node's clock is wrong: files with future timestamps, and machines that report a different time.
 import type { Evidence } from "../../model/diagnosis.ts";
 import { clockAhead } from "../clock-ahead.ts";
 import { clockToleranceMs } from "./clock-tolerance.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
-/** Empty for a clock that nothing speaks against. */
+/** Returns the evidence that the clock is wrong, or an empty list. */
 export function clockEvidence({
   facts,
   newestFile,
@@ -25,7 +25,7 @@ export function clockEvidence({
   ];
 }
 
-/** Nothing else speaks against the clock: the machine may have been off. */
+/** Checks whether the only evidence is a gap in recorded activity, which a powered-off machine would also explain. */
 export function isOnlyAsked(evidence: readonly Evidence[]): boolean {
   return evidence.length > 0 && evidence.every(({ code }) => code === "clock-ahead");
 }

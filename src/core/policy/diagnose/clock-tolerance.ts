@@ -1,2 +1,2 @@
-// How much younger than the clock a file or a log may be: more is no jitter between hosts.
+// How far in the future a file or log timestamp may be and still count as normal clock skew between hosts.
 export const clockToleranceMs = 10 * 60_000;

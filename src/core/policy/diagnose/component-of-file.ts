@@ -1,7 +1,7 @@
-// Whose log a file is, by its name: `kube-apiserver.log`, a pod's folder, a copied container log.
+// Infers the component from a log file's path: `kube-apiserver.log`, a pod's directory, or a copied container log.
 import { servers } from "../consumers.ts";
 
-/** null when the name says nothing. */
+/** Returns the component that wrote a log file, or null if the path does not show it. */
 export function componentOfFile(path: string): string | null {
   const pod = /\/pods\/[^/]+\/([^/]+)\/[^/]+$/.exec(path)?.[1];
   if (pod !== undefined) return pod;

@@ -1,4 +1,4 @@
-// Symptoms of the logs and facts of the node -> causes, surest first. Pure: the clock is the facts' own.
+// Derives causes from log symptoms and node facts, most certain first. Pure: the current time comes from the facts.
 import type { Diagnosis, Symptom } from "../../model/diagnosis.ts";
 import { type Draft, mergeDrafts } from "./draft.ts";
 import { type NewestLine, fromFacts } from "./from-facts.ts";
@@ -6,15 +6,16 @@ import { judge } from "./judge.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /**
- * `node` is null when there is log text alone: then nothing is ever confirmed or rejected. Without symptoms the facts speak for
- * themselves. `newestLine` is the youngest log line that says its year; one from the future is the clock's fault.
+ * Returns the diagnoses, most certain first. If `node` is null, only log text is available and no cause is confirmed or rejected.
+ * Without symptoms, only the facts are evaluated. `newestLine` is the latest log line that includes a year; a future date
+ * indicates a wrong clock.
  */
 export function diagnose(
   symptoms: readonly Symptom[],
   node: NodeKnowledge | null,
   newestLine: NewestLine | null = null,
 ): readonly Diagnosis[] {
-  // What the log speaks of comes first among the certificates of a cause.
+  // Symptoms go first, so that the certificates that the log mentions are listed first for each cause.
   const drafts = [
     ...symptoms.flatMap((symptom) => judge(symptom, node)),
     ...(node === null ? [] : fromFacts(node, newestLine)),
@@ -22,7 +23,7 @@ export function diagnose(
   return mergeDrafts(withoutConsequences(withoutHints(withoutNameless(drafts))), node);
 }
 
-/** Chrome names the server in one line and the error in another: both are about one page. */
+/** Combines browser errors about one page. Chrome shows the server on one line and the error on another. */
 function withoutNameless(drafts: readonly Draft[]): readonly Draft[] {
   const named = drafts.find(({ service }) => service?.kind === "page" && service.address !== null);
   if (named === undefined) return drafts;
@@ -36,14 +37,14 @@ function withoutNameless(drafts: readonly Draft[]): readonly Draft[] {
   });
 }
 
-/** systemctl's hint says of no unit what the shortened lines above it say of theirs. */
+/** Drops systemctl's generic hint about shortened lines if such lines already identify their unit. */
 function withoutHints(drafts: readonly Draft[]): readonly Draft[] {
   const isHint = ({ cause, subject = null }: Draft): boolean => cause === "log-shortened" && subject === null;
   const isTold = drafts.some((draft) => draft.cause === "log-shortened" && !isHint(draft));
   return isTold ? drafts.filter((draft) => !isHint(draft)) : drafts;
 }
 
-/** What an expired certificate or an outage of the API server explains is no cause of its own. */
+/** Drops the causes that are consequences of an expired certificate or an API server outage. */
 function withoutConsequences(drafts: readonly Draft[]): readonly Draft[] {
   const isExpired = drafts.some(
     ({ cause, certainty }) => cause === "certificate-expired" && certainty === "confirmed",
@@ -56,7 +57,7 @@ function withoutConsequences(drafts: readonly Draft[]): readonly Draft[] {
   });
 }
 
-/** True when somebody should look: a cause that is sure or nearly so. */
+/** Checks whether any diagnosis is confirmed or likely. */
 export function needsAttention(diagnoses: readonly Diagnosis[]): boolean {
   return diagnoses.some(({ certainty }) => certainty === "confirmed" || certainty === "likely");
 }

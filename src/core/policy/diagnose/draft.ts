@@ -1,4 +1,4 @@
-// Diagnoses in the making: one shape to fill in, and how several of one cause become one.
+// Defines draft diagnoses and merges those with the same cause into one diagnosis.
 import type { Attribution } from "../../model/attribution.ts";
 import type {
   CauseCode,
@@ -30,19 +30,19 @@ export interface Draft {
   readonly unread?: UnreadForm;
   readonly attribution?: Attribution;
   readonly isPast?: true;
-  /** Where the cause alone does not say it. */
+  /** The next step, if the cause alone does not determine it. */
   readonly step?: Step;
   readonly explained?: Explained;
 }
 
 interface Explained {
   readonly explanation: Explanation;
-  /** The line is enough for it, for any client or server. */
+  /** True if the log line alone establishes the explanation, for any client or server. */
   readonly isDecisive: boolean;
   readonly step?: Step;
 }
 
-/** These steps search without a lead, so any step that the line suggests is better. */
+/** Generic steps. Any specific step that the log line suggests is preferred to them. */
 const generalSteps: ReadonlySet<Step["code"]> = new Set([
   "check",
   "check-there",
@@ -52,7 +52,7 @@ const generalSteps: ReadonlySet<Step["code"]> = new Set([
   "listeners",
 ] as const);
 
-/** More log lines of one cause say nothing new. */
+/** The maximum number of log lines shown as evidence for one cause. */
 const mostLogLines = 5;
 
 const certaintyRank: Readonly<Record<Certainty, number>> = {
@@ -62,7 +62,7 @@ const certaintyRank: Readonly<Record<Certainty, number>> = {
   rejected: 3,
 };
 
-/** These explain others and stand before them, whatever the others harm. */
+/** Causes that explain others, and are listed before them regardless of impact. */
 const rootCauses: readonly CauseCode[] = [
   "clock-wrong",
   "authority-expired",
@@ -70,10 +70,10 @@ const rootCauses: readonly CauseCode[] = [
   "api-server-down",
 ];
 
-/** These say only that something was not seen: they stand behind whatever was. */
+/** Causes that only report missing information. They are listed after confirmed and likely causes. */
 const blindCauses: ReadonlySet<CauseCode> = new Set(["log-shortened", "log-unreadable"] as const);
 
-/** Where harms are alike: what merely follows from others stands last. */
+/** The order of causes with equal impact. Consequences of other causes come last. */
 const causeRank: Readonly<Record<CauseCode, number>> = {
   "clock-wrong": 0,
   "authority-expired": 1,
@@ -115,7 +115,7 @@ export function logEvidence({ source, line, count, lastAt, component, text }: Sy
   return { code: "log", source, line, count, at: lastAt, component, text };
 }
 
-/** One diagnosis per cause, subject, owner and whether it was rejected; surest first. */
+/** Merges drafts into one diagnosis per cause, subject and owner, most certain first. Rejected drafts are merged separately. */
 export function mergeDrafts(drafts: readonly Draft[], node: NodeKnowledge | null): readonly Diagnosis[] {
   const groups = new Map<string, Draft[]>();
   for (const draft of drafts) {
@@ -169,7 +169,7 @@ function diagnosisOf(drafts: readonly Draft[], node: NodeKnowledge | null): read
   return [{ ...diagnosis, step: chooseStep(first.step ?? stepOf(diagnosis, node), explained, node) }];
 }
 
-/** A repair of the node's own files comes before anything that a line suggests. */
+/** Chooses between the usual step and the one that a log line suggests. Repairing the node's own files has priority. */
 function chooseStep(usual: Step, explained: Explained | undefined, node: NodeKnowledge | null): Step {
   // A node that cannot join gets no certificates, whatever is restarted.
   if (explained?.step?.code === "join-url") return explained.step;
@@ -178,7 +178,7 @@ function chooseStep(usual: Step, explained: Explained | undefined, node: NodeKno
   return isGeneral || (explained.isDecisive && explained.step.code !== "none") ? explained.step : usual;
 }
 
-/** What the facts say, then the log, its newest lines first. */
+/** Orders evidence: facts first, then the newest log lines. */
 function evidenceInOrder(all: readonly Evidence[]): readonly Evidence[] {
   const unique = uniqueBy(all, (evidence) => JSON.stringify(evidence));
   const isLog = (evidence: Evidence): boolean => evidence.code === "log";
@@ -202,7 +202,7 @@ function compareDiagnoses(a: Diagnosis, b: Diagnosis): number {
   );
 }
 
-/** Behind what was seen for sure or nearly so; before what is only possible. */
+/** Ranks missing information after confirmed and likely causes, and before possible ones. */
 function blindRank({ cause, certainty }: Diagnosis): number {
   if (blindCauses.has(cause)) return 1;
   return certainty === "possible" ? 2 : 0;

@@ -1,16 +1,18 @@
-// Whose certificate a line is about: which end of the handshake wrote it, which end refused, and who the other end is.
+// Determines from a log line which end of a TLS connection wrote it, which end rejected the handshake, and who the peer is.
 import type { LogLine, MeantSide, Service, SymptomParams } from "../../model/diagnosis.ts";
 
-/** Ports of the control plane; 4001 is etcd's of old, 8443 minikube's API server, 6444 and 9345 those of k3s and RKE2, 16443 MicroK8s'. */
+/**
+ * Control-plane ports. 4001 is etcd's legacy port, 8443 is minikube's, 6444 and 9345 are k3s' and RKE2's, and 16443 is MicroK8s'.
+ */
 const ownPorts: ReadonlySet<number> = new Set([
   2379, 2380, 4001, 6443, 6444, 8443, 9345, 10250, 10257, 10259, 16443,
 ]);
 
-/** A server wrote the line: it is about who came to it. */
+/** Matches lines that a server logs about an incoming connection. */
 export const byServer =
   /TLS handshake error from|rejected connection|Unable to authenticate the request|client SSL certificate|client didn't provide a certificate|verify(?:ing)? client(?:'s)? certificate|verifying certificate SN=/;
 
-/** The other end refused, and says so in an alert. */
+/** Matches a TLS alert, which means that the other end rejected the handshake. */
 const isAlert =
   /remote error|SSL alert number|tlsv1 alert|sslv3 alert|alert (?:bad|unknown|certificate|unsupported)|Received fatal alert/i;
 
@@ -28,7 +30,7 @@ interface Dialled {
   readonly path: string;
 }
 
-/** Where the connection went to, as far as the line says it: the URL nearest to the complaint. */
+/** Returns the destination of the connection if the line names it. Of several URLs, the last is closest to the error. */
 function dialledIn(message: string): Dialled | null {
   const urls = [
     ...message.matchAll(
@@ -61,7 +63,7 @@ export function serverIn({ message }: LogLine): Pick<SymptomParams, "target" | "
   return message.includes("dialing backend") ? { port: 10_250 } : {};
 }
 
-/** The address that came, without its port. */
+/** Returns the client's IP address, without the port. */
 function peerOf({ message }: LogLine): string | undefined {
   const [, six, four] =
     /(?:TLS handshake error from|rejected connection(?: from| on)?|remote-addr=|client: ?) ?"?(?:remote-addr=)?(?:\[([0-9a-f:]+)\]|(\d+\.\d+\.\d+\.\d+))/i.exec(
@@ -70,7 +72,7 @@ function peerOf({ message }: LogLine): string | undefined {
   return six ?? four;
 }
 
-/** null for the control plane, and where nothing speaks of anybody else. */
+/** Returns the service that a line is about, or null if it concerns the control plane or names no other party. */
 export function serviceIn(line: LogLine): Service | null {
   const { message } = line;
   const dialled = dialledIn(message);
@@ -96,9 +98,9 @@ export function serviceIn(line: LogLine): Service | null {
 interface Kind {
   readonly kind: Service["kind"];
   readonly pattern: RegExp;
-  /** Captures its name. */
+  /** A pattern that captures the service's name. */
   readonly name?: RegExp;
-  /** Captures its host, with a port or without. */
+  /** A pattern that captures the service's host, with an optional port. */
   readonly host?: RegExp;
 }
 
@@ -143,7 +145,7 @@ function addressIn({ host }: Kind, message: string): string | null {
   return /:\d+$/.test(found) ? found : `${found}:443`;
 }
 
-/** By port, or by what is asked for: an API server may stand behind any port. */
+/** Recognizes a control-plane destination by host, port or request path. An API server may listen on any port. */
 function isControlPlane({ host, port, path }: Dialled): boolean {
   if (/^kubernetes(?:\.default\b|$)/.test(host)) return true;
   if (/\.svc\b/.test(host)) return false;
@@ -154,7 +156,7 @@ function isControlPlane({ host, port, path }: Dialled): boolean {
   );
 }
 
-/** All that a line says of both ends. */
+/** Extracts everything that a log line shows about both ends of the connection. */
 export function endsIn(line: LogLine): SymptomParams {
   const [peer, side, service] = [peerOf(line), sideOf(line), serviceIn(line)];
   return {

@@ -18,7 +18,7 @@ interface Reading {
   readonly name?: string | null | undefined;
   readonly holder?: Holder;
   readonly step?: Step | undefined;
-  /** The line is enough for this reading, for any client or server. Its step replaces any but a repair of the node. */
+  /** True if the line alone establishes this, for any client or server. Its step then overrides all but a repair of the node. */
   readonly isDecisive?: true;
 }
 
@@ -68,7 +68,10 @@ function inspect(symptom: Symptom): Step | undefined {
   return { code: "inspect", target, ...(isLoopback(symptom.params.target ?? "") && { isOnWriter: true }) };
 }
 
-/** The files say everything, except how to reissue a kubelet's serving certificate, which this tool does not do for a new name. */
+/**
+ * Explains a confirmed diagnosis. Only a missing name in the kubelet's serving certificate needs this, because Perennial does not
+ * reissue that certificate for a new name.
+ */
 function readConfirmed({ draft, node, holder }: Case): Reading | null {
   if (draft.cause !== "wrong-name" || holder !== "kubelet-server") return null;
   const reading = { code: "missing-name", name: draft.subject } as const;
@@ -136,7 +139,7 @@ function readFault(code: LineFault, name: string | null, { symptom, node }: Case
     "expiry-warning": node === null ? onWriter : undefined,
     "swapped-files": node === null ? onWriter : undefined,
     "files-of-other-ca": node === null ? onWriter : undefined,
-    // The certificate cannot be fetched from these, or is not the subject.
+    // In these cases the certificate cannot be fetched or is not the problem.
     "plain-server": { code: "none" },
     "plain-client": { code: "none" },
     "tls-version": { code: "none" },
@@ -148,7 +151,10 @@ function readFault(code: LineFault, name: string | null, { symptom, node }: Case
   return { code, name, step: code in steps ? steps[code] : (ofServer ?? { code: "none" }), isDecisive: true };
 }
 
-/** Such a line yields a draft about the certificate and one about the clock. Only the surer one is explained. */
+/**
+ * Explains a "not yet valid" line. It yields one draft for the certificate and one for the clock; only the more certain is
+ * explained.
+ */
 function readStart({ draft: { cause, certainty } }: Case): Reading | null {
   if (certainty === "possible" || cause === "service-certificate") return null;
   return { code: "starts-later", step: { code: "clock" }, isDecisive: true };
@@ -161,14 +167,17 @@ function readExpired({ symptom: { params }, node, holder }: Case): Reading {
   return { code, step: isOnOtherHost && host !== undefined ? { code: "other-host", host } : undefined };
 }
 
-/** Go adds the "candidate authority" to its error only if a trusted CA has the name of the certificate's issuer. */
+/**
+ * Explains an unknown CA. Go adds "candidate authority" to its error only if a trusted CA has the name of the certificate's
+ * issuer.
+ */
 function readAuthority({ symptom, draft, node, holder }: Case): Reading {
   const { authority, target, side } = symptom.params;
   const ofServer = side === "dialled" ? inspect(symptom) : undefined;
   const ofClient = symptom.component === "kubectl" ? ({ code: "client-config" } as const) : undefined;
   const step = node === null ? (ofServer ?? ofClient) : undefined;
   if (authority !== undefined) return { code: "replaced-ca", name: authority, step };
-  // The kubeconfigs of these were read, and trust the CA that signed the node's API server.
+  // The kubeconfigs of these components were read, and they trust the CA that signed the node's API server certificate.
   const isChecked =
     draft.attribution?.owner === "node" &&
     /^kube(?:let|-scheduler|-controller-manager)$/.test(symptom.component ?? "");
@@ -183,7 +192,7 @@ function readName({ symptom, draft, node, holder }: Case): Reading {
   const name = isCut === true || wanted === "" ? undefined : wanted;
   // etcd compares the certificate of a peer with the address that it connects from.
   if (side === "client") return { code: "missing-name", name: peer ?? name, holder: "etcd-peer" };
-  // Without these names, whatever answers may not be an API server.
+  // Without these names, the server may not be an API server.
   const isApiServer = holder === "api-server" && names.some(isApiServerName);
   if (holder === "api-server" && names.length > 0 && !isApiServer && draft.certificates === undefined)
     return { code: "missing-name", name, holder: "server", step: inspect(symptom) };
@@ -193,7 +202,9 @@ function readName({ symptom, draft, node, holder }: Case): Reading {
   return { code: "missing-name", name, step };
 }
 
-/** etcd's gRPC gateway connects to etcd's own client port, and presents the serving certificate as a client (etcd#9785). */
+/**
+ * Explains a wrong key usage. etcd's gRPC gateway connects to etcd's own client port with the serving certificate (etcd#9785).
+ */
 function readUsage({ symptom, node, holder }: Case): Reading {
   const { side, peer } = symptom.params;
   if (holder === "etcd-client" && peer !== undefined && isLoopback(peer)) {
@@ -204,7 +215,7 @@ function readUsage({ symptom, node, holder }: Case): Reading {
   return { code: "missing-server-usage", step: node === null ? inspect(symptom) : undefined };
 }
 
-/** An alert does not say why; the log of the end that sent it does. */
+/** Returns a step that examines the peer. A TLS alert has no details, but the log of its sender does. */
 function askPeer({ params: { side, target, peer } }: Symptom): Step | undefined {
   const host = side === "own" ? target : undefined;
   if (host !== undefined) return isLoopback(host) ? onWriter : { code: "other-host", host };

@@ -1,4 +1,4 @@
-// What the facts alone say: every finding that stops something, grouped by cause; the kubelet's files and the clock besides.
+// Derives diagnoses from the facts alone: harmful findings, the kubelet's client certificates, the clock and API outages.
 import type { CauseCode } from "../../model/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/finding.ts";
 import { isSlotExpired, type SlotFacts } from "../facts.ts";
@@ -18,7 +18,7 @@ import {
 } from "./knowledge.ts";
 import { fromOutage } from "./outage-draft.ts";
 
-/** Findings that are not here (modes, copies, rights) harm nothing that a log would complain of. */
+/** The cause for each finding. Other findings, such as those about modes, copies and permissions, cause no errors in logs. */
 const causes: Partial<Readonly<Record<FindingCode, CauseCode>>> = {
   "certificate-expired": "certificate-expired",
   "authority-expired": "authority-expired",
@@ -62,22 +62,22 @@ function fromFindings(node: NodeKnowledge): readonly Draft[] {
   return node.findings.flatMap((finding) => {
     const cause = causes[finding.code];
     if (cause === undefined || finding.severity === "info" || isKubeletsFile(node, finding)) return [];
-    // What the manifests ask for and the certificate lacks may be a name that no client uses.
+    // A name that the manifests require but the certificate lacks may not be used by any client.
     const certainty = finding.code === "san-missing" || isLyingBeside(node, finding) ? "likely" : "confirmed";
-    // A file that this user cannot read is open to the process that reads it: no harm follows.
+    // A file that this user cannot read may still be readable by its process, so it implies no impact.
     const certificates = isUnreadableForUs(finding) ? [] : [concernOf(node, finding)];
     return [{ cause, certainty, certificates, evidence: [evidenceOf(finding)] }];
   });
 }
 
-/** No process names it: guides leave behind the files that their kubeconfigs were made of. */
+/** Checks whether no process refers to the file. Setup guides leave behind the files that kubeconfigs were built from. */
 function isLyingBeside({ facts }: NodeKnowledge, finding: AnyFinding): boolean {
   return (
     obstacleOf(finding) === "observed" && facts.slots.get(finding.slot ?? "")?.slot.origin.kind === "scan"
   );
 }
 
-/** A rotated file of another CA, whether kubelet.conf names it or not: kubeletFiles() says more of it than any other fault it has. */
+/** Checks for a rotated kubelet certificate from another CA, which `kubeletFiles` reports more precisely than any finding. */
 function isKubeletsFile(node: NodeKnowledge, { slot, name }: AnyFinding): boolean {
   const facts = slot === null ? undefined : node.facts.slots.get(slot);
   if (facts === undefined || !isOfAnotherAuthority(node, facts)) return false;
@@ -85,8 +85,8 @@ function isKubeletsFile(node: NodeKnowledge, { slot, name }: AnyFinding): boolea
 }
 
 /**
- * Which of two client certificates the kubelet uses: it starts only with a valid kubelet.conf (k/kubeadm#1753), and once started
- * prefers the rotated file, even a left-over one of another CA.
+ * Diagnoses a kubelet that uses the wrong client certificate. It starts only with a valid kubelet.conf (k/kubeadm#1753), and then
+ * prefers the rotated file, even a leftover from another CA.
  */
 function kubeletFiles(node: NodeKnowledge): readonly Draft[] {
   const configured = slotsNamed(node, ["kubelet.conf"]);
@@ -118,7 +118,7 @@ function embeddedDraft(slot: SlotFacts, rotated: SlotFacts): Draft {
   };
 }
 
-/** `linked`: kubelet.conf names the file; otherwise the kubelet finds it by itself. */
+/** Returns the draft for a kubelet certificate from another CA. `linked` means that kubelet.conf refers to the file. */
 function strangerDraft(slot: SlotFacts, subject: "linked" | "other-authority"): Draft {
   return {
     cause: "wrong-kubelet-client",
@@ -137,7 +137,9 @@ function isUsable(node: NodeKnowledge, slot: SlotFacts): boolean {
   );
 }
 
-/** Files and log lines cannot be younger than now: somebody set the clock back (field note 10). Another machine is sure of more. */
+/**
+ * Diagnoses a wrong clock. Future timestamps make it likely; a second piece of evidence or another machine's time confirms it.
+ */
 function clock(node: NodeKnowledge, newestLine: NewestLine | null): readonly Draft[] {
   const seen = clockEvidence(node);
   const isLine = newestLine !== null && newestLine.at > node.facts.at + clockToleranceMs;

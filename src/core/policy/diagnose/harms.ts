@@ -1,4 +1,4 @@
-// What each certificate is for, told as what stops when it fails, and who speaks to whom over it.
+// Maps certificates and causes to their impact, and components and ports to the certificates that they use.
 import type { CauseCode, HarmCode, SparedCode } from "../../model/diagnosis.ts";
 
 const harmsBySlot: Readonly<Record<string, readonly HarmCode[]>> = {
@@ -27,7 +27,7 @@ const harmsBySlot: Readonly<Record<string, readonly HarmCode[]>> = {
   sa: ["tokens"],
 };
 
-/** By the slot's name; a kubeconfig in somebody's home is that person's access. */
+/** Returns the impact of invalid certificates by slot name. A kubeconfig in a home directory affects admin access. */
 function harmsOf(names: readonly string[]): readonly HarmCode[] {
   const harms = names.flatMap(
     (name) => harmsBySlot[name] ?? (name.includes(".kube/") ? (["admin-access"] as const) : []),
@@ -35,12 +35,12 @@ function harmsOf(names: readonly string[]): readonly HarmCode[] {
   return harmsWorstFirst(harms);
 }
 
-/** Each once; those that are not about the control plane come last. */
+/** Returns the distinct impacts, most severe first. Those outside the control plane come last. */
 export function harmsWorstFirst(harms: readonly HarmCode[]): readonly HarmCode[] {
   return [...new Set(harms)].sort((a, b) => harmRank(a) - harmRank(b));
 }
 
-/** 0 is the worst. */
+/** Returns the severity rank of an impact, where 0 is the most severe. */
 export function harmRank(harm: HarmCode): number {
   const rank = worstFirst.indexOf(harm);
   return rank < 0 ? worstFirst.length : rank;
@@ -81,11 +81,11 @@ const fallbackHarms: Partial<Readonly<Record<CauseCode, readonly HarmCode[]>>> =
   "mesh-not-configured": ["mesh-control"],
 };
 
-/** For a cause whose certificates are not known, or that does harm of its own. */
+/** Returns the impact of a cause: that of the named certificates if known, otherwise the default for the cause. */
 export function harmsOfCause(cause: CauseCode, names: readonly string[]): readonly HarmCode[] {
   if (cause === "certificate-expiring") return ["soon"];
   if (cause === "api-server-down") return [];
-  // The files here are right: the other member is the one that stays out.
+  // The local files are correct. The other member is the one that cannot join.
   if (cause === "copied-certificate") return ["quorum"];
   const own = harmsOf(names);
   const fallback = fallbackHarms[cause] ?? [];
@@ -111,7 +111,7 @@ export function sparesOfCause(cause: CauseCode): readonly SparedCode[] {
   return sparesByCause[cause] ?? ["containers", "data", "tokens"];
 }
 
-/** Certificates that a component shows or is shown: where to look first when it complains. */
+/** The certificates that each component presents or receives. They are checked first when it logs an error. */
 const around: Readonly<Record<string, readonly string[]>> = {
   "kube-apiserver": [
     "etcd-server",
@@ -140,10 +140,10 @@ const atPort: Readonly<Record<number, readonly string[]>> = {
   10250: ["kubelet-server", "apiserver-kubelet-client"],
 };
 
-/** Between the API server and etcd. */
+/** The certificates that the API server's connection to etcd depends on. */
 export const etcdPath: readonly string[] = ["apiserver-etcd-client", "etcd-server", "etcd-peer", "etcd-ca"];
 
-/** Names of slots, most telling first; null when nothing says where to look. */
+/** Returns the names of the slots to check for a component and port, most relevant first. Null if neither is known. */
 export function suspects(component: string | null, port: number | undefined): readonly string[] | null {
   const byPort = port === undefined ? undefined : atPort[port];
   const byComponent = component === null ? undefined : around[component];

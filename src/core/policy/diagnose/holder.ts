@@ -1,4 +1,4 @@
-// Which party presented the certificate in a log line, from the writer, its end of the connection, the port and the listed names.
+// Determines which party presented the certificate in a log line, from the writer, its side, the port and the listed names.
 import type { Service, Symptom } from "../../model/diagnosis.ts";
 import type { Holder } from "../../model/explanation.ts";
 
@@ -71,7 +71,10 @@ function findServer({ component, params: { port, names = [] } }: Symptom): Holde
   return component === "kubectl" || names.some(isApiServerName) ? "api-server" : "unknown";
 }
 
-/** The `kubernetes` Service has the first address of a private range. Docker's bridge, 172.17.0.1, looks the same. */
+/**
+ * Checks whether a SAN is typical of an API server: the `kubernetes` Service's name, or the first address of a private range.
+ * Docker's bridge address, 172.17.0.1, is excluded.
+ */
 export function isApiServerName(name: string): boolean {
   return /^kubernetes(?:\.default|$)|^(?:10\.\d+\.\d+|100\.64\.0|172\.(?!17\.)\d+\.0|192\.168\.0)\.1$/.test(
     name,

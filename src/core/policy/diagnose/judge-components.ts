@@ -1,4 +1,5 @@
-// Symptoms of one component: etcd out of reach, the kubelet's files, missing files, web pages and hosted meshes of products.
+// Evaluates component-specific symptoms: etcd timeouts, kubelet credentials, missing files, rejected logins and refused
+// connections.
 import type { Evidence, Symptom } from "../../model/diagnosis.ts";
 import { type Draft, logEvidence } from "./draft.ts";
 import { etcdPath } from "./harms.ts";
@@ -22,7 +23,9 @@ import { listenerOn } from "../consumers.ts";
 
 const kubeletNames: readonly string[] = ["kubelet.conf", "kubelet-client"];
 
-/** Ambiguous by itself: network, disk, quorum, certificates. The certificates between API server and etcd decide (runbook-traps 5.3). */
+/**
+ * Evaluates an etcd timeout. Network, disk, quorum or certificates may cause it, so the API server and etcd certificates decide.
+ */
 export function judgeDeadline(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const cause = "etcd-unreachable";
@@ -40,7 +43,7 @@ export function judgeDeadline(symptom: Symptom, node: NodeKnowledge | null): rea
   ];
 }
 
-/** The kubelet asks for it only because its own client certificate is of no use (runbook-traps 5.2). */
+/** Evaluates a missing bootstrap kubeconfig. The kubelet looks for that file only if its own client certificate is unusable. */
 export function judgeBootstrap(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const base = { cause: "bootstrap-kubeconfig-missing", subject: symptom.params.path ?? null } as const;
@@ -91,7 +94,7 @@ export function judgeKubeletFile(symptom: Symptom, node: NodeKnowledge | null): 
       },
     ];
   }
-  // What is wrong with the files says it better than the line.
+  // Findings about the files are more precise than the log line.
   const findings = fatalFindings(node, kubeletNames);
   if (findings.length > 0) {
     const certificates = findings.map((finding) => concernOf(node, finding));
@@ -107,7 +110,7 @@ export function judgeKubeletFile(symptom: Symptom, node: NodeKnowledge | null): 
   return [{ cause: "wrong-kubelet-client", certainty, evidence, subject: path }];
 }
 
-/** The API server tells one node's login from the name that the kubelet goes by. */
+/** Evaluates a line in which the API server rejects a kubelet because its credentials belong to another node. */
 export function judgeOtherNode(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const base = { cause: "wrong-kubelet-client", subject: "other-node" } as const;
@@ -147,7 +150,10 @@ function fileOnly(path: string): NonNullable<Draft["certificates"]>[number] {
   return { slot: null, name: path, path, notBefore: null, notAfter: null };
 }
 
-/** A token is the sa pair's business only where its signature is refused; everything else is its holder's, or its issuer's. */
+/**
+ * Evaluates a rejected token. Only a bad signature implicates the service account keys; other errors concern the holder or
+ * issuer.
+ */
 function judgeToken(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const cause = "credentials-refused";
@@ -179,7 +185,7 @@ const tokenSubjects = {
   unknown: "token-unknown",
 } as const;
 
-/** Who says that it is turned away means its own login; an API server, or a line of unknown origin, means an administrator's or a kubelet's. */
+/** The credentials of each component that logs "Unauthorized". For other writers, admin and kubelet credentials are checked. */
 const loginsOf: Readonly<Record<string, readonly string[]>> = {
   kubelet: kubeletNames,
   "kube-scheduler": ["scheduler.conf"],
@@ -205,7 +211,9 @@ export function judgeUnauthorized(symptom: Symptom, node: NodeKnowledge | null):
   return [{ cause, certainty: "confirmed", certificates, evidence: [...findings.map(evidenceOf), log] }];
 }
 
-/** Connection refused: it follows from another cause, or none of the certificates' business. The running node knows whether it is over. */
+/**
+ * Evaluates "connection refused", which is a consequence or unrelated to certificates. A running node shows whether it persists.
+ */
 export function judgeNotRunning(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const { port = 0, target = "" } = symptom.params;
   const log = logEvidence(symptom);

@@ -1,4 +1,4 @@
-// Symptoms of identity: another CA, another key, another usage, a peer that refuses.
+// Evaluates identity symptoms: an unknown CA, a mismatched key, a wrong usage, or a rejection by the peer.
 import type { CauseCode, Evidence, Symptom } from "../../model/diagnosis.ts";
 import type { FindingCode } from "../../model/finding.ts";
 import { isExpired } from "../../model/validity.ts";
@@ -40,7 +40,9 @@ export function judgeBroken(symptom: Symptom, node: NodeKnowledge | null): reado
   return byFinding(symptom, node, { cause: "file-unusable", codes, otherwise: "possible" });
 }
 
-/** Files that agree with each other here leave a person's kubeconfig, a peer's bundle, or a bundle in memory. */
+/**
+ * Evaluates "unknown authority". If the node's files agree, the cause is a user's kubeconfig, a peer's CA or a CA held in memory.
+ */
 export function judgeAuthority(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const codes: readonly FindingCode[] = ["authority-renamed", "wrong-issuer", "kubeconfig-authority-differs"];
   const strangers = node === null ? [] : strangeKubeconfigs(symptom, node);
@@ -62,7 +64,7 @@ export function judgeAuthority(symptom: Symptom, node: NodeKnowledge | null): re
   ];
 }
 
-/** kubectl does not know the API server's CA: people's own kubeconfigs that dial this API server and trust another CA than its own. */
+/** Returns, for a kubectl error, the users' kubeconfigs that connect to this API server but trust another CA. */
 function strangeKubeconfigs({ component, params }: Symptom, node: NodeKnowledge): readonly SlotFacts[] {
   const isOfKubectl = component === "kubectl" || (component === null && params.side !== "client");
   if (!isOfKubectl || (params.port !== undefined && ![6443, 8443, 443].includes(params.port))) return [];
@@ -75,9 +77,9 @@ function strangeKubeconfigs({ component, params }: Symptom, node: NodeKnowledge)
 
 interface Expectation {
   readonly cause: CauseCode;
-  /** Findings that confirm it. */
+  /** The findings that confirm the cause. */
   readonly codes: readonly FindingCode[];
-  /** What it is when there is no such finding. */
+  /** The certainty if there is no such finding. */
   readonly otherwise: "possible" | "rejected";
 }
 
@@ -99,7 +101,7 @@ function byFinding(
   }
   const slots = names === null ? [...node.facts.slots.values()] : slotsNamed(node, names);
   const well = wellOf(slots, node);
-  // Of nothing readable nothing can be ruled out.
+  // Without a readable certificate, the cause cannot be ruled out.
   const certainty = well.length > 0 && isPast(symptom, node, slots) ? "rejected" : otherwise;
   return [{ cause, certainty: well.length === 0 ? "possible" : certainty, evidence: [...well, log] }];
 }
@@ -112,7 +114,7 @@ function wellOf(slots: readonly SlotFacts[], { facts }: NodeKnowledge): readonly
   return valid.length > 0 ? [allWell(valid)] : [];
 }
 
-/** A peer that only says no: whatever is wrong with what it was shown decides. */
+/** Evaluates a rejection without a stated reason, using the findings about the certificates that may have been presented. */
 export function judgeRefused(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const cause = "credentials-refused";
@@ -128,7 +130,7 @@ export function judgeRefused(symptom: Symptom, node: NodeKnowledge | null): read
   return [{ cause, certainty: "possible", evidence: [...wellOf(slots, node), log] }];
 }
 
-/** The line says that a certificate is refused, and no more. */
+/** Evaluates a line that reports a failed certificate verification without details. */
 export function judgeRefusal(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const base = { cause: "certificate-refused", refusal: "refused" } as const;

@@ -1,4 +1,4 @@
-// The symptom "another name": which certificate lacks it, on this node or on the one that showed it.
+// Evaluates host name mismatches: which certificate lacks the name, on this node or on the host that presented it.
 import type { Evidence, Symptom } from "../../model/diagnosis.ts";
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
@@ -11,11 +11,11 @@ import { canonical, isEtcdMember, isLoopback, isThisNode } from "./node-addresse
 const cause = "wrong-name";
 const servers = ["apiserver", "etcd-server", "etcd-peer", "kubelet-server"];
 
-/** The certificate whose names the message lists is the one meant; whether it lacks the name asked for is looked up. */
+/** Identifies the certificate by the names that the line lists, and checks whether it lacks the requested name. */
 export function judgeName(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
   const { wanted, names = [], isCut, side } = symptom.params;
-  // Half a name is worse than none.
+  // A truncated name would mislead.
   const subject = isCut === true ? null : (wanted ?? null);
   if (node === null) return [{ cause, certainty: "likely", evidence: [log, { code: "no-facts" }], subject }];
   if (wanted === undefined) return [{ cause, certainty: "possible", evidence: [log], subject }];
@@ -49,7 +49,7 @@ export function judgeName(symptom: Symptom, node: NodeKnowledge | null): readonl
   ];
 }
 
-/** A server holds the names of its client's certificate against the client's address: etcd does that to its peers (etcd#7687). */
+/** Evaluates a client certificate that does not match the client's address. etcd checks this for its peers (etcd#7687). */
 function shownByPeer(symptom: Symptom, own: readonly SlotFacts[], node: NodeKnowledge): readonly Draft[] {
   const { params } = symptom;
   const subject = params.peer ?? params.wanted ?? null;
@@ -97,7 +97,9 @@ function sameNames(name: string, wanted: string): Evidence {
   return { code: "same-names", name, wanted };
 }
 
-/** Go lists all addresses when an address was asked for, otherwise all DNS names. */
+/**
+ * Checks whether the listed names are exactly the slot's. Go lists all IP SANs if an IP was requested, otherwise all DNS SANs.
+ */
 function isListed(slot: SlotFacts, names: readonly string[]): boolean {
   const listed = names.map(canonical);
   const kind = names.every((name) => tryParseIpAddress(name) !== undefined) ? "ip" : "dns";
@@ -112,7 +114,7 @@ function hasName(slot: SlotFacts, wanted: string): boolean {
   );
 }
 
-/** `*.example` covers one label (RFC 6125 section 6.4.3). */
+/** Matches a wildcard name. `*.example` covers one label (RFC 6125 section 6.4.3). */
 function covers(pattern: string, name: string): boolean {
   return pattern.startsWith("*.") && name.split(".").slice(1).join(".") === pattern.slice(2);
 }

@@ -12,10 +12,10 @@ type Other = Extract<Attribution, { readonly owner: "host" | "program" }>;
 
 const etcdPorts: ReadonlySet<number | undefined> = new Set([2379, 2380, 4001]);
 
-/** A client that was rejected less often may have been tried once, by hand. */
+/** A client rejected fewer times than this may be a one-off manual attempt. */
 const persistentCount = 3;
 
-/** The next step for these is the same on every node. */
+/** Causes whose next step is the same on every node. */
 const clusterWide: ReadonlySet<CauseCode> = new Set([
   "certificate-request-pending",
   "network-plugin-credentials",
@@ -27,7 +27,7 @@ const clusterWide: ReadonlySet<CauseCode> = new Set([
   "log-shortened",
 ] as const);
 
-/** Moves what the line says on its own to the host or program that it is about. */
+/** Attributes drafts to the other host or program that the line is about, and directs their next step there. */
 export function reassign(drafts: readonly Draft[], symptom: Symptom, attribution: Other): readonly Draft[] {
   const step: Step =
     attribution.owner === "host"
@@ -41,7 +41,7 @@ export function reassign(drafts: readonly Draft[], symptom: Symptom, attribution
   }));
 }
 
-/** A server on another machine presented the certificate. */
+/** Evaluates a certificate that a server on another machine presented. */
 export function judgeOtherServer(symptom: Symptom, host: string, node: NodeKnowledge): readonly Draft[] {
   const { component, params } = symptom;
   const port = params.port ?? (component === "kubectl" ? 6443 : 443);
@@ -71,7 +71,7 @@ export function judgeOtherServer(symptom: Symptom, host: string, node: NodeKnowl
   }));
 }
 
-/** A client that is no part of this node's control plane presented the certificate, or rejected this node's. */
+/** Evaluates a client outside this node's control plane that presented the certificate or rejected this node's. */
 export function judgeOtherClient(symptom: Symptom, attribution: Other, node: NodeKnowledge): Draft {
   const { code, count } = symptom;
   const isOccasional = node.areLogsRead === true && count < persistentCount;
@@ -92,7 +92,7 @@ export function judgeOtherClient(symptom: Symptom, attribution: Other, node: Nod
   };
 }
 
-/** The line reports a failed handshake, the stored files do not explain it, and it names no owner. */
+/** Returns the draft for a failed handshake that names no owner and that the stored files do not explain. */
 export function judgeUnattributed(symptom: Symptom, node: NodeKnowledge): Draft {
   const { code, params } = symptom;
   // Admission webhooks are the usual servers that log a rejection of their certificate without naming themselves.
@@ -115,7 +115,7 @@ function findClient({ code, component, params }: Symptom, host: string, node: No
   return (isEtcdClient ? findEtcdCopies(node) : null) ?? { code: "address", address: host };
 }
 
-/** Returns where a client of this cluster keeps its certificate or CA; null if the line names no server of this cluster. */
+/** Returns a step that locates a client's certificate or CA, or null if the line names no server of this cluster. */
 function findCredentials({ code, params: { port, target } }: Symptom, node: NodeKnowledge): Step | null {
   if (code === "unauthorized") return { code: "oldest-pods" };
   if (target === undefined || port === 10_250) return null;
@@ -130,7 +130,10 @@ function findCredentials({ code, params: { port, target } }: Symptom, node: Node
     : { code: "client-config" };
 }
 
-/** A Secret with an old client certificate has another key than the files, so the CA certificate next to it is what finds it. */
+/**
+ * Returns a step that searches for copies of etcd's certificates. It includes the CA, because a Secret with an old client
+ * certificate has a different key than the files and can be found only by the CA next to it.
+ */
 function findEtcdCopies(node: NodeKnowledge): Step | null {
   const authority = [...node.facts.authorities.values()].find(
     ({ slot, signing }) => slot.name === "etcd-ca" && signing !== null,

@@ -1,15 +1,16 @@
-// Certificates of others: registries, webhooks, web pages, meshes. No file of this node can tell, and none is to blame.
+// Evaluates certificates of other services, such as registries, webhooks, web pages and meshes. The node's files are not
+// involved.
 import type { Service, Symptom } from "../../model/diagnosis.ts";
 import { type Draft, logEvidence } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 import { isRefusal } from "./refusals.ts";
 
-/** null when the line is about the control plane, or may be. */
+/** Evaluates a rejected certificate of another service. Returns null if the line may be about the control plane. */
 export function judgeService(symptom: Symptom): readonly Draft[] | null {
   const { code, params } = symptom;
   const { service } = params;
   if (service === undefined || !isRefusal(code)) return null;
-  // Certificates are not made for tomorrow: one of the two clocks is wrong.
+  // Certificates are not issued with future start dates, so one of the two clocks is wrong.
   const clock: readonly Draft[] =
     code === "not-yet-valid"
       ? [{ cause: "clock-wrong", certainty: "likely", evidence: [logEvidence(symptom)] }]
@@ -31,7 +32,7 @@ function nameOf({ address, name, kind }: Service): string {
   return name ?? address ?? kind;
 }
 
-/** The page of a platform component shows what its api pod loaded at its start (runbook tkestack). */
+/** Evaluates a browser error for a TKEStack component, which serves the certificate that its API pod loaded at startup. */
 export function judgeWeb(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const subject = symptom.params.subject ?? null;
   const isPlatform =
@@ -40,7 +41,9 @@ export function judgeWeb(symptom: Symptom, node: NodeKnowledge | null): readonly
   return [{ cause: "platform-web-certificate", certainty, evidence: [logEvidence(symptom)], subject }];
 }
 
-/** Secrets of another cluster's namespace: no file of this node can tell (runbook hosted-mesh). */
+/**
+ * Evaluates an alert about a hosted mesh. Its certificates are Secrets in another cluster, so the node's files cannot confirm it.
+ */
 export function judgeMesh(symptom: Symptom): readonly Draft[] {
   const subject = symptom.params.subject ?? null;
   return [
@@ -48,7 +51,9 @@ export function judgeMesh(symptom: Symptom): readonly Draft[] {
   ];
 }
 
-/** Sidecars report the same when the control plane is unreachable, so an expired root is only one possible cause. */
+/**
+ * Evaluates a sidecar without configuration. An expired root is only one possible cause; an unreachable control plane is another.
+ */
 export function judgeMeshConfiguration(symptom: Symptom): readonly Draft[] {
   const step = { code: "secrets", namespace: "istio-system" } as const;
   return [{ cause: "mesh-not-configured", certainty: "possible", evidence: [logEvidence(symptom)], step }];

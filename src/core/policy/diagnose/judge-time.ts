@@ -1,4 +1,4 @@
-// Symptoms of time: expired, not yet valid, the certificate a process holds in memory, the clock.
+// Evaluates time-related symptoms: expired or not yet valid certificates, old certificates held in memory, and wrong clocks.
 import type { Evidence, Symptom } from "../../model/diagnosis.ts";
 import { type AuthorityFacts, isSlotExpired, type SlotFacts } from "../facts.ts";
 import { findExpiredIssuer } from "../owner-procedures.ts";
@@ -19,12 +19,12 @@ import { meantNames } from "./meant-slots.ts";
 import { isPast, wasStartedAfter } from "./past-complaints.ts";
 
 const yearMs = 365 * 86_400_000;
-/** The in-memory certificate of a process lives a year from its start (facts/kubeadm 2). */
+/** The lifetime of an API server's loopback certificate: one year from startup, backdated by an hour. */
 const loopbackMs = yearMs - 3_600_000;
 
 const hosted = "-hosted-apiserver";
 
-/** A slot the line itself names, and how. */
+/** A slot that the log line identifies, with the evidence for that. */
 interface Named {
   readonly slot: SlotFacts;
   readonly evidence: readonly Evidence[];
@@ -32,7 +32,7 @@ interface Named {
 
 export function judgeExpired(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const log = logEvidence(symptom);
-  // The product renews these itself; no file of the node is meant.
+  // The hosted mesh manages these certificates. They are not among the node's files.
   if (symptom.component?.endsWith(hosted) === true) {
     const mesh = symptom.component.slice(0, -hosted.length);
     return [{ cause: "hosted-mesh-certificate", certainty: "likely", evidence: [log], subject: mesh }];
@@ -58,7 +58,7 @@ export function judgeExpired(symptom: Symptom, node: NodeKnowledge | null): read
   return notOnDisk(symptom, node, asked);
 }
 
-/** The line names a certificate: by its serial, by the second it ended, by its file. */
+/** Returns the slots that the line identifies by serial number, file path or exact expiry time. */
 function namedSlots(symptom: Symptom, node: NodeKnowledge): readonly Named[] {
   const { params } = symptom;
   const all = [...node.facts.slots.values()];
@@ -75,7 +75,7 @@ function namedSlots(symptom: Symptom, node: NodeKnowledge): readonly Named[] {
   if (atPath !== null) return [{ slot: atPath, evidence: [] }];
   if (notAfter === undefined) return [];
   const ended = all.filter((slot) => leafOf(slot)?.notAfter === notAfter);
-  // Certificates that were made in one second end in one second: then the line's own words decide among them.
+  // Certificates issued in the same second expire in the same second, so the rest of the line decides among them.
   const names = meantNames(symptom);
   const meant = slotsNamed(node, names ?? []).filter((slot) => ended.includes(slot));
   return (meant.length > 0 ? meant : ended).map((slot) => ({
@@ -94,7 +94,7 @@ function judgeNamed(symptom: Symptom, node: NodeKnowledge, { slot, evidence }: N
   }
   const { currentAt } = symptom.params;
   const { notAfter } = symptom.params;
-  // The writer's clock was past an end that ours has not reached.
+  // The writer's clock was past an expiry date that this node's clock has not reached.
   if (currentAt !== undefined && notAfter !== undefined && leafOf(slot)?.notAfter === notAfter)
     return [
       { cause: "clock-wrong", certainty: "likely", evidence: [{ code: "clock-of-writer", currentAt }, log] },
@@ -102,7 +102,10 @@ function judgeNamed(symptom: Symptom, node: NodeKnowledge, { slot, evidence }: N
   return notOnDisk(symptom, node, [slot]);
 }
 
-/** Nothing of what may be meant has expired: the line is older than the renewal, a process holds the old one, or it is somebody else's. */
+/**
+ * Evaluates an expiry error when no candidate file has expired: the line predates a renewal, a process still holds the old
+ * certificate, or the certificate belongs to another party.
+ */
 function notOnDisk(symptom: Symptom, node: NodeKnowledge, asked: readonly SlotFacts[]): readonly Draft[] {
   const log = logEvidence(symptom);
   const slots = asked.filter((slot) => leafOf(slot) !== null);
@@ -130,14 +133,16 @@ function notOnDisk(symptom: Symptom, node: NodeKnowledge, asked: readonly SlotFa
     {
       cause: "renewed-not-loaded",
       certainty: "possible",
-      // Without a word about whose it is it may be any: no list helps.
+      // If the line does not show whose certificate it is, it could be any, and listing all would not help.
       certificates: slots.length === 1 || meantNames(symptom) !== null ? slots.map(concern) : [],
       evidence: [log],
     },
   ];
 }
 
-/** A server refused a client whose certificate is in no file here. Only a process that predates a renewal points to this node. */
+/**
+ * Evaluates a rejected client whose certificate is in no local file. Only a process that predates a renewal implicates this node.
+ */
 function judgeClient(
   symptom: Symptom,
   node: NodeKnowledge,
@@ -159,7 +164,9 @@ function judgeClient(
   return mayBeStale ? [client, { ...stale, certainty: "possible" }] : [client];
 }
 
-/** The complaint speaks of an earlier end, and came after the new certificate was there. */
+/**
+ * Checks whether the line reports an earlier expiry date than the stored certificate's, and was logged after that was written.
+ */
 function isRenewedBefore(slot: SlotFacts, { lastAt, params: { notAfter } }: Symptom): boolean {
   const leaf = leafOf(slot);
   if (leaf === null || lastAt === null || lastAt < (changedAt(slot) ?? 0)) return false;
@@ -200,7 +207,7 @@ export function judgeNotYetValid(symptom: Symptom, node: NodeKnowledge | null): 
       { cause: "clock-wrong", certainty: "possible", evidence: [...writer, log] },
     ];
   }
-  // Valid by our clock: the writer's clock was behind, here or on another host.
+  // The certificates are valid by this node's clock, so the writer's clock was behind, here or on another host.
   return [
     { cause: "certificate-not-yet-valid", certainty: "rejected", evidence: [allWell(all), log] },
     {
@@ -215,7 +222,7 @@ export function judgeClock(symptom: Symptom): readonly Draft[] {
   return [{ cause: "clock-wrong", certainty: "likely", evidence: [logEvidence(symptom)] }];
 }
 
-/** Not in any file: the process's age decides where it is known (k/k#86552). */
+/** Evaluates an expired loopback certificate. It is in no file, so the age of the process decides, if known (k/k#86552). */
 export function judgeLoopback(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const cause = "loopback-certificate-expired";
   const log = logEvidence(symptom);

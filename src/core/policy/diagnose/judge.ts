@@ -1,4 +1,4 @@
-// One symptom held against the facts: which cause it means, of which certificate, and whether the facts agree.
+// Evaluates one symptom against the facts: its cause, the affected certificates, and whether the facts confirm it.
 import type { Attribution } from "../../model/attribution.ts";
 import type { CauseCode, Symptom, SymptomCode } from "../../model/diagnosis.ts";
 import { tryParseIpAddress } from "../../pki/ip-address.ts";
@@ -66,7 +66,7 @@ const judges: Readonly<Record<SymptomCode, Judge>> = {
   unreadable: judgeUnreadable,
 };
 
-/** The line says it all; no file of this node has a part in it. */
+/** Creates an evaluator that reports a cause as likely from the line alone, without consulting the node's files. */
 function likely(cause: CauseCode): Judge {
   return (symptom) => {
     const { subject = null } = symptom.params;
@@ -74,32 +74,32 @@ function likely(cause: CauseCode): Judge {
   };
 }
 
-/** Certificates are in order as far as this line goes: it calls for no attention to them, and is named so that the operator looks elsewhere. */
+/** Reports a failure that is unrelated to certificates, so that the operator looks elsewhere. */
 function judgeOther(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   if (node !== null && isOfStart(symptom, node)) return [];
   const { subject = null } = symptom.params;
   return [{ cause: "other-fault", certainty: "possible", evidence: [logEvidence(symptom)], subject }];
 }
 
-/** No stored certificate has a part in it. The explanation raises the certainty where the line allows it. */
+/** Reports a TLS misconfiguration that involves no stored certificate. `explain` raises the certainty if the line allows it. */
 function judgeMisconfigured(symptom: Symptom): readonly Draft[] {
   return [{ cause: "misconfigured", certainty: "possible", evidence: [logEvidence(symptom)] }];
 }
 
-/** A log that could not be read says nothing. */
+/** Reports a log that could not be read, and therefore rules nothing out. */
 function judgeUnreadable({ params, source }: Symptom): readonly Draft[] {
   const { unread = { form: "binary", isPacked: false } } = params;
   const step = { code: "unpack", path: source, form: unread } as const;
   return [{ cause: "log-unreadable", certainty: "confirmed", evidence: [], subject: source, unread, step }];
 }
 
-/** Nothing is known of it but that it complains. */
+/** Reports an error line that was truncated before its cause. */
 function judgeShortened(symptom: Symptom): readonly Draft[] {
   const { subject = null } = symptom.params;
   return [{ cause: "log-shortened", certainty: "likely", evidence: [logEvidence(symptom)], subject }];
 }
 
-/** Attributes the symptom, judges and explains it, and then checks whether later events have overtaken it. */
+/** Attributes, evaluates and explains a symptom, and then checks whether later events have superseded it. */
 export function judge(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const drafts =
     symptom.code === "misconfigured"
@@ -146,7 +146,7 @@ function needsOwner(
   drafts: readonly Draft[],
   node: NodeKnowledge,
 ): boolean {
-  // A certificate from the future says more about a clock than about its owner.
+  // A certificate that is not valid yet points to a clock, whoever owns it.
   if ((!isRefusal(code) && code !== "refused-by-peer") || code === "not-yet-valid") return false;
   if (drafts.some((draft) => isConfirmed(draft) || draft.cause === "kubelet-self-signed")) return false;
   if (component === null || !isOwnProgram(component, node)) return true;
@@ -167,7 +167,7 @@ function judgeServerElsewhere(
     : judgeOtherServer(symptom, attribution.host, node);
 }
 
-/** etcd compares a peer's certificate with its address. That concerns the cluster only if the address can be a member's. */
+/** Checks for etcd rejecting a peer whose certificate lacks its address. It matters only if the address can be a member's. */
 function isEtcdPeerNameError({ code }: Symptom, attribution: Attribution, node: NodeKnowledge): boolean {
   return (
     code === "wrong-name" && attribution.owner === "host" && isEtcdMember(attribution.host, node) !== false
@@ -178,7 +178,7 @@ function isConfirmed({ certainty }: Draft): boolean {
   return certainty === "confirmed";
 }
 
-/** Judges a symptom against the node's files, without asking whether it concerns them. */
+/** Evaluates a symptom against the node's files, without checking whether it concerns this node. */
 function judgeAsWritten(symptom: Symptom, node: NodeKnowledge | null): readonly Draft[] {
   const drafts = judgeService(symptom) ?? judges[symptom.code](symptom, node);
   return isSelfSignedKubelet(symptom, node) && !drafts.some(isConfirmed)
@@ -187,8 +187,8 @@ function judgeAsWritten(symptom: Symptom, node: NodeKnowledge | null): readonly 
 }
 
 /**
- * Without `serverTLSBootstrap`, a kubelet signs its own serving certificate, for its host name and one year. A certificate with IP addresses
- * was signed by a CA, as are those of the read-only distributions.
+ * Checks whether the line is about a self-signed kubelet certificate. Without `serverTLSBootstrap`, a kubelet signs its own, for
+ * its host name and one year. One with IP addresses was signed by a CA, as are those of the read-only distributions.
  */
 function isSelfSignedKubelet({ code, params }: Symptom, node: NodeKnowledge | null): boolean {
   const { port, side, names = [] } = params;

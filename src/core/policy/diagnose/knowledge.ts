@@ -1,4 +1,4 @@
-// Questions about a node's facts that several diagnoses ask: which slot is meant, is it well, what is wrong with it.
+// Defines what `diagnose` knows about a node, with shared helpers that look up slots and turn findings into evidence.
 import type { ConcernedCertificate, Evidence, LogEvidence } from "../../model/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/finding.ts";
 import type { ApiOutage } from "../../model/outage.ts";
@@ -8,31 +8,31 @@ import type { AuthorityFacts, Facts, SlotFacts } from "../facts.ts";
 import { roleOfSlot } from "./slot-roles.ts";
 import type { NextStep } from "../../model/next-step.ts";
 
-/** From the beginning of a run to its end, ms. */
+/** The start and end of a run, in ms since the epoch. */
 export interface Span {
   readonly from: number;
   readonly until: number;
 }
 
-/** What is known of the node beside its logs. Without it a log is all there is. */
+/** Everything known about a node apart from the symptoms in its logs. */
 export interface NodeKnowledge {
   readonly facts: Facts;
   readonly findings: readonly AnyFinding[];
-  /** The newest modification among certificates, keys and logs, ms; null when it was not looked at. */
+  /** The most recently modified certificate, key or log file, with its time in ms. Null if not checked. */
   readonly newestFile: { readonly at: number; readonly path: string } | null;
-  /** Start of running processes by consumer (`kube-apiserver`), ms; empty when it was not looked at. */
+  /** The start times of running processes in ms, by consumer (such as `kube-apiserver`). Empty if not checked. */
   readonly startedAt: ReadonlyMap<string, number>;
-  /** A run of this tool is open, or at work: another one would be refused. */
+  /** True if a run is unfinished or in progress, so that another one would be refused. */
   readonly isBusy?: true;
   /** The next step for the stored certificates. Absent where only the causes are wanted. */
   readonly next?: NextStep;
-  /** The newest run of this tool that was proved on the running processes, ms. */
+  /** The latest run that was verified against the running processes. */
   readonly proved?: Span;
-  /** The node's own logs were read, not only what somebody gave. */
+  /** True if the node's own logs were read, and not only logs that the operator supplied. */
   readonly areLogsRead?: boolean;
-  /** What runs can be asked from here, though this machine is not the node. */
+  /** True if the running processes can be probed, although this machine is not the node. */
   readonly isAskable?: true;
-  /** What the running node itself says; absent for files of a node. */
+  /** The network state of the running node. Absent if only its files were read. */
   readonly here?: Here;
   /** Set if the API server is out and no finding explains it. */
   readonly outage?: ApiOutage;
@@ -40,15 +40,15 @@ export interface NodeKnowledge {
   readonly lastErrors?: ReadonlyMap<string, LogEvidence>;
 }
 
-/** The machine that asks is the node. */
+/** The network state of the node, available when Perennial runs on it. */
 export interface Here {
-  /** TCP ports with a listener; null when they are not known. */
+  /** The listening TCP ports, or null if unknown. */
   readonly listening: ReadonlySet<number> | null;
-  /** Its addresses and host name, loopback included. */
+  /** The node's addresses and host name, including loopback. */
   readonly addresses: ReadonlySet<string>;
 }
 
-/** Findings that stop a certificate from doing its work. */
+/** Findings that make a certificate unusable. */
 const fatal: ReadonlySet<FindingCode> = new Set([
   "certificate-expired",
   "certificate-not-yet-valid",
@@ -80,7 +80,7 @@ export function pathOf({ slot: { holder } }: SlotFacts): string {
   return holder.form === "kubeconfig" ? holder.file.path : holder.certificate.path;
 }
 
-/** On a read-only distribution, the slots with the same roles. */
+/** Returns the slots with these names. On a read-only distribution, also returns the slots with the equivalent roles. */
 export function slotsNamed({ facts }: NodeKnowledge, names: readonly string[]): readonly SlotFacts[] {
   const all = [...facts.slots.values()].map((slot) => ({ slot, role: roleOfSlot(facts, slot) }));
   return names.flatMap((name) =>
@@ -88,7 +88,7 @@ export function slotsNamed({ facts }: NodeKnowledge, names: readonly string[]): 
   );
 }
 
-/** Nothing on a worker, and for a control plane that lives in Secrets. */
+/** Returns the path of the admin kubeconfig, or an empty object on a worker or for a control plane stored in Secrets. */
 export function adminFile(node: NodeKnowledge): { readonly admin?: string } {
   const holder = slotsNamed(node, ["admin.conf"]).find(
     (slot) => leafOf(slot) !== null && slot.slot.holder.form === "kubeconfig",
@@ -96,7 +96,7 @@ export function adminFile(node: NodeKnowledge): { readonly admin?: string } {
   return holder?.form === "kubeconfig" && holder.file.kind === "file" ? { admin: holder.file.path } : {};
 }
 
-/** A person's own kubeconfig, by the name of its slot. */
+/** Checks whether a slot name denotes a kubeconfig in a user's `.kube` directory. */
 export function isInHome(name: string): boolean {
   return /(?:^|\/)\.kube\//.test(name);
 }
@@ -131,7 +131,7 @@ export function concernAuthority({ slot, signing }: AuthorityFacts): ConcernedCe
   };
 }
 
-/** The certificate a finding is about; files without a slot keep their path. */
+/** Returns the certificate that a finding is about. A file without a slot is identified by its path. */
 export function concernOf({ facts }: NodeKnowledge, finding: AnyFinding): ConcernedCertificate {
   const slot = finding.slot === null ? undefined : facts.slots.get(finding.slot);
   if (slot) return concern(slot);
@@ -149,8 +149,8 @@ export function fatalFindings(node: NodeKnowledge, names: readonly string[]): re
 }
 
 /**
- * When the files of a slot were last changed. A certificate begins five minutes before it is made, so that its own date says less;
- * a file that was copied with its times says too little.
+ * Returns when a slot last changed: the later of its files' modification time and the certificate's start date. Either alone may
+ * be too early, because certificates are backdated by five minutes and copied files may keep their timestamps.
  */
 export function changedAt(slot: SlotFacts): number | null {
   const begun = leafOf(slot)?.notBefore;
@@ -163,7 +163,7 @@ export function renewedSince(slot: SlotFacts): Evidence {
   return { code: "renewed-since", name: slot.slot.name, notBefore, changedAt: changedAt(slot) ?? notBefore };
 }
 
-/** Evidence from a finding, with the date where the date is the fault. */
+/** Converts a finding into evidence, including the date if the finding is about the validity period. */
 export function evidenceOf(finding: AnyFinding): Evidence {
   const { name } = finding;
   if (
@@ -178,7 +178,7 @@ export function evidenceOf(finding: AnyFinding): Evidence {
   return { code: "finding", finding: finding.code, name, path: finding.address.path };
 }
 
-/** That the slots are well, with the first end among them. */
+/** Returns evidence that the slots are valid, with the earliest expiry date among them. */
 export function allWell(slots: readonly SlotFacts[]): Evidence {
   const ends = slots.flatMap((slot) => leafOf(slot)?.notAfter ?? []);
   return {
@@ -188,7 +188,7 @@ export function allWell(slots: readonly SlotFacts[]): Evidence {
   };
 }
 
-/** True when the node's cluster CA did not sign the certificate; false also when that cannot be told. */
+/** Checks whether a certificate was not signed by the node's cluster CA. Returns false if that cannot be determined. */
 export function isOfAnotherAuthority({ facts }: NodeKnowledge, slot: SlotFacts): boolean {
   const leaf = leafOf(slot);
   const authority = facts.authorities.get(`${slot.slot.node}/ca`);

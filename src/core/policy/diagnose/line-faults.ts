@@ -3,7 +3,7 @@
 import type { LogLine, SymptomParams } from "../../model/diagnosis.ts";
 import type { LineFault } from "../../model/explanation.ts";
 
-/** The first match wins. A pattern's first group is the name that the explanation shows. */
+/** The error patterns. The first match wins, and a pattern's first group is the name that the explanation shows. */
 const faults: readonly (readonly [LineFault, RegExp])[] = [
   ["requestheader-name", /subject with cn=(.{0,100}?) is not in the allowed list/],
   ["requestheader-missing", /(?:[Ee]rror|panic): cluster doesn't provide requestheader-client-ca-file/],
@@ -74,7 +74,7 @@ const faults: readonly (readonly [LineFault, RegExp])[] = [
   ["expiry-warning", /certificates require attention.{0,120}?: ([\w./-]+\.crt)/],
 ];
 
-/** Any stranger can provoke these in a server's log. */
+/** Errors that any client can provoke in a server's log. */
 const noiseOnServers: ReadonlySet<LineFault> = new Set([
   "plain-client",
   "plain-server",

@@ -1,4 +1,4 @@
-// Lines that a terminal wrapped -> whole ones again. What is not sure to belong together stays apart, and its neighbour is shown.
+// Rejoins log lines that a terminal wrapped. If a join is uncertain, the lines stay separate and the callback receives both.
 import { displayWidth } from "../../model/display-width.ts";
 import { longestLine } from "./log-lines.ts";
 
@@ -7,34 +7,34 @@ export interface LineJoiner {
   end(): void;
 }
 
-/** `next`: the following line, where this one may go on in it. True when it was read with it. */
+/** Receives a line and, as `next`, a possible continuation. Returns true if it consumed the continuation too. */
 export type OnLine = (line: string, number: number, next: string | null) => boolean;
 
 interface Held {
   readonly text: string;
   readonly number: number;
-  /** The last line of the screen that is in it. */
+  /** The last screen line that was joined into `text`. */
   readonly last: string;
 }
 
-/** The narrowest terminal that lines are copied from. */
+/** The minimum terminal width assumed for copied lines. */
 const narrowest = 40;
 
-/** What only a line of its own begins with: a time, a prompt, JSON, klog, a stack. */
+/** Matches the start of a new log entry: a timestamp, a prompt, JSON, a klog header or a stack trace. */
 const beginning =
   /^\s|^$|^[[{<●#$]|^[IWEF]\d{4} |^.{0,40}\b\d\d:\d\d:\d\d\b|^\[?\d{4}-\d\d-\d\dT[\d:.Z+-]+ \S|^(?:Caused by|at |goroutine |created by|panic|time=|level=|ts=|--|curl:|error:|Error|Unable to|Hint:)/;
 
 export function createLineJoiner(onLine: OnLine): LineJoiner {
   let held: Held | null = null;
-  /** Columns of the terminal, once two full lines have shown them. */
+  /** The terminal width in columns, once two full lines have revealed it. */
   let width = 0;
-  /** A line that went on, perhaps; a second one of the same width makes it sure. */
+  /** A line that may have been wrapped. A second one of the same width confirms it. */
   let perhaps: Held | null = null;
   const goesOn = ({ last, text }: Held, line: string): boolean => {
     if (text.length > longestLine) return false;
     const columns = displayWidth(last);
     if (columns === width) return true;
-    // Somebody broke it within a quotation.
+    // The line was broken inside a quoted string.
     if (isOpen(text) && columns > narrowest) return true;
     const isFull = columns === displayWidth(line) && !isAlike(last, line);
     const isAgain =
@@ -70,7 +70,7 @@ export function createLineJoiner(onLine: OnLine): LineJoiner {
   };
 }
 
-/** The words after which none of Go's certificate errors ends. */
+/** Matches the words that none of Go's certificate errors ends with. */
 const unfinished =
   /(?:[^"'}\]],|:|\b(?:x509: certificate|for|not|is|is valid|has|or|yet|signed|by|unknown|because|it|doesn't|contain|any|IP|time|after|before|an|incompatible|key|cannot|validate))$/;
 
@@ -83,16 +83,16 @@ function continuesSentence(text: string, line: string): boolean {
   const [end, next] = [text.trimEnd().slice(-40), line.trim()];
   if (/^(?:not \S+$|current time \d|is (?:after|before) \d)/.test(next)) return true;
   if (/\b(?:time|after|before)$/.test(end)) return /^\d{4}-\S+(?: is |[^ ]*$)/.test(next);
-  // Without indentation, only a list is sure to have been broken at a space.
+  // Without indentation, only a list is certain to have been broken at a space.
   return unfinished.test(end) && !beginning.test(next) && (isIndented || /(?:,| valid for|, not)$/.test(end));
 }
 
-/** Structured messages quote their errors: such a line ends with as many quotes as it began. */
+/** Checks whether a structured message has an unclosed quote. A complete line has an even number of quotes. */
 function isOpen(text: string): boolean {
   return / err="/.test(text) && (text.match(/(?<!\\)"/g)?.length ?? 0) % 2 === 1;
 }
 
-/** Two messages of one kind are as long as each other, and begin alike. */
+/** Checks whether two lines begin alike. Two messages of one kind have equal lengths without having been wrapped. */
 function isAlike(one: string, other: string): boolean {
   const shape = (text: string): string => text.slice(0, 12).replace(/\d/g, "0");
   return shape(one) === shape(other);

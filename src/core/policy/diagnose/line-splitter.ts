@@ -1,17 +1,17 @@
-// Text in pieces of any size -> lines, with the memory of one line: the rest of an overlong one is dropped.
+// Splits chunks of text into lines, buffering at most one line. The rest of an overlong line is dropped.
 import { longestLine } from "./log-lines.ts";
 
 export interface LineSplitter {
   push(text: string): void;
-  /** The last line, if it has no end. */
+  /** Emits the last line if it has no line break. */
   end(): void;
 }
 
-/** `onLine` gets each line without its end and its number from 1. */
+/** Creates a splitter that calls `onLine` with each line, without its line break, and its 1-based number. */
 export function createLineSplitter(onLine: (line: string, number: number) => void): LineSplitter {
   let rest = "";
   let number = 0;
-  /** null until there is a line end to judge by. Lines that end in CR alone are from an old Mac, or a program that says so. */
+  /** True if lines end in CR alone, as on classic Mac OS. Null until the first line break is seen. */
   let endsInReturn: boolean | null = null;
   let held = "";
   const emit = (line: string): void => {
@@ -21,7 +21,7 @@ export function createLineSplitter(onLine: (line: string, number: number) => voi
   return {
     push(piece) {
       const given = held + piece;
-      // The other half of a line end may come with the next piece.
+      // The LF of a CRLF may arrive in the next chunk.
       held = given.endsWith("\r") ? "\r" : "";
       const whole = held === "" ? given : given.slice(0, -1);
       endsInReturn ??= /[\r\n]/.test(whole) ? !whole.includes("\n") : null;
@@ -32,7 +32,7 @@ export function createLineSplitter(onLine: (line: string, number: number) => voi
         rest = "";
         from = to + 1;
       }
-      // A slice would keep the whole piece alive; what is joined does not.
+      // Concatenate, because a slice would keep the whole chunk in memory.
       if (rest.length < longestLine) rest = `${rest}${text.slice(from, from + longestLine)}`;
     },
     end() {

@@ -1,4 +1,4 @@
-// Log text -> lines, each with whatever wrapped its message taken off, in any nesting.
+// Parses log lines and removes the prefixes and wrappers around their messages, however they are nested.
 import type { LogLine } from "../../model/diagnosis.ts";
 import type { LocalTime } from "./log-times.ts";
 import { unwrapped } from "./log-wrappers.ts";
@@ -6,23 +6,23 @@ import { identifyProgram, isDistribution, isRelay } from "./programs.ts";
 
 export interface LogSource {
   readonly source: string;
-  /** Whose log it is, when the place of the file says so. */
+  /** The component that wrote the log, if the file's path shows it. */
   readonly component: string | null;
-  /** For times without a year; absent where the writer's time zone is not known. */
+  /** Converts timestamps without a year. Absent if the writer's time zone is unknown. */
   readonly localTime?: LocalTime;
 }
 
-/** Longer lines are cut: what a certificate error says stands at its beginning. */
+/** The maximum line length. Longer lines are truncated, because a certificate error is identified by its beginning. */
 export const longestLine = 16_384;
-/** What patterns see of a line: enough for a list of SANs, too little to make a pattern slow. */
+/** The part of a line that patterns see: long enough for a list of SANs, and short enough to keep matching fast. */
 const longestMessage = 4096;
 const longestText = 400;
-/** journal around docker JSON around CRI around klog: no log driver nests deeper. */
+/** The maximum nesting of wrappers. The deepest known case is journal, Docker JSON, CRI and klog. */
 const mostWrappers = 6;
 
 const nobodyKnows: LocalTime = () => null;
 
-/** null for a blank line. */
+/** Parses one log line into its time, component, host and message. Returns null for a blank line. */
 export function parseLine(
   raw: string,
   number: number,
@@ -41,7 +41,7 @@ export function parseLine(
     const found = unwrapped(rest, localTime);
     if (found === null) break;
     rest = found.rest;
-    // The innermost time is when it happened, unless only an outer one has its year; the outermost name is whose log it is.
+    // Use the innermost timestamp, unless only an outer one has a year. The outermost name identifies the component.
     if (found.at !== null && (at === null || isYearGuessed || found.isYearGuessed !== true)) {
       ({ at } = found);
       isYearGuessed = found.isYearGuessed === true;
@@ -66,13 +66,13 @@ export function parseLine(
   };
 }
 
-/** The outer name is whose log it is, unless that program only contains or relays others. */
+/** Chooses the component. The outer name wins, unless that program only contains or relays others. */
 function moreSpecific(outer: string | null, inner: string | null): string | null {
   if (inner === null || isRelay(inner)) return outer;
   return outer === null || isDistribution(outer) ? inner : outer;
 }
 
-/** Levels of klog, zap, logrus and capnslog, and the messages with which Go programs exit. */
+/** Detects the error levels of klog, zap, logrus and capnslog, and the messages with which Go programs exit. */
 function levelOf(head: string, message: string): LogLine["level"] {
   const [marker] = /\b[EF]\d{4} \d\d:|level\\?"?[:=]\\?"?(?:error|fatal|panic)|\d [EC] \| /.exec(head) ?? [];
   const isExit =
@@ -83,16 +83,16 @@ function levelOf(head: string, message: string): LogLine["level"] {
   return marker === undefined ? undefined : "error";
 }
 
-/** Its messages have nothing around them. */
+/** Matches kubectl's error messages, which have no log prefix. */
 const ofKubectl =
   /^(?:Unable to connect to the server|The connection to the server|error: You must be logged in)/;
 
-/** klog's warnings and worse, and what others say of trouble: only there something is missed. */
+/** Matches klog warnings and errors, and typical error words. Truncation matters only in such lines. */
 const complaint = /\b[EFW]\d{4} \d\d:|fail|error|unable|cert|x509|tls|expired/i;
 
-/** `systemctl status` leaves out what stands after nine tenths of the line; the pager cuts it and marks that. */
+/** Detects a truncated line. `systemctl status` puts an ellipsis near its end, and the pager marks the cut with `>`. */
 function isShortened(text: string): boolean {
-  // Go leaves out arguments in stack traces, and prints a missing value as <nil>.
+  // Go omits arguments in stack traces, and prints a missing value as <nil>.
   if (/(?:\(|, )\.\.\.\)$|<nil>$/.test(text)) return false;
   return /^.{20,}(?:\.\.\.|\u2026).{1,40}$/s.test(text) || /[^\s<>=-]>$|\u2026$/.test(text);
 }
@@ -113,7 +113,9 @@ const entities: Readonly<Record<string, string>> = {
   gt: ">",
 };
 
-/** Full-width forms, Chinese quotes and stops as ASCII; quotes that were escaped for JSON, Go or a web page as they were. */
+/**
+ * Normalizes text for matching: converts full-width forms and Chinese punctuation to ASCII, and undoes JSON, Go and HTML escapes.
+ */
 function forMatching(text: string): string {
   const plain = text
     .replace(/\\+"/g, '"')

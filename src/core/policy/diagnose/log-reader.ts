@@ -1,4 +1,4 @@
-// Text of one log in pieces of any size -> its complaints in the tally, with the memory of one line.
+// Feeds the text of one log into a tally of symptoms, in chunks of any size, without buffering the whole log.
 import { createLineJoiner } from "./line-joiner.ts";
 import { type LineSplitter, createLineSplitter } from "./line-splitter.ts";
 import { type LogSource, parseLine } from "./log-lines.ts";

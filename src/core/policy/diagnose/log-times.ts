@@ -1,14 +1,14 @@
-// Times in front of log lines, in the languages that systemd and syslog write them in.
+// Parses the timestamps of log lines, including the localized dates that systemd and syslog write.
 
-/** Milliseconds since the epoch of a local time without a year; null where the writer's time zone is not known. */
+/** Converts a local time without a year to ms since the epoch. Returns null if the writer's time zone is unknown. */
 export type LocalTime = (time: {
-  /** From 1. */
+  /** The month, from 1 to 12. */
   readonly month: number;
   readonly day: number;
   readonly clock: string;
 }) => number | null;
 
-/** The first letters of months, abbreviated as glibc does: English, German, French, Spanish, Italian, Portuguese, Russian. */
+/** Prefixes of glibc's month abbreviations in English, German, French, Spanish, Italian, Portuguese and Russian. */
 const months: readonly RegExp[] = [
   /^(?:ja|ene|gen|янв)/,
   /^(?:fe|fé|фев)/,
@@ -24,7 +24,7 @@ const months: readonly RegExp[] = [
   /^(?:de|dé|dic|дек)/,
 ];
 
-/** `Dec 18`, `12月 18`, `18 déc.`, `18. Dez`; null for everything else. */
+/** Parses a date such as `Dec 18`, `12月 18`, `18 déc.` or `18. Dez`. Returns null for anything else. */
 export function monthAndDay(text: string): { readonly month: number; readonly day: number } | null {
   const words = text.toLowerCase().trim().split(/\s+/);
   const [asian] = words.flatMap((word) => /^(\d{1,2})[月월]/.exec(word)?.[1] ?? []);
@@ -37,7 +37,7 @@ export function monthAndDay(text: string): { readonly month: number; readonly da
   return month === undefined || !(day >= 1 && day <= 31) || month > 12 ? null : { month, day };
 }
 
-/** RFC 3339 text, or seconds, ms or µs since the epoch as JSON loggers write them. */
+/** Converts RFC 3339 text or a JSON logger's epoch time (s, ms or µs) to ms since the epoch. Returns null for other values. */
 export function instantOf(value: unknown): number | null {
   if (typeof value === "number" && Number.isFinite(value)) {
     if (value > 1e14) return value / 1000;
@@ -45,7 +45,7 @@ export function instantOf(value: unknown): number | null {
   }
   if (typeof value !== "string") return null;
   if (/^\d{10,16}$/.test(value)) return instantOf(Number(value));
-  // Offsets without a colon are journalctl's and zap's.
+  // journalctl and zap write offsets without a colon.
   const at = Date.parse(value.replace(/(\.\d{3})\d+/, "$1").replace(/([+-]\d\d)(\d\d)$/, "$1:$2"));
   return Number.isNaN(at) ? null : at;
 }

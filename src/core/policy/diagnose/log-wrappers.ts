@@ -1,19 +1,19 @@
-// What programs put around a message: journal, syslog, CRI, docker JSON, klog, etcd's old and new logs, logfmt, events of pods.
+// Parses the formats that wrap a log message: journal, syslog, CRI, Docker JSON, klog, etcd's two formats, logfmt and pod events.
 import { type LocalTime, instantOf, monthAndDay } from "./log-times.ts";
 
 export interface Unwrapped {
-  /** ms since the epoch. */
+  /** The timestamp in ms since the epoch, or null if there is none. */
   readonly at: number | null;
   readonly component: string | null;
   readonly host?: string | undefined;
   readonly rest: string;
-  /** The line has no year: `at` is the last such day. */
+  /** True if the line has no year, in which case `at` is the most recent matching date. */
   readonly isYearGuessed?: true;
-  /** systemd writes it, and may have shortened it. */
+  /** True if the line has systemd's format, and may therefore have been shortened. */
   readonly isJournal?: true;
 }
 
-/** null when the line is not wrapped this way. */
+/** A parser for one wrapper format. It returns null if the line has another format. */
 type Unwrap = (line: string, localTime: LocalTime) => Unwrapped | null;
 
 export function unwrapped(line: string, localTime: LocalTime): Unwrapped | null {
@@ -24,7 +24,7 @@ export function unwrapped(line: string, localTime: LocalTime): Unwrapped | null 
   return null;
 }
 
-/** Names of the control plane that a line may begin with, as `kubectl logs --prefix` and log collectors write them. */
+/** Component names that may prefix a line, as written by `kubectl logs --prefix` and log collectors. */
 const components =
   /\b(kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|etcd|containerd|dockerd|crio)\b/;
 
@@ -43,7 +43,7 @@ const wrappers: readonly Unwrap[] = [
   dated,
 ];
 
-/** Where JSON loggers, docker and journalctl put the message. */
+/** The keys under which JSON loggers, Docker and journalctl store the message. */
 const messageKeys = ["log", "MESSAGE", "message", "msg", "Message"];
 const timeKeys = ["time", "ts", "__REALTIME_TIMESTAMP", "@timestamp", "timestamp"];
 const skippedKeys: ReadonlySet<string> = new Set([
@@ -75,7 +75,7 @@ function json(line: string): Unwrapped | null {
   return { at, component: componentIn(object), host, rest: [message, ...details].join(" ") };
 }
 
-/** journalctl writes a message with unprintable characters as a list of its bytes. */
+/** Decodes a message field. journalctl writes a message with unprintable characters as an array of bytes. */
 function textOf(value: unknown): string | null {
   if (typeof value === "string") return value;
   if (!Array.isArray(value) || value.length === 0) return null;
@@ -105,7 +105,7 @@ function parseObject(text: string): Readonly<Record<string, unknown>> | null {
   }
 }
 
-/** `"MESSAGE" : "..."` of journalctl -o json-pretty, `MESSAGE=...` of -o verbose and -o export. */
+/** Parses `"MESSAGE" : "..."` from `journalctl -o json-pretty`, and `MESSAGE=...` from `-o verbose` and `-o export`. */
 function messageField(line: string): Unwrapped | null {
   const plain = /^\s*MESSAGE=(.*)$/s.exec(line)?.[1];
   if (plain !== undefined) return { at: null, component: null, rest: plain };
@@ -114,13 +114,13 @@ function messageField(line: string): Unwrapped | null {
   return typeof message === "string" ? { at: null, component: null, rest: message } : null;
 }
 
-/** `2026-11-22T16:00:00.000000000Z stderr F message`. */
+/** Parses the CRI format: `2026-11-22T16:00:00.000000000Z stderr F message`. */
 function cri(line: string): Unwrapped | null {
   const match = /^(\d{4}-\d\d-\d\dT\S+) std(?:out|err) [FP](?:$| )(.*)$/s.exec(line);
   return match ? { at: instantOf(match[1]), component: null, rest: match[2] ?? "" } : null;
 }
 
-/** `kubectl logs --timestamps`; not journalctl's short-iso, whose next word is a host and then a unit. */
+/** Parses `kubectl logs --timestamps`. Excludes journalctl's short-iso format, where a host and a unit follow the time. */
 function timestamped(line: string): Unwrapped | null {
   const match =
     /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)) (?!\S+ [\w.@-]+(?:\[\d+\])?: )(.*)$/s.exec(
@@ -129,7 +129,9 @@ function timestamped(line: string): Unwrapped | null {
   return match ? { at: instantOf(match[1]), component: null, rest: match[2] ?? "" } : null;
 }
 
-/** `Jul 22 12:13:33 host kubelet[123]: message`, its date in any language, or journalctl's short-iso and short-full. */
+/**
+ * Parses `Jul 22 12:13:33 host kubelet[123]: message` with a localized date, and journalctl's short-iso and short-full formats.
+ */
 function journalOrSyslog(line: string, localTime: LocalTime): Unwrapped | null {
   const match =
     /^(?:(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\S*)|((?:[^\s\d]\S{0,13} {1,2}|\d[^\s:]{0,13} {1,2}){1,4})(\d\d:\d\d:\d\d)(?:\.\d+)?(?: [A-Z]{3,5}| [+-]\d\d)?) (?:<?([\w.-]+)>? )?([\w.@/-]+?)(?:\[\d+\])?: (.*)$/s.exec(
@@ -139,13 +141,13 @@ function journalOrSyslog(line: string, localTime: LocalTime): Unwrapped | null {
   const [, iso, date = "", clock = "", host, component = null, rest = ""] = match;
   if (iso !== undefined) return { at: instantOf(iso), component, host, rest, isJournal: true };
   const day = monthAndDay(date);
-  // short-full has a whole date, and a zone by name.
+  // short-full has a complete date and a named time zone.
   if (day === null && !/\d{4}-\d\d-\d\d/.test(date)) return null;
   const at = day === null ? null : localTime({ ...day, clock });
   return { at, component, host, rest, isJournal: true, ...(at === null ? {} : { isYearGuessed: true }) };
 }
 
-/** `[ 1234.567890] host kubelet[123]: message`. */
+/** Parses journalctl's monotonic format: `[ 1234.567890] host kubelet[123]: message`. */
 function monotonic(line: string): Unwrapped | null {
   const match = /^\[ *\d+\.\d{6}\] ([\w.-]+) ([\w.@/-]+?)(?:\[\d+\])?: (.*)$/s.exec(line);
   return match
@@ -153,7 +155,7 @@ function monotonic(line: string): Unwrapped | null {
     : null;
 }
 
-/** `2020-07-22 12:13:33.864099 I | embed: message`: etcd before 3.5. */
+/** Parses the format of etcd before 3.5: `2020-07-22 12:13:33.864099 I | embed: message`. */
 function capnslog(line: string): Unwrapped | null {
   const match = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d\.\d+) [A-Z] \| (.*)$/s.exec(line);
   return match
@@ -161,18 +163,18 @@ function capnslog(line: string): Unwrapped | null {
     : null;
 }
 
-/** `F0722 12:13:33.864099   10350 server.go:265] message`. */
+/** Parses the klog format: `F0722 12:13:33.864099   10350 server.go:265] message`. */
 function klog(line: string, localTime: LocalTime): Unwrapped | null {
   const match = /^[IWEF](\d\d)(\d\d) (\d\d:\d\d:\d\d)\.\d+ +\d+ ([^\]\s]+)\] (.*)$/s.exec(line);
   if (!match) return null;
   const [, month, day, clock = "", place = "", rest = ""] = match;
-  // Only these speak in one component alone.
+  // Only these source files identify a single component.
   const component = /^authentication\.go:|^storage_factory\.go:/.test(place) ? "kube-apiserver" : null;
   const at = localTime({ month: Number(month), day: Number(day), clock });
   return { at, component, rest, ...(at === null ? {} : { isYearGuessed: true }) };
 }
 
-/** A klog line behind the name of its pod or container. */
+/** Parses a klog line that is prefixed with the name of its pod or container. */
 function prefixedKlog(line: string): Unwrapped | null {
   const match = /^(.{1,160}?)[\s:|]([IWEF]\d{4} \d\d:\d\d:\d\d\.\d+ +\d+ [^\]\s]+\] .*)$/s.exec(line);
   return match
@@ -180,13 +182,13 @@ function prefixedKlog(line: string): Unwrapped | null {
     : null;
 }
 
-/** `time="2026-12-18T10:22:10Z" level=error msg="..." error="..."`: containerd, docker and many others. */
+/** Parses logfmt, as used by containerd and Docker: `time="2026-12-18T10:22:10Z" level=error msg="..." error="..."`. */
 function logfmt(line: string): Unwrapped | null {
   const match = /^(?:time|ts|t)="?([^\s"]+)"? (?:.*? )?(?:msg|message)=(.*)$/s.exec(line);
   return match ? { at: instantOf(match[1]), component: null, rest: match[2] ?? "" } : null;
 }
 
-/** A line of the events that `kubectl describe` shows: `Warning  Failed  27s (x3 over 68s)  kubelet  message`. */
+/** Parses an event from `kubectl describe`: `Warning  Failed  27s (x3 over 68s)  kubelet  message`. */
 function podEvent(line: string): Unwrapped | null {
   const match =
     /^\s*(?:Normal|Warning)\s+\w+\s+(?:\d+[a-z]+|<[a-z]+>)+(?: \(x\d+ over \w+\))?\s+([\w-]+)(?:, \S+)?\s+(.*)$/s.exec(
@@ -195,7 +197,7 @@ function podEvent(line: string): Unwrapped | null {
   return match ? { at: null, component: match[1] ?? null, rest: match[2] ?? "" } : null;
 }
 
-/** nginx, Python, Java and others: a whole date, with a zone or without. */
+/** Parses a line that starts with a full date and an optional time zone, as written by nginx, Python and Java. */
 function dated(line: string): Unwrapped | null {
   const match =
     /^\[?(\d{4})[-/](\d\d)[-/](\d\d)[ T](\d\d:\d\d:\d\d)(?:[.,]\d+)?(Z| ?[+-]\d\d:?\d\d)?\]?\s+(.*)$/s.exec(

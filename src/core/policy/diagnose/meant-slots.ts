@@ -1,4 +1,4 @@
-// Which certificates of a node a line can be about: by who wrote it, which end of the connection it means, and the port.
+// Determines which of a node's certificates a log line can be about, from its writer, the side of the connection and the port.
 import type { MeantSide, Symptom } from "../../model/diagnosis.ts";
 import { suspects } from "./harms.ts";
 
@@ -23,7 +23,7 @@ const servedBy: Readonly<Record<string, readonly string[]>> = {
   kubelet: ["kubelet-server"],
 };
 
-/** What a component shows where it is the client, by the port it dials; `0` for all others. */
+/** The client certificates that each component presents, by destination port. `0` stands for all other ports. */
 const shownBy: Readonly<Record<string, Readonly<Record<number, readonly string[]>>>> = {
   "kube-apiserver": {
     2379: ["apiserver-etcd-client"],
@@ -37,7 +37,7 @@ const shownBy: Readonly<Record<string, Readonly<Record<number, readonly string[]
   kubectl: { 0: ["admin.conf"] },
 };
 
-/** What a component is shown by those who come to it. */
+/** The client certificates that each component receives. */
 const shownTo: Readonly<Record<string, readonly string[]>> = {
   "kube-apiserver": [
     "admin.conf",
@@ -50,7 +50,7 @@ const shownTo: Readonly<Record<string, readonly string[]>> = {
   kubelet: ["apiserver-kubelet-client"],
 };
 
-/** These dial the API server alone. */
+/** Components that connect only to the API server. */
 const clientsOfApi: ReadonlySet<string> = new Set([
   "kubelet",
   "kubectl",
@@ -58,7 +58,7 @@ const clientsOfApi: ReadonlySet<string> = new Set([
   "kube-scheduler",
 ]);
 
-/** Names of slots, most telling first; null when nothing says where to look. */
+/** Returns the names of the slots that a symptom may concern, most likely first. Null if the line gives no hint. */
 export function meantNames({
   component,
   params,

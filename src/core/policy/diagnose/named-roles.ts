@@ -1,11 +1,11 @@
-// What a file is for whose slot has no role of its own: the processes that name it say so.
+// Infers the role of a certificate file from the processes that refer to it.
 import type { ConcernedCertificate } from "../../model/diagnosis.ts";
 import type { NamedFile, NamingProcess } from "../../model/processes.ts";
 import type { Facts } from "../facts.ts";
 import { kubeletServerName, kubeletVerification } from "../kubelet-serving.ts";
 import { roleOfSlot } from "./slot-roles.ts";
 
-/** By component, role and purpose: the slot that a control plane of kubeadm's has for it. */
+/** Maps a component, file role and purpose to the name of the equivalent kubeadm slot. */
 const slotFor: Readonly<Record<string, string>> = {
   "kube-apiserver certificate serving": "apiserver",
   "kube-apiserver certificate etcd-client": "apiserver-etcd-client",
@@ -23,14 +23,17 @@ const slotFor: Readonly<Record<string, string>> = {
   "kubelet certificate serving": "kubelet-server",
 };
 
-/** Pods that hold the address by which clients find the API server. */
+/** Matches the pods that provide the API server's virtual IP or load balancer. */
 const holdsAddress = /kube-vip|keepalived|haproxy/;
 
 export function keepsAddress(pod: string): boolean {
   return holdsAddress.test(pod);
 }
 
-/** Names of slots that tell what each certificate is for, `api-address` for the login of a pod that holds the API's address. */
+/**
+ * Returns the roles of the certificates as slot names. `api-address` stands for the credentials of a pod that provides the API
+ * server's address.
+ */
 export function rolesOf(facts: Facts, certificates: readonly ConcernedCertificate[]): readonly string[] {
   const { inventory } = facts;
   return certificates.flatMap(({ slot, name: ownName, path }) => {
@@ -46,7 +49,7 @@ export function rolesOf(facts: Facts, certificates: readonly ConcernedCertificat
     if ([name, ...named].includes(kubeletServerName))
       return [verification === "verified" ? kubeletServerName : `${kubeletServerName}-${verification}`];
     const home = inventory.nodes.find(({ node }) => slot?.startsWith(`${node}/`) === true);
-    // A manager's own copies stop nothing as long as no process there reads them.
+    // A manager node's copies have no impact unless a process on that node reads them.
     const isRead = home?.processes?.some(({ files }) => files.some((file) => file.path === path)) === true;
     if (home?.handsOut === true && !isRead) return ["handed-out"];
     // On a worker, a certificate with a control-plane name belongs to another program, such as a network plugin.

@@ -1,10 +1,10 @@
-// Which addresses and host names in a log line are this node's.
+// Determines which addresses and host names in a log line belong to this node.
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { formatIpAddress, tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
 import { type NodeKnowledge, leafOf, slotsNamed } from "./knowledge.ts";
 
-/** Returns one spelling for each address or name. */
+/** Returns the canonical form of an IP address or host name. */
 export function canonical(name: string): string {
   const address = tryParseIpAddress(name.replace(/^\[|\]$/g, ""));
   return address === undefined ? name.toLowerCase() : formatIpAddress(address);
@@ -28,7 +28,7 @@ function namesIn(slots: readonly SlotFacts[]): readonly string[] {
 /** Returns the node's own names and addresses, without loopback. */
 function listOwn(node: NodeKnowledge): readonly string[] {
   const etcd = slotsNamed(node, ["etcd-server", "etcd-peer"]);
-  // Flags come first: some installers put every member's address into one certificate.
+  // Flags take priority, because some installers put every member's address into one certificate.
   const configured = etcd.flatMap(({ slot }) => slot.expected.sans.map(({ value }) => value));
   const own = [
     ...node.facts.inventory.nodes.map((one) => one.node),
@@ -43,7 +43,7 @@ function listOwn(node: NodeKnowledge): readonly string[] {
     : [...own, ...namesIn(slotsNamed(node, ["apiserver"])).filter((name) => !isLoopback(name))];
 }
 
-/** Returns null if that cannot be told, because no address of the node is known. */
+/** Checks whether a host name or address is this node's. Returns null for an address if none of the node's addresses is known. */
 export function isThisNode(host: string, node: NodeKnowledge): boolean | null {
   if (isLoopback(host)) return true;
   const [name, own] = [canonical(host), listOwn(node)];
@@ -58,7 +58,7 @@ function hostOfUrl(url: string | null | undefined): string {
   return canonical(/^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(url ?? "")?.[1] ?? "");
 }
 
-/** Returns null if etcd's database, which lists the members, was not read. */
+/** Checks whether a host is an etcd member. Returns null if etcd's member list was not read or is inconclusive. */
 export function isEtcdMember(host: string, { facts }: NodeKnowledge): boolean | null {
   const members = facts.inventory.nodes.flatMap(({ consumers }) =>
     consumers.flatMap(({ storedMembers = [] }) => storedMembers.map(({ peerUrl }) => hostOfUrl(peerUrl))),

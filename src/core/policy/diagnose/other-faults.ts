@@ -1,5 +1,5 @@
-// Faults that stop a control plane and have nothing to do with certificates: who looks for an expired one meets these. Sources: the words of
-// etcd (api/v3rpc/rpctypes), of the kubelet (cmd/kubelet/app, pkg/kubelet/eviction), and errno(3).
+// Recognizes control-plane failures that are unrelated to certificates but are often mistaken for an expired one. Sources: the
+// messages of etcd (api/v3rpc/rpctypes) and the kubelet (cmd/kubelet/app, pkg/kubelet/eviction), and errno(3).
 import type { OtherFault } from "../../model/diagnosis.ts";
 
 const faults: readonly (readonly [OtherFault, RegExp])[] = [
@@ -22,7 +22,7 @@ const faults: readonly (readonly [OtherFault, RegExp])[] = [
     "webhook-silent",
     /failed calling webhook .{1,400}(?:deadline exceeded|no endpoints available|connection refused|no route to host|i\/o timeout)/,
   ],
-  // From 1.29 on admin.conf has its rights by a binding that can be missing (kubeadm#3308).
+  // Since 1.29, admin.conf gets its permissions from a role binding, which can be missing (kubeadm#3308).
   ["admin-unbound", /is forbidden: User "kubernetes-admin" cannot/],
   ["out-of-memory", /Out of memory: Killed process \d+ \((?:kube-|etcd|containerd)/],
   ["handshake-timeout", /net\/http: TLS handshake timeout/],

@@ -1,4 +1,4 @@
-// The diagnosis of an API server that is out although the stored certificates are usable.
+// Diagnoses an API server that is down although the stored certificates are usable.
 import type { Evidence } from "../../model/diagnosis.ts";
 import type { Draft } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
@@ -15,7 +15,10 @@ export function fromOutage(node: NodeKnowledge): readonly Draft[] {
   return [{ cause: "api-server-down", certainty: "confirmed", subject: failing, evidence }];
 }
 
-/** A distribution's unit and its lines in the journal have different names, such as k0scontroller and k0s. */
+/**
+ * Returns a program's last logged error as evidence. A distribution's unit and log names may differ, as with k0scontroller and
+ * k0s.
+ */
 export function findLastError(program: string, { lastErrors }: NodeKnowledge): readonly Evidence[] {
   const ofDistribution = isDistribution(program)
     ? [...(lastErrors ?? [])].find(([name]) => isDistribution(name))?.[1]

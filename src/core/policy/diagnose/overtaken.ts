@@ -1,4 +1,4 @@
-// Rules out failures that a later success, a new certificate or a restart has overtaken.
+// Rules out failures that a later success, a new certificate or a restart has superseded.
 import type { Evidence, Symptom } from "../../model/diagnosis.ts";
 import type { Draft } from "./draft.ts";
 import { type NodeKnowledge, changedAt, fatalFindings, renewedSince, slotsNamed } from "./knowledge.ts";
@@ -7,7 +7,7 @@ import { startMs } from "./past-complaints.ts";
 /** Kubernetes components retry a failed connection at least every five minutes. */
 const quietMs = 15 * 60_000;
 
-/** Drafts that the stored files confirm are never changed. */
+/** Rejects or downgrades drafts whose failure has stopped. Drafts that the stored files confirm are never changed. */
 export function applyHistory(
   drafts: readonly Draft[],
   symptom: Symptom,
@@ -43,13 +43,13 @@ function findSuccess(symptom: Symptom, node: NodeKnowledge | null): Evidence | n
   return findIssued(symptom, node) ?? findRestart(symptom, node) ?? findVerified(symptom, node);
 }
 
-/** A renewal has verified the running processes since the node's logs last showed the failure. */
+/** Returns evidence if a renewal verified the running processes after the failure last appeared in the node's logs. */
 function findVerified({ lastAt }: Symptom, { proved, areLogsRead }: NodeKnowledge): Evidence | null {
   if (proved === undefined || lastAt === null || areLogsRead !== true) return null;
   return lastAt <= proved.until ? { code: "verified-since", at: proved.until } : null;
 }
 
-/** This node's kubelet failed to get a certificate, and has one that was written afterwards. */
+/** Returns evidence if the kubelet has received a certificate since it logged the failure to get one. */
 function findIssued({ code, component, lastAt, params }: Symptom, node: NodeKnowledge): Evidence | null {
   if (component !== "kubelet" || (code !== "join-refused" && code !== "request-pending")) return null;
   const names = params.side === "served" ? ["kubelet-server"] : ["kubelet-client", "kubelet.conf"];
@@ -62,7 +62,7 @@ function findIssued({ code, component, lastAt, params }: Symptom, node: NodeKnow
   return issued === undefined ? null : renewedSince(issued);
 }
 
-/** An earlier process wrote the line, and the present one has not repeated it. */
+/** Returns evidence if an earlier process logged the line and the current one has not repeated it. */
 function findRestart({ component, lastAt }: Symptom, { startedAt, facts }: NodeKnowledge): Evidence | null {
   const started = startedAt.get(component ?? "");
   if (component === null || lastAt === null || started === undefined) return null;
@@ -71,7 +71,7 @@ function findRestart({ component, lastAt }: Symptom, { startedAt, facts }: NodeK
     : null;
 }
 
-/** Only the node's own logs are complete enough for the absence of a line to count. */
+/** Returns evidence if the line has not recurred for a while. Only the node's own logs are complete enough to show that. */
 function findSilence({ component, lastAt, writerSeenAt }: Symptom, node: NodeKnowledge): Evidence | null {
   if (node.areLogsRead !== true || lastAt === null) return null;
   const until = node.startedAt.has(component ?? "") ? node.facts.at : (writerSeenAt ?? lastAt);

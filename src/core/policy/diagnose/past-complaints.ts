@@ -1,14 +1,14 @@
-// Is a complaint older than the present state? Restarts and renewals leave lines behind that mean nothing any more.
+// Decides whether a logged error predates the current state. Restarts and renewals leave obsolete errors in the logs.
 import type { Symptom } from "../../model/diagnosis.ts";
 import type { SlotFacts } from "../facts.ts";
 import { type NodeKnowledge, changedAt } from "./knowledge.ts";
 
-/** A process that was started finds its servers within this time. */
+/** The time that a newly started process needs to connect to its servers. */
 export const startMs = 60_000;
 
 /**
- * True when a file that the line can be about was changed since, or when every process that reads them was started since. Files that
- * are well and were there before the line were well then, too. False also when the time of the line is not known.
+ * Checks whether an error is obsolete: a related file changed after it, or it is no later than the restart of the processes that
+ * loaded the changed files. Valid files that predate the line do not make it obsolete. Returns false if its time is unknown.
  */
 export function isPast(symptom: Symptom, node: NodeKnowledge, slots: readonly SlotFacts[]): boolean {
   const { lastAt } = symptom;
@@ -16,7 +16,7 @@ export function isPast(symptom: Symptom, node: NodeKnowledge, slots: readonly Sl
   if (lastAt === null || changes.length === 0) return false;
   const changed = Math.max(...changes);
   if (lastAt < changed) return true;
-  // Until every member has its new files, etcd complains of those that it reads at a handshake.
+  // Until every member has its new files, etcd logs errors about those that it reads during a handshake.
   if (node.proved && Math.min(...changes) >= node.proved.from && lastAt <= node.proved.until) return true;
   const starts = readersOf(symptom, node, slots).map((name) => node.startedAt.get(name));
   const known = starts.flatMap((at) => at ?? []);
@@ -24,7 +24,7 @@ export function isPast(symptom: Symptom, node: NodeKnowledge, slots: readonly Sl
   return lastAt <= Math.max(...known) + startMs;
 }
 
-/** Who uses these certificates, and who complained. */
+/** Returns the processes that use these certificates, and the process that logged the error. */
 function readersOf(
   { component }: Symptom,
   { facts, startedAt }: NodeKnowledge,
@@ -37,7 +37,9 @@ function readersOf(
   return [...new Set([...readers, ...writer])];
 }
 
-/** For what any restart causes: no complaint is younger than the control plane, or than a run that was proved. */
+/**
+ * Checks whether an error last occurred no later than the latest process startup or verified run. Any restart causes such errors.
+ */
 export function isOfStart({ lastAt }: Symptom, { startedAt, proved }: NodeKnowledge): boolean {
   if (lastAt === null) return false;
   if (proved && lastAt <= proved.until) return true;

@@ -1,4 +1,4 @@
-// Which program wrote a log line, and whether it is a part of the node's control plane.
+// Determines which program wrote a log line, and whether it is part of the node's control plane.
 import { servers } from "../consumers.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
@@ -25,10 +25,10 @@ const signatures: readonly (readonly [program: string, pattern: RegExp])[] = [
   ["etcd", /rejected connection (?:from|on) /],
 ];
 
-/** Most lines have none of these, and are not searched. */
+/** A quick filter. Lines without any of these words, the majority, are not matched against the signatures. */
 const worthIdentifying = /x509|tls|cert|Envoy|nauthorized|egistered/i;
 
-/** Returns the program that the line itself shows, or null. */
+/** Identifies the program from the text of a line. Returns null if no signature matches. */
 export function identifyProgram(raw: string): string | null {
   if (!worthIdentifying.test(raw)) return null;
   return signatures.find(([, pattern]) => pattern.test(raw))?.[0] ?? null;

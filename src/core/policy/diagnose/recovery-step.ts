@@ -1,4 +1,4 @@
-// The next step for the stored certificates, as a step of `diagnose`. It is decided in core/plan/next-step.ts, as for every other command.
+// Converts the next step for the stored certificates, as decided in core/plan/next-step.ts, into a step of `diagnose`.
 import { replacesAuthority } from "../../model/owner.ts";
 import type { Step } from "../../model/diagnosis.ts";
 import type { AnyFinding } from "../../model/finding.ts";
@@ -6,16 +6,16 @@ import type { NextStep, Renewal } from "../../model/next-step.ts";
 import { clockEvidence, isOnlyAsked } from "./clock-evidence.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
-/** Returns null if the stored certificates need nothing. */
+/** Returns the step that repairs the stored certificates, or null if they need nothing. */
 export function recoveryStep(node: NodeKnowledge): Step | null {
   if (node.isBusy === true) return { code: "run" };
-  // Until the clock is right every date is a guess, and a renewal is refused.
+  // Until the clock is correct, no date is reliable and a renewal is refused.
   const clock = clockEvidence(node);
   if (clock.length > 0) return { code: isOnlyAsked(clock) ? "compare-clock" : "clock" };
   return node.next === undefined ? null : toStep(node.next);
 }
 
-/** `diagnose` ends with one command. For a step that needs explaining, that is `check`, which prints the step in full. */
+/** Maps a next step to the single command that `diagnose` advises. A complex step maps to `check`, which prints it in full. */
 function toStep(next: NextStep): Step | null {
   switch (next.code) {
     case "none":
@@ -57,14 +57,14 @@ function renewalStep(renewal: Renewal): Step {
     : { code: "recreate", authority, renewal };
 }
 
-/** Returns null for a finding that does not stand in the way of what a log line calls for. */
+/** Returns the step for a finding, or null if the finding does not take priority over the step that a log line suggests. */
 function findingStep({ code, params }: AnyFinding): Step | null {
   if (code === "authority-renamed" || code === "authority-expired") return { code: "check" };
   const owner = "obstacle" in params && params.obstacle?.code === "owned" ? params.obstacle.owner : undefined;
   const way = owner?.ways.find(
     ({ for: purpose, on }) => ["all", "kubeconfig"].includes(purpose) && on === "node",
   );
-  // `check` says what a new CA costs, or that no procedure is known.
+  // `check` explains the consequences of a new CA, or reports that no procedure is known.
   if (owner !== undefined && owner.ways.every(replacesAuthority)) return { code: "check" };
   return owner === undefined || way === undefined
     ? null

@@ -1,15 +1,15 @@
-// Why a certificate is refused, in the words of every library that people paste from: Go, OpenSSL (curl, Python, Ruby, nginx, Node.js),
-// Java, .NET, rustls and webpki, GnuTLS, NSS and browsers. OpenSSL's numbers: x509_vfy.h.
+// Recognizes why a certificate was rejected from the messages of common TLS libraries: Go, OpenSSL (curl, Python, Ruby, nginx,
+// Node.js), Java, .NET, rustls and webpki, GnuTLS, NSS and browsers. OpenSSL's error numbers are from x509_vfy.h.
 import type { Refusal, SymptomParams } from "../../model/diagnosis.ts";
 
 interface Wording {
   readonly refusal: Refusal;
   readonly pattern: RegExp;
-  /** From the match: the name that was asked for, and those that the certificate has. */
+  /** Extracts the requested name and the certificate's names from a match. */
   readonly names?: (match: RegExpExecArray) => Pick<SymptomParams, "wanted" | "names">;
 }
 
-/** The first that fits counts: what says more stands first. */
+/** The message patterns, most specific first. The first match wins. */
 const wordings: readonly Wording[] = [
   {
     refusal: "not-yet-valid",
@@ -82,7 +82,7 @@ export interface Refused {
   readonly params: Pick<SymptomParams, "wanted" | "names">;
 }
 
-/** null when the line refuses no certificate. */
+/** Returns the reason for a certificate rejection in a message, or null if it reports none. */
 export function refusalIn(message: string): Refused | null {
   for (const { refusal, pattern, names } of wordings) {
     const match = pattern.exec(message);
@@ -101,7 +101,7 @@ function listOf(text: string | undefined): readonly string[] {
     .slice(0, mostNames);
 }
 
-/** Without quotes and the stop of a sentence. */
+/** Strips quotes and trailing punctuation. */
 function bare(text: string | undefined): string {
   return (text ?? "").replace(/^["']|["'.\]]+$/g, "");
 }

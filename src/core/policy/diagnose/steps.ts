@@ -1,4 +1,5 @@
-// Cause -> the one thing to do next. What the node's own findings allow decides: a renewal that would be refused is never advised.
+// Chooses the next step for a diagnosed cause. It respects the node's findings, and never advises a renewal that would be
+// refused.
 import type { CauseCode, Diagnosis, Service, Step } from "../../model/diagnosis.ts";
 import { memberCountBeyondNode } from "../several-members.ts";
 import { isOtherFault } from "./other-faults.ts";
@@ -7,18 +8,21 @@ import { recoveryStep } from "./recovery-step.ts";
 
 export type Stepless = Omit<Diagnosis, "step">;
 
-/** What a node allows: the way back that its findings ask for, if any, and where to look when nothing is due. */
+/** The candidate steps for a node: `way` is the recovery that its findings call for, and `look` is the fallback check. */
 interface Ways {
   readonly node: NodeKnowledge;
   readonly way: Step | null;
   readonly look: Step;
-  /** Asks the running processes. */
+  /** The step that verifies the running processes. */
   readonly running: Step;
 }
 
 type OnNode = (diagnosis: Stepless, ways: Ways) => Step;
 
-/** `node` is null for log text alone: then the way leads to the node. */
+/**
+ * Returns the next step for a diagnosis. If `node` is null, only log text is available and the step is usually a check on the
+ * node.
+ */
 export function stepOf(diagnosis: Stepless, node: NodeKnowledge | null): Step {
   const elsewhere = certificateElsewhere(diagnosis);
   if (elsewhere?.code === "other-fault" && elsewhere.fault === "etcd-full" && canAskEtcd(node))
@@ -35,7 +39,7 @@ export function stepOf(diagnosis: Stepless, node: NodeKnowledge | null): Step {
   return onNode[diagnosis.cause](diagnosis, { node, way: recoveryStep(node), look, running });
 }
 
-/** Causes that no file of this node has a part in; null for all others. */
+/** Returns the step for a cause that involves none of this node's files, or null for other causes. */
 function certificateElsewhere({ cause, subject, service, certainty }: Stepless): Step | null {
   const fixed: Partial<Readonly<Record<CauseCode, Step | null>>> = {
     "clock-wrong": { code: "clock" },
@@ -101,20 +105,20 @@ const onNode: Readonly<Record<CauseCode, OnNode>> = {
   misconfigured: backOrLook,
 };
 
-/** kubectl fails although the node's files are usable, so it reads another kubeconfig. */
+/** Advises checking kubectl's configuration. If it fails although the node's files are usable, it reads another kubeconfig. */
 function kubectlStep({ certainty, evidence, subject }: Stepless): Step | null {
   const isOfKubectl = evidence.some((one) => one.code === "log" && one.component === "kubectl");
   return isOfKubectl && subject === null && certainty !== "confirmed" ? { code: "client-config" } : null;
 }
 
-/** This node's files agree with each other, but the node may have another CA than its peers. */
+/** Advises comparing nodes. This node's files are consistent, but its CA may differ from that of its peers. */
 function compareNodes({ certainty }: Stepless, { facts }: NodeKnowledge): Step | null {
   return certainty !== "confirmed" && memberCountBeyondNode(facts) !== null
     ? { code: "compare-nodes" }
     : null;
 }
 
-/** The administrator's own file is right: it takes the place of the stranger. */
+/** Advises replacing a kubeconfig from another cluster with the node's admin kubeconfig. */
 function kubeconfigStep({ certificates }: Stepless, node: NodeKnowledge): Step | null {
   const [own] = certificates;
   const admin = slotsNamed(node, ["admin.conf"])[0];
@@ -136,7 +140,7 @@ function serviceStep({ kind, address }: Service): Step {
   return address === null ? { code: "listeners" } : { code: "inspect", target: address };
 }
 
-/** What has to be done before anything is renewed by name. */
+/** Returns the recovery step if it must precede a renewal by name, otherwise null. */
 function blocking(way: Step | null): Step | null {
   return way === null || way.code === "renew" || way.code === "request" ? null : way;
 }
@@ -156,7 +160,9 @@ function byName({ cause, certificates, subject, certainty }: Stepless, { node, l
   return subject === null ? look : { code: "renew", slots, sans: [subject] };
 }
 
-/** A read-only distribution takes the API server's names from its own configuration. */
+/**
+ * Returns the step that adds an API server name on a read-only distribution, which takes the names from its own configuration.
+ */
 function ownerNameStep(
   name: string,
   certificates: Stepless["certificates"],
@@ -171,7 +177,7 @@ function ownerNameStep(
   return { code: "owner", title: owner.title, run, addName: { name, ...owner.names } };
 }
 
-/** The tool reads the node's own logs by itself, unless it has just done so. */
+/** Advises `diagnose` on the node if its logs have not been read yet, and otherwise reading the component's log. */
 function ownLog({ areLogsRead, facts }: NodeKnowledge, component: string): Step {
   if (areLogsRead !== true) return { code: "diagnose" };
   const processes = facts.inventory.nodes.flatMap((node) => node.processes ?? []);
@@ -191,23 +197,26 @@ function keysOf({ facts }: NodeKnowledge): readonly string[] {
     : ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"];
 }
 
-/** Of all causes the first that is not ruled out decides; a node without any has a clean bill only for what was looked at. */
+/**
+ * Returns the overall next step, normally that of the first cause that is not rejected. Without a cause it advises `verify` if
+ * possible, because the running processes have not been checked.
+ */
 export function nextOf(diagnoses: readonly Diagnosis[], node: NodeKnowledge | null): Step {
   const cause = diagnoses.find(({ certainty }) => certainty !== "rejected");
   if (cause?.cause === "api-server-down")
     return (diagnoses.find(explainsOutage) ?? diagnoses.find(asksForWholeLog) ?? cause).step;
-  // The files of a node that could not join are missing for that reason.
+  // If the node could not join, that explains its missing files.
   if (cause?.cause === "file-missing")
     return (diagnoses.find(({ step }) => step.code === "join-url") ?? cause).step;
   if (cause !== undefined) return cause.step;
-  // The files of this node are in order, but those of another node of its cluster are not.
+  // This node's files are correct, but those of another node in its cluster are not.
   if (node?.next?.code === "repair-files") return { code: "replace", repair: node.next };
   const doubt = diagnoses.find(({ cause: one }) => one === "etcd-unreachable");
   if (doubt !== undefined) return doubt.step;
   return node && canVerify(node) ? { code: "verify" } : { code: "none" };
 }
 
-/** The logs show why the API server is down, so its own log has nothing to add. */
+/** Checks whether a diagnosis explains an API server outage, so that reading the server's log would add nothing. */
 function explainsOutage({ cause, certainty, service, subject, evidence }: Diagnosis): boolean {
   if (certainty === "rejected" || evidence.some(({ code }) => code === "not-repeated")) return false;
   if (cause === "other-fault")
@@ -215,17 +224,17 @@ function explainsOutage({ cause, certainty, service, subject, evidence }: Diagno
   return service?.kind === "etcd-member";
 }
 
-/** The log that was given could not be read in full, and may still show the cause. */
+/** Checks whether a supplied log was incomplete or unreadable, and may still contain the cause. */
 function asksForWholeLog({ step }: Diagnosis): boolean {
   return step.code === "unit-log" || step.code === "unpack";
 }
 
-/** Whether the same call can ask what runs. */
+/** Checks whether `verify` can reach the running processes with the same arguments. */
 function canVerify({ here, isAskable }: NodeKnowledge): boolean {
   return here !== undefined || isAskable === true;
 }
 
-/** `verify` sees whether the alarm still stands, and how etcdctl is called on this node. */
+/** Checks whether `verify` can query etcd, to see if an alarm is still active and to show the etcdctl command for this node. */
 function canAskEtcd(node: NodeKnowledge | null): boolean {
   return (
     node !== null &&

@@ -1,14 +1,14 @@
-// Log lines that report a success, and the earlier failures of the same program that each one supersedes.
+// Recognizes log lines that report a success, and the earlier failures of the same program that each one supersedes.
 import type { LogLine, Symptom } from "../../model/diagnosis.ts";
 
 export interface Success {
-  /** Equal for successes that supersede the same failures. */
+  /** A key that is equal for successes that supersede the same failures. */
   readonly key: string;
   supersedes(symptom: Symptom): boolean;
 }
 
 interface Rule {
-  /** The first group, if any, is passed to `supersedes`. */
+  /** The success message. Its first group, if any, is passed to `supersedes`. */
   readonly pattern: RegExp;
   readonly supersedes: (symptom: Symptom, captured: string) => boolean;
 }

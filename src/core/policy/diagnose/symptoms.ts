@@ -1,5 +1,6 @@
-// What a log line complains of: one row per complaint, first match wins. Sources: Go's crypto/x509 and crypto/tls messages, etcd's
-// transport, kubelet's bootstrap, the API server's authenticators, k/k#86552. Words for refused certificates are in refusals.ts.
+// Recognizes the symptom in a log line with a table of rules, where the first match wins. Rejected certificates are matched in
+// refusals.ts. Sources: Go's crypto/x509 and crypto/tls, etcd's transport, the kubelet's bootstrap, the API server's
+// authenticators, k/k#86552.
 import type { LogLine, Symptom, SymptomCode, SymptomParams, TokenFault } from "../../model/diagnosis.ts";
 import { endsIn, serverIn, serviceIn } from "./ends-of-connection.ts";
 import { findLineFault } from "./line-faults.ts";
@@ -15,22 +16,22 @@ interface Rule {
   readonly code: SymptomCode;
   readonly pattern: RegExp;
   readonly component?: string;
-  /** Not that complaint after all when it returns false. */
+  /** An additional condition. The rule does not match if it returns false. */
   readonly fits?: (line: LogLine) => boolean;
   readonly params?: (match: RegExpExecArray, line: LogLine) => SymptomParams;
 }
 
-/** A line without any of these complains of nothing that is ours: most lines are done with here. */
+/** A quick filter. Most lines contain none of these words and skip the certificate rules. */
 const telling =
   /cert|x509|tls|ssl|pkix|token|bearer|证书|clock|time has been|no such file|deadline|timed out|unauthorized|logged in|credentials|refused|bootstrap|issuer|private key|key values|PublicKey|internal error|jose|signature|altname|alternative|窃取|steal your|ellipsized|省略|\.\.\.|>$|NotTimeValid|UntrustedRoot|PartialChain|NotValid|pinned|is forbidden|base64|PEM[ _]|Envoy proxy|anymore|to (?:an )?HTTPS|malformed HTTP|\(user=|CommonName|are insecure|too small|" cannot |requestheader|permission denied|than datastore|not signed by/i;
 
 const pluginNames =
   /\b(?:multus|calico|whereabouts|istio-cni|linkerd-cni|kube-ovn|antrea|cilium|weave|flannel)\b/g;
 
-/** What says more than that a certificate is refused. */
+/** Rules that are more specific than a certificate rejection, and are therefore tried first. */
 const before: readonly Rule[] = [
   {
-    // Network plugins keep token and CA in a kubeconfig of their own, which one of their pods writes (calico#6546, calico#6425).
+    // Network plugins keep a token and CA in a separate kubeconfig, which one of their pods writes (calico#6546, calico#6425).
     code: "plugin-credentials",
     pattern: /ClusterInformation.{0,200}(?:[Uu]nauthorized|signed by unknown authority)/,
   },
@@ -47,7 +48,7 @@ const before: readonly Rule[] = [
     }),
   },
   {
-    // kubeadm's discovery: the token has ended, or the hash is that of another CA.
+    // kubeadm's discovery: the token has expired, or the hash belongs to another CA.
     code: "join-refused",
     pattern:
       /JWS sign(?:ed token|ature) (?:in the cluster-info|for token ID|of received cluster)|none of the public keys .{1,200} are pinned|cannot create certificate signing request: Unauthorized|Secret "?kubeadm-(certs)/,
@@ -76,7 +77,7 @@ const before: readonly Rule[] = [
     params: (match) => ({ path: match[1] ?? "" }),
   },
   {
-    // The API server asks itself: over its in-memory certificate, whatever lies on the disk (k/k#86552).
+    // The API server's requests to itself use its in-memory certificate, regardless of the stored ones (k/k#86552).
     code: "loopback-expired",
     pattern: /apiserver-loopback-client|https:\/\/(?:\[::1\]|127\.0\.0\.1|localhost):\d+\//,
     fits: ({ component, message }) =>
@@ -107,7 +108,7 @@ const before: readonly Rule[] = [
     params: (_, line) => fileIn(line),
   },
   {
-    // Chrome names the server in a line of its own.
+    // Chrome names the server on a separate line.
     code: "refused",
     pattern: /(?:steal your information from|试图从) ?"?([\w.-]+\w)/,
     params: (match) => ({ service: { kind: "page", address: `${match[1] ?? ""}:443`, name: null } }),
@@ -116,7 +117,7 @@ const before: readonly Rule[] = [
 
 const after: readonly Rule[] = [
   {
-    // The other end of it is told "internal error" (kubeadm#591).
+    // The kubelet's clients see only "internal error" (kubeadm#591).
     code: "request-pending",
     pattern:
       /[Cc]ertificate request was not signed|no serving certificate available for the kubelet|TLS handshake error .*: no certificate available|(?:dialing backend|:10250\/).*remote error: tls: internal error/,
@@ -172,7 +173,7 @@ const after: readonly Rule[] = [
   },
   {
     code: "unauthorized",
-    // Who shows no certificate that is accepted is anonymous.
+    // A client without an accepted certificate is treated as anonymous.
     pattern:
       /\bUnauthorized\b|must be logged in to the server|asked for the client to provide credentials|User \\?"system:anonymous\\?" cannot (?!get path)/,
     fits: isAboutApiLogin,
@@ -201,7 +202,7 @@ const after: readonly Rule[] = [
   },
 ];
 
-/** null for a line that says nothing about certificates or what hangs on them. */
+/** Returns the symptom in a log line, or null if it shows neither a certificate problem nor another known failure. */
 export function recogniseLine(line: LogLine): Recognised | null {
   const known = telling.test(line.message) ? recogniseComplaint(line) : null;
   if (known !== null) return known;
@@ -231,7 +232,7 @@ function refused(line: LogLine): Recognised | null {
   const found = refusalIn(line.message);
   if (found === null) return null;
   const { refusal, params } = found;
-  // A name that somebody shortened is no name.
+  // The name in a shortened line may be incomplete.
   const isCut = line.isShortened === true && params.wanted !== undefined;
   return {
     code: refusal,
@@ -247,34 +248,40 @@ function refused(line: LogLine): Recognised | null {
   };
 }
 
-/** True when a name that was asked for is the last thing in the line: `next`, the line after it, may belong to it. */
+/** Checks whether the requested name ends the line and may continue in `next`, the following line. */
 export function isNameCut({ params }: Recognised, { message }: LogLine, next: string): boolean {
   const { wanted } = params;
   return wanted !== undefined && wanted !== "" && message.endsWith(wanted) && /^[\w.:-]/.test(next);
 }
 
-/** The kubelet and the controllers have deadlines of their own; this is about the one between the API server and etcd. */
+/** Checks whether a timeout is between the API server and etcd. The kubelet and the controllers log unrelated timeouts. */
 function isAboutEtcd(line: LogLine): boolean {
   const { component, message } = line;
-  // A slow disk, says etcd itself.
+  // With these messages, etcd reports a slow disk.
   if (/took too long|slow fdatasync|overloaded|heartbeat on time|through raft/.test(message)) return false;
   if (/etcd|:2379|:2380|storage backend/i.test(message)) return true;
   if (serviceIn(line) !== null || /https:\/\//.test(message)) return false;
   if (component === "kube-apiserver" || component === "etcd") return true;
-  // A line pasted by itself: who else is asked for is said in it.
+  // For a line without a known writer, assume etcd unless it names another destination.
   return (
     component === null && !/:\d{4,5}\b|container|runtime|sandbox|image|volume|lease|webhook/i.test(message)
   );
 }
 
-/** Admission plugins call the API server over loopback, and their errors reach its clients. Only the API server itself dials `[::1]`. */
+/**
+ * Detects a loopback error relayed to a client. Admission plugins call the API server over loopback, and their errors reach its
+ * clients. Only the API server itself connects to `[::1]`.
+ */
 function isRelayedFromLoopback(message: string): boolean {
   return /apiserver-loopback-client|https:\/\/\[::1\]:\d+\/apis?\/|is forbidden: (?:Get|Post|Put) /.test(
     message,
   );
 }
 
-/** Registries and applications answer 401 too. Only the words of client-go show that another program means the API server. */
+/**
+ * Checks whether an "Unauthorized" comes from the API server. Registries and applications also return 401, so other programs
+ * count only with client-go's wording.
+ */
 function isAboutApiLogin(line: LogLine): boolean {
   const { component, message } = line;
   if (serviceIn(line) !== null) return false;
@@ -283,13 +290,16 @@ function isAboutApiLogin(line: LogLine): boolean {
   return !/\b401\b/.test(message) && (component === null || /^(?:kube|k[03]s|rke2|microk8s)/.test(component));
 }
 
-/** etcd's own gateway dials its own port before it listens there: so begins every start. */
+/**
+ * Checks whether a refused connection is to a control-plane port. Ignores etcd's gateway, which connects too early at every
+ * start.
+ */
 function isMissed({ component, message }: LogLine): boolean {
   if (!/:(?:2379|2380|4001|6443|8443|10250|10257|10259)\b/.test(message)) return false;
   return !(component === "etcd" && /(?:127\.0\.0\.1|localhost|\[::1\]):(?:2379|4001)\b/.test(message));
 }
 
-/** Sources: k/k pkg/serviceaccount/claims.go and jwt.go, go-jose, coreos/go-oidc. */
+/** Classifies a token error. Sources: k/k pkg/serviceaccount/claims.go and jwt.go, go-jose, coreos/go-oidc. */
 function tokenFault({ message }: LogLine): TokenFault {
   if (/token has expired|token is expired|token .{0,30}expired/i.test(message)) return "expired";
   if (/audience/i.test(message)) return "audience";
@@ -302,7 +312,7 @@ function tokenFault({ message }: LogLine): TokenFault {
   return "unknown";
 }
 
-/** TKEStack: `tke-platform-api`, `tke-business-api`, ... (runbook tkestack, last section). */
+/** Returns the TKEStack component that a line names, such as `platform` for `tke-platform-api`. */
 function platformComponent({ component, message }: LogLine): string | undefined {
   const name = /\btke-([a-z]+)(?:-api|-controller)\b/;
   return name.exec(component ?? "")?.[1] ?? name.exec(message)?.[1];
@@ -326,7 +336,7 @@ function datesIn({ message }: LogLine): SymptomParams {
   };
 }
 
-/** The API server names the client certificate it refuses by its decimal serial (since 1.20). */
+/** Extracts the serial number of a rejected client certificate, which the API server logs in decimal since 1.20. */
 function serialIn(message: string): SymptomParams {
   const serial = /verifying certificate SN=(\d{1,60})\b/.exec(message)?.[1];
   return serial === undefined ? {} : { serialHex: BigInt(serial).toString(16) };

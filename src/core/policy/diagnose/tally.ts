@@ -1,28 +1,28 @@
-// Folds log lines into symptoms one at a time, so that a log of any size needs the memory of its different complaints only.
+// Aggregates log lines into symptoms one at a time, so that memory use depends on the distinct errors and not on the log's size.
 import type { LogEvidence, LogLine, Symptom } from "../../model/diagnosis.ts";
 import { type Recognised, isNameCut } from "./symptoms.ts";
 import { createWriterHistory } from "./writer-history.ts";
 
-/** A hostile log can make every complaint different. */
+/** The maximum number of symptoms. In a hostile log, every error can be different. */
 const mostSymptoms = 500;
 
-/** What may follow a line because a terminal wrapped it. */
+/** A following line that may be the wrapped remainder of the current one. */
 export interface Continuation {
-  /** The next line as it stands. */
+  /** The raw text of the next line. */
   readonly text: string;
-  /** Both as one. */
+  /** Parses both lines as one. */
   joined(): LogLine | null;
 }
 
 export interface Tally {
-  /** True when the line was understood only together with the next one, which is read with it. */
+  /** Adds a line. Returns true if it was recognized only together with its continuation, which is then consumed. */
   add(line: LogLine, continuation?: Continuation | null): boolean;
   symptoms(): readonly Symptom[];
   /** Returns the last error of each program. */
   lastErrors(): ReadonlyMap<string, LogEvidence>;
-  /** Lines given so far. */
+  /** The number of lines added so far. */
   readonly lines: number;
-  /** The newest line that says its year, ms; null when none does. */
+  /** The time (ms) and source of the newest line that includes a year, or null if none does. */
   readonly newest: { readonly at: number; readonly source: string } | null;
 }
 
@@ -67,17 +67,17 @@ export function createTally(recogniseLine: (line: LogLine) => Recognised | null)
   };
 }
 
-/** That a certificate is refused, and not why, may be the half of a complaint. */
+/** Checks whether a match is complete. A rejection without a reason may be the first half of a wrapped line. */
 function isWhole(recognised: Recognised | null): boolean {
   return recognised !== null && recognised.code !== "refused";
 }
 
-/** A line that begins with its complaint is a message of its own. */
+/** Joins a line with its continuation, unless that starts with an error prefix and is therefore a separate message. */
 function joinedWith(next: Continuation): LogLine | null {
   return /^(?:x509|tls|ssl|remote error)\b/i.test(next.text) ? null : next.joined();
 }
 
-/** The writer's clock moves on from line to line; all else makes a complaint another one. */
+/** Returns the key that groups equal symptoms. It omits the writer's current time, which changes from line to line. */
 function keyOf({ code, params, component }: Recognised, line: LogLine): string {
   return JSON.stringify([code, line.host, component ?? line.component, { ...params, currentAt: undefined }]);
 }

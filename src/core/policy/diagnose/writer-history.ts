@@ -1,4 +1,4 @@
-// What each program logged besides its certificate errors: its successes, its newest line and its last error.
+// Tracks what each program logged besides its certificate errors: its successes, its newest line and its last error.
 import type { LogEvidence, LogLine, Symptom } from "../../model/diagnosis.ts";
 import { type Success, recogniseSuccess } from "./successes.ts";
 
@@ -19,7 +19,9 @@ interface Writer {
 const maxEntries = 500;
 /** A fatal error is followed by usage text, stack traces and errors of the shutdown. */
 const shutdownMs = 120_000;
-/** The container never ran, so only the kubelet has logged why. A back-off is the consequence of a crash. */
+/**
+ * Matches a container that never ran, so that only the kubelet logged why. A back-off is excluded, because it follows a crash.
+ */
 const startFailure = /"StartContainer" for "([\w-]+)" with (?!CrashLoopBackOff)/;
 
 type Position = Pick<LogLine, "at" | "source" | "number">;

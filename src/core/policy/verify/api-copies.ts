@@ -1,4 +1,4 @@
-// Turns the search for outdated copies in the cluster's API into findings and proofs. Pure.
+// Converts the search for outdated copies in the cluster's API into findings and verification results. Pure.
 import { fileAddress } from "../../model/address.ts";
 import { formatObjectName } from "../../model/api-object.ts";
 import type { Workload } from "../../model/ca-copies.ts";
@@ -7,7 +7,7 @@ import type { StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
 import type { Proof } from "../../model/verification.ts";
 import { findingOf } from "../finding-of.ts";
 
-/** Any tenant can create objects with a public certificate, so each kind of object that nothing names gets at most this many findings. */
+/** The maximum number of findings per verdict for objects that a run does not update. Any tenant can create such objects. */
 export const maxCopyFindings = 20;
 
 const clusterInfo = "configmaps/kube-public/cluster-info";
@@ -76,7 +76,7 @@ export function uncheckedFindings(
     );
 }
 
-/** A search that was incomplete and found nothing is reported as not checked. */
+/** Returns the verification result of a survey. An incomplete search that found nothing is reported as skipped. */
 export function copyProof({ stage, copies, workloads, unchecked }: Survey): Proof {
   const proof = { kind: "copies", subject: stage } as const;
   const evidence = {
@@ -90,7 +90,9 @@ export function copyProof({ stage, copies, workloads, unchecked }: Survey): Proo
   return { ...proof, outcome: "skipped", evidence: { code: "reason", reason: gap.reason } };
 }
 
-/** `copies` have one verdict. Copies of private keys come first, because a tenant cannot forge them. */
+/**
+ * Returns the findings for copies with the same verdict. Copies of private keys come first, because a tenant cannot forge them.
+ */
 function staleFindings(copies: readonly StaleCopy[], { node, at }: SearchContext): readonly AnyFinding[] {
   const severity = ({ verdict, notAfter }: StaleCopy): Severity =>
     verdict === "no-key" ? "info" : severityAt(notAfter, at);
@@ -121,7 +123,7 @@ function isClusterInfo({ object, sources }: StaleCopy, { ca }: SearchContext): b
   return formatObjectName(object) === clusterInfo && sources.includes(ca.name);
 }
 
-/** True for an object from which new pods would load the old certificate of this CA. */
+/** Checks whether new pods would load the old certificate of this CA from the object. */
 export function isUnpublished({ verdict, sources, object }: StaleCopy, authority: string): boolean {
   const isMounted = object.name !== "extension-apiserver-authentication";
   return verdict === "published" && isMounted && sources.includes(authority);

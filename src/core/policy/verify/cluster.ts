@@ -1,4 +1,4 @@
-// What no node says alone: whether etcd's members make one healthy cluster, and a member's own answer as `verify` tells it. Pure.
+// Checks whether etcd's members form one healthy cluster, and converts a member's status for `verify`. Pure.
 import { fileAddress, type NodeName } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import type { EtcdClient, MemberReading, MemberStatus, Objection } from "../../model/quorum.ts";
@@ -6,7 +6,7 @@ import type { EtcdReport, Looked, Proof } from "../../model/verification.ts";
 import { findingOf } from "../finding-of.ts";
 import { instability, quorumLack, votersIn } from "../quorum.ts";
 
-/** Told of its node already (`etcd-unwell`, `node-unreachable`). */
+/** Objections that are already reported for their node, as `etcd-unwell` or `node-unreachable`. */
 const ofOneMember: ReadonlySet<Objection["code"]> = new Set([
   "member-unreachable",
   "member-unhealthy",
@@ -14,14 +14,16 @@ const ofOneMember: ReadonlySet<Objection["code"]> = new Set([
   "alarm",
 ]);
 
-/** Two clusters, or too few for a decision; anything else lets etcd serve. */
+/** Critical objections: a split cluster or a lost quorum. With any other, etcd still serves requests. */
 const grave: ReadonlySet<Objection["code"]> = new Set([
   "too-few-voters",
   "clusters-differ",
   "members-differ",
 ]);
 
-/** Empty without etcd. `readings` has one per member's node, also of those that could not be read. */
+/**
+ * Returns the findings about etcd as a cluster. `readings` has one entry for each node with a member, even an unreachable one.
+ */
 export function etcdClusterFindings(
   readings: readonly MemberReading[],
   client?: EtcdClient,
@@ -39,7 +41,7 @@ export function etcdClusterFindings(
   ];
 }
 
-/** Empty without etcd. */
+/** Returns the verification result for etcd as a cluster, or an empty list without etcd. */
 export function etcdClusterProofs(readings: readonly MemberReading[]): readonly Proof[] {
   if (readings.length === 0) return [];
   const isWell = instability(readings).length === 0 && quorumLack(readings).length === 0;
@@ -56,7 +58,7 @@ function objectionsTo(readings: readonly MemberReading[]): readonly Objection[] 
   ];
 }
 
-/** What the member of a node said; skipped for a node without one. */
+/** Returns the status of a node's etcd member, or `skipped` if the node has none. */
 export function etcdReportOf(readings: readonly MemberReading[], node: NodeName): Looked<EtcdReport> {
   const answer = readings.find((each) => each.node === node)?.answer;
   if (answer === undefined) return { state: "skipped" };

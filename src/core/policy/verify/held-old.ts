@@ -1,4 +1,4 @@
-// "Renewed on disk, still old in memory": which process, since when it runs, what shows it.
+// Reports processes that still hold an old certificate in memory after it was renewed on disk.
 import type { AnyFinding } from "../../model/finding.ts";
 import type {
   HeldReason,
@@ -13,7 +13,7 @@ import type { Facts } from "../facts.ts";
 import { reloadOf } from "../reloads.ts";
 import type { findingOf } from "../finding-of.ts";
 
-/** What says most comes first: one finding per process is enough to restart it. */
+/** The reasons in order of significance. Only the first is reported, because one is enough to restart a process. */
 const tellingMost: readonly HeldReason[] = ["started-before", "serves-other", "loopback-certificate"];
 
 export function heldOld(
@@ -35,7 +35,7 @@ export function heldOld(
   const isNewer =
     reason.code === "serves-other" && presentsNewer(facts, live, { component, id: reason.endpoint });
   const reloads = because === "serves-other" && reloadOf(component) !== null;
-  // An older file that was put back is read by itself: that the listener differs meanwhile is told with the listener.
+  // The process reloads a restored older file automatically. Until then, the listener's finding reports the difference.
   if (isNewer && reloads) return [];
   return [
     report("process-holds-old", isNewer ? "warning" : "critical", {
@@ -52,14 +52,14 @@ export function heldOld(
   ];
 }
 
-/** Whether `kubectl rollout restart` is known to restart every pod and to keep the data. */
+/** Checks whether `kubectl rollout restart` is known to restart every pod and to keep the data. */
 function allowsRollout(startability: Startability | undefined): boolean {
   return startability?.state === "can"
     ? startability.method === undefined
     : startability?.state === "cannot" && startability.why !== "pods-forbidden";
 }
 
-/** What runs a process, for the commands of its findings. */
+/** Returns the unit, workload or container that runs a process, for the commands that its findings advise. */
 export function supervised({ inventory, processes }: LiveFacts, consumer: string): Supervised {
   const { unit, isInPod, manifest } = inventory.processes.find((one) => one.consumer === consumer) ?? {};
   const { container } = processes.get(consumer) ?? {};
@@ -90,7 +90,7 @@ function whatOf(reason: RestartReason): string {
   }
 }
 
-/** What is on disk was put there since, and ends earlier. */
+/** Checks whether the served certificate expires later than the stored one, which means that an older file was restored. */
 function presentsNewer(
   { slots }: Facts,
   { served }: LiveFacts,

@@ -1,4 +1,4 @@
-// What was proved of a running node, thing by thing, with what was seen: the table that `verify` prints.
+// Builds the table that `verify` prints: the result of each check of a running node, with its evidence.
 import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/live.ts";
 import type { Looked, Proof, ProofEvidence, RunningState, Sweep } from "../../model/verification.ts";
 import type { Facts } from "../facts.ts";
@@ -8,7 +8,7 @@ import { isExpired } from "../../model/validity.ts";
 
 const notAsked = { code: "not-asked" } as const satisfies ProofEvidence;
 
-/** Of one node alone, in the order in which processes depend on one another, then etcd and the API. */
+/** Returns the verification results of one node: its processes in dependency order, then etcd and the API. */
 export function nodeProofs(facts: Facts, state: RunningState): readonly Proof[] {
   const { live, etcd, write } = state;
   return [
@@ -84,7 +84,7 @@ function looked<T>(
   if (answer.state === "failed")
     return { kind, subject, outcome: "failed", evidence: { code: "reason", reason: answer.reason } };
   const [isWell, evidence] = judge(answer.value);
-  // Of nothing nothing is proved.
+  // An empty set verifies nothing.
   if (evidence.code === "counted" && evidence.count === 0)
     return { kind, subject, outcome: "skipped", evidence };
   return { kind, subject, outcome: isWell ? "proved" : "failed", evidence };

@@ -1,4 +1,4 @@
-// What the API says of the rest of the cluster, as findings.
+// Converts what the API reports about nodes, pods and logs into findings.
 import { fileAddress } from "../../model/address.ts";
 import type { AnyFinding, SweptPart } from "../../model/finding.ts";
 import type { Looked, Sweep } from "../../model/verification.ts";
@@ -6,16 +6,16 @@ import type { ReasonOrText } from "../../model/reason.ts";
 import { findingOf } from "../finding-of.ts";
 import { hasStoppedFailing } from "./stopped-failures.ts";
 
-/** What such a pod made for itself when it started lives for a year, and a CA that it read then may have been replaced since. */
+/** A pod's self-generated serving certificate lasts one year, and the CA that it read at startup may have been replaced since. */
 const yearMs = 365 * 86_400_000;
 
-/** The node whose API server was asked, and its kubeconfig. */
+/** The node whose API server was queried, and the path of its kubeconfig. */
 interface Asker {
   readonly node: string;
   readonly path?: string | undefined;
 }
 
-/** `at` is the time of the check in ms. */
+/** Returns the findings about the cluster's nodes, pods, logs and API backends. `at` is the time of the check in ms. */
 export function sweepFindings(
   sweep: Looked<Sweep>,
   { at, ...asker }: Asker & { readonly at: number },

@@ -1,4 +1,4 @@
-// What is wrong with a running node: (Facts, RunningState) -> Finding[]. Pure; what is stored is judged by `check`.
+// Finds problems with the running processes of a node. Stored files are covered by `check`. Pure.
 import { type Address, addressAt } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import { hostPort, type ProcessSlot, type ServedFacts, type ServingEndpoint } from "../../model/live.ts";
@@ -15,7 +15,7 @@ import { heldOld, supervised } from "./held-old.ts";
 import { sweepFindings } from "./sweep-findings.ts";
 import { isExpired } from "../../model/validity.ts";
 
-/** Every finding about what runs, process by process, then the cluster. */
+/** Returns all findings about a running node: first for each process, then for etcd, the API and the rest of the cluster. */
 export function verify(facts: Facts, running: RunningState): readonly AnyFinding[] {
   const { node, processes } = running.live.inventory;
   const report = reporter(facts, node);
@@ -38,7 +38,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
   ];
 }
 
-/** The certificate that a listener has to present; null when the process makes its own, or nothing readable is stored. */
+/** Returns the certificate that a listener should serve. Null if the process generates its own or none is readable. */
 export function storedFor(facts: Facts, { slot }: ServingEndpoint): Certificate | null {
   const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;
   return stored?.state === "present" ? stored.value.leaf : null;
@@ -57,7 +57,7 @@ function addressIn({ inventory }: Facts, node: string, path: string): Address {
   return addressAt(inventory.nodes.find((one) => one.node === node) ?? { node }, path);
 }
 
-/** A finding about a process; `path` is its manifest, where it has one. */
+/** Returns a factory for findings about a process. `path` is its manifest, if it has one. */
 function reporter(facts: Facts, node: string): (name: string, path: string) => Report {
   return (name, path) => findingOf({ id: `${node}/${name}`, node, name }, addressIn(facts, node, path));
 }
@@ -81,7 +81,7 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
         ]
       : [];
   if (seen === undefined || seen.state === "unknown") {
-    // What listens runs: only since when is not known.
+    // A process that listens is running. Only its start time is unknown.
     const answers = endpoints.some(({ id }) => live.served.get(id)?.state === "served");
     return [
       report("process-unseen", answers ? "info" : "warning", { consumer, through: seen?.through ?? "" }),
@@ -115,7 +115,7 @@ function servedFindings(
   const where = shownEndpoint(endpoint);
   if (served.state === "unreachable") {
     const state = live.processes.get(consumer)?.state;
-    // A process that does not run is told once.
+    // A process that is down already has a finding.
     if (state === "absent" || state === "exited" || state === "off") return [];
     const { reason } = served;
     return [
@@ -171,7 +171,7 @@ function pathOf(facts: Facts, { slot }: ServingEndpoint): string {
   return holder.form === "pem" ? holder.certificate.path : holder.file.path;
 }
 
-/** `127.0.0.1:6443`, with the server name that was asked for in parentheses. */
+/** Formats an endpoint, such as `127.0.0.1:6443`, followed by the requested server name in parentheses, if any. */
 export function shownEndpoint({ endpoint }: ServingEndpoint): string {
   return `${hostPort(endpoint)}${endpoint.serverName === null ? "" : ` (${endpoint.serverName})`}`;
 }
