@@ -66,6 +66,7 @@ export interface ManyPart {
 /** The timeout of a gate. A restarted member needs time to reach its peers and for an election. */
 const gateSeconds = 90;
 
+/** Returns the cluster section of a plan: the rolling or outage order, and the etcd members that its gates query. */
 export function clusterOf(facts: Facts, part: ManyPart, installs: readonly Install[] = []): PlanCluster {
   const members = part.live.flatMap((live): readonly GateMember[] => {
     const access = etcdAccess(facts, live, installs);
@@ -95,6 +96,7 @@ function needsOutage(facts: Facts, { live, members }: ManyPart): boolean {
   return etcds.length > 0 && valid.length < quorumOf(etcds.length);
 }
 
+/** The steps and facts that `arrange` puts in order. */
 export interface Parts {
   readonly facts: Facts;
   /** The phases that change files. Their step IDs begin with the node name. */
@@ -106,6 +108,7 @@ export interface Parts {
   readonly apis: Apis["apis"];
 }
 
+/** Returns all phases of a plan in execution order. */
 export function arrange(parts: Parts): readonly Phase[] {
   const { facts, files, live, cluster, part } = parts;
   const order = orderOf(facts);

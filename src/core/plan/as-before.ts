@@ -11,6 +11,9 @@ export function keepsKey(
   return keepKey || signsTokens === true;
 }
 
+/**
+ * Returns the new certificate's lifetime in seconds: the requested one, or the old one if the slot keeps it and none was chosen.
+ */
 export function validityOf(
   { slot, certificate }: SlotFacts,
   request: Pick<RenewRequest, "validitySeconds" | "validityIsExplicit" | "validitySource">,

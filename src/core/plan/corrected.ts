@@ -10,6 +10,7 @@ import { correctionOf } from "../policy/correction.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 import { sansFor } from "./named.ts";
 
+/** Converts a plan's correction into the options for issuing a certificate. */
 export function pkiCorrection({ subject, usages, anew, withoutSans }: Correction = {}): PkiCorrection {
   return {
     ...(subject === undefined ? {} : { subjectDer: subjectOf(subject) }),

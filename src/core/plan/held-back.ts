@@ -20,6 +20,7 @@ export function heldBack(facts: Facts, live: readonly LiveFacts[]): ReadonlySet<
   return new Set(objects);
 }
 
+/** Checks whether a swap or prove step concerns one of the delayed kubeconfigs in `held`. */
 export function isHeld(held: ReadonlySet<string>, step: Step): boolean {
   if (step.kind === "swap") return held.has(step.object);
   return step.kind === "prove" && held.has(step.slot);

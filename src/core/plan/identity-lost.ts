@@ -13,6 +13,7 @@ export type Identity = Pick<Certificate | CertificationRequest, "subjectDer"> & 
   readonly extensions: readonly Extension[];
 };
 
+/** The parts of a requested identity that a signed certificate lacks. */
 export interface LostIdentity {
   /** The requested and the actual subject if their attributes differ, otherwise null. */
   readonly subject: { readonly asked: string; readonly found: string } | null;
@@ -24,6 +25,7 @@ export interface LostIdentity {
   readonly keyUsages: readonly string[];
 }
 
+/** Compares a signed certificate with the requested identity and returns what it lacks. */
 export function lostIdentity(asked: Identity, found: Identity): LostIdentity {
   const lacking = (read: (identity: Identity) => readonly string[]): readonly string[] => {
     const present = new Set(read(found));

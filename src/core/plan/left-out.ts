@@ -3,6 +3,7 @@
 import type { Decision, KeepReason } from "../model/decision.ts";
 import type { Plan } from "../model/plan.ts";
 
+/** A selected certificate that the plan cannot renew, with the reason. */
 export interface LeftOut {
   readonly decision: Decision;
   readonly code: KeepReason["code"];

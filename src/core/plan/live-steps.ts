@@ -41,6 +41,7 @@ import {
   vitalSlots,
 } from "./still-expired.ts";
 
+/** The running processes of one node, and the options for restarting them. */
 export interface LivePart {
   readonly facts: LiveFacts;
   /** False with `--no-snapshot`. */

@@ -13,6 +13,7 @@ import { hasChanges } from "./steps.ts";
 import { type Planner, renewalOfDue } from "./trial-renewal.ts";
 import type { Refusal } from "../model/refusal.ts";
 
+/** The facts and findings from which the next step is chosen. */
 export interface Situation {
   /** Null if no node could be read. */
   readonly facts: Facts | null;
@@ -29,6 +30,7 @@ export interface Situation {
   readonly isVerified?: boolean | undefined;
 }
 
+/** Returns the one step that the operator should take next. */
 export function nextStep(situation: Situation): NextStep {
   const findings = situation.findings.filter(({ severity }) => severity !== "info");
   const blocked = blockingStep(findings) ?? outageStep(situation);

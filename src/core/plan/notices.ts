@@ -31,6 +31,7 @@ interface Changed {
   readonly handled: ReadonlySet<string>;
 }
 
+/** Returns the notices about the side effects of renewing the selected certificates. */
 export function noticesOf(facts: Facts, changed: Changed): readonly Notice[] {
   return [
     ...corrections(facts, changed),

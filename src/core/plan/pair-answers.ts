@@ -32,6 +32,7 @@ export interface PendingFacts {
   readonly key: ObjectFacts;
 }
 
+/** The files returned by an external CA, and the pending CSRs to match them with. */
 export interface Answers {
   readonly files: readonly AnswerFile[];
   /** The files that could not be read. They are reported and otherwise ignored. */
@@ -41,6 +42,7 @@ export interface Answers {
   readonly elsewhere: readonly { readonly node: NodeName; readonly spkiSha256: string }[];
 }
 
+/** A certificate returned by an external CA, with its file and its index in that file. */
 export interface Answer {
   readonly certificate: Certificate;
   readonly file: ObjectFacts;
@@ -58,6 +60,7 @@ export interface Install {
   readonly pending: PendingFacts | null;
 }
 
+/** The result of matching signed certificates to slots. */
 export interface Pairing {
   readonly installs: ReadonlyMap<SlotId, Install>;
   readonly refusals: readonly Refusal[];

@@ -27,6 +27,7 @@ import { forgetStepsOf } from "./signed-plan.ts";
 import { membersMissing, quorumReach } from "./quorum-reach.ts";
 import { type Apis, apisOf, defaultMinReady } from "./readiness.ts";
 
+/** The input of `planMany`. */
 export interface ManyCase {
   readonly part: ManyPart;
   readonly files: readonly Phase[];
@@ -42,6 +43,7 @@ export interface ManyCase {
   readonly commands: CommandsByProcess;
 }
 
+/** The ordered phases of a plan, with the notices and refusals that the order causes. */
 export interface Many {
   /** The cluster section of the plan, or null for a single node. */
   readonly cluster: PlanCluster | null;
@@ -52,6 +54,7 @@ export interface Many {
   readonly refusals: readonly Refusal[];
 }
 
+/** Adds the snapshot, restart and verification steps to the file phases, and orders them across all nodes. */
 export function planMany(facts: Facts, many: ManyCase): Many {
   const { part, files, installs, isPossible } = many;
   const order = clusterOf(facts, part, installs);

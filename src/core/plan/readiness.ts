@@ -29,6 +29,7 @@ const nodeSeconds = 120;
 /** The share of workers that may fail (at least one). More failures suggest a cause that affects the others too. */
 const toleratedPercent = 10;
 
+/** The API servers that readiness steps can query. */
 export interface Apis {
   readonly apis: readonly ApiAccess[];
   /** The kubeconfigs in use, which the plan guards against changes. */
@@ -90,10 +91,12 @@ export function clusterReady(
   };
 }
 
+/** Returns the number of workers in one batch, at least one. */
 export function batchOf(size: BatchSize, workers: number): number {
   return Math.max(1, neededOf(size, workers));
 }
 
+/** Returns the number of workers that may fail before the run stops. */
 export function toleratedOf(workers: number): number {
   return Math.max(1, Math.floor((workers * toleratedPercent) / 100));
 }

@@ -161,6 +161,7 @@ export function withCapabilities(refusals: readonly Refusal[], { inventory }: Fa
   return refusals.map((one) => ({ ...one, ...stored }));
 }
 
+/** Refuses to write through a symlink that leaves the node's directories, unless the request allows its target. */
 export function linkRefusals(
   slot: Pick<SlotFacts | AuthorityFacts, "slot" | "objects">,
   request: RenewRequest,
@@ -317,6 +318,7 @@ export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewR
     : [];
 }
 
+/** Returns the reasons why a slot's private key cannot be kept or replaced as requested. */
 export function keyRefusals(slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { key, certificate } = slot;
   // A missing certificate is recreated with a new key.

@@ -246,11 +246,13 @@ function wouldFollow(facts: Facts, copy: SlotFacts, original: Original): boolean
   return isValid && isWhole && (!isMatching || (differs && original.leaf.notAfter >= leaf.notAfter));
 }
 
+/** The request and the slots that it renews, on which the decision about a copy depends. */
 export interface Course {
   readonly renewed: ReadonlySet<string>;
   readonly request: RenewRequest;
 }
 
+/** Decides whether a copy is updated from its original or kept. */
 export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: Course): Decision {
   const id = copy.slot.id;
   const keep = (reason: KeepReason): Decision => ({ slot: id, action: "keep", reasons: [reason] });

@@ -29,6 +29,7 @@ const damageCodes: ReadonlySet<AnyFinding["code"]> = new Set([
   "service-account-pair-differs",
 ] as const);
 
+/** Returns the repairs for the CAs and service account keys that the findings report as damaged. */
 export function repairSharedFiles(facts: Facts, findings: readonly AnyFinding[]): readonly Outcome[] {
   return repairNamed(
     facts,

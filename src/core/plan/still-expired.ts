@@ -28,6 +28,7 @@ export interface Outcome {
   readonly renewedUntil?: number | undefined;
 }
 
+/** Checks whether a slot's certificate has expired and the plan does not replace it. */
 export function staysExpired({ facts, changed }: Outcome, slot: SlotId): boolean {
   return !changed.has(slot) && isSlotExpired(facts, slot) && !isRenewedAuthority(facts, slot);
 }

@@ -82,6 +82,7 @@ function toRequest({
   };
 }
 
+/** Returns the default renewal, which selects everything that expires within `withinSeconds`. */
 export function renewalOfDue(withinSeconds: number): Renewal {
   return {
     authorities: [],

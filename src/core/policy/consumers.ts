@@ -114,6 +114,7 @@ export const servers: readonly string[] = kinds
   .filter((kind) => portsOf(kind).length > 0)
   .map(({ name }) => name);
 
+/** Returns the component that usually serves TLS on a port, or undefined. */
 export function listenerOn(port: number): string | undefined {
   return kinds.find((kind) => portsOf(kind).includes(port))?.name;
 }

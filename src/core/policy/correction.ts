@@ -18,6 +18,7 @@ export interface Name {
   readonly value: string;
 }
 
+/** The changes that a renewal makes to the old certificate's identity. */
 export interface Corrected {
   /** The correction, or null if the old certificate fits its role. */
   readonly correction: Correction | null;

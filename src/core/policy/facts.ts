@@ -254,11 +254,13 @@ export interface RoleDefaults {
   readonly isUsedHere: boolean;
 }
 
+/** An old copy of a CA certificate, with its key if that was found. */
 export interface AuthorityRemains {
   readonly certificate: Remain;
   readonly key: Remain | null;
 }
 
+/** The backups and defaults from which missing files can be recreated. */
 export interface Remains {
   readonly roles: ReadonlyMap<SlotId, RoleDefaults>;
   /** The files that may hold an old certificate or kubeconfig of each slot, best location first. */

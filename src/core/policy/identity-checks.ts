@@ -79,6 +79,7 @@ export function usageDiffers({ facts, leaf, report }: Readable): readonly AnyFin
   ];
 }
 
+/** Reports a CA certificate stored where a leaf certificate belongs. */
 export function isAuthorityItself(readable: Readable): readonly AnyFinding[] {
   const { leaf, report, facts } = readable;
   if (facts.slot.management === "observe" || basicConstraints(leaf)?.isCa !== true) return [];

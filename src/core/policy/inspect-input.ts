@@ -11,6 +11,7 @@ export type InspectInput =
   | { readonly state: "open"; readonly bytes: Uint8Array }
   | { readonly state: "closed"; readonly form: ClosedForm };
 
+/** Returns a file's content as UTF-8 text or DER, or the name of its format if another program has to open it. */
 export function inputOf(bytes: Uint8Array): InspectInput {
   if (isPkcs12(bytes)) return { state: "closed", form: "pkcs12" };
   if (bytes[0] === 0x30) return { state: "open", bytes };

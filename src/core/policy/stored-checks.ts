@@ -6,6 +6,7 @@ import { withObstacle } from "./obstacle.ts";
 import { type CheckContext, type Readable, addressOf } from "./readable-slot.ts";
 import { isReplacedByDirectory, isTruncatedLeaf } from "./truncated-certificate.ts";
 
+/** Returns the findings for a slot whose certificate is missing, unreadable or broken. */
 export function absentOrUnusable(
   facts: SlotFacts,
   stored: Exclude<Stored<CertificateFacts>, { state: "present" }>,

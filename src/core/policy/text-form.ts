@@ -39,6 +39,7 @@ const signatures: readonly (readonly [string, ForeignForm])[] = [
   ["LPKSHHRH", "journal"],
 ];
 
+/** Detects a file's format and text encoding from its first bytes. */
 export function textFormOf(head: Uint8Array): TextForm {
   const marked = marks.find(([mark]) => mark.every((byte, index) => head[index] === byte));
   if (marked) return marked[1];

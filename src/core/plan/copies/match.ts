@@ -59,6 +59,7 @@ interface Held {
   readonly block: PemBlock;
 }
 
+/** Returns the outdated certificates in an API object, each with the source that replaces it. */
 export function matchObject({ fields }: ApiObject, sources: Sources): readonly Match[] {
   const held = fields.flatMap((field) =>
     blocksInField(field).map((block) => ({ pointer: field.pointer, block })),

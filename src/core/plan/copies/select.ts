@@ -74,6 +74,7 @@ interface WorkloadInput {
   readonly running: RunningPods;
 }
 
+/** Returns the workloads whose pods hold an outdated certificate, each with the decision whether to restart it. */
 export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] {
   const { rule, sources, copies, running } = input;
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);

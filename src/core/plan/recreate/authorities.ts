@@ -63,6 +63,7 @@ export function noAuthorities(facts: Facts): PreparedAuthorities {
   return { facts, issues: [], written: [], read: [], notices: [], refusals: [] };
 }
 
+/** Combines two results. The facts of the second replace those of the first. */
 export function joined(one: PreparedAuthorities, other: PreparedAuthorities): PreparedAuthorities {
   return {
     facts: other.facts,

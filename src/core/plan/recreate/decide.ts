@@ -75,6 +75,7 @@ function isSomebodysLink({ slot, certificate }: SlotFacts): boolean {
   return certificate.danglingLink !== null;
 }
 
+/** Checks whether a CA's certificate is missing and the plan does not issue it. */
 export function isMissing({ certificate, toBeMade }: AuthorityFacts): boolean {
   return certificate.state === "missing" && toBeMade === undefined;
 }

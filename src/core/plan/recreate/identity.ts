@@ -25,6 +25,7 @@ export type IdentityResult =
   | { readonly state: "known"; readonly identity: Identity }
   | { readonly state: "unknown"; readonly lacking: IdentityGap };
 
+/** Determines the subject and SANs of a missing certificate, or reports which information is lacking. */
 export function identityOf(facts: Facts, slot: SlotFacts): IdentityResult {
   const role = facts.remains?.roles.get(slot.slot.id);
   const old = oldCertificateOf(facts, slot);

@@ -16,6 +16,7 @@ const nodePorts: ReadonlySet<number | undefined> = new Set([2379, 2380, 4001, 10
 
 const k3sPorts: ReadonlySet<number | undefined> = new Set([6444, 9345]);
 
+/** Decides which node, host, program or service a symptom concerns. */
 export function attribute(symptom: Symptom, node: NodeKnowledge): Attribution {
   const { code, params } = symptom;
   if (params.service !== undefined && isRefusal(code)) return { owner: "service" };

@@ -19,6 +19,7 @@ import { rolesOf } from "./named-roles.ts";
 import { recoveryStep } from "./recovery-step.ts";
 import { stepOf } from "./steps.ts";
 
+/** A diagnosis based on one symptom or finding, before those with the same cause are merged. */
 export interface Draft {
   readonly cause: CauseCode;
   readonly certainty: Certainty;

@@ -107,6 +107,7 @@ const sparesByCause: Partial<Readonly<Record<CauseCode, readonly SparedCode[]>>>
   "mesh-not-configured": ["cluster"],
 };
 
+/** Returns what a cause leaves unaffected, such as running containers and stored data. */
 export function sparesOfCause(cause: CauseCode): readonly SparedCode[] {
   return sparesByCause[cause] ?? ["containers", "data", "tokens"];
 }

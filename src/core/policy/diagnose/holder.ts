@@ -46,6 +46,7 @@ const loginOf: Table<string> = new Map([
   ["kube-scheduler", "component-client"],
 ]);
 
+/** Returns the party that presented the certificate in a symptom. */
 export function findHolder(symptom: Symptom): Holder {
   const { code, component, params } = symptom;
   if (params.side === "served") return serverOf.get(component) ?? "server";

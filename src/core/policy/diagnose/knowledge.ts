@@ -110,6 +110,7 @@ export function slotAt({ facts }: NodeKnowledge, path: string | undefined): Slot
   );
 }
 
+/** Returns the description of a slot's certificate that a diagnosis lists. */
 export function concern(slot: SlotFacts): ConcernedCertificate {
   const leaf = leafOf(slot);
   return {
@@ -121,6 +122,7 @@ export function concern(slot: SlotFacts): ConcernedCertificate {
   };
 }
 
+/** Returns the description of a CA certificate that a diagnosis lists. */
 export function concernAuthority({ slot, signing }: AuthorityFacts): ConcernedCertificate {
   return {
     slot: slot.id,
@@ -141,6 +143,7 @@ export function concernOf({ facts }: NodeKnowledge, finding: AnyFinding): Concer
   return { slot: finding.slot, name, path: address.path, notBefore: null, notAfter: null };
 }
 
+/** Returns the findings that make one of the named certificates unusable. */
 export function fatalFindings(node: NodeKnowledge, names: readonly string[]): readonly AnyFinding[] {
   const all = new Set([...names, ...slotsNamed(node, names).map(({ slot }) => slot.name)]);
   return node.findings.filter(

@@ -16,6 +16,7 @@ export interface Unwrapped {
 /** A parser for one wrapper format. It returns null if the line has another format. */
 type Unwrap = (line: string, localTime: LocalTime) => Unwrapped | null;
 
+/** Removes the outermost wrapper from a log line. Returns null if it has none. */
 export function unwrapped(line: string, localTime: LocalTime): Unwrapped | null {
   for (const unwrap of wrappers) {
     const found = unwrap(line, localTime);

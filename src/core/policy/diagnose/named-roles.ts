@@ -26,6 +26,7 @@ const slotFor: Readonly<Record<string, string>> = {
 /** Matches the pods that provide the API server's virtual IP or load balancer. */
 const holdsAddress = /kube-vip|keepalived|haproxy/;
 
+/** Checks whether a pod's name suggests that it provides the API server's virtual IP or load balancer. */
 export function keepsAddress(pod: string): boolean {
   return holdsAddress.test(pod);
 }

@@ -6,6 +6,7 @@ import { isOtherFault } from "./other-faults.ts";
 import { type NodeKnowledge, leafOf, pathOf, slotsNamed } from "./knowledge.ts";
 import { recoveryStep } from "./recovery-step.ts";
 
+/** A diagnosis whose next step has not been chosen yet. */
 export type Stepless = Omit<Diagnosis, "step">;
 
 /** The candidate steps for a node: `way` is the recovery that its findings call for, and `look` is the fallback check. */

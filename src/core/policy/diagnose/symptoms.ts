@@ -7,6 +7,7 @@ import { findLineFault } from "./line-faults.ts";
 import { otherFaultIn } from "./other-faults.ts";
 import { refusalIn } from "./refusals.ts";
 
+/** The symptom found in one log line. */
 export interface Recognised extends Pick<Symptom, "code" | "params"> {
   /** The only program that writes such a line. */
   readonly component?: string;

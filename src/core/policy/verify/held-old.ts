@@ -16,6 +16,7 @@ import type { findingOf } from "../finding-of.ts";
 /** The reasons in order of significance. Only the first is reported, because one is enough to restart a process. */
 const tellingMost: readonly HeldReason[] = ["started-before", "serves-other", "loopback-certificate"];
 
+/** Reports a process that still uses an old certificate although the stored one has changed. */
 export function heldOld(
   facts: Facts,
   { live, restarts }: RunningState,

@@ -44,6 +44,7 @@ export function storedFor(facts: Facts, { slot }: ServingEndpoint): Certificate 
   return stored?.state === "present" ? stored.value.leaf : null;
 }
 
+/** Checks whether a listener serves exactly the stored certificate. */
 export function isStored(
   stored: Certificate,
   served: Extract<ServedFacts, { readonly state: "served" }>,
