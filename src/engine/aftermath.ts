@@ -1,4 +1,4 @@
-// What does not work after a rollback: every process that the plan speaks of, asked once the old files are back.
+// Checks the health of every process in the plan after a rollback has restored the old files.
 import type { HealthCheck } from "../core/model/live.ts";
 import type { EtcdAccess } from "../core/model/live-step.ts";
 import type { DownProcess, NodeProcess, Outlook } from "../core/model/outlook.ts";
@@ -11,7 +11,7 @@ import type { Live } from "./ports/live.ts";
 import { liveOn, nodeOf, type RunContext } from "./run-context.ts";
 import { healthShortfall, untilSatisfied } from "./steps/demands.ts";
 
-/** An API server that has just been started takes its time. */
+/** An API server that has just started needs time to become healthy. */
 const patienceMs = 60_000;
 
 interface Asked extends NodeProcess {
@@ -20,8 +20,8 @@ interface Asked extends NodeProcess {
 }
 
 /**
- * Who is expected to be well is waited for, all at once; who cannot be is asked once. null when only files are worked on. A signal ends the
- * waiting, and what is not well by then is told as such.
+ * Returns the processes that are down after a rollback; null in a files-only run. Waits in parallel for those that should
+ * recover, and checks the others once. An abort ends the wait, and processes that are still unhealthy are reported as down.
  */
 export async function downAfter(context: RunContext): Promise<readonly DownProcess[] | null> {
   if (!context.ports.live) return null;
@@ -32,7 +32,7 @@ export async function downAfter(context: RunContext): Promise<readonly DownProce
   return down.flat().toSorted((a, b) => order.indexOf(a.consumer) - order.indexOf(b.consumer));
 }
 
-/** Each process once; the proof from what runs names them all. */
+/** Returns each process once. The `prove-live` steps also list those that are not restarted. */
 function askedOf(context: RunContext): readonly Asked[] {
   const all = allSteps(context.plan).flatMap((step): readonly Asked[] => {
     if (step.kind === "bounce") {
@@ -53,7 +53,7 @@ async function ask(
 ): Promise<readonly DownProcess[]> {
   const isExpected = (outlook?.dead ?? []).some((each) => each.node === node && each.consumer === consumer);
   const reason = await ailmentOf(context, { node, consumer, check, access }, isExpected);
-  // With a certificate that has ended it may answer this tool, which knows its key, and no other client.
+  // A process with an expired certificate may respond to this tool, which pins its key, but fail for every other client.
   return reason === null && !isExpected ? [] : [{ node, consumer, reason: reason ?? "", isExpected }];
 }
 
@@ -74,7 +74,7 @@ async function ailmentOf(
     );
     return shortfall?.reason ?? null;
   } catch (error) {
-    // A node that cannot be asked any more is an answer: the rollback itself is through.
+    // Report an unreachable node instead of throwing: the rollback itself has finished.
     if (isAppError(error)) return wordsOf(error);
     throw error;
   }

@@ -1,12 +1,12 @@
-// Work on many things in batches of a given size.
+// Helpers for processing items in batches and in parallel.
 
-/** In order, each of at most `size`. */
+/** Splits `items` into consecutive batches of at most `size`. */
 export function batchesOf<T>(items: readonly T[], size = 1): readonly (readonly T[])[] {
   const count = Math.ceil(items.length / size);
   return Array.from({ length: count }, (_, index) => items.slice(index * size, (index + 1) * size));
 }
 
-/** All at once. Nothing is under way any more when it resolves or rejects, with the first failure in the order of the items. */
+/** Runs `action` on all items in parallel and waits until all have settled. Rejects with the first failure in item order. */
 export async function allOf<T, R>(
   items: readonly T[],
   action: (item: T) => Promise<R>,

@@ -1,4 +1,4 @@
-// Refuses a plan that is not whole: edited by hand, or with steps that rely on something it does not guard.
+// Validates a plan. Rejects one that was edited by hand, or whose steps use objects without a guard.
 import { type Reason, makeReason } from "../core/model/reason.ts";
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -24,13 +24,16 @@ import { isKnownKind } from "./steps/handlers.ts";
 import { replacesKey, slotsOfContent, sourcesOfContent } from "../core/codec/content.ts";
 import type { BounceStep } from "../core/model/live-step.ts";
 
-/** @throws AppError `plan-invalid` with the place in the plan, `refused` for a plan that only says why there is none */
+/**
+ * Checks that a plan is intact and that its steps implement its decisions.
+ * @throws AppError `plan-invalid` with the location in the plan; `refused` if the plan has refusals
+ */
 export function checkPlan(plan: Plan): void {
   checkSteps(plan);
   checkDecided(plan);
 }
 
-/** All that a run which has begun needs: it can be ended whatever its plan told people. */
+/** Validates a plan without comparing decisions and steps, so that a run that has already started can always be finished. */
 export function checkSteps(plan: Plan): void {
   if (plan.format !== "perennial/plan/v1") throw invalid("format", "the format is unknown");
   if (!isIntact(plan)) throw invalid("digest", "the digest is not that of the content");
@@ -41,7 +44,7 @@ export function checkSteps(plan: Plan): void {
   checkWritten(plan);
 }
 
-/** People approve the decisions, and the steps are what happens. */
+/** Checks that every decision has a step: operators approve the decisions, but the steps are what runs. */
 function checkDecided(plan: Plan): void {
   const proved = new Set(allSteps(plan).flatMap((step) => (step.kind === "prove" ? [step.slot] : [])));
   const unproved = plan.decisions.find(({ action, slot }) => action !== "keep" && !proved.has(slot));
@@ -82,10 +85,10 @@ function checkGuarded(plan: Plan): void {
   if (missing !== undefined) throw invalid(missing, "a step uses it but there is no guard");
 }
 
-/** A swap needs its bytes staged and its before-image kept; bytes need what goes into them. */
+/** Checks that every swap has a stage and a backup step, and that some step provides each slot of the staged content. */
 function checkWritten(plan: Plan): void {
   const steps = allSteps(plan);
-  // A slot of any step but those behind the swap: who brings the material is the step kind's affair.
+  // Any step with a slot provides its material, except for the kinds that run after the swap.
   const issued = new Set(
     steps.flatMap((step) =>
       "slot" in step && step.kind !== "prove" && step.kind !== "forget" ? [step.slot] : [],
@@ -109,7 +112,7 @@ function checkWritten(plan: Plan): void {
   }
 }
 
-/** What is removed is a pending key that the same plan installs, and nothing else. */
+/** Checks that a file to be removed is a pending key that the same plan installs. */
 function checkPending(plan: Plan, file: string): void {
   checkPath(file);
   const { store, path } = parseAddress(file);
@@ -118,14 +121,14 @@ function checkPending(plan: Plan, file: string): void {
     throw invalid(file, "it is no pending key of this plan");
 }
 
-/** One file in a directory, for somebody. */
+/** Checks that the archive has an absolute directory, a plain file name and at least one recipient. */
 function checkArchive({ id, directory, name, recipients }: ArchiveStep): void {
   const isPlain = directory.startsWith("/") && (name === null || /^(?!\.{1,2}$)[^/]+$/.test(name));
   if (!isPlain) throw invalid(id, "the path is not absolute and plain");
   if (recipients.length === 0) throw invalid(id, makeReason("{} is missing", "recipients"));
 }
 
-/** No key leaves a node of several that is not named: that is what was approved. */
+/** Checks that a multi-node archive lists every node whose keys it contains. Only those were approved to leave their node. */
 function checkLeaving(plan: Plan, { id, cluster }: ArchiveStep): void {
   if (cluster === undefined) throw invalid(id, makeReason("{} is missing", "cluster"));
   const present = new Set(
@@ -138,7 +141,7 @@ function checkLeaving(plan: Plan, { id, cluster }: ArchiveStep): void {
   }
 }
 
-/** The path becomes a place in the run's folder. */
+/** Checks that the path is absolute and normalized, because it becomes a path inside the run's directory. */
 function checkPath(object: string): void {
   const { path } = parseAddress(object);
   const segments = path.split("/").slice(1);

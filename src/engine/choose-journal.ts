@@ -1,21 +1,22 @@
-// Which of several journals of one run is the run's: pure. Copies on nodes lag behind, and two operators may have gone on from the same place.
+// Selects the authoritative copy of a run's journal, without I/O. Copies on nodes can lag behind, and two operators may have
+// resumed from the same entry.
 import { AppError } from "../core/model/errors.ts";
 import type { JournalBody, JournalEntry } from "../core/model/run.ts";
 import { encodeEntry, firstSum } from "./read-journal.ts";
 
 export interface KnownJournal<T> {
-  /** Where it was found. */
+  /** Where the journal was found. */
   readonly from: T;
-  /** For messages. */
+  /** The journal's path, for messages. */
   readonly path: string;
   readonly entries: readonly JournalEntry[];
 }
 
 /**
- * The longest, when each is the beginning of the next. Where two go different ways behind a common beginning the one that goes on with
- * the higher token is the run's: the other's lock had been taken, and what it did to the world is found by looking at the world.
- * undefined for none.
- * @throws AppError `journal-damaged` when they part under one token, which no lock allows
+ * Returns the authoritative journal, or undefined if `all` is empty. If one is a prefix of another, the longer one wins. If two
+ * diverge, the one that continues with the higher token wins: the other writer had lost its lock, and its effects are detected by
+ * reading the live state.
+ * @throws AppError `journal-damaged` if they diverge under the same token, which the lock makes impossible
  */
 export function chooseJournal<T>(all: readonly KnownJournal<T>[]): KnownJournal<T> | undefined {
   return all.reduce<KnownJournal<T> | undefined>((best, other) => {
@@ -33,14 +34,14 @@ export function chooseJournal<T>(all: readonly KnownJournal<T>[]): KnownJournal<
   }, undefined);
 }
 
-/** Index of the first entry that is not the same in both; sums go back to the first entry. */
+/** Returns the index of the first entry that differs. Each checksum covers all earlier entries. */
 function parting(a: readonly JournalEntry[], b: readonly JournalEntry[]): number {
   const shorter = Math.min(a.length, b.length);
   for (let at = 0; at < shorter; at++) if (a[at]?.sum !== b[at]?.sum) return at;
   return shorter;
 }
 
-/** The journal's text, with one entry more at its end. */
+/** Returns the text of a journal with one entry appended. */
 export function withEntry(
   entries: readonly JournalEntry[],
   added: { readonly at: number; readonly token: number; readonly body: JournalBody },

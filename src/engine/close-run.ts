@@ -1,4 +1,4 @@
-// Ends an open run where it stands: the way out when others have changed its files, or a node of it is gone. No live byte changes.
+// Closes an open run without changing any live object. Used when others have changed its files or one of its nodes is gone.
 import { type NodeName, parseAddress } from "../core/model/address.ts";
 import { isAppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
@@ -11,7 +11,7 @@ import { updateCopies } from "./update-copies.ts";
 import { withLock } from "./with-lock.ts";
 
 /**
- * Before-images stay. Gives those of `nodes` on which nothing staged is left.
+ * Closes the run and removes its staged files, but keeps its backups. Returns the `nodes` that were cleaned up.
  * @throws AppError `locked`, `run-not-open`, `run-unknown`, `journal-damaged`
  */
 export function closeRun(

@@ -1,10 +1,10 @@
-// One lock over several state directories: the operator's own and those of every node that is written to, all with one token.
+// Takes one lock, with one token, across several state directories: the operator's and that of every node that is written to.
 //
-//   read every place ─▶ token = highest + 1 ─▶ claim it place by place ─▶ all got it: held
-//                                                   │ one is held, or somebody was quicker
-//                                                   └▶ give back what was taken; `locked`, or again above the highest
+// 1. Read every place. The new token is the highest one plus 1.
+// 2. Claim the places one by one.
+// 3. If a place is held, release all claims and throw `locked`. If another claimant was faster, release them and retry.
 //
-// A claimant that has to wait gives back what it holds, so two of them cannot block each other.
+// A claimant never waits while it holds a claim, so two claimants cannot deadlock.
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import {
@@ -17,10 +17,10 @@ import {
 } from "./lock.ts";
 import type { EnginePorts, LockPlace } from "./ports/engine-ports.ts";
 
-/** Each attempt loses against another claimant that made progress. */
+/** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 20;
 
-/** @throws AppError `locked` with the place, who, since when and what for */
+/** Acquires the lock in all places with one token. @throws AppError `locked` with the place, holder, start time and purpose */
 export async function acquireLocks(
   ports: Omit<LockPorts, "state">,
   places: readonly LockPlace[],
@@ -49,7 +49,7 @@ export async function acquireLocks(
   });
 }
 
-/** Whether somebody is at work in one of the places. @throws AppError `locked`, with the node */
+/** Checks that the lock is not held in any of the places. @throws AppError `locked`, with the node */
 export async function refuseWhereHeld({
   processes,
   locks = [],
@@ -78,13 +78,13 @@ async function claimAll(
       held.push({ node, lock: await acquireLock({ ...ports, state }, request).catch(onNode(node)) });
     return held;
   } catch (error) {
-    // Why it was not had is what counts; a claim that cannot be given back is found to be of a dead holder.
+    // Keep the original error. A claim that cannot be released is later found to have a dead holder.
     await releaseAll(held).catch(() => {});
     throw error;
   }
 }
 
-/** The same path is on every node: the message to the one who is kept out names the node. */
+/** Returns a handler that adds the node to a `locked` error, because the lock's path is the same on every node. */
 function onNode(node: NodeName | null): (error: unknown) => never {
   return (error) => {
     if (node === null || !isAppError(error, "locked")) throw error;
@@ -92,7 +92,7 @@ function onNode(node: NodeName | null): (error: unknown) => never {
   };
 }
 
-/** A place that cannot be reached any more keeps none of the others locked. @throws what the first of them throws */
+/** Releases every lock, even if some places are unreachable. @throws the first failure */
 async function releaseAll(held: readonly Held[]): Promise<void> {
   const ends: PromiseSettledResult<void>[] = [];
   for (const { lock } of held.toReversed()) ends.push(...(await Promise.allSettled([lock.release()])));

@@ -1,9 +1,9 @@
-// Groups of staged objects made live, whether a store can do many at once or not.
+// Commits groups of staged objects, whether or not the store supports batches.
 import { parseAddress } from "../core/model/address.ts";
 import type { Staged } from "../core/model/run.ts";
 import type { CommitAllOptions, CommitReport, WritableStore } from "./ports/store.ts";
 
-/** See WritableStore.commitAll. */
+/** Commits the groups with `WritableStore.commitAll`, or one object at a time if the store lacks it. Never rejects. */
 export async function commitGroups(
   store: WritableStore,
   groups: readonly (readonly Staged[])[],
@@ -13,7 +13,7 @@ export async function commitGroups(
   const committed: Staged[] = [];
   try {
     for (const group of groups) {
-      // A pair is never left half done by a signal.
+      // Check only between groups, so that an abort never separates a key from its certificate.
       options.signal?.throwIfAborted();
       for (const staged of group) {
         await store.commit(staged, { fence: () => options.fence(parseAddress(staged.object).node) });

@@ -1,4 +1,4 @@
-// What the journal says of a run: pure, and the only place that knows how entries add up.
+// Derives the state of a run from its journal entries, without I/O. No other module folds entries into state.
 import type {
   Actor,
   Archive,
@@ -18,20 +18,20 @@ import { assertNever } from "../core/model/errors.ts";
 
 export interface StepRecord {
   readonly intent: boolean;
-  /** sha256 the step left behind, null before. */
+  /** The result that the step recorded, usually a SHA-256 hash; null until it has taken effect. */
   readonly effect: string | null;
   readonly proof: string | null;
   readonly undoIntent: boolean;
   readonly undone: boolean;
-  /** True for a process that was stopped to load its old files and has not come back: the rollback ended without it. */
+  /** True if a process was stopped to load its old files and did not come back. The rollback finished without it. */
   readonly isLost: boolean;
-  /** Code of the error it failed with; null again once it was begun anew. */
+  /** The error code of the step's failure; reset to null when its restart begins again. */
   readonly failed: string | null;
   /** Why the run continued without it; null otherwise. */
   readonly leftBecause: string | null;
-  /** Instances of a process that the step began to stop; null before. */
+  /** Ids of the process instances that the step began to stop; null until then. */
   readonly instances: readonly string[] | null;
-  /** Those of its first beginning: one of them that still runs was never stopped. */
+  /** The `instances` of the first attempt. If one of them is still running, it was never stopped. */
   readonly original: readonly string[] | null;
 }
 
@@ -42,28 +42,28 @@ export interface RunView {
   readonly actor: Actor;
   readonly ticket: string | null;
   readonly reason: string | null;
-  /** ms since the epoch. */
+  /** Start time in ms since the epoch. */
   readonly startedAt: number;
-  /** null while the run is open. */
+  /** End time in ms since the epoch; null while the run is open. */
   readonly endedAt: number | null;
   readonly steps: ReadonlyMap<string, StepRecord>;
-  /** Newest descriptor of each object (formatAddress). */
+  /** The latest staged version of each object, keyed by `formatAddress`. */
   readonly staged: ReadonlyMap<string, Staged>;
   readonly images: ReadonlyMap<string, BeforeImage>;
   readonly issued: ReadonlyMap<SlotId, Issued>;
   readonly snapshots: readonly Snapshot[];
-  /** Every one that was complete, oldest first: a resumed run writes it again. */
+  /** All completed archives, oldest first. A resumed run writes the archive again. */
   readonly archives: readonly Archive[];
-  /** True from the point on which a crash is followed by going forward. */
+  /** True once everything is staged. From then on, a crashed run is resumed by rolling forward. */
   readonly allStaged: boolean;
-  /** Who or what began to undo, null when the run was not undone. */
+  /** What triggered the rollback; null if there was none. */
   readonly rollback: "operator" | "failure" | null;
   readonly resumes: number;
   /** True if workers failed in the latest attempt, and that was not the first one. */
   readonly hasStuckWorkers: boolean;
-  /** True when more may have been done than the journal says: it goes on from a copy. */
+  /** True if the journal was adopted from a node's copy, so more may have been done than it records. */
   readonly adopted: boolean;
-  /** The window that the run's commands gave it, the last one; null for none. */
+  /** The change window that a command last set for the run; null if there is none. */
   readonly window: ChangeWindow | null;
   /** True once the first stage of a run with several has ended. */
   readonly areNodesDone: boolean;
@@ -78,7 +78,7 @@ export interface StageView {
   readonly view: RunView;
 }
 
-/** What `undone` says in place of the successor's id. */
+/** Recorded in an `undone` entry instead of the successor's id when the process did not come back. */
 export const noSuccessor = "absent";
 
 const noRecord: StepRecord = {
@@ -106,7 +106,7 @@ const noWork = {
   stages: new Map(),
 } satisfies Partial<RunView>;
 
-/** null for a journal without its first entry: the run never began. */
+/** Derives a run's state from its journal. Returns null if the `run-started` entry is missing: the run never started. */
 export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
   const [first, ...rest] = entries;
   if (first === undefined || first.body.type !== "run-started") return null;
@@ -130,7 +130,7 @@ export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
   return rest.reduce(withEntry, begun);
 }
 
-/** The view of one journal that grows: each entry is looked at once. */
+/** Returns an incremental `deriveRun` for one growing journal, which processes each entry only once. */
 export function growingView(): (entries: readonly JournalEntry[]) => RunView | null {
   let seen = 0;
   let view: RunView | null = null;
@@ -144,12 +144,12 @@ export function growingView(): (entries: readonly JournalEntry[]) => RunView | n
   };
 }
 
-/** True when the run waits for `resume` or `rollback`. */
+/** Returns true if the run has not ended, and needs `resume` or `rollback` unless it is still running. */
 export function isOpen(view: RunView): boolean {
   return view.state === "running-or-crashed" || view.state === "rolling-back";
 }
 
-/** Cut off before the first before-image was kept: nothing live was changed, and nothing lies beside it. */
+/** Returns true if the run is open and has not made its first backup, so it has neither changed nor staged anything. */
 export function hasTouchedNothing(view: RunView): boolean {
   return view.state === "running-or-crashed" && !view.allStaged && view.images.size === 0;
 }
@@ -184,7 +184,7 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "snapshot":
       return {
         ...withStep(view, body.step, { effect: body.snapshot.sha256 }),
-        // One that is taken again after a crash lies in the place of the first.
+        // A snapshot that is taken again after a crash replaces the first one.
         snapshots: [...view.snapshots.filter(({ file }) => file !== body.snapshot.file), body.snapshot],
       };
     case "archived":
@@ -230,7 +230,7 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
     case "undo-intent":
       return withStep(view, body.step, { undoIntent: true });
     case "undone":
-      // A step that was taken back alone may be done again by a resume.
+      // A step that was rolled back individually may be repeated by a resume.
       return withStep(withoutProofs(view, body.step), body.step, {
         undone: true,
         isLost: body.sha256 === noSuccessor,
@@ -254,7 +254,7 @@ function withOwnEntry(view: RunView, { at, body }: JournalEntry): RunView {
   }
 }
 
-/** What was proved, or loaded without a restart, holds no longer once a step of the node was taken back. Steps are named after their node. */
+/** Clears a node's verifications and reloads after one of its steps was rolled back. Step ids start with the node's name. */
 function withoutProofs(view: RunView, undone: string): RunView {
   const node = undone.slice(0, undone.indexOf("/") + 1);
   const steps = [...view.steps].map(([id, record]): readonly [string, StepRecord] =>
@@ -263,7 +263,7 @@ function withoutProofs(view: RunView, undone: string): RunView {
   return { ...view, steps: new Map(steps) };
 }
 
-/** Who has read its new files by itself has read the old ones again since. */
+/** Clears the effect `reloaded`: a process that reloads automatically picks up the restored files too. */
 function afterUndo({ effect }: StepRecord): string | null {
   return effect === "reloaded" ? null : effect;
 }

@@ -1,11 +1,9 @@
-// Drives a run through its phases, and decides what becomes of it when something fails.
+// Executes a run's phases, and decides the outcome when something fails.
 //
-//                       failure, signal                          failure
-//   back-up ─ issue ─ stage ────────────▶ abandoned     swap ─ prove ────────▶ rolling back ──▶ rolled-back
-//                       │ verified                        ▲   │                     │ fails
-//                       └── all-staged ───────────────────┘   │ signal, lost lock,  ▼
-//                                                             │ journal cannot be   interrupted (open: resume or rollback)
-//                                                             └─ written ─────────▶
+// - Before `all-staged` (back up, issue, stage), a failure or signal abandons the run.
+// - After it (swap, verify, restart), a failure rolls the run back, with the exceptions in `endFailed`.
+// - The run stays open (`interrupted`) after a lost lock, a signal after `all-staged`, a failed journal write or a failed
+//   rollback.
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { bounceSteps } from "../core/plan/steps.ts";
 import { stepOf } from "./failed-step.ts";
@@ -23,7 +21,7 @@ import { wouldReviveExpired } from "./take-back.ts";
 import { undoRun } from "./undo-run.ts";
 import { updateCopies } from "./update-copies.ts";
 
-/** Never throws for what a run may meet: the result says how it ended. */
+/** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
   try {
     if (!viewOf(context).areNodesDone) await runNodes(context, mode);
@@ -52,7 +50,7 @@ async function endSucceeded({ ports, journal, run, tell }: RunContext): Promise<
   tell({ type: "run-ended", run, outcome: "succeeded" });
 }
 
-/** A port that was told to stop throws the signal's reason, whatever that is. */
+/** Converts an error to an AppError. An aborted port throws the signal's reason, which can be any value. */
 function errorOf({ signal }: RunContext, error: unknown): AppError {
   if (signal?.aborted !== true || error !== signal.reason) return asAppError(error);
   return new AppError("interrupted", { signal: typeof error === "string" ? error : "abort" });
@@ -61,7 +59,7 @@ function errorOf({ signal }: RunContext, error: unknown): AppError {
 async function settle(context: RunContext, error: AppError): Promise<RunResult> {
   const view = viewOf(context);
   if (view.state === "succeeded") return resultOf(view, "succeeded");
-  // Somebody else has the lock: everything here is theirs now.
+  // Another process holds the lock now, so nothing more may be written.
   if (isAppError(error, "lock-lost")) return resultOf(view, "interrupted", { error });
   context.tell({ type: "step-failed", step: stepOf(context.plan, view, error), code: error.code });
   if (!view.allStaged) return abandon(context, error);
@@ -69,7 +67,10 @@ async function settle(context: RunContext, error: AppError): Promise<RunResult> 
   return endFailed(context, error);
 }
 
-/** Nothing live was changed. The journal is opened anew: a failed append has closed it, and the disk may have room again. */
+/**
+ * Discards the staged files and ends a run that changed nothing live. Reopens the journal, because a failed append closes it and
+ * the disk may have free space again.
+ */
 export async function abandon(context: RunContext, error: AppError): Promise<RunResult> {
   const { ports, run, lock, tell } = context;
   try {
@@ -84,12 +85,15 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
   }
 }
 
-/** Both are told: what failed, and why the run is still open. */
+/** Reports both the original failure and the reason why the run is still open. */
 function notTakenBack(error: AppError, second: unknown): Pick<RunResult, "error" | "notTakenBack"> {
   return { error: withCause(error, second), notTakenBack: asAppError(second) };
 }
 
-/** Rolls back what this process itself began to change, unless that would bring back expired certificates: then the run stays open. */
+/**
+ * Ends a failed run. Rolls back if this process changed live state, unless `staysOpen` applies or that would restore expired
+ * certificates. Otherwise the run stays open.
+ */
 async function endFailed(context: RunContext, error: AppError): Promise<RunResult> {
   try {
     await context.journal.append(failedEntry(context, error));
@@ -105,8 +109,8 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
 }
 
 /**
- * A node that did not come through was dealt with; the others are done, and stay so. Over several nodes nothing is taken back by itself
- * once a process was restarted anywhere: that is as much of a move as going on, and the operator's to choose.
+ * Returns true if the run must not be rolled back automatically. A failed node was already handled, and finished nodes stay
+ * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
   if (viewOf(context).areNodesDone) return true;

@@ -1,4 +1,4 @@
-// Ends a run that was cut off before it touched anything, so that the next one need not wait for a decision about it.
+// Ends a run that was interrupted before it changed anything, so that it does not block the next run.
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { hasTouchedNothing } from "./derive-run.ts";
@@ -8,7 +8,7 @@ import type { EnginePorts } from "./ports/engine-ports.ts";
 import { createContext, type RunOptions, tellerOf } from "./run-context.ts";
 import { withLock } from "./with-lock.ts";
 
-/** @throws AppError `locked` while it goes on; `run-unfinished` when it got further than was known */
+/** Abandons an untouched run. @throws AppError `locked` if it is still running; `run-unfinished` if it has progressed further */
 export async function endUntouched(ports: EnginePorts, run: RunId, options: RunOptions): Promise<void> {
   const { breakLock = false } = options;
   const tell = tellerOf(ports, options);

@@ -1,7 +1,10 @@
 // Recognizes that etcd, with `auth enable`, denied a request to the user of our client certificate.
 import { isAppError } from "../core/model/errors.ts";
 
-/** etcd sends these with the gRPC status Unknown, so only the message identifies them. Its wording differs between releases. */
+/**
+ * Checks whether etcd denied a request. Denials have the gRPC status Unknown, so only the message identifies them. Its wording
+ * differs between releases.
+ */
 export function isEtcdDenial(error: unknown): boolean {
   const denial = /^(?:auth|etcdserver): (?:permission denied|user (?:name )?not found|user name is empty)$/;
   return isAppError(error, "rpc-failed") && denial.test(error.params.message);

@@ -1,4 +1,5 @@
-// A way to talk to etcd whatever has expired: a client certificate for one hour, signed in memory; the server known by its key.
+// Builds etcd credentials that work even if certificates have expired. A one-hour client certificate is signed in memory, and the
+// server is verified by its public key.
 import { parseAddress } from "../core/model/address.ts";
 import { attempt, isAppError } from "../core/model/errors.ts";
 import type { EtcdAccess } from "../core/model/live-step.ts";
@@ -14,10 +15,10 @@ import { type EtcdClient, type RunContext, viewOf } from "./run-context.ts";
 
 const hourMs = 3_600_000;
 
-/** What it takes to sign a certificate for an hour. */
+/** The ports needed to sign a temporary etcd client certificate. */
 export type EtcdPorts = Pick<EnginePorts, "store" | "clock" | "keys" | "randomness">;
 
-/** Runs `action` with a target whose key is overwritten afterwards. @throws AppError what the store throws, `key-malformed` */
+/** Runs `action` with an etcd target, then zeroes the target's key. @throws AppError the store's errors, `key-malformed` */
 export async function withEtcd<T>(
   context: RunContext,
   access: EtcdAccess,
@@ -30,7 +31,10 @@ export async function withEtcd<T>(
   return withIdentity(identity, { ...access, serverKeys, authorityPem }, action);
 }
 
-/** Signed once and kept for half its life: a run asks etcd a hundred times, and each time the authority's key would leave its node. */
+/**
+ * Returns the run's client certificate, cached for half its lifetime. A run queries etcd about a hundred times, and each signing
+ * reads the CA key from its node.
+ */
 async function identityOfRun({ ports, memory }: RunContext, access: EtcdAccess): Promise<Identity | null> {
   const name = `${access.authorityCertificate} ${access.authorityKey} ${access.commonName}`;
   const now = ports.clock.now();
@@ -41,7 +45,7 @@ async function identityOfRun({ ports, memory }: RunContext, access: EtcdAccess):
   return { certificatePem: fresh.certificatePem, keyPem: Uint8Array.from(fresh.keyPem) };
 }
 
-/** The same outside of a run. */
+/** Runs `action` with an etcd target outside a run, then zeroes the target's key. The client certificate is not cached. */
 export async function withEtcdTarget<T>(
   ports: EtcdPorts,
   access: EtcdAccess,
@@ -97,7 +101,7 @@ async function freshIdentity(ports: EtcdPorts, access: EtcdAccess): Promise<Etcd
       notAfter,
     }),
   );
-  // Signed by what may not sign, it would open no door either.
+  // etcd would reject a certificate from a CA that may not sign.
   if (isAppError(der)) return null;
   return {
     certificatePem: encodePem("CERTIFICATE", der),
@@ -124,7 +128,7 @@ async function storedIdentity(ports: EtcdPorts, { client }: EtcdAccess): Promise
     : { certificatePem: asPem(certificatePem), keyPem };
 }
 
-/** What a CA elsewhere has sent may be DER. */
+/** Converts a certificate to PEM, because an external CA may have returned DER. */
 function asPem(bytes: Uint8Array): Uint8Array {
   const isPem = parsePem(bytes).blocks.some(({ label }) => label === "CERTIFICATE");
   return isPem ? bytes : encodePem("CERTIFICATE", bytes);

@@ -12,18 +12,21 @@ import { type RunContext, viewOf } from "./run-context.ts";
 import { readImage } from "./undo-swaps.ts";
 import { extractCertificates } from "../core/codec/content.ts";
 
-/** A run as it is kept: under a lock or not. */
+/** A stored run, which can be read with or without the lock. */
 export interface KeptRun extends Pick<RunContext, "plan" | "run"> {
   readonly ports: Pick<EnginePorts, "state" | "clock">;
 }
 
-/** Of one node, or of all. Names as the plan gives them, each once, in the plan's order; certificates inside kubeconfigs included. */
+/**
+ * Returns the names of the certificates that a rollback would restore in an expired state, on `node` or on all nodes. Names are
+ * unique and in plan order, and include certificates embedded in kubeconfigs.
+ */
 export async function expiredBefore(context: RunContext, node?: NodeName): Promise<readonly string[]> {
   const ended = await endedBefore(context, viewOf(context), node);
   return [...new Set(ended.map(({ name }) => name))];
 }
 
-/** True when etcd's members would have to agree with certificates that have expired. */
+/** Returns true if a rollback would restore an expired etcd server, peer or CA certificate. */
 export async function isEtcdExpiredBefore(context: RunContext): Promise<boolean> {
   const servers = new Set(membersOf(context).map(({ access }) => access.server));
   if (servers.size === 0) return false;
@@ -33,7 +36,7 @@ export async function isEtcdExpiredBefore(context: RunContext): Promise<boolean>
   );
 }
 
-/** Members verify each other with its certificate, whatever their own say. */
+/** Returns true if the slot is etcd's CA and the plan renews it. Members verify each other with that certificate. */
 export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
   const used = new Set(membersOf({ plan }).map(({ access }) => access.authorityCertificate));
   return issueSteps(plan).some(
@@ -41,7 +44,10 @@ export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
   );
 }
 
-/** The certificates themselves, each once. @throws AppError `store-mismatch` for a damaged before-image */
+/**
+ * Returns the certificates that a rollback would restore in an expired state, each once.
+ * @throws AppError `store-mismatch` for a damaged backup
+ */
 export async function endedBefore(
   kept: KeptRun,
   view: RunView,
@@ -72,7 +78,10 @@ export async function endedBefore(
   return [...found.values()];
 }
 
-/** Only of objects that the run began to change; one that goes on from a copy of its journal may have begun more than that says. */
+/**
+ * Returns the expired certificates in an object's backup, if the run began to change the object. For an adopted journal every
+ * object counts, because the copy may be incomplete.
+ */
 async function endedIn(
   kept: KeptRun,
   view: RunView,

@@ -1,4 +1,4 @@
-// Which step of a plan an error belongs to: for the journal and for messages.
+// Finds the plan step that an error belongs to, for the journal and for messages.
 import type { AppError } from "../core/model/errors.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
 import { allSteps } from "../core/plan/steps.ts";
@@ -6,7 +6,7 @@ import type { RunView, StepRecord } from "./derive-run.ts";
 
 type Records = Pick<RunView, "steps">;
 
-/** The step, slot or object that an error names; an error of a process is that of its restart. Empty when it names none. */
+/** Returns the step, slot or object that an error names, or "" if none. A process error maps to that process's restart step. */
 export function stepOf(plan: Plan, view: Records, { code, params }: AppError): string {
   if ("step" in params) return params.step;
   if ("consumer" in params) {
@@ -19,8 +19,8 @@ export function stepOf(plan: Plan, view: Records, { code, params }: AppError): s
 }
 
 /**
- * The first such step that is neither done nor proved: the one under way. Nodes that are worked on side by side report in the order
- * of the plan, so this holds for them too.
+ * Returns the id of the step in progress: the first matching step that is neither done nor verified. This also holds for parallel
+ * nodes, because their failures are reported in plan order.
  */
 export function openStep(plan: Plan, { steps }: Records, isMeant: (step: Step) => boolean): string {
   const meant = allSteps(plan).filter(isMeant);

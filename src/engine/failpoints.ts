@@ -1,6 +1,6 @@
-// The closed list of failpoints. Each is hit by the code that owns the place; tests kill a real process at every one.
+// The complete list of failpoints. Tests kill a real process at each of them.
 
-/** Those of a run over files. */
+/** Failpoints of a files-only run. */
 export const fileFailpoints = [
   // lock
   "lock.before-claim",
@@ -37,7 +37,7 @@ export const fileFailpoints = [
   "rollback.after-undo-intent",
   "rollback.after-undo",
   "rollback.before-ended",
-  // one file replaced, syscall by syscall
+  // replacement of one file, system call by system call
   "file.after-open-temporary",
   "file.after-first-bytes",
   "file.after-write",
@@ -53,7 +53,7 @@ export const fileFailpoints = [
   "state.torn-append",
 ] as const;
 
-/** Those of keys that wait for the answer of a CA elsewhere. */
+/** Failpoints of keys that wait for a certificate from an external CA. */
 const pendingFailpoints = [
   "pending.before-key",
   "pending.after-key",
@@ -64,7 +64,7 @@ const pendingFailpoints = [
   "pending.after-remove",
 ] as const;
 
-/** Those of the encrypted archive. */
+/** Failpoints of the encrypted archive. */
 export const archiveFailpoints = [
   "run.before-archive",
   "archive.after-first-bytes",
@@ -75,7 +75,7 @@ export const archiveFailpoints = [
   "run.after-archive",
 ] as const;
 
-/** Those of the steps on a running node. */
+/** Failpoints of the steps on a running node. */
 export const liveFailpoints = [
   "run.before-snapshot",
   "run.after-snapshot",
@@ -90,7 +90,7 @@ export const liveFailpoints = [
   "rollback.after-rebounce",
 ] as const;
 
-/** Those of plans over several nodes. */
+/** Failpoints of multi-node plans. */
 export const rollFailpoints = [
   "run.before-gate",
   "run.after-gate",
@@ -99,7 +99,7 @@ export const rollFailpoints = [
   "rollback.before-node",
 ] as const;
 
-/** Those of the stages that follow the nodes. */
+/** Failpoints of the stages that follow the nodes. */
 export const stageFailpoints = [
   "stage.after-ended",
   "stage.after-started",

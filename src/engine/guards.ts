@@ -1,4 +1,4 @@
-// Looks again: the objects a plan relies on, compared with what it was made from.
+// Rereads the objects that a plan relies on, and compares them with their state at planning time.
 import { parseAddress } from "../core/model/address.ts";
 import type { PlanDifference } from "../core/model/faults.ts";
 import type { Guard } from "../core/model/plan.ts";
@@ -6,12 +6,12 @@ import type { Observation, Store } from "./ports/store.ts";
 import { guardedValues } from "../core/model/file-record.ts";
 
 export interface GuardReport {
-  /** By formatAddress. */
+  /** The objects that were read, keyed by `formatAddress`. */
   readonly found: ReadonlyMap<string, Observation>;
   readonly differences: readonly PlanDifference[];
 }
 
-/** Reads every guarded object once, all at the same time. @throws AppError what the store throws when it could not look */
+/** Reads all guarded objects in parallel and compares them with their guards. @throws AppError the store's read errors */
 export async function readGuards(
   store: Store,
   guards: readonly Guard[],
@@ -19,7 +19,7 @@ export async function readGuards(
 ): Promise<GuardReport> {
   const observations = await Promise.all(
     guards.map(({ address, use }) => {
-      // Labels of what is written go into its before-image.
+      // The backup of a written object includes its labels.
       const options = { labels: use === "written", ...(signal === undefined ? {} : { signal }) };
       return store.read(parseAddress(address), options);
     }),
@@ -34,7 +34,7 @@ export async function readGuards(
   };
 }
 
-/** Every difference, each with the planned value and the present one. */
+/** Returns every difference from the guard, with the planned and the current value. */
 function compareGuard(guard: Guard, observation: Observation): readonly PlanDifference[] {
   const { address } = guard;
   if (guard.presence !== observation.state) {

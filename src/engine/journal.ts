@@ -8,14 +8,14 @@ import { encodeEntry, firstSum, readJournal } from "./read-journal.ts";
 
 export interface Journal {
   /**
-   * Appends the bodies in one durable write, under the lock. After a failed append every further one fails with the same
-   * error: what a failed sync left on disk is not known (fsync is not retried).
-   * @throws AppError `lock-lost`, and what the state directory throws
+   * Appends the entries in one durable write, under the lock. After a failure, every later call fails with the same error: the
+   * state on disk after a failed fsync is unknown, so it is not retried.
+   * @throws AppError `lock-lost`, and the state directory's errors
    */
   append(...bodies: readonly JournalBody[]): Promise<void>;
-  /** Everything appended so far, what was there on opening included. */
+  /** Returns all entries, including those that existed when the journal was opened. */
   entries(): readonly JournalEntry[];
-  /** What they add up to; null before the first. */
+  /** Returns the run state derived from the entries; null before the first entry. */
   view(): RunView | null;
 }
 
@@ -34,7 +34,7 @@ export async function openJournal(ports: JournalPorts, run: RunId, lock: Lock): 
   let separator = endsWithLineBreak ? "" : "\n";
   let failure: { readonly error: unknown } | null = null;
 
-  /** Nodes may be worked on at the same time: what they say is written one after the other. */
+  /** Serializes appends, because nodes may be processed in parallel. */
   let last: Promise<unknown> = Promise.resolve();
   function append(...bodies: readonly JournalBody[]): Promise<void> {
     const mine = last.then(() => appendNow(bodies));

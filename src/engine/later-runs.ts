@@ -1,9 +1,9 @@
-// Runs that came after another one and wrote the same objects: they have to be taken back before it.
+// Finds later runs that wrote the same objects as a given run. They must be rolled back first.
 import type { RunId } from "../core/model/run.ts";
 import type { RunView } from "./derive-run.ts";
 import { listRuns, type ReadableState } from "./runs.ts";
 
-/** Newest first; those that were undone or never wrote are none. */
+/** Returns the successful runs after `run` that changed any of `objects`, newest first. */
 export async function laterRuns(
   state: ReadableState,
   { run, startedAt }: Pick<RunView, "run" | "startedAt">,

@@ -1,4 +1,5 @@
-// The name that a file gets which becomes a link: `kubelet-client-2026-11-22-16-00-00.pem` for `kubelet-client-current.pem`, from the start of the run.
+// Replaces a file with a symlink to a name dated with the run's start time. For example, `kubelet-client-current.pem` then points
+// to `kubelet-client-2026-11-22-16-00-00.pem`.
 import { baseName } from "../core/kubeconfig/program.ts";
 import { parseAddress, type StoredAddress } from "../core/model/address.ts";
 import type { SwapStep } from "../core/model/plan.ts";
@@ -7,7 +8,7 @@ import { datedName } from "../core/policy/kubeconfig-checks.ts";
 import type { Observation } from "./ports/store.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** From `20261122T160000Z-3f9a1c`, ms since the epoch. */
+/** Parses the start time, in ms since the epoch, from a run id such as `20261122T160000Z-3f9a1c`. */
 function startOfRun(run: RunId): number {
   const [, ...parts] = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z/.exec(run) ?? [];
   const [year, month = 1, ...rest] = parts.map(Number);
@@ -18,7 +19,7 @@ function linkedPath({ path }: StoredAddress, run: RunId): string {
   return datedName(path, startOfRun(run));
 }
 
-/** Puts the link there, or the file back in its place. Nothing to do for other steps. */
+/** Replaces a swapped file with its symlink, or reverses that if `isUndone`. Does nothing unless the step has `becomesLink`. */
 export async function linkSwapped(
   { ports, lock, run }: RunContext,
   step: SwapStep,
@@ -34,7 +35,7 @@ export async function linkSwapped(
   });
 }
 
-/** The link that this run has put there. */
+/** Returns true if the observed object is the symlink that this run created. */
 export function isOwnLink(
   { run }: Pick<RunContext, "run">,
   step: SwapStep,

@@ -1,7 +1,7 @@
 // The lock of one state directory: one writer at a time, each with a higher token than the one before.
 //
 // INPUTS   lock/TOKEN in the state directory: eight digits or more, JSON of {@link LockRecord}
-// OUTPUTS  a new claim lock/TOKEN; claims long superseded are removed
+// OUTPUTS  a new claim lock/TOKEN; old superseded claims are removed
 //
 //              create lock/(n+1), exclusive            a higher claim appeared
 //   free n ──────────────────────────────▶ claimed n+1 ───────────────────────▶ withdrawn (own claim removed)
@@ -10,10 +10,10 @@
 //     └──────────────────────────────────── held n+1 ──▶ holder dead, or the lock broken: someone claims n+2;
 //                                                        from then on fence() of n+1 throws `lock-lost`
 //
-// The claim with the highest token is the lock. A claim is made by an exclusive creation and never renamed over another, and
-// the highest one is never removed, so no token is ever held twice: a process that re-creates an old name (it read the directory long
-// ago) finds a higher one and withdraws. Renaming claims over one fixed file cannot promise this: a claimant that pauses before
-// its rename may later move somebody else's claim of the same name.
+// The claim with the highest token is the lock. Claims are created exclusively and never renamed over each other, and the
+// highest is never removed, so no token is held twice. A process that recreates an old claim from an outdated listing finds a
+// higher one and withdraws. Renaming claims over one fixed file would be unsafe: a claimant that pauses before its rename could
+// later move another process's claim of the same name.
 import type { NodeName } from "../core/model/address.ts";
 import type { Actor } from "../core/model/run.ts";
 import { AppError } from "../core/model/errors.ts";
@@ -29,11 +29,11 @@ export interface LockPorts {
 }
 
 export interface LockRequest {
-  /** What the holder does, for the one who is kept out: `renew`, `rollback`. */
+  /** The holder's operation, such as `renew` or `rollback`. It is shown to callers that are locked out. */
   readonly what: string;
-  /** Takes the lock even from a holder that lives or may live; its next write fails. */
+  /** Takes the lock even if its holder is or may be running. That holder's next write fails. */
   readonly breakLock?: boolean;
-  /** The token has to be higher than this. */
+  /** The new token must be higher than this value. */
   readonly above?: number;
 }
 
@@ -41,29 +41,31 @@ export interface LockRecord {
   readonly token: number;
   readonly state: "held" | "free";
   readonly holder: Actor;
-  /** ms since the epoch. */
+  /** When the lock was acquired, in ms since the epoch. */
   readonly sinceAt: number;
   readonly what: string;
 }
 
 export interface Lock {
   readonly token: number;
-  /** Call as late as possible before each effect; `node` is where the effect is. @throws AppError `lock-lost` */
+  /**
+   * Checks that the lock is still held. Call it right before each effect, with the affected node. @throws AppError `lock-lost`
+   */
   readonly fence: (node?: NodeName) => Promise<void>;
-  /** Does nothing when the lock was lost. */
+  /** Releases the lock. Does nothing if it was lost. */
   readonly release: () => Promise<void>;
 }
 
-/** Below the state directory. */
+/** The directory of the lock's claims, relative to the state directory. */
 export const lockFolder = "lock";
 
-/** Each attempt loses against another claimant that made progress. */
+/** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 50;
 
-/** A directory is not listed in one instant: superseded claims stay until this many newer ones exist, so that no listing misses all. */
+/** Number of recent claims to keep. Listing a directory is not atomic, so a listing could otherwise miss all of them. */
 const keptClaims = 8;
 
-/** @throws AppError `locked` with who, since when and what for */
+/** Acquires the lock of a state directory. @throws AppError `locked` with the holder, start time and purpose */
 export async function acquireLock(ports: LockPorts, request: LockRequest): Promise<Lock> {
   let last: LockRecord | null = null;
   for (let attempt = 0; attempt < maxAttempts; attempt++) {
@@ -76,12 +78,12 @@ export async function acquireLock(ports: LockPorts, request: LockRequest): Promi
   throw lockedBy(ports, last ?? claimOf(ports, 0, request.what), true);
 }
 
-/** What the lock says, for messages; null when it was never taken. */
+/** Returns the current lock record, for messages; null if the lock was never taken or its record is unreadable. */
 export async function readLock(state: Pick<StateDirectory, "read" | "list">): Promise<LockRecord | null> {
   return readRecord(state, await newestToken(state));
 }
 
-/** Asks only. @throws AppError `locked` unless the lock is free, or its holder is dead for certain */
+/** Checks the lock without taking it. @throws AppError `locked` unless it is free or its holder is known to be dead */
 export async function refuseWhileHeld(ports: Pick<LockPorts, "state" | "processes">): Promise<void> {
   const record = await readLock(ports.state);
   if (record?.state === "held") await refuseIfHeld(ports, record, false);
@@ -122,7 +124,7 @@ function claimOf({ processes, clock }: LockPorts, token: number, what: string): 
   return { token, state: "held", holder: processes.self(), sinceAt: clock.now(), what };
 }
 
-/** False when somebody else was quicker. */
+/** Creates a claim. Returns false if another claimant was faster. */
 async function claim({ state, failpoints }: LockPorts, record: LockRecord): Promise<boolean> {
   await failpoints.hit("lock.before-claim");
   if (!(await state.create(fileOf(record.token), encode(record)))) return false;
@@ -151,7 +153,7 @@ async function release({ state, failpoints }: LockPorts, record: LockRecord): Pr
   const draft = `${fileOf(record.token)}.free`;
   await state.remove(draft);
   await state.create(draft, encode({ ...record, state: "free" }));
-  // A thief may have come meanwhile: then this rewrites a superseded claim, which has no effect.
+  // If the lock was broken meanwhile, this rewrites a superseded claim, which has no effect.
   await state.rename(draft, fileOf(record.token));
   await failpoints.hit("lock.after-release");
 }
@@ -168,7 +170,7 @@ async function newestToken(state: Pick<StateDirectory, "list">): Promise<number>
   return names.reduce((newest, name) => Math.max(newest, claimToken(name) ?? 0), 0);
 }
 
-/** Null for a claim that cannot be read: its creation was cut short, or still goes on and will find ours above it. */
+/** Returns null for an unreadable claim. Its creation was interrupted, or is in progress and will find our higher claim. */
 async function readRecord(state: Pick<StateDirectory, "read">, token: number): Promise<LockRecord | null> {
   if (token === 0) return null;
   const bytes = await state.read(fileOf(token));
@@ -195,7 +197,7 @@ function claimToken(name: string): number | null {
   return /^\d{8,15}$/.test(name) ? Number(name) : null;
 }
 
-/** The token a file of the lock's folder belongs to, drafts of a release included. */
+/** Returns the token of a file in the lock directory, which may be a claim or the draft of a release. */
 function tokenOf(name: string): number | null {
   return claimToken(name.replace(/\.free$/, ""));
 }

@@ -1,4 +1,4 @@
-// Every etcd member of the plan, read fresh and at one time.
+// Queries the status of all etcd members in the plan.
 import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { GateMember } from "../core/model/live-step.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
@@ -8,7 +8,7 @@ import { containerOf } from "./process-errors.ts";
 import { withEtcd } from "./etcd-target.ts";
 import { liveOn, type RunContext } from "./run-context.ts";
 
-/** One reading per member, in the order of the plan; what cannot be asked is a reading too. */
+/** Queries all members in parallel and returns their readings in plan order. An unreachable member has a reading too. */
 export async function readMembers(context: RunContext): Promise<readonly MemberReading[]> {
   return Promise.all(
     membersOf(context).map(async ({ node, access }) => ({
@@ -25,7 +25,7 @@ export function membersOf({ plan }: Pick<RunContext, "plan">): readonly GateMemb
   return plan.nodes?.members ?? [];
 }
 
-/** Its CA key, or the way to the node, may be what is missing: who cannot be asked has answered with that. */
+/** Runs a member query and converts an AppError, such as an unreadable CA key or a lost node, into an `unreachable` result. */
 export async function orUnreachable(
   ask: () => Promise<MemberReading["answer"]>,
 ): Promise<MemberReading["answer"]> {
@@ -37,7 +37,7 @@ export async function orUnreachable(
   }
 }
 
-/** A shut gate, with the way to a member that has answered: its cures are typed there. */
+/** Builds a `gate-refused` error with the connection details of a member that responded, for use in the advised commands. */
 export async function gateRefused(
   context: RunContext,
   readings: readonly MemberReading[],

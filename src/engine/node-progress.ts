@@ -1,10 +1,10 @@
-// How far one node of several has come, by the journal.
+// Derives the progress of one node of a multi-node run from the journal.
 import type { NodeName } from "../core/model/address.ts";
 import type { Phase } from "../core/model/plan.ts";
 import { allSteps, planOfNode } from "../core/plan/steps.ts";
 import { type RunContext, viewOf } from "./run-context.ts";
 
-/** Whether something of a node was changed by this run and not taken back since. */
+/** Returns true if this run began a change on the node and has not rolled it back. */
 export function isTouched(context: RunContext, node: NodeName): boolean {
   const { steps } = viewOf(context);
   return allSteps(planOfNode(context.plan, node)).some(({ id, kind }) => {
@@ -14,7 +14,7 @@ export function isTouched(context: RunContext, node: NodeName): boolean {
   });
 }
 
-/** Whether everything that a phase has for a node is done and proved, its gates aside. */
+/** Returns true if all of a node's steps in a phase, except gates, are done or verified. */
 export function isNodeDone(context: RunContext, { steps: own }: Phase["nodes"][number]): boolean {
   const { steps, staged } = viewOf(context);
   return own.every((step) => {

@@ -1,4 +1,4 @@
-// Opens a run that already exists, for those who go on with it or take it back.
+// Opens an existing run in order to resume it or roll it back.
 import { AppError } from "../core/model/errors.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { RunId } from "../core/model/run.ts";
@@ -18,7 +18,10 @@ export interface OpenedRun {
   readonly journal: Journal;
 }
 
-/** What a node's copy knows more than we do is taken over first. @throws AppError `run-unknown`, `run-not-open` unless `accepts` the run, `journal-damaged`, `plan-invalid` */
+/**
+ * Opens a run, after adopting a node's copy of its journal if that is newer.
+ * @throws AppError `run-unknown`, `run-not-open` if `accepts` returns false, `journal-damaged`, `plan-invalid`
+ */
 export async function openRun(
   ports: EnginePorts,
   lock: Lock,

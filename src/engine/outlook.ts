@@ -1,4 +1,4 @@
-// What taking a run back would bring back: certificates that have ended since, and the processes that cannot work with them.
+// Predicts the effect of a rollback: which restored certificates have expired, and which processes would fail with them.
 import { fileAddress, formatAddress, type NodeName } from "../core/model/address.ts";
 import { isAppError } from "../core/model/errors.ts";
 import type { SlotId } from "../core/model/inventory.ts";
@@ -21,9 +21,9 @@ export interface LookedBack extends KeptRun {
 }
 
 /**
- * Reads before-images and changes nothing; needs no lock, so that it can be told before anybody is asked. An empty outlook: everything
- * that would come back is still valid, or nothing can be taken back.
- * @throws AppError `store-mismatch` for a damaged before-image, what the state directory throws
+ * Predicts the effect of a rollback from the run's backups. It is read-only and needs no lock, so the result can be shown before
+ * the confirmation prompt. The result is empty if all restored certificates are valid or nothing can be rolled back.
+ * @throws AppError `store-mismatch` for a damaged backup, and the state directory's errors
  */
 export async function outlookOf(kept: LookedBack, view: RunView): Promise<Outlook> {
   const outlook = await outlookOfNodes(kept, view);
@@ -58,7 +58,7 @@ async function outlookOfNodes(kept: LookedBack, view: RunView): Promise<Outlook>
   return { run: kept.run, ended, dead: dead.flat() };
 }
 
-/** Members agree with certificates that are valid: with too few of them etcd serves no request, whatever the others have. */
+/** Returns true if too few etcd members would have valid certificates to form a quorum. */
 function isQuorumLost(plan: Plan, ended: readonly EndedCertificate[]): boolean {
   const members = plan.nodes?.members ?? [];
   const isMembers = ({ name, slot }: EndedCertificate): boolean =>
@@ -69,7 +69,7 @@ function isQuorumLost(plan: Plan, ended: readonly EndedCertificate[]): boolean {
 
 interface Ending {
   readonly node: NodeName;
-  /** On all nodes. */
+  /** The expired certificates of all nodes. */
   readonly ended: readonly EndedCertificate[];
   readonly lacksQuorum: boolean;
 }
@@ -81,7 +81,7 @@ async function deadOn(
 ): Promise<readonly NodeProcess[]> {
   const own = ended.filter((each) => each.node === node);
   const known = knownOn(plan, node);
-  // A manager has the masters' certificates without their processes.
+  // A management node has the control plane's certificates, but runs none of its processes.
   if (profile.handsOut !== undefined && known.length === 0 && bounceSteps(plan).length > 0) return [];
   const dead = diesWith(profile, {
     ended: new Set(own.map(({ slot }) => nameIn(slot))),
@@ -93,7 +93,7 @@ async function deadOn(
   return dead.map((consumer) => ({ node, consumer }));
 }
 
-/** Processes that the plan speaks of. */
+/** Returns the node's processes that the plan mentions. */
 function knownOn(plan: Plan, node: NodeName): readonly string[] {
   const nodes = nodesOfSteps(plan);
   const all = allSteps(plan).flatMap((step) => {
@@ -121,11 +121,14 @@ interface Rotated {
   readonly plan: Plan;
   readonly profile: Profile;
   readonly node: NodeName;
-  /** What has ended there. */
+  /** The expired certificates of this node. */
   readonly own: readonly EndedCertificate[];
 }
 
-/** What lies there now counts unless the run put it there. One that cannot be read is none: who is warned too much is not harmed. */
+/**
+ * Returns true if the kubelet has a valid rotated client certificate that the rollback would not replace. An unreadable one
+ * counts as missing, because an unnecessary warning does no harm.
+ */
 async function hasRotatedClient(
   { store, clock }: LookedBack["ports"],
   { plan, profile, node, own }: Rotated,

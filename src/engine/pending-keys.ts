@@ -1,7 +1,8 @@
-// Keys that wait for an answer of a CA elsewhere, in the state directory: 0600 files in 0700 folders, never anywhere else.
+// Stores private keys that wait for a certificate from an external CA. They exist only in the state directory, as 0600 files in
+// 0700 directories:
 //
-//   pending/NODE/NAME.key   the private key, PEM
-//   pending/NODE/NAME.json  the request made with it; written after the key and removed before it, so that it vouches for one
+// - pending/NODE/NAME.key: the private key (PEM).
+// - pending/NODE/NAME.json: its CSR record. It is written after the key and removed before it, so it implies that the key exists.
 import { type Address, parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { PendingRequest } from "../core/model/pending.ts";
@@ -19,11 +20,11 @@ export interface PendingPorts {
 export type PendingState = Pick<StateDirectory, "list" | "read">;
 
 export interface PendingKey extends ParsedPending {
-  /** Of the key, in the store `pending`. */
+  /** The key's address in the `pending` store. */
   readonly address: Address;
 }
 
-/** A name as one plain file name: `admin.conf`, `root%2F.kube%2Fconfig`. */
+/** Encodes a name as a single file name: `admin.conf`, `root%2F.kube%2Fconfig`. */
 export function plainName(name: string): string {
   return encodeURIComponent(name).replace(/^\.+/, (dots) => dots.replaceAll(".", "%2e"));
 }
@@ -33,9 +34,9 @@ function fileOf({ node, name }: Pick<PendingRequest, "node" | "name">, kind: "ke
 }
 
 /**
- * Every request whose key is there and fits, of all nodes that this state directory serves. What a crash left half made is not among
- * them: no request for it has left the machine.
- * @throws AppError what the state directory throws
+ * Returns the pending CSRs of all nodes in this state directory whose key exists and matches. Entries that a crash left
+ * incomplete are skipped; their CSR never left the machine.
+ * @throws AppError the state directory's errors
  */
 export async function readPending(state: PendingState): Promise<readonly PendingKey[]> {
   const folders = (await state.list("pending")).map((name) => `pending/${name}`);
@@ -61,7 +62,10 @@ async function readOne(state: PendingState, file: string): Promise<PendingKey | 
   return { ...parsed, address: { kind: "file", store: "pending", node: record.node, path: `/${keyFile}` } };
 }
 
-/** Takes the place of an earlier request of the same name. Durable when it resolves: only then may the request be handed out. */
+/**
+ * Stores a key and its CSR record, replacing any of the same name. Distribute the CSR only after this resolves: it is then
+ * durable.
+ */
 export async function writePending(
   { state, failpoints }: PendingPorts,
   record: PendingRequest,
@@ -83,7 +87,7 @@ async function createNew(state: StateDirectory, file: string, bytes: Uint8Array)
   throw new AppError("state-unsafe", { path, fault: "unsafe", reason: "somebody else made it" });
 }
 
-/** @param key formatAddress of the key; gone already resolves */
+/** Removes a pending key and its CSR record, if they exist. @param key the key's address, from `formatAddress` */
 export async function removePending({ state, failpoints }: PendingPorts, key: string): Promise<void> {
   const path = parseAddress(key).path.slice(1);
   await state.remove(path.replace(/\.key$/, ".json"));

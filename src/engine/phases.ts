@@ -1,4 +1,4 @@
-// The order of work: phases one after the other, in each the nodes and steps as the plan gives them.
+// Groups a plan's steps for execution. Phases run in sequence, with their nodes and steps in plan order.
 import type { AnyStep, Phase, PhaseId, Plan, Step } from "../core/model/plan.ts";
 
 export interface StepGroup<S extends AnyStep = Step> {
@@ -7,12 +7,15 @@ export interface StepGroup<S extends AnyStep = Step> {
   readonly steps: readonly S[];
 }
 
-/** The steps of all phases, handed to their handlers kind by kind. */
+/** Returns the step groups of all phases, in execution order. */
 export function stepsByKind({ phases }: Plan): readonly StepGroup[] {
   return phases.flatMap(groupsOf);
 }
 
-/** Where whole nodes are done the kinds alternate, and their order counts: a group is a run of steps of one kind on one node. */
+/**
+ * Groups the steps of a phase by kind. In a node-by-node phase, kinds alternate and order matters, so a group is a sequence of
+ * consecutive steps of one kind on one node.
+ */
 export function groupsOf<S extends AnyStep>(phase: Phase<S>): readonly StepGroup<S>[] {
   if (isByNode(phase))
     return phase.nodes.flatMap(({ steps }) => runsOfKind(steps).map((run) => ({ phase: phase.id, ...run })));
@@ -25,7 +28,7 @@ export function groupsOf<S extends AnyStep>(phase: Phase<S>): readonly StepGroup
   }));
 }
 
-/** Phases in which a node is done from its first step to its last. */
+/** Returns true for phases that process each node from its first step to its last. */
 export function isByNode({ id }: Pick<Phase, "id">): boolean {
   return id === "roll" || id === "workers";
 }

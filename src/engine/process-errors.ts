@@ -1,4 +1,4 @@
-// Errors that one process fails with: others may still be dealt with.
+// Classifies and describes errors that affect a single process, so that the other processes can still be handled.
 import { type AppError, type ErrorCode, isAppError } from "../core/model/errors.ts";
 import type { Container, Supervised } from "../core/model/live.ts";
 import type { BounceStep } from "../core/model/live-step.ts";
@@ -18,7 +18,7 @@ export function isOfProcess(error: unknown): error is AppError {
   return isAppError(error) && codes.has(error.code);
 }
 
-/** What runs the process of a step that has failed: its error says how the log is read. */
+/** Returns the workload, unit or container that runs a step's process, so that an error can explain how to read its log. */
 export async function supervisorOf(
   live: Live,
   { consumer, unit, workload }: Pick<BounceStep, "consumer" | "unit" | "workload">,
@@ -29,7 +29,7 @@ export async function supervisorOf(
   return container ? { container } : {};
 }
 
-/** undefined also where the runtime cannot be asked: the failure that is being told counts more than that one. */
+/** Returns the consumer's container, if any. Ignores runtime errors, so that they do not hide the failure being reported. */
 export async function containerOf(live: Live, consumer: string): Promise<Container | undefined> {
   try {
     return (await live.processes.look(consumer)).container;

@@ -1,4 +1,4 @@
-// The last question before an etcd member is stopped: can the others do without it, and is it their leader?
+// Protects etcd's quorum before a member is stopped, and moves leadership away from that member.
 import type { NodeName } from "../core/model/address.ts";
 import { isAppError } from "../core/model/errors.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
@@ -14,14 +14,14 @@ import { withEtcd } from "./etcd-target.ts";
 import { gateRefused, membersOf, readMembers } from "./members.ts";
 import { checkSignal, liveOn, type RunContext, viewOf } from "./run-context.ts";
 
-/** A member that was started a moment ago needs some time until it agrees with the others. */
+/** A member that has just started needs time to catch up with the others. */
 const patienceMs = 30_000;
 const handOverMs = 15_000;
 const pollMs = 300;
 
 /**
- * Returns when `node`'s member may be stopped: the quorum stands without it, leadership is elsewhere. Where there is no quorum nothing is
- * lost, and where the operator accepted an outage it was his decision.
+ * Waits until the member on `node` can be stopped without losing quorum, and transfers leadership if it is the leader. Does not
+ * wait if there is no quorum to lose or the operator accepted an outage.
  * @throws AppError `gate-refused`
  */
 export async function guardQuorum(
@@ -35,8 +35,9 @@ export async function guardQuorum(
 }
 
 /**
- * Before a node is taken back: all others are well, whatever ails its own member. Where that does not run, or there is no quorum, nothing is
- * lost by it. @throws AppError `gate-refused`
+ * Waits until all other etcd members are healthy before a node is rolled back, whatever the state of its own member. Does not
+ * wait if that member is not running or there is no quorum to lose.
+ * @throws AppError `gate-refused`
  */
 export async function guardUndo(context: RunContext, node: NodeName): Promise<void> {
   if (membersOf(context).length === 0 || context.memory.revivesExpired) return;
@@ -70,8 +71,8 @@ async function until(
 }
 
 /**
- * Members before 3.3 lack MoveLeader, and recent ones with `auth enable` reserve it for root. They transfer leadership on SIGTERM, or an
- * election is held.
+ * Transfers leadership away from the node's member, if possible. Members before 3.3 lack MoveLeader, and recent ones with
+ * `auth enable` reserve it for root. They transfer leadership on SIGTERM, or an election is held.
  */
 async function handOver(
   context: RunContext,
@@ -96,7 +97,7 @@ async function handOver(
     await live.timer.sleep(pollMs, context.signal);
 }
 
-/** True for a node whose member was restarted by this run: it will not be stopped again. */
+/** Returns true if this run has already restarted the node's member, so it will not be stopped again. */
 function isDone({ plan, ...context }: RunContext, node: NodeName): boolean {
   const { steps } = viewOf(context);
   return plan.phases.some(({ nodes }) =>

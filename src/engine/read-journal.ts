@@ -1,4 +1,5 @@
-// Reads journal.jsonl: a chain of entries that a crash may have torn and a woken writer may have forked.
+// Encodes and parses journal.jsonl, a checksum chain. A crash may have truncated a line, and a stale writer may have forked the
+// chain.
 import { sha256Hex } from "../core/pki/fingerprints.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { JournalBody, JournalEntry } from "../core/model/run.ts";
@@ -12,7 +13,7 @@ export interface JournalContents {
 /** The `sum` before the first entry. */
 export const firstSum = "";
 
-/** The line of an entry, line break included. The sum is over the sum before it and the line without its own. */
+/** Encodes an entry as a line, including the line break. Its checksum covers the previous checksum and the rest of the line. */
 export function encodeEntry(
   fields: { readonly seq: number; readonly at: number; readonly token: number; readonly body: JournalBody },
   previousSum: string,
@@ -24,13 +25,13 @@ export function encodeEntry(
 }
 
 /**
- * The entries of a journal. Tolerated, because they are what crashes and lost locks leave:
- * - a fragment of a line, at the end or between entries that follow one another: its append never resolved;
- * - a fragment with a whole line behind it: it came between another's reading of the journal and their first append;
- * - the rest of such a line, further down: its writer was paused in the middle of it and woke when its lock was somebody else's;
- * - entries of a lower token beside those of a higher one: written by a holder whose lock had been taken. They are left out;
- *   what they did to the world was stopped by the fence, or is found by looking at the world.
- * @throws AppError `journal-damaged` with the line of anything else
+ * Parses a journal. It tolerates the damage that crashes and lost locks cause:
+ * - A partial line, at the end or between consecutive entries. Its append never completed.
+ * - A partial line directly followed by a whole entry. It was written between another writer's read and first append.
+ * - The rest of such a line, further down. Its writer was paused mid-line and continued after losing the lock.
+ * - Entries with a lower token among those with a higher one. Their writer had lost the lock, so they are skipped. Their effects
+ *   were stopped by the fence, or are detected by reading the live state.
+ * @throws AppError `journal-damaged` with the line number, for any other damage
  */
 export function readJournal(bytes: Uint8Array, path: string): JournalContents {
   const text = new TextDecoder().decode(bytes);
@@ -52,17 +53,17 @@ export function readJournal(bytes: Uint8Array, path: string): JournalContents {
   return { entries, endsWithLineBreak: text === "" || text.endsWith("\n") };
 }
 
-/** What only an append that got to its last byte can leave. */
+/** Matches the ending that only a completely written entry has. */
 const completeLine = /,"sum":"([0-9a-f]{16})"\}$/;
 
 interface FoundEntry {
   readonly entry: JournalEntry;
   readonly text: string;
-  /** What lies before it on its line; mostly empty. */
+  /** The text before the entry on its line; usually empty. */
   readonly fragment: string;
 }
 
-/** The entry that a line ends with. In a text inside an entry quotes are escaped: only an entry itself begins so. */
+/** Finds the entry at the end of a line. Quotes inside JSON strings are escaped, so only an entry can start with `entryStart`. */
 function findEntry(line: string): FoundEntry | null {
   for (let start = line.indexOf(entryStart); start >= 0; start = line.indexOf(entryStart, start + 1)) {
     const text = line.slice(start);
@@ -83,14 +84,14 @@ function parseLine(line: string): JournalEntry | null {
   }
 }
 
-/** The checksum vouches for the rest: only the engine writes lines that follow it. */
+/** Checks only the basic shape. The checksum covers the rest, because only the engine writes lines that match it. */
 function isEntry(value: unknown): value is JournalEntry {
   if (typeof value !== "object" || value === null) return false;
   const { seq, token, body } = value as Partial<Record<keyof JournalEntry, unknown>>;
   return typeof seq === "number" && typeof token === "number" && typeof body === "object" && body !== null;
 }
 
-/** Puts the entry behind the one it was written after; false when there is none. */
+/** Adds the entry after its predecessor, or skips it if a stale writer wrote it. Returns false if it does not fit the chain. */
 function attach(entries: JournalEntry[], entry: JournalEntry, line: string): boolean {
   const last = entries.at(-1);
   const bare = line.replace(completeLine, "}");

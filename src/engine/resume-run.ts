@@ -1,9 +1,9 @@
-// Goes on with a run that stopped midway.
+// Resumes an interrupted run. What happens depends on how far the run got:
 //
-//   rollback begun     ─▶ the rollback is finished
-//   all staged         ─▶ forward: staged files are taken over, the rest is swapped, everything is proved
-//   not all staged     ─▶ nothing live was changed: temporaries are swept; if the world still is as planned, the same run starts its
-//                         steps again, else it ends as abandoned
+// - Rollback started: the rollback is finished.
+// - Everything staged: the staged files are adopted, the remaining ones are swapped, and everything is verified.
+// - Not everything staged: nothing live was changed, and temporary files are removed. If the guards still hold, the run repeats
+//   its steps. Otherwise it is abandoned.
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { hasLiveSteps } from "../core/plan/steps.ts";
@@ -32,9 +32,10 @@ import { undoRun } from "./undo-run.ts";
 import { withLock } from "./with-lock.ts";
 
 /**
- * @param run which one; undefined for the unfinished one
- * @throws AppError `locked`, `run-unknown` (also when no run is unfinished), `run-not-open`, `journal-damaged`, `plan-invalid`,
- * `probe-needed`, `outside-window` with nothing done, unless it is a rollback that is to be finished
+ * Resumes a run under the lock.
+ * @param run the run's id; undefined for the unfinished run
+ * @throws AppError `locked`, `run-unknown` (also if no run is unfinished), `run-not-open`, `journal-damaged`, `plan-invalid`;
+ * `probe-needed` or `outside-window` before any change, unless a rollback is being finished
  */
 export async function resumeRun(
   ports: EnginePorts,
@@ -66,9 +67,9 @@ interface Resumption {
 async function goOn(ports: EnginePorts, lock: Lock, { opened, options }: Resumption): Promise<RunResult> {
   const { view, journal, run } = opened;
   const window = windowOf(opened, options);
-  // Taking back what was changed needs no approval; everything else changes live bytes, or loads them.
+  // Finishing a rollback is allowed outside the change window. Anything else changes or loads live files.
   if (window && view.state !== "rolling-back") checkWindow(window, ports.clock.now(), run);
-  // Taking back files alone is possible; going on would fail at the first process, and say so as if that were its fault.
+  // A rollback can restore files alone. Resuming would fail at the first restart, with an error that blames the process.
   if (view.state !== "rolling-back" && needsProbe(ports, opened)) throw new AppError("probe-needed", { run });
   const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
   await journal.append({ type: "resumed", actor: ports.processes.self(), ...keptOptions(options) });
@@ -81,7 +82,7 @@ function needsProbe({ live, apis }: EnginePorts, { plan }: OpenedRun): boolean {
   return (!live && hasLiveSteps(plan)) || (!apis && plan.stages !== undefined);
 }
 
-/** The run's own, unless this command gives it another. */
+/** Returns the change window of this command, or else the run's. */
 function windowOf({ view }: OpenedRun, { window }: RunOptions): ChangeWindow | null {
   return window ?? view.window;
 }
@@ -105,7 +106,7 @@ async function startAgain(ports: EnginePorts, context: RunContext, options: RunO
     const { found, differences } = await readGuards(ports.store, context.plan.guards, options.signal);
     if (differences.length > 0) {
       const error = new AppError("plan-stale", { differences });
-      // A copy may be older than what was done: what differs may be this run's own, and then abandoning would hide it.
+      // An adopted journal may be outdated, so the differences may be this run's own changes. Abandoning would hide them.
       return viewOf(context).adopted
         ? resultOf(viewOf(context), "interrupted", { error })
         : await abandon(context, error);

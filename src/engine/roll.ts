@@ -1,12 +1,10 @@
-// The phases that work node by node. `roll`: one after the other, each finished and proved before the next begins; etcd's leader comes last.
+// Executes the phases that work node by node.
 //
-//   per node:  gate ─▶ swap ─▶ prove ─▶ bounces ─▶ gate ──▶ next
-//                          │ fails
-//                          └▶ this node alone is taken back (never to expired bytes), the roll stops, the run stays open
+// `roll` finishes and verifies one node at a time, etcd's leader last: gate, swap, verify, restart, gate. If a node fails, only
+// that node is rolled back (never to expired certificates). The phase then stops and the run stays open.
 //
-// `workers`: one batch, its nodes side by side. A worker that fails is taken back alone and told; too many of them stop the rest.
-//
-//   per worker:  swap ─▶ prove ─▶ kubelet ─▶ proof ─▶ ready        batch ─▶ more than tolerated? ─▶ `workers-failed`
+// `workers` processes one batch of nodes in parallel: swap, verify, restart the kubelet, verify it, wait until Ready. A failed
+// worker is rolled back and reported. More failures than the plan tolerates stop the run with `workers-failed`.
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
@@ -27,8 +25,9 @@ import { updateCopies } from "./update-copies.ts";
 type RollNode = Phase["nodes"][number];
 
 /**
- * @throws AppError `node-failed` with the failure as its cause; `gate-refused` when a gate stays shut for another node's sake;
- * `interrupted`, `lock-lost` as they come
+ * Executes a `roll` phase, one node at a time.
+ * @throws AppError `node-failed` with the failure as its cause; `gate-refused` if a gate fails because of another node;
+ * `interrupted`, `lock-lost`
  */
 export async function roll(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   for (const each of await inOrder(context, phase.nodes)) {
@@ -41,8 +40,8 @@ export async function roll(context: RunContext, phase: Phase, mode: DriveMode): 
 }
 
 /**
- * What is done is left alone: its gates would only ask for others. Who was begun comes first, since the gates of everybody else wait for
- * it; the leader comes last.
+ * Orders the unfinished nodes. A partly changed node is first, because the other nodes' gates wait for it. The leader is last.
+ * Finished nodes are skipped, since their gates would only check other nodes.
  */
 async function inOrder(context: RunContext, all: readonly RollNode[]): Promise<readonly RollNode[]> {
   const nodes = all.filter((each) => !isNodeDone(context, each));
@@ -74,8 +73,8 @@ interface Failure {
 }
 
 /**
- * What becomes of a node that did not come through. Whatever happens while it is taken back, the nodes before it are done and stay so:
- * the error says how far it came, its cause why it failed, and the cause of that what the taking back failed with.
+ * Rolls back a failed node and returns the error to throw. Earlier nodes stay renewed. The error describes the node's state, its
+ * cause is the original failure, and that failure's cause is the rollback's error, if any.
  */
 async function failedNode(context: RunContext, phase: Phase, { node, error }: Failure): Promise<AppError> {
   if (isStop(error) || context.signal?.aborted === true || isOfOthers(context, { node, error })) return error;
@@ -94,7 +93,7 @@ async function failedNode(context: RunContext, phase: Phase, { node, error }: Fa
   );
 }
 
-/** A gate that is shut for what ails others, or before anything was changed here: no fault of this node. */
+/** Returns true if a gate failed because of other nodes, or before this node was changed. */
 function isOfOthers(context: RunContext, { node, error }: Failure): boolean {
   if (!isAppError(error, "gate-refused")) return false;
   if (!isTouched(context, node)) return true;
@@ -103,19 +102,22 @@ function isOfOthers(context: RunContext, { node, error }: Failure): boolean {
   return isGate && !objections.some((objection) => "node" in objection && objection.node === node);
 }
 
-/** @throws AppError `workers-failed` beyond what is tolerated; `interrupted`, `lock-lost` as they come */
+/**
+ * Processes one batch of workers in parallel.
+ * @throws AppError `workers-failed` if more fail than the plan tolerates; `interrupted`, `lock-lost`
+ */
 export async function workBatch(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   checkSignal(context);
   const busy = phase.nodes.filter((each) => !isNodeDone(context, each));
   const ends = await Promise.allSettled(busy.map((each) => workOne(context, { phase, each, mode })));
-  // All have come to rest before anything is thrown: nothing may go on behind the end of a run.
+  // Throw only after all workers have settled: no work may continue after the run has ended.
   for (const end of ends) if (end.status === "rejected") throw end.reason;
   await updateCopies(context);
   const { tolerated = 0 } = context.plan.nodes?.workers ?? {};
   if (context.memory.failedWorkers.length > tolerated) throw workersFailed(context);
 }
 
-/** The failures of all batches, as the end of a run that did everything else. @throws AppError `workers-failed` */
+/** Checks at the end of the node phases that no worker of any batch failed. @throws AppError `workers-failed` */
 export function checkWorkers(context: RunContext): void {
   if (context.memory.failedWorkers.length > 0) throw workersFailed(context);
 }

@@ -1,4 +1,4 @@
-// Takes a run back: every object it wrote gets its bytes, mode, owner, time, link and labels of before.
+// Rolls back a run: restores the bytes, mode, owner, time, link and labels of every object that it wrote.
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { downAfter } from "./aftermath.ts";
@@ -23,15 +23,16 @@ import { checkUndo, undoRun } from "./undo-run.ts";
 import { withLock } from "./with-lock.ts";
 
 export interface RollbackOptions extends RunOptions {
-  /** True once the operator said that going back to expired certificates is meant. */
+  /** True if the operator confirmed that expired certificates may be restored. */
   readonly acceptExpired: boolean;
 }
 
 /**
- * @param run an id, or `last`: the newest run that was not abandoned
- * @throws AppError, with nothing live changed: `rollback-refused` with what others changed since, `rollback-expired` with the names that
- * would be expired again, `run-not-open` when there is nothing to take back, `run-unknown`, `run-unfinished` (another one), `run-unfinished-elsewhere`, `locked`,
- * `journal-damaged`, `plan-invalid`, `store-mismatch` for a damaged before-image
+ * Rolls back a run under the lock.
+ * @param run a run id, or `last` for the newest run that was not abandoned
+ * @throws AppError, before any live change: `rollback-refused` with the objects that others have changed, `rollback-expired` with
+ * the certificates that would be expired, `run-not-open` if there is nothing to roll back, `run-unknown`, `run-unfinished`
+ * (another run), `run-unfinished-elsewhere`, `locked`, `journal-damaged`, `plan-invalid`, `store-mismatch` for a damaged backup
  */
 export async function rollbackRun(
   ports: EnginePorts,
@@ -64,7 +65,7 @@ async function undo(context: RunContext, lock: Lock, view: RunView): Promise<Run
     const down = await downAfter(context);
     return resultOf(viewOf(context), "rolled-back", { changed: restored, leftAlone, restarted, down });
   } catch (error) {
-    // Not begun: the run is what it was, and the caller is told why. Begun: it is open now.
+    // If this call started the rollback, the run is now open. Otherwise its state is unchanged, and the error is thrown.
     if (viewOf(context).state !== "rolling-back" || view.state === "rolling-back") throw error;
     return resultOf(viewOf(context), "interrupted", { error: asAppError(error) });
   } finally {

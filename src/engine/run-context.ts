@@ -1,4 +1,4 @@
-// What every step handler works with: the ports, the plan, the open journal and what is kept in memory only.
+// The context that every step handler receives: ports, plan, open journal and in-memory state.
 import { encodeRefusal, type StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, type ErrorParams } from "../core/model/errors.ts";
@@ -25,19 +25,19 @@ import type { IssuedMaterial } from "../core/codec/codec.ts";
 export interface RunOptions {
   readonly ticket?: string | null;
   readonly reason?: string | null;
-  /** See LockRequest. */
+  /** Takes the lock even if its holder may be running; see `LockRequest`. */
   readonly breakLock?: boolean;
   /** Before the swap: the run is abandoned. In the swap: the current pair is finished, then the run stops as `interrupted`. */
   readonly signal?: AbortSignal;
-  /** No live byte is changed before `fromAt` or after `toAt` (ms): the run is abandoned then. What was begun in time is finished. */
+  /** The period in which live changes may start. Outside it, the run is abandoned. Changes that started in time are finished. */
   readonly window?: ChangeWindow;
-  /** True once the operator said that the clock is right, whatever speaks against it. */
+  /** True if the operator confirmed the clock despite signs of clock skew. */
   readonly acceptClock?: boolean;
-  /** How many nodes have to report, in place of the plan's number; null waits for none. */
+  /** How many nodes must report Ready, overriding the plan; null requires none. */
   readonly minReady?: MinReady | null;
-  /** What spoke against the clock and was overruled: for the journal. */
+  /** The clock refusals that the operator overrode. They are recorded in the journal. */
   readonly overruled?: readonly Refusal[];
-  /** Keys that are being made already (`startKeys`). */
+  /** Keys whose generation has already started (see `startKeys`). */
   readonly keys?: RunMemory["keys"];
   /** True if `--yes` was given. */
   readonly isYes?: boolean;
@@ -56,53 +56,56 @@ export interface RunContext {
   readonly journal: Journal;
   readonly signal: AbortSignal | undefined;
   readonly window: ChangeWindow | undefined;
-  /** In place of the plan's; undefined for the plan's. */
+  /** Overrides the plan's number of Ready nodes; undefined keeps it. */
   readonly minReady: MinReady | null | undefined;
-  /** Both clocks when this process began, ms: a step of the one that can be set shows between them. */
+  /** The wall clock and the monotonic clock when this context was created, in ms. Used to detect a clock step. */
   readonly begunAt: { readonly wallMs: number; readonly elapsedMs: number };
   readonly tell: (event: RunEvent) => void;
-  /** What the guards found, by formatAddress; empty when a run goes on behind `all-staged`. */
+  /** The guarded objects as read, keyed by `formatAddress`. Empty if the run was resumed after `all-staged`. */
   readonly found: ReadonlyMap<string, Observation>;
   /** The node of every step, by id. */
   readonly nodes: ReadonlyMap<string, NodeName>;
   readonly memory: RunMemory;
-  /** With `isApproved`, the answer is known and the copies only have to be shown. */
+  /** Confirms updates of stale copies. With `isApproved`, they are already approved and only have to be shown. */
   readonly approveCopies: (copies: readonly StaleCopy[], isApproved: boolean) => Promise<boolean>;
   /** Set in a later stage. `journal` then holds only that stage's entries. */
   readonly stage?: { readonly definition: Stage; readonly api: ClusterApi };
 }
 
-/** Never written anywhere; private keys among it. */
+/** Run state that is never persisted. It includes private keys. */
 export interface RunMemory {
-  /** Keys by id of their issue step, begun before everything else: they are made in the thread pool while files are backed up. */
+  /** New keys, by id of their issue step. Generation starts first, and runs in the thread pool while files are backed up. */
   readonly keys: Map<string, Promise<PrivateKey>>;
   readonly material: Map<SlotId, IssuedMaterial>;
-  /** Clients of etcd, by the authority that signed them. */
+  /** Temporary etcd client credentials, by CA and common name. */
   readonly identities: Map<string, EtcdClient>;
-  /** New bytes by formatAddress, until they were verified. */
+  /** The new content of each object, keyed by `formatAddress`. Kept until it has been verified. */
   readonly composed: Map<string, Uint8Array>;
-  /** Also what the journal could not be told of. */
+  /** The staged objects, including those that could not be recorded in the journal. */
   readonly staged: Map<string, Staged>;
   /** True from just before the first live byte that this process changes. */
   liveTouched: boolean;
-  /** Workers that this process could not bring through. */
+  /** The workers that failed in this process. */
   readonly failedWorkers: ErrorParams["workers-failed"]["failures"][number][];
-  /** By id of a static pod's step: its instances just before this process restarted the node's kubelet, and when that kubelet was up. */
+  /**
+   * By id of a static pod's step: its instances just before this process restarted the node's kubelet, and when that kubelet was
+   * up.
+   */
   readonly beforeKubelet: Map<
     string,
     { readonly instances: readonly string[]; readonly kubeletUpMs: number }
   >;
   /** The heartbeat of each node when this process first saw it after the API servers were back. */
   readonly firstHeartbeats: Map<string, string>;
-  /** True while a rollback goes to bytes with which etcd's members cannot agree: no gate would pass any more. */
+  /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
-  /** What a rollback brings back; null before one is prepared. */
+  /** The predicted effect of the rollback; null until one is prepared. */
   outlook: Outlook | null;
 }
 
-/** Made for this run alone. */
+/** Temporary etcd client credentials, created for one run. */
 export interface EtcdClient extends NonNullable<EtcdTarget["identity"]> {
-  /** ms */
+  /** When to replace the credentials, in ms since the epoch. */
   readonly renewAt: number;
 }
 
@@ -112,7 +115,7 @@ export interface ContextParts {
   readonly lock: Lock;
   readonly journal: Journal;
   readonly found?: ReadonlyMap<string, Observation>;
-  /** Keys that are being made already. */
+  /** Keys whose generation has already started. */
   readonly keys?: RunMemory["keys"];
 }
 
@@ -167,7 +170,7 @@ export function viewOf({ journal, run }: Pick<RunContext, "journal" | "run">): R
   return view;
 }
 
-/** The running node that a step needs. @throws AppError `step-failed` when only files are worked on */
+/** Returns the ports of the running node that a step belongs to. @throws AppError `step-failed` in a files-only run */
 export function liveOf(context: Pick<RunContext, "ports" | "nodes">, { id }: { readonly id: string }): Live {
   if (context.ports.live) return liveOn(context, nodeOf(context, id));
   throw new AppError("step-failed", {
@@ -176,13 +179,13 @@ export function liveOf(context: Pick<RunContext, "ports" | "nodes">, { id }: { r
   });
 }
 
-/** @throws TypeError when only files are worked on */
+/** Returns the ports of a running node. @throws TypeError in a files-only run */
 export function liveOn({ ports }: Pick<RunContext, "ports">, node: NodeName): Live {
   if (ports.live) return ports.live(node);
   throw new TypeError("only files are worked on");
 }
 
-/** @throws TypeError for a step that is not in the plan */
+/** Returns the node that a step belongs to. @throws TypeError if the step is not in the plan */
 export function nodeOf({ nodes }: Pick<RunContext, "nodes">, step: string): NodeName {
   const node = nodes.get(step);
   if (node === undefined) throw new TypeError(`no step ${step} in the plan`);
@@ -194,28 +197,31 @@ export function eventNode(context: RunContext, step: string): { readonly node?: 
   return context.plan.nodes ? { node: nodeOf(context, step) } : {};
 }
 
-/** Who writes archives. @throws AppError `step-failed` without such a port */
+/** Returns the port that writes archives. @throws AppError `step-failed` if there is none */
 export function archivesOf({ ports }: Pick<RunContext, "ports">, { id }: { readonly id: string }): Archives {
   if (ports.archives) return ports.archives;
   throw new AppError("step-failed", { step: id, reason: "nothing here can encrypt" });
 }
 
-/** `run` is the one that had the window from an earlier command. @throws AppError `outside-window` */
+/** Checks that `at` is within the change window. Pass `run` when resuming. @throws AppError `outside-window` */
 export function checkWindow({ fromAt, toAt }: ChangeWindow, at: number, run?: RunId): void {
   if (at >= fromAt && at <= toAt) return;
   throw new AppError("outside-window", { fromAt, toAt, at, ...(run === undefined ? {} : { run }) });
 }
 
-/** More than clocks are corrected by while they run. */
+/** Larger than any normal correction of a running clock. */
 const stepToleranceMs = 5 * 60_000;
 
-/** Dates of new certificates count from the wall clock: one that was set meanwhile has made some of them wrong. @throws AppError `clock-stepped` */
+/**
+ * Checks that the wall clock was not set during the run, which would make the dates of new certificates wrong.
+ * @throws AppError `clock-stepped`
+ */
 export function checkClock({ ports: { clock }, begunAt }: Pick<RunContext, "ports" | "begunAt">): void {
   const byMs = clock.now() - begunAt.wallMs - (clock.elapsedMs() - begunAt.elapsedMs);
   if (Math.abs(byMs) > stepToleranceMs) throw new AppError("clock-stepped", { byMs: Math.round(byMs) });
 }
 
-/** What of a command's options the journal keeps. */
+/** Returns the command options that are recorded in the journal. */
 export function keptOptions({ overruled = [], window, minReady }: RunOptions): {
   readonly clock?: readonly StoredRefusal[];
   readonly window?: ChangeWindow;
@@ -228,7 +234,7 @@ export function keptOptions({ overruled = [], window, minReady }: RunOptions): {
   };
 }
 
-/** Stops between effects. @throws AppError `interrupted` */
+/** Checks between effects whether the run was aborted. @throws AppError `interrupted` */
 export function checkSignal({ signal }: Pick<RunContext, "signal">): void {
   if (signal?.aborted) throw new AppError("interrupted", { signal: nameOf(signal.reason) });
 }
@@ -237,7 +243,7 @@ function nameOf(reason: unknown): string {
   return typeof reason === "string" ? reason : "abort";
 }
 
-/** Overwrites what can be overwritten; key objects of the crypto library go with the garbage. */
+/** Zeroes the buffers that may hold private keys. Key objects of the crypto library are left to the garbage collector. */
 export function forgetSecrets({ memory, found }: RunContext): void {
   for (const observation of found.values()) if (observation.state === "present") observation.bytes.fill(0);
   for (const { keyPem } of [...memory.material.values(), ...memory.identities.values()]) keyPem.fill(0);

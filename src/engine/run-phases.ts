@@ -43,7 +43,10 @@ async function doGroup(
   await handler[mode](context, steps);
 }
 
-/** The last look before live bytes change: from the entry `all-staged` on, a crash is followed by going forward. */
+/**
+ * Verifies the staged set and records `all-staged`, just before the first live change. From then on, a crashed run is resumed by
+ * rolling forward.
+ */
 export async function seal(context: RunContext): Promise<void> {
   const { ports, plan, journal, memory } = context;
   checkSignal(context);
@@ -60,7 +63,7 @@ export async function seal(context: RunContext): Promise<void> {
   });
   forgetSecrets(context);
   await journal.append({ type: "all-staged" });
-  // A copy without it would tell a colleague that nothing live was changed.
+  // Without this entry, a node's copy would tell another operator that nothing live was changed.
   await updateCopies(context);
   await ports.failpoints.hit("run.after-all-staged");
 }

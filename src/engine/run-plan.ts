@@ -1,8 +1,9 @@
-// Runs a plan: exactly its steps, each journalled, all or nothing.
+// Executes a plan as a new run, journalling each step.
 //
-//   lock ─▶ nothing else open ─▶ sweep ─▶ look again ─▶ plan.json, run-started ─▶ drive ─▶ unlock
+// It takes the lock, checks that no other run is open, sweeps old temporary files and checks the guards. It then saves plan.json,
+// records `run-started` and calls `drive`.
 //
-// OUTPUTS  runs/ID/{plan.json,journal.jsonl,before/...}, the plan's written objects
+// Outputs: runs/ID/{plan.json,journal.jsonl,before/...} and the objects that the plan writes.
 import { encodePlan } from "../core/model/encode-records.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { PlanDifference } from "../core/model/faults.ts";
@@ -25,8 +26,10 @@ import { sweepOlder } from "./sweep.ts";
 import { withLock } from "./with-lock.ts";
 
 /**
- * @throws AppError, with nothing written but the lock: `plan-invalid`, `refused`, `locked`, `run-unfinished`, `run-unfinished-elsewhere`,
- * `plan-stale` with every difference, `journal-damaged`, what the store throws when it cannot look, what the state directory throws
+ * Executes a plan as a new run.
+ * @throws AppError, with nothing written but the lock: `plan-invalid`, `refused`, `locked`, `run-unfinished`,
+ * `run-unfinished-elsewhere`, `plan-stale` with every difference, `journal-damaged`, the store's read errors, the state
+ * directory's errors
  */
 export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOptions = {}): Promise<RunResult> {
   checkPlan(plan);
@@ -47,7 +50,7 @@ export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOption
   });
 }
 
-/** Mostly a saved plan that is applied once more: nothing is wrong then. */
+/** Returns `plan-done` if the plan was already applied successfully, which is the usual cause, and `plan-stale` otherwise. */
 async function staleError(
   { state }: EnginePorts,
   { digest }: Plan,
@@ -60,7 +63,10 @@ async function staleError(
   return new AppError("plan-stale", { differences });
 }
 
-/** @throws AppError `run-unfinished`, `run-unfinished-elsewhere`, `journal-damaged` */
+/**
+ * Checks that no run is open, and removes runs that never started.
+ * @throws AppError `run-unfinished`, `run-unfinished-elsewhere`, `journal-damaged`
+ */
 export async function refuseIfUnfinished(ports: EnginePorts): Promise<void> {
   await removeUnbegun(ports.state);
   const open = await unfinishedRun(ports.state);
@@ -84,7 +90,7 @@ interface Beginning {
   readonly options: RunOptions;
 }
 
-/** The run exists from its first journal entry on; a failure before leaves no folder behind. */
+/** Saves the plan and writes the first journal entry, which creates the run. A failure leaves no directory behind. */
 async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning): Promise<Journal> {
   const { state, failpoints, processes } = ports;
   try {

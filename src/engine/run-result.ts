@@ -1,4 +1,4 @@
-// What a run, a resume or a rollback came to: enough for the command line to choose words and an exit code.
+// The result of a run, resume or rollback, from which the command line derives its message and exit code.
 import { AppError } from "../core/model/errors.ts";
 import type { DownProcess } from "../core/model/outlook.ts";
 import type { Issued, RunId, RunOutcome } from "../core/model/run.ts";
@@ -7,29 +7,32 @@ import type { RunView } from "./derive-run.ts";
 import { stageOutcomes } from "./stages/outcomes.ts";
 
 /**
- * `succeeded`: everything is live and proved (exit 0). `abandoned`: nothing live was changed (exit 1, or 4 when `error` is
- * `plan-stale`). `rolled-back`: everything is as it was before the run (exit 0 when asked for, with `error` 1).
- * `interrupted`: the run is open, `resume` or `rollback` goes on (exit 6).
- * What fails before there is a run is thrown instead: `locked` (5), `plan-stale`, `run-unfinished`, `rollback-refused`, ... (4).
+ * The result of a run. Its `outcome` is one of:
+ * - `succeeded`: everything is live and verified (exit 0).
+ * - `abandoned`: nothing live was changed (exit 1, or 4 if `error` is `plan-stale`).
+ * - `rolled-back`: the state before the run is restored (exit 0 if requested, 1 with an `error`).
+ * - `interrupted`: the run is open and needs `resume` or `rollback` (exit 6).
+ *
+ * Failures before a run exists are thrown instead: `locked` (5), `plan-stale`, `run-unfinished`, `rollback-refused`, ... (4).
  */
 export interface RunResult {
   readonly run: RunId;
   readonly outcome: Exclude<RunOutcome, "closed"> | "interrupted";
   readonly issued: readonly Issued[];
-  /** formatAddress of the objects whose live bytes the run or the rollback changed. */
+  /** Addresses (`formatAddress`) of the objects that the run or the rollback changed. */
   readonly changed: readonly string[];
-  /** Why it did not succeed; null when it did what was asked. */
+  /** The failure; null if the requested operation succeeded. */
   readonly error: AppError | null;
   readonly rolledBack: boolean;
   /** Objects that others changed meanwhile: an automatic rollback leaves them alone. */
   readonly leftAlone: readonly string[];
-  /** Processes that a rollback restarted, so that they hold the old certificates again; null when it worked on files alone. */
+  /** Processes that a rollback restarted to load the old certificates; null if it only restored files. */
   readonly restarted: readonly string[] | null;
-  /** What does not work after a rollback; null when it was not looked at. */
+  /** Processes that are down after a rollback; null if they were not checked. */
   readonly down: readonly DownProcess[] | null;
   /** What the later stages have done; empty after a rollback. */
   readonly stages: readonly StageOutcome[];
-  /** Why the run is still open, where it was to be given up or taken back. */
+  /** The error that prevented abandoning or rolling back the run, which is therefore still open. */
   readonly notTakenBack?: AppError;
 }
 
@@ -55,17 +58,17 @@ export function resultOf(
   };
 }
 
-/** Anything thrown as an AppError; of a foreign error only the kind is shown, its text may hold anything. */
+/** Converts any thrown value to an AppError. Only the name of an unknown error is shown, since its message may hold secrets. */
 export function asAppError(error: unknown): AppError {
   if (error instanceof AppError) return error;
-  // What a port throws when the caller's signal was aborted: the reason, which is the signal's name.
+  // An aborted port throws the abort reason, which is the name of the POSIX signal.
   if (typeof error === "string" && /^SIG[A-Z]+$/.test(error))
     return new AppError("interrupted", { signal: error });
   const reason = error instanceof Error ? error.name : typeof error;
   return new AppError("internal", { reason }, { cause: error });
 }
 
-/** Both are told: what failed, and as its cause why it could not be undone. */
+/** Returns a copy of `error` whose cause is `second`, the error that prevented undoing the failure. */
 export function withCause(error: AppError, second: unknown): AppError {
   return new AppError(error.code, error.params, { cause: asAppError(second) });
 }

@@ -1,8 +1,8 @@
-// Open runs that are not of our own state directory but work on the same node: of a cluster, whose plan and journal are copied there, or the
-// node's own. Their staged files lie beside the live ones; who works there meanwhile would sweep them.
+// Detects open runs of other state directories that affect the same node. Their staged files are next to the live ones, and a new
+// run would sweep them. Each node's var/lib/perennial is searched in two places:
 //
-//   place of a lock (a node's var/lib/perennial)  ─▶ runs/             the node's own
-//                                                 ─▶ clusters/NAME/runs/  copies, of which ours are those that our state directory has as well
+// - runs/: the node's own runs.
+// - clusters/NAME/runs/: copies of cluster runs. A copy is ours if our state directory has the same run.
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { hasTouchedNothing, isOpen, type RunView } from "./derive-run.ts";
@@ -17,7 +17,10 @@ interface Folder {
   readonly state: ReadableState;
 }
 
-/** Only under the lock. @throws AppError `run-unfinished-elsewhere`, `journal-damaged` */
+/**
+ * Checks that no other state directory has an open run on the locked nodes. Call it only under the lock.
+ * @throws AppError `run-unfinished-elsewhere`, `journal-damaged`
+ */
 export async function refuseIfOpenElsewhere(ports: EnginePorts): Promise<void> {
   const own = new Set(await ports.state.list("runs"));
   const places = ports.locks ?? [{ node: null, state: ports.state }];
@@ -27,9 +30,8 @@ export async function refuseIfOpenElsewhere(ports: EnginePorts): Promise<void> {
 }
 
 /**
- * Copies on nodes of runs that have ended here: a node that could not be reached at their end still has them open. Resolves to the runs
- * whose copies were brought up to date. Needs no lock: the journal of a run that has ended stays as it is. A node that cannot be reached
- * now either keeps its copy.
+ * Updates the nodes' outdated copies of finished runs, and returns those runs. A node that was unreachable when a run ended still
+ * has it as open; if it is still unreachable, it keeps that copy. Needs no lock, because a finished journal does not change.
  */
 export async function endStaleCopies(ports: EnginePorts): Promise<readonly RunId[]> {
   const ended = (await listRuns(ports.state)).flatMap(({ run, view }) =>
@@ -70,7 +72,7 @@ async function firstOpen(
   own: ReadonlySet<RunId>,
 ): Promise<AppError<"run-unfinished-elsewhere"> | null> {
   for (const folder of await foldersOf(ports, place)) {
-    // What our own journals speak of is known from there, and the copies may be older.
+    // Skip our own runs: the local journal is authoritative, and the copies may be older.
     const others = await listRuns(without(folder.state, own));
     const damaged = others.find(({ error }) => error !== null);
     if (damaged?.error) throw damaged.error;
@@ -87,8 +89,8 @@ async function firstOpen(
 }
 
 /**
- * An operator who is on none of the nodes has journals of theirs and no before-image: these are kept where the files are. Without one nothing is
- * staged either.
+ * Returns true if a cluster run has made backups, but none here. Backups are stored on the machine that has the files, so this is
+ * an operator's machine with only the journal, and nothing is staged on it.
  */
 async function isOfOtherMachines({ cluster, state }: Folder, { run, images }: RunView): Promise<boolean> {
   return cluster !== "" && images.size > 0 && (await state.list(`${runFolder(run)}/before`)).length === 0;
@@ -100,7 +102,7 @@ async function foldersOf(ports: EnginePorts, place: LockPlace): Promise<readonly
     { place, cluster: "", state: place.state },
     ...clusters.map((cluster) => ({ place, cluster, state: below(place.state, `clusters/${cluster}`) })),
   ];
-  // The same path on another machine is another folder.
+  // Skip our own state directory. The same path on another machine is a different directory.
   const isHere = place.node === null || place.isHere === true;
   return all.filter(({ state }) => !isHere || state.path !== ports.state.path);
 }

@@ -1,4 +1,4 @@
-// The runs of a state directory: list, show, prune, and the one that waits for a decision.
+// Lists, reads and prunes the runs of a state directory, and finds the unfinished one.
 import { decodePlan } from "../core/model/decode-refusal.ts";
 import type { StoredPlan } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
@@ -13,10 +13,10 @@ import { readJournal } from "./read-journal.ts";
 import { withLock } from "./with-lock.ts";
 import { isObject, jsonIn, objectOf } from "../core/model/foreign-json.ts";
 
-/** What it takes to look at runs. */
+/** The read-only part of a state directory, which is enough to inspect runs. */
 export type ReadableState = Pick<StateDirectory, "path" | "read" | "list">;
 
-/** A folder of it, as a place with runs of its own. */
+/** Returns a read-only view of a subdirectory that has its own runs. */
 export function below(state: ReadableState, folder: string): ReadableState {
   return {
     path: `${state.path}/${folder}`,
@@ -25,12 +25,12 @@ export function below(state: ReadableState, folder: string): ReadableState {
   };
 }
 
-/** Whether a name below `runs` is that of a run. */
+/** Checks whether a name has the format of a run id. */
 export function isRunId(name: string): boolean {
   return runIdPattern.test(name);
 }
 
-/** One of the two is null: a damaged journal is shown as such and hides no other run. */
+/** A listed run, with either its state or its error. A damaged journal does not hide the other runs. */
 export type RunListing =
   | { readonly run: RunId; readonly view: RunView; readonly error: null }
   | { readonly run: RunId; readonly view: null; readonly error: AppError<"journal-damaged"> };
@@ -41,26 +41,29 @@ export interface RunDetails {
   readonly entries: readonly JournalEntry[];
 }
 
-/** Newest first. Folders in which no run began are left out. */
+/** Lists the runs, newest first. Skips directories in which no run started. */
 export async function listRuns(state: ReadableState): Promise<readonly RunListing[]> {
   const names = await state.list("runs");
   const listings = await Promise.all(names.toReversed().map((run) => listRun(state, run)));
   return listings.filter((listing) => listing !== null).toSorted(newestFirst);
 }
 
-/** By the second in the id, and within one second, which a script easily fits two runs into, by the journal's clock. */
+/** Compares by the timestamp in the id, then by the journal's start time: a script can start two runs within one second. */
 function newestFirst(a: RunListing, b: RunListing): number {
   const [left, right] = [secondOf(a.run), secondOf(b.run)];
   if (left !== right) return left < right ? 1 : -1;
   return (b.view?.startedAt ?? 0) - (a.view?.startedAt ?? 0);
 }
 
-/** The instant in an id, to the second. */
+/** Returns the timestamp part of a run id, which has a resolution of one second. */
 export function secondOf(run: RunId): string {
   return run.slice(0, run.indexOf("-"));
 }
 
-/** The newest run that changed something or still may: what `rollback last` means. @throws AppError `run-unknown`, `run-not-open` when none did */
+/**
+ * Returns the newest run that was not abandoned: the target of `rollback last`.
+ * @throws AppError `run-unknown` if there are no runs; `run-not-open` if all were abandoned
+ */
 export async function lastUndoable(state: StateDirectory): Promise<RunId> {
   const runs = await listRuns(state);
   const last = runs.find(({ view }) => view === null || view.state !== "abandoned");
@@ -70,12 +73,12 @@ export async function lastUndoable(state: StateDirectory): Promise<RunId> {
   throw new AppError("run-unknown", { run: "last" });
 }
 
-/** The youngest entry of all journals that can be read; null without any. */
+/** Returns the run and time of the newest entry in all readable journals; null if there is none. */
 export async function newestEntry(
   state: StateDirectory,
 ): Promise<{ readonly run: RunId; readonly at: number } | null> {
   const readable = (await listRuns(state)).filter(({ view }) => view !== null);
-  // Side by side: where a state directory is far away, that is one question.
+  // Read in parallel, so that a remote state directory needs only one round trip.
   const youngest = await Promise.all(
     readable.map(async ({ run }) => {
       const entries = await readEntries(state, run);
@@ -86,7 +89,7 @@ export async function newestEntry(
   return newest;
 }
 
-/** The run that was neither finished nor undone; null when there is none. @throws AppError `journal-damaged`: it may be that one */
+/** Returns the open run, or null. @throws AppError `journal-damaged` for any damaged journal, because that run may be open */
 export async function unfinishedRun(state: ReadableState): Promise<RunView | null> {
   const listings = await listRuns(state);
   const damaged = listings.find(({ error }) => error !== null);
@@ -94,7 +97,7 @@ export async function unfinishedRun(state: ReadableState): Promise<RunView | nul
   return listings.find(({ view }) => view !== null && isOpen(view))?.view ?? null;
 }
 
-/** @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid` */
+/** Reads a run's state, plan and journal entries. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid` */
 export async function showRun(state: ReadableState, run: RunId): Promise<RunDetails> {
   const entries = await readEntries(state, run);
   const view = deriveRun(entries);
@@ -103,18 +106,21 @@ export async function showRun(state: ReadableState, run: RunId): Promise<RunDeta
 }
 
 export interface PruneOptions {
-  /** The newest so many runs stay. Default 5. */
+  /** Number of newest runs to keep. Default 5. */
   readonly keep?: number;
-  /** Younger runs stay. Default 90 days, in ms. */
+  /** Minimum age of a pruned run, in ms. Default 90 days. */
   readonly olderThanMs?: number;
-  /** No others, though they have become old meanwhile. Default all. */
+  /** Limits pruning to these runs, even if others have become old enough meanwhile. Default: no limit. */
   readonly only?: ReadonlySet<RunId>;
   readonly breakLock?: boolean;
 }
 
 const dayMs = 86_400_000;
 
-/** What {@link pruneRuns} would remove: neither among the newest `keep` nor younger than `olderThanMs`; never an open run, nor one with a damaged journal. */
+/**
+ * Returns the runs that {@link pruneRuns} would remove: those older than `olderThanMs` and not among the newest `keep`. Open runs
+ * and runs with a damaged journal are never included.
+ */
 export async function prunable(
   state: ReadableState,
   { keep = 5, olderThanMs = 90 * dayMs, only }: PruneOptions,
@@ -129,7 +135,7 @@ export async function prunable(
   );
 }
 
-/** Removes what is {@link prunable}, with the before-images; resolves to the ids. */
+/** Removes the {@link prunable} runs with their backups, and returns their ids. */
 export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}): Promise<readonly RunId[]> {
   const { breakLock = false } = options;
   const tell = ports.audience.tell.bind(ports.audience);
@@ -143,7 +149,7 @@ export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}):
   });
 }
 
-/** Folders in which a crash came before the journal's first entry: nothing was done. Only under the lock. */
+/** Removes the directories of runs that crashed before their first journal entry. Call it only under the lock. */
 export async function removeUnbegun(state: StateDirectory): Promise<void> {
   for (const run of await state.list("runs")) {
     if (!runIdPattern.test(run)) continue;
@@ -153,7 +159,7 @@ export async function removeUnbegun(state: StateDirectory): Promise<void> {
 
 const runIdPattern = /^\d{8}T\d{6}Z-[0-9a-f]{6}$/;
 
-/** The journal goes first: a folder without one is no run, one without its before-images must not look like one. */
+/** Removes a run, journal first, so that a partly removed directory is never mistaken for a run with its backups. */
 export async function removeRun(state: StateDirectory, run: RunId): Promise<void> {
   await state.remove(journalFile(run));
   await state.remove(runFolder(run));
@@ -170,7 +176,7 @@ async function listRun(state: ReadableState, run: RunId): Promise<RunListing | n
   }
 }
 
-/** Empty for a run that is not there. */
+/** Returns the run's journal entries; empty if the run does not exist. */
 async function readEntries(state: ReadableState, run: RunId): Promise<readonly JournalEntry[]> {
   if (!runIdPattern.test(run)) throw new AppError("run-unknown", { run });
   const file = journalFile(run);
@@ -190,7 +196,7 @@ async function readPlan(state: ReadableState, view: RunView): Promise<Plan> {
   return decodePlan(plan);
 }
 
-/** That it is the plan is told by its digest. */
+/** Checks only the basic shape. The caller verifies the digest. */
 function isPlan(value: unknown): value is StoredPlan {
   const { format, digest, phases, profile } = objectOf(value);
   return (

@@ -1,4 +1,4 @@
-// What a killed process of ours had stopped and not started again comes first when a run goes on, whatever else may keep it from going on.
+// Starts the processes that an interrupted run left stopped. This is the first action of a resume, even if it then fails.
 import { isAppError } from "../core/model/errors.ts";
 import type { BounceStep } from "../core/model/live-step.ts";
 import { bounceSteps } from "../core/plan/steps.ts";
@@ -7,8 +7,8 @@ import { liveOf, type RunContext, viewOf } from "./run-context.ts";
 import { handlerOf } from "./steps/handlers.ts";
 
 /**
- * Starting what does not run takes nothing from anybody: no gate is asked. What does not start now is told, and is tried again, and dealt
- * with, in its turn.
+ * Starts the processes whose restart was interrupted. No gate is checked, because starting a stopped process cannot cause an
+ * outage. If one fails to start, its own step retries later and handles the failure.
  */
 export async function startStopped(context: RunContext): Promise<void> {
   const stopped = (await Promise.all(begun(context).map((step) => ifStopped(context, step)))).flat();
@@ -16,7 +16,7 @@ export async function startStopped(context: RunContext): Promise<void> {
   for (const end of ends) if (end.status === "rejected" && !isOfProcess(end.reason)) throw end.reason;
 }
 
-/** Begun, and neither done nor taken back. */
+/** Returns the restart steps that have started but are neither done nor rolled back. */
 function begun(context: RunContext): readonly BounceStep[] {
   const { steps } = viewOf(context);
   return bounceSteps(context.plan).filter(({ id }) => {
@@ -25,7 +25,7 @@ function begun(context: RunContext): readonly BounceStep[] {
   });
 }
 
-/** A node that cannot be looked at now is met again in its turn. */
+/** Returns the step if its process is not running. An unreachable node is skipped until its own step. */
 async function ifStopped(context: RunContext, step: BounceStep): Promise<readonly BounceStep[]> {
   try {
     const { processes } = liveOf(context, step);

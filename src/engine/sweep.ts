@@ -1,9 +1,9 @@
-// Removes what holders of older locks left beside the objects of a plan.
+// Removes the temporary files that earlier lock holders left next to a plan's objects.
 import { parseAddress } from "../core/model/address.ts";
 import { stageSteps } from "../core/plan/steps.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** After it, no writer with an older token can rename anything into place. */
+/** Removes the temporary files of older lock tokens, so that no earlier lock holder can rename anything into place. */
 export async function sweepOlder({
   ports,
   plan,

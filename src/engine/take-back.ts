@@ -1,4 +1,4 @@
-// What becomes of one node of several that did not come through: taken back alone, unless that would bring back expired certificates.
+// Rolls back a single failed node of a multi-node run, unless that would restore expired certificates.
 import type { NodeName } from "../core/model/address.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
 import type { TakenBack } from "../core/model/faults.ts";
@@ -10,11 +10,14 @@ import { undoNode } from "./undo-node.ts";
 
 export interface TakingBack {
   readonly outcome: TakenBack;
-  /** Why it is `stuck`; null otherwise. */
+  /** The rollback's error if the outcome is `stuck`; otherwise null. */
   readonly failure: AppError | null;
 }
 
-/** Never to expired bytes once a process has begun to load the new ones. @throws AppError `lock-lost`, `interrupted` */
+/**
+ * Rolls back one node and returns the outcome. Leaves the node as it is if `wouldReviveExpired` is true.
+ * @throws AppError `lock-lost`, `interrupted`
+ */
 export async function takeBack(context: RunContext, node: NodeName): Promise<TakingBack> {
   if (!isTouched(context, node)) return { outcome: "untouched", failure: null };
   try {
@@ -22,7 +25,7 @@ export async function takeBack(context: RunContext, node: NodeName): Promise<Tak
     await undoNode(context, node);
     return { outcome: "rolled-back", failure: null };
   } catch (error) {
-    // The run stays open with a node that is half taken back: resume and rollback go on from there.
+    // The run stays open with a partly restored node. Both resume and rollback can continue from there.
     if (!isAppError(error) || isStop(error)) throw error;
     const { code, message } = error;
     await context.journal.append({ type: "failed", step: `${node}/`, code, detail: message });
@@ -31,12 +34,15 @@ export async function takeBack(context: RunContext, node: NodeName): Promise<Tak
   }
 }
 
-/** What ends the whole run and is no fault of a node. */
+/** Returns true for errors that stop the whole run and are not caused by a node. */
 export function isStop(error: AppError): boolean {
   return isAppError(error, "interrupted") || isAppError(error, "lock-lost");
 }
 
-/** What does not run with new files that are proved will not with expired ones: who goes back there decides it himself. */
+/**
+ * Returns true if a rollback would restore expired certificates after the new files were verified or a restart began. A process
+ * that fails with verified files would fail with expired ones too, so only the operator may choose that rollback.
+ */
 export async function wouldReviveExpired(context: RunContext, node?: NodeName): Promise<boolean> {
   const { steps } = viewOf(context);
   const own = allSteps(node === undefined ? context.plan : planOfNode(context.plan, node));

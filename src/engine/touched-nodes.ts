@@ -1,4 +1,4 @@
-// What a run that goes on from a copy of its journal may have done, read from the world.
+// Determines from the live files which nodes a run has changed, when its journal was adopted from a possibly outdated copy.
 import { type NodeName, parseAddress } from "../core/model/address.ts";
 import { swapSteps } from "../core/plan/steps.ts";
 import type { RunView } from "./derive-run.ts";
@@ -6,8 +6,9 @@ import { revisionOf } from "./revision.ts";
 import type { RunContext } from "./run-context.ts";
 
 /**
- * Behind a copy of the journal: nodes whose processes may have loaded what is taken back. Those that hold the run's own bytes; once the
- * rollback was begun, all, since their old bytes may be back already and their processes not.
+ * Returns the nodes whose processes may have loaded the run's files; empty unless the journal was adopted. These are the nodes
+ * that hold the run's bytes. Once a rollback has started, every node with a staged change counts, because its files may be
+ * restored while its processes are not restarted yet.
  */
 export async function touchedNodes(
   { plan, ports }: RunContext,

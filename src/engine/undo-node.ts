@@ -1,4 +1,4 @@
-// Takes one node of a roll back and leaves the run open: old bytes live again, the new ones staged again for a resume.
+// Rolls back one node and leaves the run open.
 import { parseAddress, type NodeName } from "../core/model/address.ts";
 import type { Plan, StageStep, SwapStep } from "../core/model/plan.ts";
 import { planOfNode, stageSteps, swapSteps } from "../core/plan/steps.ts";
@@ -9,7 +9,10 @@ import { handlerOf } from "./steps/handlers.ts";
 import type { PreparedUndo } from "./steps/step-handler.ts";
 import { plannedAttributes } from "../core/model/file-record.ts";
 
-/** @throws AppError as a rollback does; the node is then half taken back, which `resume` and `rollback` go on from */
+/**
+ * Restores a node's old files, stages the new ones again for a resume, and restarts its processes.
+ * @throws AppError the errors of a rollback. `resume` and `rollback` can continue from the partly restored node.
+ */
 export async function undoNode(context: RunContext, node: NodeName): Promise<void> {
   const part = planOfNode(context.plan, node);
   const renewed = await newBytes(context, part);
@@ -19,7 +22,7 @@ export async function undoNode(context: RunContext, node: NodeName): Promise<voi
       if (kind === "swap" || kind === "bounce")
         undos.push(await handlerOf(kind).prepareUndo(context, steps, "failure"));
     for (const undo of undos.toReversed()) await undo.run();
-    // Before the processes are restarted: whatever happens there, a resume finds what it needs.
+    // Stage before restarting processes, so that a resume finds its files even if a restart fails.
     await stageAgain(context, renewed);
     for (const undo of undos) await undo.afterwards?.();
   } catch (error) {
@@ -35,7 +38,7 @@ interface Renewed {
   readonly bytes: Uint8Array;
 }
 
-/** What this run has made live on the node; keys among it, in memory until it is staged again. */
+/** Reads the files that this run made live on the node. They include keys, and stay in memory until they are staged again. */
 async function newBytes({ ports, ...context }: RunContext, part: Plan): Promise<readonly Renewed[]> {
   const { staged } = viewOf(context);
   const stages = new Map(stageSteps(part).map((step) => [step.object, step]));

@@ -1,10 +1,12 @@
-// Undoes an open or succeeded run and ends it: the one path for rollbacks by an operator, by a failure and by a resume.
+// Rolls back an open or succeeded run and ends it. Requested, automatic and resumed rollbacks all use this code.
 //
-//   look ─▶ stage the old bytes ─▶ rollback-started ─▶ per group, last first: undo-intent ─▶ restore ─▶ undone ─▶ run-ended
+// 1. Check the live objects and stage the old bytes.
+// 2. Record `rollback-started`.
+// 3. For each group, last first: record `undo-intent`, restore, record `undone`.
+// 4. Record `run-ended`.
 //
-// Later stages are undone first, while the API still answers.
-// Phases in which whole nodes were done go back node by node, the last one begun first: gate ─▶ restore ─▶ restart. In all others every file
-// is restored first and processes are restarted at the end, in the reverse order of their starts.
+// Later stages are undone first, while the API still responds. Node-by-node phases are undone per node, in reverse order: gate,
+// restore, restart. In other phases all files are restored first, then processes are restarted in reverse order.
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
@@ -21,10 +23,10 @@ import { handlerOf } from "./steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "./steps/step-handler.ts";
 
 export interface UndoReport {
-  /** formatAddress of the objects that were changed back. */
+  /** Addresses (`formatAddress`) of the restored objects. */
   readonly restored: readonly string[];
   readonly leftAlone: readonly string[];
-  /** As in `RunResult`. */
+  /** Processes that were restarted to load the old certificates; null if only files were restored. */
   readonly restarted: readonly string[] | null;
 }
 
@@ -37,9 +39,9 @@ interface Prepared {
 type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
 
 /**
- * Idempotent: what is back already is left alone. Whatever refuses does so before anything live is written.
- * @throws AppError `rollback-refused`, `store-mismatch` for a damaged before-image, `gate-refused` before a node of a roll,
- * `rebounce-failed`; what the store and the state directory throw
+ * Rolls back the run. Idempotent: restored objects are skipped. Conflicts are detected before any live write.
+ * @throws AppError `rollback-refused`, `store-mismatch` for a damaged backup, `gate-refused` before a node of a `roll` phase,
+ * `rebounce-failed`; the errors of the store and the state directory
  */
 export async function undoRun(context: RunContext, cause: UndoCause): Promise<UndoReport> {
   const { ports, journal, run, tell } = context;
@@ -50,7 +52,7 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
     if (viewOf(context).state !== "rolling-back") {
       await journal.append({ type: "rollback-started", actor: ports.processes.self(), cause });
     }
-    // From here on forward is no way any more: a colleague has to know.
+    // The run can no longer go forward, and other operators must see that in the nodes' copies.
     await updateCopies(context);
     await ports.failpoints.hit("rollback.after-started");
     tell({ type: "rollback-started", run, cause });
@@ -78,7 +80,7 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
   };
 }
 
-/** By an earlier attempt too: one that was cut off is finished and not repeated. */
+/** Returns the processes that the rollback restarted, including those of an earlier, interrupted attempt. */
 function restartedIn(context: RunContext): readonly string[] | null {
   if (!context.ports.live) return allSteps(context.plan).length === 0 ? [] : null;
   const { steps } = viewOf(context);
@@ -88,7 +90,7 @@ function restartedIn(context: RunContext): readonly string[] | null {
     .map(({ id, consumer }) => (several ? `${nodeOf(context, id)} ${consumer}` : consumer));
 }
 
-/** Whether {@link undoRun} would refuse or lack room; leaves nothing behind. @throws AppError as it does */
+/** Checks whether {@link undoRun} would refuse or run out of space. Leaves nothing behind. @throws AppError as `undoRun` does */
 export async function checkUndo(context: RunContext, cause: UndoCause): Promise<void> {
   const undos: Prepared[] = [];
   try {
@@ -99,7 +101,7 @@ export async function checkUndo(context: RunContext, cause: UndoCause): Promise<
   }
 }
 
-/** Fills `undos` one by one, so that a failure finds what was prepared before it. */
+/** Prepares all undo actions. Appends to `undos` as it goes, so that the caller can discard them after a failure. */
 async function prepareAll(context: RunContext, cause: UndoCause, undos: Prepared[]): Promise<void> {
   context.memory.revivesExpired = await isEtcdExpiredBefore(context);
   context.memory.outlook = await outlookOf(context, viewOf(context));
@@ -113,7 +115,7 @@ async function prepareAll(context: RunContext, cause: UndoCause, undos: Prepared
   }
 }
 
-/** Processes that do not come back keep none of the others; all of them are told at the end. */
+/** Undoes all phases. Outside a `roll` phase, a failed restart does not stop the others; all failures are thrown at the end. */
 async function undoAll(context: RunContext, undos: readonly Prepared[]): Promise<void> {
   const failures: RestartFailure[] = [];
   const atOnce: Prepared[] = [];
@@ -126,12 +128,12 @@ async function undoAll(context: RunContext, undos: readonly Prepared[]): Promise
       atOnce.push(...own.toReversed());
     }
   }
-  // What was started last is restarted first, and the kubelets at the end: without them nothing comes back.
+  // Restart in reverse order, but kubelets last: static pods cannot come back without them.
   for (const { undo } of atOnce) failures.push(...(await restarted(undo)));
   if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
 }
 
-/** One node after the other: where a process does not come back the others stay as they are. */
+/** Rolls back one node at a time. If a process does not come back, the remaining nodes are left unchanged. */
 async function undoRoll(context: RunContext, undos: readonly Prepared[]): Promise<void> {
   for (const node of lastBegunFirst(context, undos)) {
     checkSignal(context);
@@ -176,7 +178,10 @@ async function restarted(undo: PreparedUndo): Promise<readonly RestartFailure[]>
   }
 }
 
-/** In the reverse order of what was done, which the plan does not know: the leader's node came last, and the leader is known only when it runs. */
+/**
+ * Returns the nodes in reverse order of execution. The order comes from the journal, because the leader is known only at run
+ * time.
+ */
 function lastBegunFirst(context: RunContext, undos: readonly Prepared[]): readonly NodeName[] {
   const nodes = [...new Set(undos.map(({ group }) => nodeOfGroup(context, group)))];
   const begunAt = new Map<NodeName, number>();

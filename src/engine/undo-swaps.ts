@@ -1,11 +1,11 @@
-// Takes swaps back: bytes, mode, owner, time, labels and presence as the before-images say.
+// Rolls back swaps: restores each object's bytes, mode, owner, time, labels and existence from its backup.
 //
-//   every written object:  as before ──▶ nothing to do
-//                          as the run left it ──▶ restored
-//                          anything else ──▶ somebody else's: never overwritten. An operator's rollback refuses; an automatic
-//                                            one leaves it alone unless the journal says that the run had changed it
+// - An object that matches its backup is skipped.
+// - An object that is as the run left it is restored.
+// - An object that another writer changed is never overwritten. A requested rollback refuses. An automatic rollback skips the
+//   object, unless the journal says that the run had changed it.
 //
-// All restored bytes are staged before the first live byte changes, so that a full disk refuses instead of stopping midway.
+// All old bytes are staged before the first live change, so that a full disk fails the rollback before it starts.
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { SwapStep } from "../core/model/plan.ts";
@@ -28,7 +28,7 @@ interface Undo {
   readonly image: BeforeImage;
   /** Revision of the live bytes that are replaced. */
   readonly live: string;
-  /** A link is there that the run has made. */
+  /** True if the object is a symlink that the run created. */
   readonly isLinked: boolean;
 }
 
@@ -40,8 +40,8 @@ interface UndoPlan {
 }
 
 /**
- * Looks at every object the run may have changed. Writes nothing.
- * @throws AppError `rollback-refused` with the objects that no longer are what the run left
+ * Checks every object that the run may have changed. Writes nothing.
+ * @throws AppError `rollback-refused` with the objects that have changed since the run
  */
 async function planUndo(
   context: RunContext,
@@ -54,7 +54,7 @@ async function planUndo(
       Promise.all(group.map((step) => lookAt(context, view, step))),
     ),
   );
-  // Where one half of a pair is the run's, the other was begun too: taken back alone, the first would not match it.
+  // If the run wrote one half of a pair, treat the other as started too: restoring only one would leave a mismatched pair.
   const foreign = looks.flatMap((group) => {
     const isBegun = group.some(({ verdict }) => verdict === "ours");
     return group.filter(({ verdict }) => verdict === "foreign" || (verdict === "changed" && isBegun));
@@ -79,7 +79,7 @@ async function planUndo(
 
 interface Look {
   readonly step: SwapStep;
-  /** `changed`: by others, and a copy of the journal does not say whether the run had come to it. */
+  /** `changed` means that another writer changed the object, and the adopted journal does not show whether the run reached it. */
   readonly verdict: "as-before" | "ours" | "foreign" | "changed";
   readonly undo: Undo | null;
 }
@@ -89,13 +89,13 @@ async function lookAt({ ports, run }: RunContext, view: RunView, step: SwapStep)
   const image = view.images.get(step.object);
   const staged = view.staged.get(step.object);
   if (step.isKept === true) return { step, verdict: "as-before", undo: null };
-  // What was undone once is back where it was; what happened to it since is not this run's.
+  // An object that was already restored is finished. Later changes to it do not belong to this run.
   const isSettled = record?.intent !== true || record.undone;
   if (!image || !staged || (isSettled && !view.adopted)) return { step, verdict: "as-before", undo: null };
   const observation = await ports.store.read(parseAddress(step.object), { labels: true });
   if (isAsBefore(observation, image)) return { step, verdict: "as-before", undo: null };
   const live = revisionOf(observation);
-  // The journal does not say that it was begun: only the run's own bytes show that it was.
+  // The journal does not record this swap as started, so only the run's own bytes can show that it was.
   if (isSettled && live !== staged.sha256)
     return { step, verdict: live === image.sha256 ? "as-before" : "changed", undo: null };
   const isOurs = live === staged.sha256 || live === image.sha256;
@@ -104,7 +104,7 @@ async function lookAt({ ports, run }: RunContext, view: RunView, step: SwapStep)
   return { step, verdict: "ours", undo: { step, image, live, isLinked } };
 }
 
-/** `prepareUndo` of the swap handler: looks, and stages what has to be restored. */
+/** Checks the swapped objects and stages their backups. This is the swap handler's `prepareUndo`. */
 export async function prepareUndoSwaps(
   context: RunContext,
   steps: readonly SwapStep[],
@@ -122,7 +122,7 @@ export async function prepareUndoSwaps(
   };
 }
 
-/** Puts the old bytes beside their targets. On failure nothing is left there. */
+/** Stages the old bytes next to their targets. Leaves nothing behind on failure. */
 async function stageUndo(
   context: RunContext,
   groups: UndoPlan["groups"],
@@ -153,7 +153,7 @@ async function stageImage(context: RunContext, image: BeforeImage, expect: strin
   return staged;
 }
 
-/** Bytes of a before-image. @throws AppError `store-mismatch` when the kept copy is not what was backed up */
+/** Reads and verifies a backup. @throws AppError `store-mismatch` if it is missing or its hash is wrong */
 export async function readImage(
   { ports, run }: Pick<RunContext, "run"> & { readonly ports: Pick<EnginePorts, "state"> },
   image: BeforeImage,

@@ -1,7 +1,7 @@
-// The copies of journal and plan on the nodes, for a colleague on another machine.
+// Updates the nodes' copies of the journal and plan, so that the run can be resumed from another machine.
 import type { RunContext } from "./run-context.ts";
 
-/** Those that could not be written are told, and stop nothing. */
+/** Updates the copies. Nodes that cannot be written to are reported in an event and do not stop the run. */
 export async function updateCopies({
   ports,
   run,

@@ -1,11 +1,11 @@
-// Takes the lock for one piece of work and gives it back.
+// Holds the lock for the duration of one operation.
 import type { RunEvent } from "./events.ts";
 import { acquireLocks } from "./cluster-lock.ts";
 import type { Lock, LockRequest } from "./lock.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import { asAppError } from "./run-result.ts";
 
-/** A lock that cannot be given back does not spoil the work: the next process finds its holder dead. The audience is told. */
+/** Runs `work` under the lock. A failed release is only reported, because the next process will find that the holder is dead. */
 export async function withLock<T>(
   ports: EnginePorts,
   request: LockRequest & { readonly tell: (event: RunEvent) => void },

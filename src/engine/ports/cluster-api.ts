@@ -1,4 +1,4 @@
-// A Kubernetes API whose objects and workloads follow the certificates of the nodes.
+// Port for a Kubernetes API whose objects and workloads must be updated when the nodes' certificates change.
 import type { ApiObject, Field, ObjectRef } from "../../core/model/api-object.ts";
 import type { PodInputs, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";

@@ -1,4 +1,4 @@
-// Everything the engine needs from outside, in one bundle. The engine never asks a port what kind it is.
+// All ports that the engine depends on. The engine never checks which implementation is behind a port.
 import type { Profile } from "../../core/profile/profile.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Archives } from "./archives.ts";
@@ -11,15 +11,15 @@ import type { WritableStore } from "./store.ts";
 import type { Audience, Clock, Failpoints, KeyGenerator, Randomness } from "./world.ts";
 
 export interface EnginePorts {
-  /** One store for every address of the plan; who has several puts a store that delegates in front. */
+  /** The store for every address in the plan. To use several stores, pass one that delegates to them. */
   readonly store: WritableStore;
   readonly state: StateDirectory;
   /**
-   * Where the lock is, when that is not `state`: two operators with state directories of their own exclude each other too.
-   * One place for every node that is written to.
+   * Where to take the lock instead of `state`, with one entry for each node that is written to. This makes operators with
+   * separate state directories exclude each other.
    */
   readonly locks?: readonly LockPlace[];
-  /** Copies of plan and journal on the nodes, for a colleague on another machine. */
+  /** Copies of the plan and journal on the nodes, so that the run can be resumed from another machine. */
   readonly copies?: RunCopies;
   readonly processes: Processes;
   readonly clock: Clock;
@@ -27,9 +27,9 @@ export interface EnginePorts {
   readonly keys: KeyGenerator;
   readonly failpoints: Failpoints;
   readonly audience: Audience;
-  /** The running nodes; absent when only files are worked on. */
+  /** Access to the running nodes; absent in a files-only run. */
   readonly live?: LiveNodes;
-  /** The APIs of later stages; absent when only files are worked on. */
+  /** The Kubernetes APIs that later stages use; absent in a files-only run. */
   readonly apis?: ClusterApis;
   /** Writes encrypted archives; absent when the plan has none. */
   readonly archives?: Archives;
@@ -39,20 +39,20 @@ export interface EnginePorts {
 }
 
 export interface LockPlace {
-  /** null for the operator's own state directory, when that is none of a node's. */
+  /** The node that has this state directory; null for an operator's state directory that belongs to no node. */
   readonly node: NodeName | null;
   readonly state: StateDirectory;
-  /** True when its paths are those of the machine that the tool runs on, as the operator's own always are. */
+  /** True if the state directory is on the local machine. The operator's state directory always is. */
   readonly isHere?: boolean;
 }
 
 export interface RunCopies {
-  /** Brings the copies up to date; nodes that could not be written to. Never throws for what a node may be. */
+  /** Updates the copies and returns the nodes that could not be written to. A node's failure is never thrown. */
   update(run: RunId): Promise<readonly NodeName[]>;
   /**
-   * Under the lock, before an existing run is opened: when a node's copy of its journal is newer than ours, or we have none, it becomes ours, with
-   * an entry `adopted` at its end. null when ours is the newest.
-   * @throws AppError `journal-damaged` when it cannot be said which is; what a node throws that cannot be asked
+   * Replaces the local journal with a node's copy if that is newer or there is no local one, and appends an `adopted` entry.
+   * Returns null if the local journal is the newest. Call it under the lock, before opening an existing run.
+   * @throws AppError `journal-damaged` if the newest copy cannot be determined; the error of a node that cannot be queried
    */
   adopt(run: RunId, claim: { readonly at: number; readonly token: number }): Promise<Adopted | null>;
 }
@@ -61,6 +61,6 @@ export interface Adopted {
   readonly run: RunId;
   readonly from: NodeName;
   readonly begunBy: Actor;
-  /** etcd's snapshot lies where the run was begun, and stays there. */
+  /** True if the run took an etcd snapshot. It stays on the machine where the run was started. */
   readonly hasSnapshot: boolean;
 }

@@ -1,29 +1,29 @@
-// The processes of one node that hold certificates in memory: found, stopped, made to start again.
+// Port for finding, stopping and restarting a node's processes that hold certificates in memory.
 import type { Container, Startability } from "../../core/model/live.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 
-/** One life of a consumer; another life has another id. */
+/** One instance of a consumer. Each restart creates an instance with a new id. */
 export interface ProcessInstance {
   /** The container's id, or `PID@START` of a process outside containers. */
   readonly id: string;
   readonly state: "running" | "exited";
-  /** ms since the epoch; null when it never started, or the runtime does not say. */
+  /** Start time in ms since the epoch; null if it never started or the runtime does not report it. */
   readonly startedAt: number | null;
-  /** As the runtime names it, a tag or a digest; null outside containers. */
+  /** The image tag or digest that the runtime reports; null outside containers. */
   readonly image: string | null;
-  /** On the node, not inside the container; null when exited, or the runtime does not say. */
+  /** The process id on the node, not in the container; null if it has exited or the runtime does not report it. */
   readonly pid: number | null;
 }
 
 export interface ProcessObservation {
   readonly consumer: string;
-  /** Who was asked, for people: `cri unix:///run/containerd/containerd.sock`, `docker`, `systemd kubelet.service`, `process`. */
+  /** The source, for display: `cri unix:///run/containerd/containerd.sock`, `docker`, `systemd kubelet.service`, `process`. */
   readonly through: string;
-  /** Newest first; exited ones count; empty is a finding of the caller's, not an error. */
+  /** The instances, newest first, including exited ones. An empty list is not an error. */
   readonly instances: readonly ProcessInstance[];
-  /** Set for a pod that a container runtime was asked about. */
+  /** The container, if the consumer is a pod that was found through a container runtime. */
   readonly container?: Container;
-  /** Set where nothing is to run: no supervisor starts it before somebody wants it again. */
+  /** Set if the consumer is turned off: no supervisor starts it until it is enabled again. */
   readonly isOff?: true;
   /** Set for a systemd unit in the state `failed`, as opposed to one that was stopped or has finished. */
   readonly hasFailed?: true;
@@ -34,51 +34,51 @@ export interface LookOptions {
 }
 
 export interface StopOptions {
-  /** Between the polite signal (SIGTERM) and SIGKILL. etcd needs 60. */
+  /** Seconds between SIGTERM and SIGKILL. etcd needs 60. */
   readonly graceSeconds: number;
   readonly signal?: AbortSignal;
 }
 
 export interface ReviveOptions {
-  /** For the whole of it; nothing is left moved away or stopped half-way afterwards. */
+  /** Timeout for the whole operation. Afterwards nothing is left moved away or half stopped. */
   readonly timeoutSeconds: number;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Contract:
- * (1) consumers are named as in the profile (`etcd`, `kube-apiserver`, `kubelet`); a name that was not given when this was
- *     opened is a TypeError;
- * (2) "is not there" is an empty list, "could not be asked" is `process-unknowable`: the two are never confused, and a
- *     runtime that answers without knowing the consumer does not hide one that knows it;
- * (3) a pod's sandbox, a pod that came through the API and a namesake in another namespace are not the consumer; containers
- *     of two different pods are `process-ambiguous` and nothing is stopped;
- * (4) `stop` sends SIGTERM first, always, and resolves only when every instance seen before is gone. Exited instances count:
- *     they are removed where the runtime allows it, and their sandbox is stopped, so that the kubelet's back-off (up to 5 minutes, as long as an exited container of
- *     the pod is listed; pkg/kubelet/kuberuntime, doBackOff) does not hold up the next life. A successor that the kubelet has
- *     started meanwhile is left alone. Nothing found is `process-not-found`, still there at the end `process-not-stopped`;
- * (5) `revive` makes the supervisor start the consumer anew, whether it runs or not, and resolves when that is done, not when
- *     the consumer serves; the caller looks until the id has changed. Failing is `process-not-revived`. What it takes away to
- *     this end (a manifest) is put back whatever happens, even if this process dies;
- * (6) both may be repeated after a crash at any point;
- * (7) every wait has a bound; `signal` is honoured before each effect, and an effect under way is left to finish.
+ * Controls the processes of one node. Contract:
+ * (1) Consumers are named as in the profile (`etcd`, `kube-apiserver`, `kubelet`). A name that was not passed when the port was
+ * opened is a TypeError.
+ * (2) A missing process is an empty list, and a failed query is `process-unknowable`. The two are never confused. A runtime that
+ * does not know the consumer does not hide another runtime that does.
+ * (3) A pod's sandbox, a pod created through the API and a pod of the same name in another namespace are not the consumer.
+ * Containers of two different pods are `process-ambiguous`, and nothing is stopped.
+ * (4) `stop` always sends SIGTERM first, and resolves only when every instance seen before is gone. Exited instances are removed
+ * if the runtime allows it, and their sandbox is stopped. Otherwise the kubelet's back-off would delay the next start by up to 5
+ * minutes (pkg/kubelet/kuberuntime, doBackOff). A successor that the kubelet has started meanwhile is left running. `stop` throws
+ * `process-not-found` if there is no instance, and `process-not-stopped` if one remains.
+ * (5) `revive` makes the supervisor start a new instance, whether or not one is running. It does not wait until the consumer
+ * serves; the caller polls until the id changes. It throws `process-not-revived` on failure. A manifest that it moves away is
+ * always restored, even if this process dies.
+ * (6) `stop` and `revive` may be repeated after a crash at any point.
+ * (7) Every wait has a timeout. `signal` is checked before each effect, and an effect in progress is allowed to finish.
  */
 export interface NodeProcesses {
-  /** True when something starts it again once it is stopped: the kubelet its static pods. */
+  /** Returns true if the consumer is restarted automatically after a stop, as the kubelet does with static pods. */
   returnsByItself(consumer: string): boolean;
   look(consumer: string, options?: LookOptions): Promise<ProcessObservation>;
-  /** Whether `revive` would know how, asked before anything is written. Throws `process-unknowable`. */
+  /** Checks whether `revive` could start the consumer. Called before anything is written. Throws `process-unknowable`. */
   startability(consumer: string): Promise<Startability>;
-  /** Ids of the instances that are gone now. */
+  /** Stops the consumer and returns the ids of the instances that are gone. */
   stop(consumer: string, options: StopOptions): Promise<readonly string[]>;
   revive(consumer: string, options: ReviveOptions): Promise<void>;
   /**
-   * True when the kubelet is so young that it holds nothing back for long, and one of those that act slowly until the API server answers:
-   * what has exited is about to be started, and what is taken away under the kubelet's hands makes that attempt fail.
+   * Returns true if the kubelet is about to start the exited consumer: it started too recently to have a long back-off, and its
+   * version is slow until the API server responds. Removing a container now would make that attempt fail.
    */
   startsSoon?(consumer: string): Promise<boolean>;
-  /** What its supervisor still waits for, for people; null when all is there and ready. Absent where a supervisor does not say. */
+  /** Describes what the consumer's supervisor is still waiting for; null if all is ready. Absent if it does not report this. */
   lack?(consumer: string, options?: LookOptions): Promise<ReasonOrText | null>;
-  /** Puts back what a `revive` that was killed had taken away; returns the paths. Nothing to do is an empty list. */
+  /** Restores the files that an interrupted `revive` moved away, and returns their paths. */
   restore(): Promise<readonly string[]>;
 }

@@ -1,4 +1,4 @@
-// A node's files as discovery sees them: each is read once and remembered, so that facts and guards speak of the same bytes.
+// Port for discovery's view of a node's files. Each is read once and cached, so that facts and guards describe the same bytes.
 import type { Capabilities } from "../../core/model/capabilities.ts";
 import type { ObjectReading } from "../../core/policy/facts.ts";
 import type { NodeName } from "../../core/model/address.ts";
@@ -8,12 +8,12 @@ import type { ReadFileRange } from "./store.ts";
 
 export interface NodeView extends Pick<Capabilities, "storesObjects"> {
   readonly node: NodeName;
-  /** `path` is absolute, as seen on the node. Never rejects for what a file is or is not: absent and unreadable are readings. */
+  /** Reads a file by its absolute path on the node. An absent or unreadable file is a result, not an error. */
   read(path: string): Promise<ObjectReading>;
-  /** Names in a directory, sorted; null when it is absent or no directory, an errno code when it could not be read. */
+  /** Returns the sorted names in a directory, null if it is absent or not a directory, or the reason why it is unreadable. */
   list(path: string): Promise<readonly string[] | { readonly unreadable: ReasonOrText } | null>;
-  /** Programs of a control plane that run outside of containers; none for a tree of files. */
+  /** Lists the control-plane programs that run outside containers. Returns none for a plain directory tree. */
   running(): Promise<readonly RunningCommand[]>;
-  /** For files that are too large to read whole; nothing is remembered. Absent for collected facts. */
+  /** Reads part of a file that is too large to read whole, without caching. Absent for collected facts. */
   readonly readRange?: ReadFileRange | undefined;
 }

@@ -1,39 +1,40 @@
-// The state directory: lock, journals, before-images, saved plans. 0700, on the node it protects.
+// Port for the state directory, which holds the lock, journals, backups and saved plans on the node that it protects.
 import type { Actor } from "../../core/model/run.ts";
 import type { Permissions, WantedAttributes } from "../../core/model/file-record.ts";
 
 /**
- * Files below `var/lib/perennial` of the node (or `--state-dir`). Paths are relative and use `/`; the directory is created 0700,
- * files 0600. Every method is durable when it resolves: data synced, then the directory entry.
- * A state directory that is a link, or that others may write to, is refused with `state-unsafe`.
+ * The files below the node's `var/lib/perennial` (or `--state-dir`). Paths are relative and use `/`. Directories are created with
+ * mode 0700 and files with 0600. Every write is durable when it resolves: the data is synced, then the directory entry. A state
+ * directory that is a symlink or writable by others is rejected with `state-unsafe`.
  */
 export interface StateDirectory {
   /** Absolute path for messages. */
   readonly path: string;
-  /** null when absent. */
+  /** Returns the file's content, or null if it is absent. */
   read(file: string): Promise<Uint8Array | null>;
-  /** Creates and fills a file that must not exist; resolves false, changing nothing, when it does. */
+  /** Creates a file exclusively. Returns false, changing nothing, if it already exists. */
   create(file: string, bytes: Uint8Array): Promise<boolean>;
   /**
-   * Appends to an existing or new file; a failed sync is an error and is never retried. After any failure a part of the bytes may
-   * lie at the end: it is not taken back, since others may have appended behind it.
+   * Appends to a file, creating it if needed. A failed sync is an error and is never retried. A failure may leave part of the
+   * bytes in the file. They are not removed, because another process may have appended after them.
    */
   append(file: string, bytes: Uint8Array): Promise<void>;
-  /** Atomic replacement of `to` by `from`. */
+  /** Atomically replaces `to` with `from`. */
   rename(from: string, to: string): Promise<void>;
-  /** A file with these bytes, 0600, whatever was there: the old ones or the new ones, never a mix. Identical bytes are left alone. */
+  /** Atomically creates or replaces a file, with mode 0600. Does nothing if the content is identical. */
   replace(file: string, bytes: Uint8Array): Promise<void>;
-  /** How many calls of `keep` may be under way at once; default 1. */
+  /** Maximum number of concurrent `keep` calls. Default 1. */
   readonly together?: number;
-  /** Absent resolves. Directories are removed with their contents. */
+  /** Removes a file, or a directory with its contents. An absent path is not an error. */
   remove(file: string): Promise<void>;
-  /** Names of the entries of a directory, sorted; empty when absent. */
+  /** Returns the sorted names in a directory; empty if it is absent. */
   list(directory: string): Promise<readonly string[]>;
   /**
-   * Keeps a copy of bytes with the given attributes (mode, owner, time, labels), for `cp -a` by hand. The innermost folders
-   * of `file` get the attributes in `folders` (outermost first), or `cp -a` would close the live ones to everybody; what
-   * protects the copies is the 0700 folder around them.
-   * Identical bytes already there are left alone.
+   * Stores a backup with the given mode, owner, time and labels, so that an operator can restore it with `cp -a`. Does nothing if
+   * identical bytes are already there.
+   *
+   * The innermost parent directories of `file` get the permissions in `folders` (outermost first). Otherwise `cp -a` would make
+   * the live directories inaccessible. The enclosing 0700 directory protects the backups.
    */
   keep(
     file: string,
@@ -44,9 +45,12 @@ export interface StateDirectory {
 
 export type Life = "alive" | "dead" | "unknown";
 
-/** Who we are, and whether the holder of a lock still runs. */
+/** Identifies the current process, and checks whether the holder of a lock is still running. */
 export interface Processes {
   self(): Actor;
-  /** `unknown` when the holder is on another host or boot information is missing. A process of an earlier boot is dead. */
+  /**
+   * Checks whether a process is running. Returns `unknown` if it is on another host or boot information is missing, and `dead` if
+   * it belongs to an earlier boot.
+   */
   isAlive(actor: Actor): Life | Promise<Life>;
 }

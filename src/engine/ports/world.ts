@@ -1,12 +1,12 @@
-// The rest of the world, by the door: clock, randomness, keys, failpoints, an audience.
+// Ports for the environment: clock, randomness, key generation, failpoints and event reporting.
 import type { KeySpec, PrivateKey } from "../../core/pki/keys.ts";
 import type { Failpoint } from "../failpoints.ts";
 import type { RunEvent } from "../events.ts";
 
 export interface Clock {
-  /** ms since the epoch. */
+  /** Returns the wall-clock time in ms since the epoch. */
   now(): number;
-  /** ms since an arbitrary instant; never goes back and cannot be set. */
+  /** Returns monotonic ms since an arbitrary origin. */
   elapsedMs(): number;
 }
 
@@ -18,7 +18,7 @@ export interface KeyGenerator {
   generate(spec: KeySpec): Promise<PrivateKey>;
 }
 
-/** Named places where a test may kill, throw or wait; does nothing in production. */
+/** Named points at which a test can kill the process, throw or pause. They do nothing in production. */
 export interface Failpoints {
   hit(point: Failpoint): void | Promise<void>;
 }

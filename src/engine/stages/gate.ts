@@ -1,4 +1,4 @@
-// The entry gates of a stage: its API answers, and the controller-manager has published a renewed CA.
+// The entry gates of a stage: its API responds, and the controller-manager has published a renewed CA.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Stage } from "../../core/model/stage.ts";
 import { matchObject, type Sources } from "../../core/plan/copies/match.ts";
@@ -8,7 +8,7 @@ import { checkSignal, type RunContext } from "../run-context.ts";
 
 const pollMs = 1000;
 
-/** True if the error concerns the connection and not one request. */
+/** Returns true if the error concerns the connection and not one request. */
 export function isApiLost(error: unknown): boolean {
   if (isAppError(error, "api-refused")) return error.params.status === 401;
   return (
@@ -22,13 +22,13 @@ export function describeGate({ id, place }: Stage): string {
   return id === "copies" ? "kube-apiserver" : place.id === "global" ? "globalCluster" : "tke-platform-api";
 }
 
-/** @throws TypeError if only files are worked on */
+/** Returns the port for the Kubernetes APIs. @throws TypeError in a files-only run */
 function apisOf({ ports }: RunContext): ClusterApis {
   if (ports.apis === undefined) throw new TypeError("only files are worked on");
   return ports.apis;
 }
 
-/** Returns the error of the last attempt if the API has not answered in time. */
+/** Connects to a stage's API, retrying for `seconds`. Returns the last error if it does not respond in time. */
 export async function awaitApi(
   context: RunContext,
   stage: Stage,
@@ -51,7 +51,7 @@ export async function awaitApi(
   }
 }
 
-/** True if the connection was lost or a request failed, as opposed to a failure on this machine. */
+/** Returns true if the connection was lost or a request failed, as opposed to a failure on this machine. */
 export function isApiError(error: unknown): error is AppError {
   return isApiLost(error) || isAppError(error, "api-refused");
 }
@@ -62,7 +62,10 @@ const publishedCopies: readonly ObjectQuery[] = [
   { ...everywhere, resource: "secrets", fieldSelector: "type=kubernetes.io/service-account-token" },
 ];
 
-/** A pod that restarts earlier would load the old certificate again. After a timeout, the search reports the objects that are late. */
+/**
+ * Waits until the controller-manager has published the renewed CA: a pod that restarts earlier would load the old one. After a
+ * timeout, the search reports the objects that are late.
+ */
 export async function awaitPublishedCa(
   context: RunContext,
   { stage, api, sources }: { readonly stage: Stage; readonly api: ClusterApi; readonly sources: Sources },

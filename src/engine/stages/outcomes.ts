@@ -1,4 +1,4 @@
-// What the journal says a run has done in its stages.
+// Derives the results of a run's later stages from its journal.
 import { decodeReason } from "../../core/model/decode-reason.ts";
 import type { StageOutcome, Survey } from "../../core/model/stage.ts";
 import type { RunView } from "../derive-run.ts";

@@ -13,7 +13,7 @@ import { readSources } from "./sources.ts";
 import { enterStage, stageError } from "./stage-context.ts";
 import { search } from "./survey.ts";
 
-/** @throws AppError `stage-api-lost`, `interrupted`, and what the journal throws */
+/** Runs the plan's unfinished stages. @throws AppError `stage-api-lost`, `interrupted`, and the journal's errors */
 export async function runStages(context: RunContext): Promise<void> {
   const { stages = [] } = context.plan;
   if (stages.length === 0) return;

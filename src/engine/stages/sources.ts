@@ -1,4 +1,4 @@
-// Reads the certificates and keys on the nodes that the copies of a stage follow.
+// Reads the certificates and keys on the nodes from which a stage updates their copies.
 import { embeddedCertificate, embeddedKey } from "../../core/codec/kubeconfig.ts";
 import { certificateAt } from "../../core/codec/pem.ts";
 import { parseAddress } from "../../core/model/address.ts";
@@ -14,7 +14,10 @@ import type { Store } from "../ports/store.ts";
 
 type Reader = Pick<Store, "read">;
 
-/** Leaves out a certificate that is missing, damaged, foreign, or expired without being replaced: no copy may follow it. */
+/**
+ * Reads a rule's source certificates. Omits those that are missing, damaged, from another CA, or expired and not being replaced,
+ * because no copy may be updated from them.
+ */
 export async function readSources(store: Reader, rule: CopyRule, at: number): Promise<Sources> {
   const [authorities, leaves] = await Promise.all([
     Promise.all(rule.authorities.map((one) => readAuthority(store, one))),
@@ -55,7 +58,7 @@ async function readLeaf(
   return certificate === null ? [] : [{ id: slot, name, certificate, replaces }];
 }
 
-/** @throws AppError `step-failed` unless the stored key belongs to the source's certificate */
+/** Reads a source's private key. @throws AppError `step-failed` if it is missing or does not match the certificate */
 export async function readSourceKey(
   store: Reader,
   { leaves }: CopyRule,

@@ -16,12 +16,12 @@ export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): 
       return own === undefined ? null : { ...own, state, rollback };
     },
   };
-  // The files and guards of the first stage are none of this stage's.
+  // The files and guards of the first stage do not apply to this one.
   const plan = { ...context.plan, guards: [], phases: [] };
   return { ...context, plan, journal, found: new Map(), stage: { definition: stage, api } };
 }
 
-/** @throws TypeError outside a stage */
+/** Returns the definition and API of the stage being executed. @throws TypeError outside a stage */
 export function currentStage({ stage }: RunContext): NonNullable<RunContext["stage"]> {
   if (stage === undefined) throw new TypeError("the step belongs to a stage");
   return stage;

@@ -28,7 +28,7 @@ import { readSources } from "./sources.ts";
 const missing = { isRequired: true, isMissing: true } as const;
 const everywhere = { namespace: null, name: null } as const;
 
-/** Helm keeps compressed releases in Secrets. They are large, and hold no PEM. */
+/** The resources that are searched for copies. Helm's release Secrets are excluded: they are large and hold no PEM. */
 export const searchedResources: readonly ObjectQuery[] = [
   { ...everywhere, group: "", resource: "secrets", fieldSelector: "type!=helm.sh/release.v1" },
   { ...everywhere, group: "", resource: "configmaps" },
@@ -42,13 +42,16 @@ export interface Search {
   readonly api: ClusterApi;
   readonly rule: CopyRule;
   readonly sources: Sources;
-  /** ms since the epoch. */
+  /** The current time in ms since the epoch. */
   readonly at: number;
-  /** Decides whether the objects that nobody named are updated. It is called only if the rule asks for that. */
+  /** Decides whether objects that the rule does not name are updated. It is called only if the rule requires confirmation. */
   readonly approve: (copies: readonly FoundCopy["copy"][]) => Promise<boolean>;
 }
 
-/** A request that the API denies is reported as unchecked. @throws AppError if the API is lost */
+/**
+ * Finds stale copies and the workloads to restart. A denied request is reported as unchecked.
+ * @throws AppError if the connection to the API is lost
+ */
 export async function search(request: Search): Promise<Found> {
   const { rule, sources } = request;
   const unchecked: Unchecked[] = [];

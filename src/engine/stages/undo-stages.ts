@@ -14,17 +14,17 @@ import { enterStage, stageError } from "./stage-context.ts";
 export interface UndoneStages {
   readonly restored: readonly string[];
   readonly leftAlone: readonly string[];
-  /** Set if the API of a stage did not answer. The other stages are rolled back. */
+  /** Set if the API of a stage did not respond. The other stages are still rolled back. */
   readonly missed: AppError | null;
 }
 
-/** Changes nothing, and ignores an API that does not answer. @throws AppError `rollback-refused` */
+/** Checks that the stages can be rolled back, skipping those whose API is down. @throws AppError `rollback-refused` */
 export async function checkStageUndo(context: RunContext, cause: UndoCause): Promise<void> {
   for (const { stage, plan } of stagesToUndo(context))
     await inStage(context, { stage, seconds: 0 }, (own) => prepare(own, plan, cause));
 }
 
-/** With `waits`, each stage waits for its API as long as it does in a run. */
+/** Rolls back the stages in reverse order. With `waits`, each stage waits for its API as long as it does in a run. */
 export async function undoStages(
   context: RunContext,
   { cause, waits }: { readonly cause: UndoCause; readonly waits: boolean },
@@ -65,7 +65,7 @@ function hasEffects({ plan, view }: StageView): boolean {
   });
 }
 
-/** Returns the error if the API does not answer. */
+/** Runs `action` in a stage's context. Returns the error if the API fails, otherwise null. */
 async function inStage(
   context: RunContext,
   { stage, seconds }: { readonly stage: Stage; readonly seconds: number },

@@ -15,7 +15,7 @@ export function adminAccessFor(context: RunContext, { id }: { readonly id: strin
   return proofs.find((step) => nodeOf(context, step.id) === node)?.api ?? null;
 }
 
-/** Returns undefined if the kubeconfig does not exist. Its bytes, which hold a private key, are overwritten afterwards. */
+/** Runs `call` with the admin kubeconfig, then zeroes its bytes. Returns undefined if the kubeconfig does not exist. */
 export async function asAdmin<T>(
   { ports }: RunContext,
   { kubeconfig: address, user, endpoint }: AdminAccess,

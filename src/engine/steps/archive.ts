@@ -1,9 +1,8 @@
-// Step kind `archive`: what the run has saved so far, encrypted into one file elsewhere.
+// Step kind `archive`: writes the run's backups into one encrypted file outside the state directory. It writes and verifies a
+// temporary file, records `archived` with its hash, renames the file, and records the effect.
 //
-//   write beside its place, read back ─▶ archived (its hash) ─▶ give it its name ─▶ effect
-//
-// INPUTS   what the guards found, which is what the before-images are; runs/ID/{plan.json,etcd-snapshot.db,etcd-data/...}; a node's etcd-data/
-// OUTPUTS  one file for the recipients of the plan; nothing else ever needs it, so a rollback does not touch its place, which may be gone
+// Inputs: the guarded objects, which equal the backups; runs/ID/{plan.json,etcd-snapshot.db,etcd-data/...}; a node's etcd-data/.
+// Output: one file for the plan's recipients. A rollback never accesses it, so its directory may be gone by then.
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveStep } from "../../core/model/plan.ts";
 import type { BeforeImage, Snapshot } from "../../core/model/run.ts";
@@ -18,7 +17,7 @@ import { ownerOnly } from "../../core/model/file-record.ts";
 export const archive: StepHandler<ArchiveStep> = {
   changesLive: false,
   apply: writeAll,
-  // Behind `all-staged` it was written, or the run would not have come so far.
+  // After `all-staged`, the archive has already been written.
   recover: async () => {},
   prepareUndo: nothingToUndo,
 };
@@ -69,7 +68,7 @@ async function requestOf(context: RunContext, step: ArchiveStep): Promise<Archiv
   };
 }
 
-/** What says what the rest is comes first: a reader of a stream has it before gigabytes of etcd's data. */
+/** Lists the archive's parts. The manifest is first, so that a streaming reader gets it before gigabytes of etcd data. */
 async function partsOf(context: RunContext, step: ArchiveStep): Promise<readonly ArchivePart[]> {
   const { images, snapshots } = viewOf(context);
   const kept = [...images.values()];
@@ -87,7 +86,7 @@ async function partsOf(context: RunContext, step: ArchiveStep): Promise<readonly
   ];
 }
 
-/** A before-image lies on its node, which may be another machine: what went into it is in memory since the guards were looked at. */
+/** Builds the part for a backup from the bytes read for the guards, because the backup file may be on another machine. */
 function keptPart(
   { found }: RunContext,
   { id }: ArchiveStep,
@@ -127,7 +126,7 @@ async function savedParts(
   }));
 }
 
-/** Also what no tar header holds: labels, links, and objects that were not there. */
+/** Builds the manifest, which includes what tar headers cannot hold: labels, links and absent objects. */
 function manifestOf(
   { plan, run, ports }: RunContext,
   images: readonly BeforeImage[],

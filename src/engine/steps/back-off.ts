@@ -1,27 +1,27 @@
-// The kubelet's back-off: a container that crashed waits up to five minutes for its next life, as long as it is listed.
+// Clears the kubelet's back-off. A crashed container waits up to five minutes to be restarted while it is still listed.
 import { isAppError } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
 import type { Live } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { eventNode, nodeOf, type RunContext } from "../run-context.ts";
 
-/** What it looks like between two lives of a healthy process is over by then. */
+/** Longer than the gap between two instances of a healthy process. */
 const patienceMs = 5000;
-/** A process that crashes every time is not made well by starting it more often. */
+/** Limits the attempts, because more restarts do not fix a process that always crashes. */
 const helpsAtMost = 6;
 const lookMs = 1000;
 
 export interface BackOffHelp {
   /**
-   * To be called with every look: when nothing has run for a while and exited instances are listed, those are removed, and the
-   * kubelet starts the next life at once (contract (4) of NodeProcesses).
+   * Handles the result of a poll. If only exited instances have been listed for a while, removes them, so that the kubelet starts
+   * a new one immediately (contract item 4 of `NodeProcesses`).
    */
   seen(instances: readonly ProcessInstance[]): Promise<void>;
-  /** The same for who does not look by himself; at most once a second. */
+  /** Polls the runtime, at most once a second, and passes the result to `seen`. */
   look(): Promise<void>;
 }
 
-/** Exited, and still listed. */
+/** Returns true if instances are listed and all of them have exited. */
 export function isDown(instances: readonly ProcessInstance[]): boolean {
   return instances.length > 0 && instances.every(({ state }) => state === "exited");
 }
@@ -35,13 +35,13 @@ export function backOffHelp(
   let downSince: number | null = null;
   let lookedAt = Number.NEGATIVE_INFINITY;
 
-  /** False when they are still listed: some runtimes' tools may not remove what is the CRI plugin's. */
+  /** Removes exited instances. Returns false if they remain: some runtime tools cannot remove the CRI plugin's containers. */
   async function remove(exited: readonly ProcessInstance[]): Promise<boolean> {
     await context.lock.fence(nodeOf(context, id));
     try {
       await processes.stop(consumer, { graceSeconds });
     } catch (error) {
-      // Gone, or not to be removed: the wait that follows has its own end.
+      // The instances are gone or cannot be removed. The wait that follows has its own timeout.
       if (!isAppError(error, "process-not-found") && !isAppError(error, "process-not-stopped")) throw error;
     }
     const { instances } = await processes.look(consumer);
@@ -68,7 +68,7 @@ export function backOffHelp(
     try {
       await seen((await processes.look(consumer)).instances);
     } catch (error) {
-      // Without an answer of the runtime nothing can be removed.
+      // Nothing can be removed while the runtime does not respond.
       if (!isAppError(error, "process-unknowable")) throw error;
     }
   }

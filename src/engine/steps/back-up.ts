@@ -1,7 +1,7 @@
-// Step kind `back-up`: keeps the before-image of an object in the run's folder.
+// Step kind `back-up`: saves a backup of an object in the run's directory.
 //
-// INPUTS   what the guards found
-// OUTPUTS  runs/ID/before/NODE/PATH with the object's attributes, and a journal entry
+// Input: the objects read for the guards.
+// Output: runs/ID/before/NODE/PATH with the object's attributes, and a journal entry.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { BackUpStep } from "../../core/model/plan.ts";
@@ -17,11 +17,11 @@ export const backUp: StepHandler<BackUpStep> = {
   changesLive: false,
   apply: keepAll,
   recover: async () => {},
-  // Before-images outlive the rollback: they are the proof of what was restored.
+  // Backups are kept after a rollback, as evidence of what was restored.
   prepareUndo: nothingToUndo,
 };
 
-/** As many at once as the state directory takes; the journal is told of them in one write. */
+/** Saves backups in batches of the size that the state directory allows, with one journal write per batch. */
 async function keepAll(context: RunContext, steps: readonly BackUpStep[]): Promise<void> {
   const { ports, journal, tell } = context;
   for (const batch of batchesOf(steps, ports.state.together)) {
@@ -58,7 +58,7 @@ function imageOf(object: string, observation: Observation): BeforeImage {
   return { object, file: imageFile(object), sha256, link, ...keptRecord(attributes) };
 }
 
-/** `before/NODE/etc/kubernetes/...`; what is no plain node name is percent-encoded. */
+/** Returns the backup's path, such as `before/NODE/etc/kubernetes/...`. Special characters in NODE are percent-encoded. */
 function imageFile(object: string): string {
   const { node, path } = parseAddress(object);
   const folder = encodeURIComponent(node).replace(/^\.+$/, (dots) => dots.replaceAll(".", "%2e"));

@@ -1,7 +1,8 @@
 // Frees a kubelet that does not start etcd because it is waiting for the API server, which in turn is waiting for etcd.
 //
-// A kubelet that has not reached the API since it started creates a mirror pod before it starts a static pod. An API server without etcd
-// accepts that request and does not respond. Stopping the API server makes the request fail, and the kubelet continues.
+// A kubelet that has not reached the API since it started creates a mirror pod before it starts a static pod. An API server
+// without etcd accepts that request and does not respond. Stopping the API server makes the request fail, and the kubelet
+// continues.
 import type { BounceStep } from "../../core/model/live-step.ts";
 import { bounceSteps, planOfNode } from "../../core/plan/steps.ts";
 import type { Live } from "../ports/live.ts";
@@ -13,7 +14,10 @@ import { healthShortfall } from "./demands.ts";
 /** A kubelet that is not blocked replaces a stopped static pod within about three seconds. */
 const blockedAfterMs = 8000;
 
-/** Extends the help for an etcd that does not come back. It only stops an unhealthy API server that the plan may restart later anyway. */
+/**
+ * Extends `help` so that it unblocks the kubelet when etcd does not come back. It only stops an unhealthy API server that the
+ * plan may restart later anyway.
+ */
 export function withKubeletRelease(
   context: RunContext,
   { live, step }: { readonly live: Live; readonly step: BounceStep },

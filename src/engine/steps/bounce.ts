@@ -1,9 +1,11 @@
-// Step kind `bounce`: a process is stopped and is back only when another one runs, is well and presents what it has to.
+// Step kind `bounce`: restarts a process. The step is done when a new instance is healthy and serves the expected certificates.
 //
-//   look ─▶ bounce-begun (who ran) ─▶ stop ─▶ another instance? ──no, in time──▶ revive ─▶ well and serving? ─▶ effect
+// 1. Record the current instances in `bounce-begun`, and stop them.
+// 2. Wait for a new instance. If none appears in time, call `revive`.
+// 3. Wait until it is healthy and serving, and record the effect.
 //
-// A crash anywhere is read from the world: an instance that the journal does not name has come since. Behind a failure in the
-// journal the step begins anew: what came then was not well, and looking at it again makes it no better.
+// After a crash, any instance that the journal does not list is a successor. After a recorded failure the step starts over,
+// because that successor was unhealthy.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
 import type { Live } from "../ports/live.ts";
@@ -31,10 +33,7 @@ export const bounce: StepHandler<BounceStep> = {
   prepareUndo: prepareRebounce,
 };
 
-/**
- * One after the other; where several nodes are brought up at once, the nodes side by side, but for those of which the others answer while
- * one starts.
- */
+/** Runs the restart steps, nodes in parallel. Nodes take turns instead if other replicas can keep serving during a restart. */
 async function bounceAll(context: RunContext, steps: readonly BounceStep[]): Promise<void> {
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
   if (steps.some(({ consumer }) => isClient(consumer))) await noteHeartbeats(context);
@@ -51,7 +50,10 @@ async function bounceAll(context: RunContext, steps: readonly BounceStep[]): Pro
   for (const end of ends) if (end.status === "rejected") throw end.reason;
 }
 
-/** Where none of them is well, a restart in turn keeps no service up. One without a health check answers as long as it runs. */
+/**
+ * Returns true if a process that is restarted one node at a time is healthy. If none is, taking turns keeps no service up. A
+ * process without a health check counts as healthy while it runs.
+ */
 async function isAnyAnswering(context: RunContext, steps: readonly BounceStep[]): Promise<boolean> {
   const answers = steps
     .filter(({ consumer, isOutOfService }) => isOneByOne(consumer) && isOutOfService !== true)
@@ -65,7 +67,7 @@ async function isAnyAnswering(context: RunContext, steps: readonly BounceStep[])
   return (await Promise.all(answers)).includes(true);
 }
 
-/** Those that need nothing of each other at the same time: all have come to rest before the first failure is told. */
+/** Runs the steps in order, independent ones in parallel. Throws the first failure after all parallel steps have settled. */
 async function bounceInTurn(context: RunContext, steps: readonly BounceStep[]): Promise<void> {
   for (const wave of wavesOf(steps)) {
     checkSignal(context);
@@ -80,7 +82,7 @@ async function bounceUnlessDone(context: RunContext, step: BounceStep): Promise<
   context.tell({ type: "step-done", phase: "restart", step, changed });
 }
 
-/** Neighbours in the order of the plan that go together. */
+/** Groups consecutive steps that can run in parallel. */
 function wavesOf(steps: readonly BounceStep[]): readonly (readonly BounceStep[])[] {
   const waves: BounceStep[][] = [];
   for (const step of steps) {
@@ -92,7 +94,7 @@ function wavesOf(steps: readonly BounceStep[]): readonly (readonly BounceStep[])
   return waves;
 }
 
-/** False when the process took the new certificate by itself. */
+/** Restarts one process. Returns false if it reloaded the new certificate without a restart. */
 async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean> {
   const { journal, ports } = context;
   const live = liveOf(context, step);
@@ -125,8 +127,9 @@ async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean
 }
 
 /**
- * An API server that has reloaded its files keeps its connections to kubelets for up to five minutes, authenticated with the expired
- * certificate. One new connection makes it close all of them; if it has an old one to this node's kubelet, it must be restarted.
+ * Checks whether the node's kubelet rejects the API server, which then must be restarted. An API server that has reloaded its
+ * files keeps its connections to kubelets for up to five minutes, authenticated with the expired certificate. One new connection
+ * makes it close all of them.
  */
 async function isRejectedByKubelet(context: RunContext, step: BounceStep): Promise<boolean> {
   const { api } = liveOf(context, step);
@@ -138,10 +141,10 @@ async function isRejectedByKubelet(context: RunContext, step: BounceStep): Promi
   return (await asAdmin(context, access, ask)) === true;
 }
 
-/** The one that came first may have crashed, and another is well. */
+/** Returns the id of the running instance. The first successor may have crashed and been replaced. */
 async function lastLife(live: Live, { consumer }: BounceStep, first: ProcessInstance): Promise<string> {
   const { instances } = await live.processes.look(consumer).catch((error: unknown) => {
-    // It is well, even when the runtime does not list it just now.
+    // The process is known to be healthy, even if the runtime cannot list it now.
     if (isAppError(error, "process-unknowable")) return { instances: [first] };
     throw error;
   });
@@ -152,7 +155,7 @@ function isBegun(context: RunContext, { id }: BounceStep): boolean {
   return (viewOf(context).steps.get(id)?.instances ?? null) !== null;
 }
 
-/** Stops what runs, unless that happened before a crash, and waits for its successor. */
+/** Stops the running instance, unless that happened before a crash, and waits for its successor. */
 async function replace(
   context: RunContext,
   live: Live,
@@ -160,7 +163,7 @@ async function replace(
 ): Promise<ProcessInstance> {
   const { journal, ports, lock } = context;
   const { consumer } = step;
-  // What a killed run had taken away comes first: a process that cannot start is worse than an old one.
+  // First restore any manifest that an interrupted run moved away. Without it, the process cannot start.
   await live.processes.restore();
   const found = await live.processes.look(consumer);
   const record = viewOf(context).steps.get(step.id);
@@ -186,7 +189,10 @@ async function replace(
   });
 }
 
-/** Well, and presenting what it has to. One that crashes until what it needs is there is not left in the kubelet's back-off. */
+/**
+ * Waits until the process is healthy and serves the expected certificates. Clears the kubelet's back-off meanwhile, because the
+ * process may crash until its dependencies are up.
+ */
 function untilWell(
   context: RunContext,
   step: BounceStep,

@@ -1,4 +1,4 @@
-// One process ends and another begins: what the step kind `bounce` does, and what taking it back does.
+// Replaces a process with a new instance. Used by the step kind `bounce` and by its rollback.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessState } from "../../core/model/event.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
@@ -9,9 +9,9 @@ import { supervisorOf } from "../process-errors.ts";
 import { checkSignal, eventNode, type RunContext } from "../run-context.ts";
 import { type BackOffHelp, isDown } from "./back-off.ts";
 
-/** The kubelet looks at its pods every second and at its manifests every 20: longer than that and it needs help. */
+/** The kubelet checks its pods every second and its manifests every 20 s. If it takes longer, `revive` is needed. */
 const returnMs = 25_000;
-/** For one that is slow until the API server answers: it admits one pod after the other, 10 s each. */
+/** Timeout for a kubelet that is slow until the API server responds: it admits pods one at a time, 10 s each. */
 const slowReturnMs = 90_000;
 /** A kubelet that has just started has no back-off, and starts its static pods within this time unless they are disturbed. */
 const kubeletStartsPodsMs = 10_000;
@@ -42,16 +42,16 @@ interface Life {
     | "demands"
     | "isOutOfService"
   >;
-  /** Those that were seen last; `before` has those of an earlier look, too. */
+  /** The instances from the latest poll. `before` may also have ids from an earlier one. */
   readonly instances: readonly ProcessInstance[];
   readonly before: readonly string[];
   readonly help: BackOffHelp;
 }
 
-/** So long a process that cannot live with its files is waited for: longer than a kubelet takes to start it once. */
+/** How long to wait for a process that is expected to fail. Longer than a kubelet needs to start it once. */
 const lastLookMs = 10_000;
 
-/** Ends what runs and waits for its successor; what does not come by itself is started. Throws `bounce-failed` when none comes. */
+/** Stops a process and returns its successor, starting one if none appears. @throws AppError `bounce-failed` on timeout */
 export async function changeLife(context: RunContext, live: Live, life: Life): Promise<ProcessInstance> {
   const { consumer, timeoutSeconds } = life.step;
   const returns = live.processes.returnsByItself(consumer);
@@ -84,8 +84,8 @@ export async function changeLife(context: RunContext, live: Live, life: Life): P
 }
 
 /**
- * The same for a process that will not be well with what it loads: nothing is done to make it come, and that none comes is an answer.
- * undefined then.
+ * Restarts a process that is expected to fail with the files it loads. Waits briefly and does not retry. Returns undefined if no
+ * successor appears.
  */
 export async function letGo(
   context: RunContext,
@@ -109,8 +109,8 @@ async function endLife(
 }
 
 /**
- * Returns the seconds between SIGTERM and SIGKILL. A server that clients reject, or that presents nothing on any listener, has no request to
- * finish, and an API server that waits for etcd ignores SIGTERM for up to 20 s. etcd has data to write in any case.
+ * Returns the seconds between SIGTERM and SIGKILL. A server that clients reject, or that presents nothing on any listener, has no
+ * request to finish, and an API server that waits for etcd ignores SIGTERM for up to 20 s. etcd has data to write in any case.
  */
 export async function gracePeriod(
   context: RunContext,
@@ -123,11 +123,11 @@ export async function gracePeriod(
     const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
     if (served.some(({ state }) => state !== "unreachable")) return graceSeconds;
   }
-  // For an operator's own command the grace is the time in which it has to work.
+  // For an operator's custom stop command, the grace period is its timeout.
   return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);
 }
 
-/** What has gone by itself since it was looked at comes back like one that was stopped. */
+/** Stops a process. One that has already disappeared is not an error: it comes back as if it had been stopped. */
 export async function stopIfThere(
   { processes }: Live,
   consumer: string,
@@ -155,7 +155,7 @@ export async function awaitSuccessor(
     await untilReturned(context, live, { ...life, timeoutMs: returnMs });
 }
 
-/** @throws AppError `interrupted`: what was stopped is started by its supervisor, or by the next command */
+/** Waits for a successor. @throws AppError `interrupted`; the supervisor or the next command then starts the stopped process */
 async function untilReturned(
   context: RunContext,
   { processes, timer }: Live,
@@ -172,7 +172,7 @@ async function untilReturned(
   }
 }
 
-/** The successor of those that ran before. */
+/** Returns a running instance whose id is not in `before`. */
 export function runningOf(
   instances: readonly ProcessInstance[],
   before: readonly string[],

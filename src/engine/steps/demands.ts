@@ -1,4 +1,4 @@
-// Whether the running node is as it has to be: every listener presents the right certificate, every process is well.
+// Checks a running node: every listener must serve the expected certificate, and every process must be healthy.
 import type { HealthCheck } from "../../core/model/live.ts";
 import type { EtcdAccess, ServedDemand } from "../../core/model/live-step.ts";
 import { withEtcd } from "../etcd-target.ts";
@@ -7,7 +7,7 @@ import { type RunContext, viewOf } from "../run-context.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 
-/** One thing that is not as it has to be, for people. */
+/** A failed check, described for the operator. */
 export interface Shortfall {
   readonly what: "served" | "health";
   /** Id of the endpoint, or name of the consumer */
@@ -15,7 +15,7 @@ export interface Shortfall {
   readonly reason: ReasonOrText;
 }
 
-/** null when the endpoint presents what is demanded, and that is valid now. */
+/** Checks that the endpoint serves the expected certificate and that it has not expired. Returns null on success. */
 export async function servedShortfall(
   context: RunContext,
   live: Live,
@@ -35,7 +35,7 @@ export async function servedShortfall(
   return null;
 }
 
-/** null when the process says that it is well. */
+/** Runs a process's health check. Returns null if it is healthy. */
 export async function healthShortfall(
   context: RunContext,
   live: Live,
@@ -66,8 +66,8 @@ async function ailmentOf(
 }
 
 /**
- * Asks until nothing falls short or `timeoutMs` is over; the last shortfall, or null. What has lasted for long is asked less often: an API
- * server reads its files once a minute, and each question is a handshake.
+ * Polls `ask` until it passes or `timeoutMs` has elapsed. Returns the last failure, or null. The interval grows over time,
+ * because an API server rereads its files only once a minute and each poll costs a TLS handshake.
  */
 export async function untilSatisfied(
   { timer }: Live,

@@ -1,6 +1,5 @@
-// Step kind `forget`: removes pending keys whose certificates are proved. The request goes first: a key without one waits for nothing.
-//
-// OUTPUTS  pending/NODE/NAME.{json,key} of the state directory, removed
+// Step kind `forget`: removes pending/NODE/NAME.{json,key} from the state directory once the certificate has been verified. The
+// CSR record is removed first, because a key without one is ignored.
 import type { ForgetStep } from "../../core/model/making-step.ts";
 import type { PhaseId, Plan } from "../../core/model/plan.ts";
 import { removePending } from "../pending-keys.ts";
@@ -12,7 +11,7 @@ export const forget: StepHandler<ForgetStep> = {
   changesLive: false,
   apply: forgetAll,
   recover: forgetAll,
-  // The key lies with its certificate until a rollback: then the answer is void, and a new request is needed.
+  // A rollback also removes the installed key. The signed certificate is then unusable, and a new CSR is needed.
   prepareUndo: nothingToUndo,
 };
 
@@ -27,7 +26,7 @@ async function forgetAll(context: RunContext, steps: readonly ForgetStep[]): Pro
   }
 }
 
-/** The last one of the plan, whichever that is. */
+/** Returns the phase that contains the step, which is the plan's last phase. */
 function phaseOf(plan: Plan, step: ForgetStep): PhaseId {
   return plan.phases.find((phase) => stepsOf(phase).includes(step))?.id ?? "prove";
 }

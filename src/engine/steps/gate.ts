@@ -1,4 +1,4 @@
-// Step kind `gate`: goes on only when etcd is as it has to be. A gate is never passed on an old answer: `recover` asks again.
+// Step kind `gate`: waits until etcd has the required health. `recover` queries again, so a gate never passes on an old result.
 import type { NodeName } from "../../core/model/address.ts";
 import type { GateStep } from "../../core/model/live-step.ts";
 import type { MemberReading, Objection } from "../../core/model/quorum.ts";
@@ -38,7 +38,7 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
   }
 }
 
-/** @throws AppError `gate-refused` when its time is over */
+/** Polls the members until the gate passes. @throws AppError `gate-refused` on timeout */
 async function pass(context: RunContext, step: GateStep): Promise<readonly MemberReading[]> {
   const { timer } = liveOf(context, step);
   const end = timer.elapsedMs() + step.timeoutSeconds * 1000;
@@ -57,7 +57,10 @@ async function pass(context: RunContext, step: GateStep): Promise<readonly Membe
   }
 }
 
-/** What ails the member of a node is what going on there is for, once that was begun or where its own etcd gets new certificates. */
+/**
+ * Returns the reasons why the gate cannot pass. Ignores problems of the node's own member while the run is about to fix them: the
+ * node is unfinished, and is either partly changed or gets new etcd certificates.
+ */
 function objectionsTo(
   context: RunContext,
   { id, demand }: GateStep,
@@ -70,7 +73,7 @@ function objectionsTo(
   return objections.length === 0 ? [] : [...objections, ...spareLack(readings)];
 }
 
-/** It may have been out of reach when the others were renewed. */
+/** Returns true if the plan restarts the node's etcd. The node may have been unreachable when the others were renewed. */
 function renewsEtcd({ plan }: RunContext, node: NodeName): boolean {
   return allSteps(planOfNode(plan, node)).some((step) => step.kind === "bounce" && step.consumer === "etcd");
 }

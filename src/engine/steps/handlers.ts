@@ -1,7 +1,8 @@
-// The table of step kinds. A new kind (bounce a process, wait for a gate, take a snapshot) is a member of `Step` in
-// core/model/plan.ts, a file in this folder with one StepHandler, and a row here; the compiler asks for the row. A kind that
-// waits or restarts journals its own intent and effect, so that `recover` can tell what was begun (a stopped member is
-// started first). Nodes are part of a step's addresses; a kind that needs one connection per node groups its steps itself.
+// The table of step handlers. To add a step kind, add it to `Step` in core/model/plan.ts, write its `StepHandler` in this
+// directory, and add a row here. The compiler requires the row.
+//
+// A kind that waits or restarts must journal its own intent and effect, so that `recover` can tell what was started (a stopped
+// member is started first). Nodes are part of a step's addresses; a kind that needs one connection per node groups its own steps.
 import type { AnyStep } from "../../core/model/plan.ts";
 import { archive } from "./archive.ts";
 import { backUp } from "./back-up.ts";
@@ -42,13 +43,15 @@ const handlers: Handlers = {
   "restart-workload": restartWorkload,
 };
 
-/** True for the kinds that a saved plan may have. A later version may know more, and steps in an API are planned during the run. */
+/**
+ * Returns true for the kinds allowed in a saved plan. A later version may have more, and API steps are planned during the run.
+ */
 export function isKnownKind(kind: string): boolean {
   return Object.hasOwn(handlers, kind) && kind !== "update-object" && kind !== "restart-workload";
 }
 
-/** The handler of a kind, for steps that all are of that kind. */
+/** Returns the handler of a step kind. Pass it only steps of that kind. */
 export function handlerOf(kind: AnyStep["kind"]): StepHandler {
-  // The table pairs each kind with its own steps; the union of handlers cannot say so.
+  // The table pairs each kind with its own step type, which the union of handlers cannot express.
   return handlers[kind];
 }

@@ -1,4 +1,4 @@
-// Step kind `install`: what a CA elsewhere has signed, with the key that waited for it, becomes material like what is issued here.
+// Step kind `install`: combines a certificate signed by an external CA with its key. Later steps treat it like an issued one.
 import { answerAt } from "../../core/plan/answer-certificates.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InstallStep } from "../../core/model/making-step.ts";
@@ -16,7 +16,7 @@ import { isExpired, isNotYetValid } from "../../core/model/validity.ts";
 export const install: StepHandler<InstallStep> = {
   changesLive: false,
   apply: installAll,
-  // Behind `all-staged` the answers lie staged or live; neither their files nor the pending keys are looked at again.
+  // After `all-staged`, the certificates are staged or live. Their source files and the pending keys are not read again.
   recover: async () => {},
   prepareUndo: nothingToUndo,
 };
@@ -49,7 +49,7 @@ function take(context: RunContext, step: InstallStep, bytes: ReadonlyMap<string,
   return factsOf(step, certificate);
 }
 
-/** A plan may be applied days after it was made. */
+/** Checks that the certificate is valid now, because a plan may be applied days after it was made. */
 function checkDates({ ports }: RunContext, step: InstallStep, answer: Certificate): void {
   const now = ports.clock.now();
   if (isExpired(answer, now)) throw failed(step, "the answer has expired meanwhile");

@@ -1,4 +1,4 @@
-// Step kind `issue`: all keys first, all at once; each certificate is signed as its key arrives. Nothing leaves memory.
+// Step kind `issue`: generates all keys in parallel, and signs each certificate when its key is ready. Both stay in memory.
 import { authoritySlotOf, findAuthority, issuedHere } from "../../core/plan/authority.ts";
 import { isTemplate } from "../../core/plan/template-of.ts";
 import { pkiCorrection } from "../../core/plan/corrected.ts";
@@ -33,7 +33,7 @@ import { embeddedKey } from "../../core/codec/kubeconfig.ts";
 export const issue: StepHandler<IssueStep> = {
   changesLive: false,
   apply: issueAll,
-  // Behind `all-staged` certificates lie staged or live, and the journal has their public facts.
+  // After `all-staged`, the certificates are staged or live, and the journal has their public metadata.
   recover: async () => {},
   prepareUndo: nothingToUndo,
 };
@@ -45,7 +45,7 @@ async function issueAll(context: RunContext, steps: readonly IssueStep[]): Promi
     Promise.all(some.map(async (step) => sign(context, { step, issuers, key: await keyFor(context, step) })));
   const isAuthority = ({ template }: IssueStep): boolean => template.form === "authority";
   const renewed = steps.filter(isAuthorityStep);
-  // Who signs others comes first.
+  // CAs are issued before the certificates that they sign.
   const leafs = steps.filter((step) => !isAuthority(step) && !isAuthorityStep(step));
   const issued = [
     ...(await renewAuthorities(context, renewed)),
@@ -64,7 +64,7 @@ async function issueAll(context: RunContext, steps: readonly IssueStep[]): Promi
   await context.ports.failpoints.hit("run.after-issue");
 }
 
-/** Begins to make every key of the plan that is not begun yet; a failure is met where the key is asked for. */
+/** Starts generating the plan's keys that are not in `begun` yet. A failure surfaces when the key is awaited. */
 export function startKeys(
   ports: Pick<EnginePorts, "keys">,
   plan: Plan,
@@ -79,7 +79,7 @@ export function startKeys(
   return begun;
 }
 
-/** Keys of authorities by address, each read and checked once; they live as long as the step. */
+/** CA keys by address. Each is parsed once and cached for the duration of the step. */
 interface Issuers {
   keyAt(address: string): PrivateKey;
 }
@@ -131,7 +131,7 @@ function sign(
   return { step, facts: factsOf(step, parseCertificate(certificateDer)) };
 }
 
-/** What was made for another node; each copy of the key is overwritten by itself. */
+/** Reuses the certificate issued for another node. The key is copied, because each copy is zeroed separately. */
 function shared(
   { memory: { material } }: RunContext,
   step: IssueStep,
@@ -144,7 +144,7 @@ function shared(
   return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
 }
 
-/** null for what is made without an old certificate. */
+/** Returns the certificate being replaced; null if the new one is not based on an old one. */
 function oldOf(context: RunContext, { slot, template }: IssueStep): Certificate | null {
   if (!isTemplate(template)) return null;
   return oldCertificate(foundBytes(context), { slot, template });
@@ -198,14 +198,14 @@ function issuerOf(
   };
 }
 
-/** A new key is stored as the old one was; one that is gone or damaged says nothing, an encrypted one stops the run. */
+/** Returns the old key's format, for the new key; null if the old key is missing or damaged. An encrypted key stops the run. */
 function oldFormat(context: RunContext, step: IssueStep): KeyFormat | null {
   const old = attempt(() => oldKey(foundBytes(context), step.template));
   if (isAppError(old, "key-encrypted")) throw old;
   return isAppError(old) ? null : (old?.format ?? null);
 }
 
-/** null when there is none; an old key that cannot be read is an error: it was to be kept. */
+/** Returns the template's existing private key, or null if there is none. Throws if the key cannot be parsed. */
 export function oldKey(bytes: ReadonlyMap<string, Uint8Array>, template: IssueTemplate): PrivateKey | null {
   if (!isTemplate(template)) return null;
   const at = template.form === "pem" ? template.key : template.file;

@@ -1,11 +1,11 @@
-// What steps that bring certificates share: the bytes that the guards found, and the public facts for the journal.
+// Helpers for the steps that provide certificates: the guarded objects' bytes, and certificate metadata for the journal.
 import type { MakingStep } from "../../core/model/making-step.ts";
 import type { Issued } from "../../core/model/run.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { RunContext } from "../run-context.ts";
 
-/** Bytes of the objects that the guards found. */
+/** Returns the bytes of the guarded objects that exist, by address. */
 export function foundBytes({ found }: RunContext): ReadonlyMap<string, Uint8Array> {
   const present = [...found].flatMap(([address, observation]) =>
     observation.state === "present" ? [[address, observation.bytes] as const] : [],
@@ -13,7 +13,7 @@ export function foundBytes({ found }: RunContext): ReadonlyMap<string, Uint8Arra
   return new Map(present);
 }
 
-/** Public facts for the journal. */
+/** Returns the public metadata of a certificate, for the journal. */
 export function factsOf(step: MakingStep, certificate: Certificate): Issued {
   return {
     slot: step.slot,

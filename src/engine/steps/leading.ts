@@ -1,8 +1,7 @@
-// Whether somebody leads again as scheduler and as controller-manager: until then nothing is scheduled and nothing that died is replaced.
+// Verifies that the scheduler and the controller-manager have a leader. Without one, no pod is scheduled or replaced.
 //
-//   first look ─▶ look again: the same lease, renewed since? ─▶ all: on ─▶ a lease and a half is over: `live-proof-failed`
-//
-// A restarted process leads once its predecessor's lease is released or has expired, which takes 15 s.
+// A lease has a leader if it is renewed between two polls. A restarted process becomes leader once its predecessor's lease is
+// released or has expired, which takes 15 s. The check fails after two lease durations plus a margin.
 import { AppError } from "../../core/model/errors.ts";
 import type { BounceStep, ProveLiveStep } from "../../core/model/live-step.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
@@ -14,10 +13,13 @@ import { checkSignal, liveOf, nodeOf, type RunContext } from "../run-context.ts"
 import { adminAccessFor, asAdmin } from "./admin-api.ts";
 
 const pollMs = 500;
-/** Beside two leases: an API server that has just come takes its time as well. */
+/** Added to two lease durations, because an API server that has just started is slow too. */
 const marginMs = 30_000;
 
-/** Only where this run has restarted one of them; nothing where no API server can be asked. @throws AppError `live-proof-failed`, `interrupted` */
+/**
+ * Waits until each leader-elected component that this run restarts has a leader. Does nothing without API access.
+ * @throws AppError `live-proof-failed`, `interrupted`
+ */
 export async function proveLeading(context: RunContext, step: ProveLiveStep): Promise<void> {
   const consumers = [
     ...new Set(
@@ -61,8 +63,8 @@ async function look(context: RunContext, step: ProveLiveStep, consumers: readonl
 }
 
 /**
- * Releases the lease of the process that `successor` has replaced, as that process would have done had its credentials been valid. A failure
- * is not an error: the lease then expires.
+ * Releases the lease of the process that a restart has replaced, as that process would have done with valid credentials. A
+ * failure is not an error: the lease then expires.
  */
 export async function releasePredecessorLease(
   context: RunContext,
@@ -80,7 +82,7 @@ export async function releasePredecessorLease(
   );
 }
 
-/** Times of two machines are never compared: a lease that moves is one that somebody holds. */
+/** Returns true if the lease has changed since the first poll. This avoids comparing the clocks of two machines. */
 function isRenewed({ holder, renewed }: LeaderLease, first: LeaderLease | undefined): boolean {
   return holder !== "" && first !== undefined && renewed !== first.renewed;
 }

@@ -1,4 +1,4 @@
-// Step kind `prove-live`: the proof that counts, taken from what runs. Every listener, etcd, the API written to and cleaned up.
+// Step kind `prove-live`: verifies the running node. It checks every listener and etcd, and creates and deletes an API object.
 import { AppError } from "../../core/model/errors.ts";
 import type { ProveLiveStep } from "../../core/model/live-step.ts";
 import { makeReason } from "../../core/model/reason.ts";
@@ -11,7 +11,7 @@ import { proveLeading } from "./leading.ts";
 import { healthShortfall, type Shortfall, servedShortfall, untilSatisfied } from "./demands.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
-/** The last process may have become well only just now; an API server takes its time to let its administrators in. */
+/** The last process may have only just become healthy, and a new API server needs time before it authorizes administrators. */
 const patienceMs = 60_000;
 
 export const proveLive: StepHandler<ProveLiveStep> = {
@@ -21,7 +21,7 @@ export const proveLive: StepHandler<ProveLiveStep> = {
   prepareUndo: nothingToUndo,
 };
 
-/** A crash behind the proof does not take it back. */
+/** Runs the verifications that are not in the journal yet. Those recorded before a crash still count. */
 async function proveRest(context: RunContext, steps: readonly ProveLiveStep[]): Promise<void> {
   const view = viewOf(context);
   await proveAll(
@@ -48,7 +48,7 @@ async function proveAll(context: RunContext, steps: readonly ProveLiveStep[]): P
       served: step.demands.map(({ id }) => id),
       wrote: step.api !== null,
     });
-    // One of each leads the whole cluster: asked once, when every node is proved.
+    // Leadership is cluster-wide, so check it once, at the last node with API access.
     if (step === last) await proveLeading(context, step);
     await journal.append({ type: "proof", step: step.id, sha256: hashOf(served) });
     tell({ type: "step-done", phase: "prove-live", step, changed: false });

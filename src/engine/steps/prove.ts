@@ -1,4 +1,4 @@
-// Step kind `prove`: reads every written object again and verifies the set as it now lies on the disk.
+// Step kind `prove`: rereads every written object and verifies the stored set as a whole.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan, ProveStep } from "../../core/model/plan.ts";
@@ -27,7 +27,7 @@ export const prove: StepHandler<ProveStep> = {
   prepareUndo: nothingToUndo,
 };
 
-/** What was proved once stays proved: since then the kubelet may have rotated its own file, as it should. */
+/** Skips the verification if it is already recorded, because the kubelet may have rotated its own file since then. */
 async function proveRest(context: RunContext, steps: readonly ProveStep[]): Promise<void> {
   const view = viewOf(context);
   const isProved = ({ id }: ProveStep): boolean => (view.steps.get(id)?.proof ?? null) !== null;
@@ -40,11 +40,11 @@ async function proveAll(context: RunContext, steps: readonly ProveStep[]): Promi
   checkSignal(context);
   await ports.failpoints.hit("run.before-prove");
   const view = viewOf(context);
-  // Other nodes, and what is held back on this one, may not have come so far yet.
+  // Other nodes, and deferred swaps on this node, may not have reached this point yet.
   const plan = planUpTo(context.plan, steps[0]?.id ?? "");
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
   await allOf(nodes, (node) => verifyLive(context.ports, planOfNode(plan, node), view));
-  // In one write: a crash leaves all of these proofs or none.
+  // Use one write, so that a crash leaves all of these entries or none.
   await journal.append(
     ...steps.map((step) => ({ type: "proof", step: step.id, sha256: provedHash(view, step) }) as const),
   );
@@ -77,7 +77,7 @@ function expectStaged({ staged }: RunView, address: string, found: string): void
     throw new AppError("store-mismatch", { address, expected, found });
 }
 
-/** The certificate of the slot; a follower has none of its own and is proved by the whole set. */
+/** Returns the hash of the slot's issued certificate. A copy has none, and gets the hash of the whole staged set. */
 function provedHash(view: RunView, { slot }: ProveStep): string {
   const issued = view.issued.get(slot)?.certificateSha256;
   if (issued !== undefined) return issued;
@@ -85,7 +85,7 @@ function provedHash(view: RunView, { slot }: ProveStep): string {
   return sha256Hex(new TextEncoder().encode(hashes.join("")));
 }
 
-/** What is written, and what it is verified with; no authority's key among it. */
+/** Returns the written objects and those needed to verify them. CA keys are not needed. */
 function provenObjects(plan: Plan): ReadonlySet<string> {
   const readWith = [...issueSteps(plan), ...installSteps(plan)].flatMap(
     ({ authorityCertificate, template }) => {

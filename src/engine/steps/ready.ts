@@ -1,6 +1,7 @@
-// Step kind `ready`: goes on when enough kubelets report to the API server, and says how many do. Never passed on an old answer.
+// Step kind `ready`: waits until enough kubelets report to the API server, and records their number.
 //
-//   first look ─▶ look again: Ready, and something new from the kubelet? ─▶ all: on ─▶ enough, and all were waited for: on ─▶ time over: refused
+// A node counts if it is Ready and has sent a heartbeat since the first poll, so the step never passes on old status. It passes
+// when all nodes count, or when enough do after the settle time. Otherwise it fails at the timeout.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ApiAccess, ReadyStep } from "../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../core/model/readiness.ts";
@@ -22,8 +23,8 @@ export const ready: StepHandler<ReadyStep> = {
 };
 
 /**
- * Takes the first look for the step that precedes the controller-managers, once the API servers are back. Kubelets report every 10 s, and that
- * wait then overlaps with the steps in between.
+ * Records the baseline heartbeats for the step that precedes the controller-managers, once the API servers are back. Kubelets
+ * report every 10 s, and that wait then overlaps with the steps in between.
  */
 export async function noteHeartbeats(context: RunContext): Promise<void> {
   const { firstHeartbeats } = context.memory;
@@ -31,7 +32,7 @@ export async function noteHeartbeats(context: RunContext): Promise<void> {
   if (step?.kind === "ready" && firstHeartbeats.size === 0) await look(context, step, firstHeartbeats);
 }
 
-/** A node that reported once behind its restart is done; how many there are in all is asked again. */
+/** Skips single nodes that have already reported since their restart, but repeats cluster-wide counts. */
 async function passRest(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
   const view = viewOf(context);
   await passAll(
@@ -52,7 +53,7 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
   }
 }
 
-/** @throws AppError `nodes-not-ready` when its time is over */
+/** Polls until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
 async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
   const { timer } = liveOf(context, step);
   const first = step.of === "node" ? new Map<string, string>() : context.memory.firstHeartbeats;
@@ -70,7 +71,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
 
 interface Look {
   readonly readiness: Readiness;
-  /** Why no API server could be asked; null when one answered. */
+  /** Why no API server could be queried; null if one responded. */
   readonly problem: ReasonOrText | null;
 }
 
@@ -81,7 +82,7 @@ function isPassed(
 ): boolean {
   if (problem === null && silent.length === 0 && reported.length > 0) return true;
   const isSettled = waitedMs >= Math.min(settleSeconds, timeoutSeconds) * 1000;
-  // Without a number to reach the count is told as it is; without an API server there is none.
+  // Without a required number, any count passes. Without a response from an API server, there is no count.
   return isSettled && problem === null && count.ready >= (count.needed ?? (count.of === 0 ? 1 : 0));
 }
 
@@ -112,7 +113,7 @@ function refusal(
   });
 }
 
-/** The first API server that answers; `first` learns what each node said when it was seen first. */
+/** Queries the API servers until one responds. Records each node's first observed heartbeat in `first`. */
 async function look(context: RunContext, step: ReadyStep, first: Map<string, string>): Promise<Look> {
   const problems: ReasonOrText[] = [];
   for (const api of step.apis) {
@@ -130,7 +131,7 @@ async function look(context: RunContext, step: ReadyStep, first: Map<string, str
   return { readiness: { ready: [], silent: [] }, problem: joinReasons(problems, "{}; {}") };
 }
 
-/** A node that was waited for and that the API server does not know is not simply left out. */
+/** Reports an awaited node that the API server does not know as `no-such-node`, instead of omitting it. */
 function withMissing(
   context: RunContext,
   step: ReadyStep,
@@ -150,7 +151,7 @@ async function ask(context: RunContext, step: ReadyStep, api: ApiAccess): Promis
     );
     return answer ?? { failure: makeReason("{} is not there", api.kubeconfig) };
   } catch (error) {
-    // A node that cannot be reached is no answer; the next API server may be.
+    // If this node is unreachable, the next API server may still respond.
     if (isAppError(error) && error.code !== "interrupted" && error.code !== "lock-lost")
       return { failure: error.code };
     throw error;

@@ -1,4 +1,4 @@
-// Taking steps of the kind `bounce` back.
+// Rolls back `bounce` steps.
 import { AppError, type ErrorParams } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
 import { isExpired } from "../../core/model/validity.ts";
@@ -17,9 +17,9 @@ import { servedShortfall, type Shortfall, untilSatisfied } from "./demands.ts";
 import type { PreparedUndo } from "./step-handler.ts";
 
 /**
- * Taking a restart back is another restart, once the old bytes are back. Whether the process is well with them is not asked:
- * the bytes of before may have expired, and the operator was told. A run that wrote nothing has nothing to make them load. One
- * that does not return keeps none of the others: all that did not are told at the end.
+ * Prepares to restart processes again once the old files are restored. Their health is not checked: the old certificates may have
+ * expired, and the operator was warned. A run that wrote nothing restarts nothing. A process that does not come back does not
+ * stop the others; all failures are reported at the end.
  */
 export async function prepareRebounce(
   context: RunContext,
@@ -43,7 +43,7 @@ export async function prepareRebounce(
     leftAlone: [],
     run: async () => {},
     afterwards: async () => {
-      // The kubelet last: with bytes that have expired it may not start again, and without it nothing else does.
+      // Restart the kubelet last: it may fail to start with expired certificates, and no static pod starts without it.
       const failures: RestartFailure[] = [];
       const rank = ({ consumer }: BounceStep): number => (consumer === "kubelet" ? 1 : 0);
       context.memory.beforeKubelet.clear();
@@ -59,8 +59,8 @@ export async function prepareRebounce(
 }
 
 /**
- * Waits for a process that loaded its new files without a restart to load the restored ones too. Returns false if it needs a restart.
- * An API server before 1.23 takes up to a minute.
+ * Waits for a process that loaded its new files without a restart to load the restored ones too. Returns false if it needs a
+ * restart. An API server before 1.23 takes up to a minute.
  */
 async function reloadsPreviousFiles(context: RunContext, step: BounceStep): Promise<boolean> {
   // A process that still serves a valid certificate is not made to load an expired one.
@@ -90,8 +90,8 @@ function restoresExpired({ plan, ports }: RunContext, { demands }: BounceStep): 
 type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
 
 /**
- * Empty as well for a process that keeps the rollback open no longer: one that cannot work with its old files, or has failed in an earlier
- * try already. The files are back; who looks afterwards finds it down.
+ * Restarts a process and returns its failure, if any. A failure is not returned if the process cannot work with its old files or
+ * already failed in an earlier attempt. It then no longer keeps the rollback open, and the final health check reports it as down.
  */
 async function tryRebounce(context: RunContext, step: BounceStep): Promise<readonly RestartFailure[]> {
   const { undoIntent = false, failed = null } = viewOf(context).steps.get(step.id) ?? {};
@@ -116,7 +116,7 @@ async function tryRebounce(context: RunContext, step: BounceStep): Promise<reado
   }
 }
 
-/** With the files that it gets back it cannot work. */
+/** Returns true if the process cannot work with the restored files. */
 function isHopeless(context: RunContext, { id, consumer }: BounceStep): boolean {
   const node = nodeOf(context, id);
   const dead = context.memory.outlook?.dead ?? [];
@@ -125,7 +125,7 @@ function isHopeless(context: RunContext, { id, consumer }: BounceStep): boolean 
 
 async function rebounce(context: RunContext, step: BounceStep): Promise<void> {
   const { journal, ports, lock } = context;
-  // Without a live node (`--root` without `--probe`) files are all there is to put back.
+  // Without a running node (`--root` without `--probe`), only files are restored.
   if (ports.live === undefined) return;
   const live = liveOf(context, step);
   const node = nodeOf(context, step.id);
@@ -136,7 +136,7 @@ async function rebounce(context: RunContext, step: BounceStep): Promise<void> {
   const { original = null } = viewOf(context).steps.get(step.id) ?? {};
   const survivor = instances.find(({ id, state }) => state === "running" && original?.includes(id) === true);
   if (survivor && step.when === "always" && original !== null) {
-    // It was announced and not done: what runs has never loaded anything but the old bytes.
+    // The restart was recorded but never happened, so the running instance has only loaded the old files.
     await journal.append({ type: "undone", step: step.id, sha256: survivor.id });
     return;
   }
@@ -150,7 +150,7 @@ async function rebounce(context: RunContext, step: BounceStep): Promise<void> {
   if (successor) tellProcess(context, step, "returned");
 }
 
-/** undefined only for one that cannot live with its files: the run neither waits for it nor starts it. */
+/** Restarts the process. Returns undefined only if it cannot work with its files and does not come back promptly. */
 function nextLife(
   context: RunContext,
   live: Live,

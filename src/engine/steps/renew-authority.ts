@@ -1,4 +1,5 @@
-// A part of step kind `issue`: an authority's new certificate for its own key, once for all nodes. Every certificate below it is read afresh and has to hold.
+// Part of the step kind `issue`: renews a CA certificate with its existing key, once for all nodes. Every certificate that the CA
+// signed is reread and must remain valid under the new one.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Issued } from "../../core/model/run.ts";
@@ -19,7 +20,7 @@ interface Renewed {
   readonly facts: Issued;
 }
 
-/** @throws AppError `step-failed` when a certificate below would not hold any more */
+/** Renews the CA certificates. @throws AppError `step-failed` if a certificate that a CA signed would become invalid */
 export async function renewAuthorities(
   context: RunContext,
   steps: readonly AuthorityStep[],
@@ -35,7 +36,7 @@ export async function renewAuthorities(
         step: step.id,
         reason: makeReason("{} was not made", step.authority),
       });
-    // Each is overwritten by itself.
+    // Copy the key, because each copy is zeroed separately.
     material.set(slot, template.sameAs === undefined ? own : { ...own, keyPem: Uint8Array.from(own.keyPem) });
     return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
   });
@@ -60,7 +61,9 @@ async function renewed(context: RunContext, step: AuthorityStep): Promise<Materi
   return { certificateDer, keyPem: encodePrivateKey(key.keyObject, key.format), keyKept: true };
 }
 
-/** As it lies there at this moment: the kubelet may have renewed its own since the plan was made. */
+/**
+ * Checks the signed certificates against the new CA. Rereads them, because the kubelet may have rotated its own since planning.
+ */
 async function checkBelow(
   context: RunContext,
   { id, template: { below } }: AuthorityStep,

@@ -1,4 +1,4 @@
-// Step kind `snapshot`: etcd's data saved into the run's folder before anything is written, and read back.
+// Step kind `snapshot`: saves and verifies etcd's data in the run's directory before anything is written.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotStep } from "../../core/model/live-step.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
@@ -20,7 +20,7 @@ const copyPauseMs = 300;
 export const snapshot: StepHandler<SnapshotStep> = {
   changesLive: false,
   apply: saveAll,
-  // Behind `all-staged` it was taken, or the run would not have come so far.
+  // After `all-staged`, the snapshot has already been taken.
   recover: async () => {},
   prepareUndo: nothingToUndo,
 };
@@ -41,13 +41,13 @@ async function saveAll(context: RunContext, steps: readonly SnapshotStep[]): Pro
 interface Source {
   readonly live: Live;
   readonly step: SnapshotStep;
-  /** Whether the member of a cluster has just been asked and has said nothing. */
+  /** True if the cluster member was just queried and did not respond. */
   readonly isSilent: boolean;
 }
 
 /**
- * Any member's data is the cluster's: when the one of the plan does not answer and another does, that one is asked. It may be the very node
- * that is to be mended, with others that are well and have nothing to do.
+ * Selects the member to back up: the planned one, or a healthy one if the planned one is unhealthy. Every member has the
+ * cluster's data, and the planned one may be the very node that needs repair.
  */
 async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source> {
   const readings = await readMembers(context);
@@ -65,16 +65,16 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
   };
 }
 
-/** A member that answers gives a snapshot; the files of one that is stopped are copied; anything in between stops the run. */
+/** Takes a snapshot of a responding member, or copies the files of a stopped one. Fails if a member runs but does not respond. */
 async function save(context: RunContext, { live, step, isSilent }: Source): Promise<Snapshot> {
   const { ports, run, signal } = context;
   const at = (name: string): string => `${ports.state.path}/${runFolder(run)}/${name}`;
-  // Without a quorum a member that was started neither serves nor applies anything: its files can be copied.
+  // Without a quorum, a started member neither serves nor applies anything, so its files can be copied.
   const isIdle = context.plan.nodes?.order === "outage" && isSilent;
   if (isIdle && step.dataDirectory !== null)
     return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
   try {
-    // The folder is there: plan.json lies in it.
+    // The directory exists, because it holds plan.json.
     const saved = await withEtcd(context, step.access, (target) =>
       live.etcd.snapshot(target, at("etcd-snapshot.db"), signal),
     );
@@ -97,7 +97,9 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
   return described("cold-copy", "etcd-data", await copyFiles(context, live, step.dataDirectory));
 }
 
-/** Such a member accepts no new client until it is restarted with the renewed CA, so only its files can be saved. */
+/**
+ * Returns true if etcd's CA has expired. The member then accepts no new client until it restarts, so only its files can be saved.
+ */
 function hasExpiredCa({ plan, ports }: RunContext, { access }: SnapshotStep): boolean {
   return issueSteps(plan).some(
     (step) =>
@@ -108,12 +110,12 @@ function hasExpiredCa({ plan, ports }: RunContext, { access }: SnapshotStep): bo
   );
 }
 
-/** A member that runs and does not answer may wait for others, which a plan of one node does not know. */
+/** Returns true for a running member in a single-node plan. It may be waiting for peers that the plan does not know. */
 function isAlone({ plan }: RunContext, isRunning: boolean): boolean {
   return isRunning && plan.nodes === undefined;
 }
 
-/** A member that looks for a leader writes a line now and then: a copy that differs is taken again. */
+/** Copies the data directory. Retries if it changes meanwhile, because a member without a leader still writes occasionally. */
 async function copyFiles(context: RunContext, live: Live, dataDirectory: string): Promise<Saved> {
   const { ports, run, signal } = context;
   const folder = `${ports.state.path}/${runFolder(run)}/etcd-data`;

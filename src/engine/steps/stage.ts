@@ -1,7 +1,7 @@
-// Step kind `stage`: composes an object's new bytes from the guarded old ones and puts them beside their target.
+// Step kind `stage`: composes an object's new bytes from the guarded old ones and writes them next to the target.
 //
-// INPUTS   what the guards found, what was issued
-// OUTPUTS  a temporary file beside each written object, and a journal entry each
+// Inputs: the objects read for the guards, and the issued certificates.
+// Outputs: a temporary file and a journal entry for each written object.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { StageStep } from "../../core/model/plan.ts";
@@ -26,7 +26,7 @@ export const stage: StepHandler<StageStep> = {
   prepareUndo: prepareDiscard,
 };
 
-/** As many at once as the store takes; what one is composed from may be another of them. */
+/** Stages objects in batches of the size that the store allows. Composition is in order, because one may use another. */
 async function stageAll(context: RunContext, steps: readonly StageStep[]): Promise<void> {
   const { ports, tell, memory } = context;
   for (const batch of batchesOf(steps, ports.store.together)) {
@@ -50,7 +50,7 @@ interface StagedStep {
   readonly staged: Staged;
 }
 
-/** A file that the journal does not name would stay for ever: a writer that lost its lock removes it. */
+/** Journals the staged files. If the lock was lost, removes them: files that the journal does not list would stay forever. */
 async function journalStaged(context: RunContext, done: readonly StagedStep[]): Promise<void> {
   try {
     await context.journal.append(
@@ -101,7 +101,7 @@ function stageObject(
   );
 }
 
-/** Also what this run has composed itself: a new authority stands in the kubeconfigs that trust it. */
+/** Returns an object's bytes, preferring this run's new content, so that kubeconfigs embed a renewed CA. */
 function bytesAt({ found, memory }: RunContext, step: StageStep, address: string): Uint8Array {
   const composed = memory.composed.get(address);
   if (composed) return composed;
@@ -111,8 +111,8 @@ function bytesAt({ found, memory }: RunContext, step: StageStep, address: string
 }
 
 /**
- * Behind `all-staged`, under a newer lock: what is not yet live is taken over from the older token, and only then is
- * everything of older tokens swept. Nothing live is touched, so that every reason to stop leaves the choice to the operator.
+ * Adopts the staged files that are not live yet under the new lock token, and only then sweeps those of older tokens. Runs when
+ * resuming after `all-staged`. Nothing live changes, so after a failure the operator can still resume or roll back.
  */
 async function adoptAll(context: RunContext, steps: readonly StageStep[]): Promise<void> {
   await checkReadGuards(context);
@@ -127,7 +127,7 @@ async function adoptAll(context: RunContext, steps: readonly StageStep[]): Promi
   await sweepOlder(context);
 }
 
-/** Nothing is left to take over; whether it is still there is asked by the proof, once. */
+/** Returns true if the journal records the swap. There is then nothing to adopt, and `prove` checks the live object later. */
 function isSwapped({ plan, ...context }: RunContext, { object }: StageStep): boolean {
   const step = swapSteps(plan).find((each) => each.object === object);
   return step !== undefined && (viewOf(context).steps.get(step.id)?.effect ?? null) !== null;
@@ -139,7 +139,7 @@ async function adoptOne(context: RunContext, step: StageStep, staged: Staged): P
   if (adopted !== null) await context.journal.append({ type: "staged", step: step.id, staged: adopted });
 }
 
-/** @throws AppError `store-conflict` when the live bytes are neither the staged ones nor those they replace */
+/** Checks whether the staged bytes are live. @throws AppError `store-conflict` if the live bytes are neither new nor old */
 async function isLive({ ports }: RunContext, { object, sha256, expect }: Staged): Promise<boolean> {
   const found = revisionOf(await ports.store.read(parseAddress(object)));
   if (found !== sha256 && found !== expect)
@@ -147,7 +147,7 @@ async function isLive({ ports }: RunContext, { object, sha256, expect }: Staged)
   return found === sha256;
 }
 
-/** A woken writer may be past its fence and rename between our look and the adoption: then there is nothing left to do. */
+/** Adopts a staged file. Returns null if a stale writer that had passed its fence committed it just before. */
 async function adoptUnlessLive(context: RunContext, staged: Staged): Promise<Staged | null> {
   try {
     return await context.ports.store.adopt(staged, context.lock.token);
@@ -158,8 +158,8 @@ async function adoptUnlessLive(context: RunContext, staged: Staged): Promise<Sta
 }
 
 /**
- * What was signed must still be what the disk trusts; modes may have changed meanwhile. Answers and pending keys have done their
- * part: they may be gone. Once all of it is proved, only what servers are asked with is still relied on.
+ * Checks that the objects that the run only reads are unchanged, ignoring modes. Externally signed certificates and pending keys
+ * are no longer needed and may be gone. Once everything is verified, only the credentials for querying servers are checked.
  */
 async function checkReadGuards(context: RunContext): Promise<void> {
   const { ports, plan, signal } = context;
@@ -181,7 +181,7 @@ function isProved({ plan, ...context }: RunContext): boolean {
   return proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
 }
 
-/** Every temporary of the run, also those that the journal could not be told of. Adopted ones go by their newest name. */
+/** Removes all temporary files of the run, including those missing from the journal. Adopted files use their newest name. */
 export async function discardStaged(context: RunContext): Promise<void> {
   const all = new Map([...viewOf(context).staged, ...context.memory.staged]);
   await discardEach(context, [...all.values()]);

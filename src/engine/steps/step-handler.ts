@@ -1,41 +1,41 @@
-// What the engine asks of a step kind.
+// The interface that every step kind implements.
 import type { AnyStep } from "../../core/model/plan.ts";
 import type { RunContext } from "../run-context.ts";
 
-/** Who wants the rollback: a person, or the run itself because it failed. */
+/** What triggered a rollback: an operator's request, or a failure of the run. */
 export type UndoCause = "operator" | "failure";
 
-/** `apply` does the plan from its first step; `recover` goes on behind `all-staged`, after a crash. */
+/** `apply` executes the plan from its first step; `recover` resumes after a crash that followed `all-staged`. */
 export type DriveMode = "apply" | "recover";
 
 export interface StepHandler<S extends AnyStep = AnyStep> {
-  /** True when it changes what programs see: the set is verified and `all-staged` journalled before the first such kind. */
+  /** True if the kind changes live state. The set is verified and `all-staged` is journalled before the first such kind. */
   readonly changesLive: boolean;
-  /** Does the steps of one phase, nodes and steps in the order of the plan. */
+  /** Executes the steps of one phase, in plan order. */
   apply(context: RunContext, steps: readonly S[]): Promise<void>;
-  /** In a later process, behind `all-staged`: brings the steps to the state that `apply` leaves, whatever was done of them. */
+  /** Completes the steps in a run resumed after `all-staged`. Reaches the same state as `apply`, however far they had got. */
   recover(context: RunContext, steps: readonly S[]): Promise<void>;
   /**
-   * Gets ready to take the steps back, changing nothing live; refuses here or not at all. Works from the journal and the world,
-   * whatever was done, undone or half done.
+   * Prepares to roll back the steps, without changing live state. Any refusal must happen here. It works from the journal and the
+   * live state, whether the steps were done, undone or interrupted.
    */
   prepareUndo(context: RunContext, steps: readonly S[], cause: UndoCause): Promise<PreparedUndo>;
 }
 
 export interface PreparedUndo {
-  /** formatAddress of the objects that `run` changes back. */
+  /** Addresses (`formatAddress`) of the objects that `run` restores. */
   readonly restored: readonly string[];
-  /** Objects of others that it will not touch. */
+  /** Objects that other writers changed, and that `run` skips. */
   readonly leftAlone: readonly string[];
-  /** Called once, phases in reverse. */
+  /** Restores the objects. Called once, in reverse phase order. */
   run(): Promise<void>;
-  /** Called once everything is back, phases in reverse: processes load the old bytes again. */
+  /** Makes processes load the old files. Called once after the objects are restored, in reverse phase order. */
   afterwards?(): Promise<void>;
-  /** Tidies up what was prepared when `run` is not called or fails. */
+  /** Cleans up the prepared files if `run` is not called or fails. */
   discard(): Promise<void>;
 }
 
-/** For kinds that leave nothing behind. */
+/** Returns an undo that does nothing, for step kinds without effects to roll back. */
 export async function nothingToUndo(): Promise<PreparedUndo> {
   return { restored: [], leftAlone: [], run: async () => {}, discard: async () => {} };
 }

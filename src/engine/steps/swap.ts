@@ -1,12 +1,13 @@
-// Step kind `swap`: makes staged bytes live, the halves of a pair back to back.
+// Step kind `swap`: makes staged bytes live, a key and its certificate back to back.
 //
-//   per group:  intent, intent (one synced append) ─▶ rename key ─▶ rename certificate ─▶ effect, effect (one synced append)
+// For each group, it journals the intents in one synced append, renames the key and then the certificate, and journals the
+// effects in one synced append.
 //
-// Over SSH per phase: all its intents ─▶ one script for each node, nodes side by side, groups in their order, the first failure ends
-// the node's ─▶ the effects of what is live. A signal waits for it (ADR 0016).
+// Over SSH, it journals all intents of the phase, runs one script per node in parallel, and journals the effects of the committed
+// objects. Each script swaps its groups in order and stops at the first failure. An abort waits for it (ADR 0016).
 //
-// A crash anywhere is read from the world, not from the journal: live bytes are the staged ones (done), those they replace (to
-// do), or somebody else's (stop).
+// After a crash, the live bytes decide, not the journal: staged bytes are done, old bytes are swapped, and any others stop the
+// run.
 import { type NodeName, parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { SwapStep } from "../../core/model/plan.ts";
@@ -31,12 +32,12 @@ interface OpenSwap {
   readonly staged: Staged;
 }
 
-/** Group by group; where the store makes many live for one way to the node and back, all of them. */
+/** Swaps one group at a time, or all groups at once if the store can commit them in one round trip. */
 async function swapAll(context: RunContext, steps: readonly SwapStep[]): Promise<void> {
   const groups = swapGroups(context.plan, steps);
   const isBatch = context.ports.store.commitAll !== undefined;
   for (const batch of batchesOf(groups, isBatch ? groups.length : 1)) {
-    // Only here: a pair is never left half done by a signal.
+    // Check only here, so that an abort never separates a key from its certificate.
     checkSignal(context);
     const open = batch
       .map((group) => group.flatMap((step) => openSwap(context, step)))
@@ -48,7 +49,7 @@ async function swapAll(context: RunContext, steps: readonly SwapStep[]): Promise
   }
 }
 
-/** Empty when the journal says that it is done or there is nothing to do. */
+/** Returns the pending swap; empty if the journal records it as done or the object is unchanged. */
 function openSwap(context: RunContext, step: SwapStep): readonly OpenSwap[] {
   const view = viewOf(context);
   const staged = view.staged.get(step.object);
@@ -66,7 +67,7 @@ async function swapBatch(context: RunContext, groups: readonly (readonly OpenSwa
   await failpoints.hit("run.after-swap-intent");
   memory.liveTouched = true;
   const { committed, failure } = await linkAll(context, open, await makeLive(context, groups));
-  // Before a failure is dealt with: who takes it back, or goes on, has to know what this run has changed.
+  // Journal the effects before throwing, because a rollback or resume must know what this run has changed.
   const done = new Set(committed.map(({ object }) => object));
   await journal.append(
     ...open
@@ -77,7 +78,7 @@ async function swapBatch(context: RunContext, groups: readonly (readonly OpenSwa
   await failpoints.hit("run.after-effect");
 }
 
-/** What is live and becomes a link is done once it is one. */
+/** Creates the symlinks of committed objects. An object whose symlink fails does not count as committed. */
 async function linkAll(
   context: RunContext,
   open: readonly OpenSwap[],

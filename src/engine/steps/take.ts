@@ -1,4 +1,4 @@
-// Step kind `take`: a certificate that stays as it is, with its key, as material for the copies that follow it.
+// Step kind `take`: reads an unchanged certificate and its key, so that their copies can be updated.
 import { AppError } from "../../core/model/errors.ts";
 import type { TakeStep } from "../../core/model/making-step.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
@@ -13,7 +13,7 @@ import { embeddedCertificate, embeddedKey } from "../../core/codec/kubeconfig.ts
 export const take: StepHandler<TakeStep> = {
   changesLive: false,
   apply: takeAll,
-  // Behind `all-staged` the copies lie staged or live.
+  // After `all-staged`, the copies are staged or live.
   recover: async () => {},
   prepareUndo: nothingToUndo,
 };
