@@ -1,6 +1,6 @@
-// A kube-apiserver as far as certificates are concerned: loads, reloads, refuses and dies as 1.20 does.
+// A fake kube-apiserver that loads, reloads and rejects certificates, and fails on them, as version 1.20 does.
 //
-//   files ──▶ etcd within 20 s, or "context deadline exceeded" and exit 1 ──▶ serves; its files are looked at once a minute
+//   files ──▶ etcd within 20 s, or "context deadline exceeded" and exit 1 ──▶ serves; reloads its files once a minute
 // INPUTS: the files its flags name. OUTPUTS: a listener; objects below /registry in etcd
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
@@ -17,7 +17,7 @@ import { listening } from "./listening.ts";
 import type { Lab } from "./places.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 
-/** storagebackend: the time for the first conversation with etcd. */
+/** The timeout of the first connection to etcd (storagebackend). */
 const etcdPatienceMs = 20_000;
 const etcdRetryMs = 1000;
 /** dynamiccertificates: FileRefreshDuration. */
@@ -39,7 +39,7 @@ export async function runApiServer(lab: Lab, words: readonly string[]): Promise<
       });
     },
   );
-  // What the API server shows to itself is made at its start, kept in memory and never renewed (k/k#86552).
+  // The loopback certificate is generated at start-up, kept in memory and never renewed (k/k#86552).
   server.addContext("apiserver-loopback-client", createSecureContext({ ...loopback, ca: serving.ca }));
   server.on("tlsClientError", (error) =>
     klog("I", "log.go:181", `http: TLS handshake error: ${error.message}`),
@@ -64,7 +64,7 @@ function readServing(flags: Flags): Serving {
   return { cert: read("tls-cert-file"), key: read("tls-private-key-file"), ca: read("client-ca-file") };
 }
 
-/** The process ends when etcd does not let it in, or is not to be trusted. */
+/** Waits for etcd, and exits the process if no connection succeeds in time, for example because a certificate is rejected. */
 async function untilEtcd(store: EtcdStore, flags: Flags, pace: number): Promise<void> {
   const end = performance.now() + etcdPatienceMs * pace;
   for (;;) {
@@ -105,7 +105,7 @@ function goReason({ reason, detail }: { readonly reason: string; readonly detail
   }
 }
 
-/** A pair that does not match is left alone until both files do. */
+/** Reloads the serving certificate periodically. A mismatched pair is ignored until both files match. */
 async function reloadForever(
   server: Server,
   flags: Flags,
@@ -132,7 +132,7 @@ interface Reply {
   readonly body: string;
 }
 
-/** What kubectl has to learn before `get nodes`. */
+/** The discovery documents that kubectl needs before `get nodes`. */
 const discovery: Readonly<Record<string, object>> = {
   "/api": { kind: "APIVersions", versions: ["v1"] },
   "/apis": { kind: "APIGroupList", groups: [] },
@@ -167,13 +167,13 @@ async function health(store: EtcdStore): Promise<Reply> {
   }
 }
 
-/** Judged at every request, not at the handshake alone (apiserver, authentication/request/x509). */
+/** Checks whether the client certificate has expired. The real server does so on every request (authentication/request/x509). */
 function hasEnded(socket: TLSSocket): boolean {
   const shown = socket.getPeerX509Certificate();
   return shown !== undefined && Date.parse(shown.validTo) <= Date.now();
 }
 
-/** Who shows a certificate that does not hold is not even anonymous. */
+/** Rejects a request. A client with an invalid certificate gets 401 and is not treated as anonymous. */
 function unauthorized(socket: unknown): Reply {
   const shown = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined;
   if (shown === undefined) return statusObject(403, "Forbidden", 'User "system:anonymous" cannot do that');
@@ -195,7 +195,7 @@ function listObject(items: readonly string[]): string {
   return `{"kind":"List","apiVersion":"v1","metadata":{},"items":[${items.join(",")}]}`;
 }
 
-/** POST to a collection, GET of one; GET, PUT (made when it is not there) and DELETE of an object. */
+/** Handles POST and GET on a collection, and GET, PUT (which also creates) and DELETE on an object. */
 async function onObject(store: EtcdStore, request: IncomingMessage, path: string): Promise<Reply> {
   if (!/^\/apis?\//.test(path))
     return statusObject(404, "NotFound", "the server could not find the requested resource");

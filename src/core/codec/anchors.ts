@@ -1,4 +1,4 @@
-// The certificates of renewed authorities in a PEM text: in a bundle, or behind a leaf.
+// Finds and replaces the certificates of renewed CAs in PEM text, such as a bundle or a chain.
 import { attempt, isAppError } from "../model/errors.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
@@ -6,7 +6,7 @@ import { authorityIdentity } from "../pki/fingerprints.ts";
 import { encodePem, type PemBlock, parsePem, replacePemBlocks } from "../pki/pem.ts";
 import { withDescription } from "./described-block.ts";
 
-/** The key under which a certificate of an authority is known; null for what somebody else has signed: that one has another path. */
+/** Returns the identity of a root CA certificate. Returns null if another CA issued it, because it then has a different chain. */
 export function anchorKeyOf({ issuerDer, subjectDer, spkiDer }: Certificate): string | null {
   return equalBytes(issuerDer, subjectDer) ? authorityIdentity({ subjectDer, spkiDer }) : null;
 }
@@ -26,7 +26,7 @@ export function anchorBlocks(pem: Uint8Array): readonly AnchorBlock[] {
   });
 }
 
-/** `anchors` has the DER of each new certificate by `anchorKeyOf`. */
+/** Replaces root CA certificates in PEM text. `anchors` maps the result of `anchorKeyOf` to the DER of the new certificate. */
 export function withAnchors(pem: Uint8Array, anchors: ReadonlyMap<string, Uint8Array>): Uint8Array {
   const edits = anchorBlocks(pem).flatMap(({ block, certificate, identity }) => {
     const der = anchors.get(identity);

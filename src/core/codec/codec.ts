@@ -7,24 +7,24 @@ import type { Reason } from "../model/reason.ts";
 /** What was issued for a slot. Holds a private key: memory only, zeroed by its owner. */
 export interface IssuedMaterial {
   readonly certificateDer: Uint8Array;
-  /** PEM in the format of the old key. When `keyKept`, for copies that hold another key. */
+  /** The key as PEM, in the old key's format. If `keyKept`, it is only used for copies that hold a different key. */
   readonly keyPem: Uint8Array;
   readonly keyKept: boolean;
   /**
-   * Intermediates, lowest first: they and the certificate take the place of every certificate there. Undefined leaves the others
-   * alone.
+   * The intermediate CAs, starting with the direct issuer. If set, the new chain replaces all certificates in the file. If
+   * undefined, the other certificates are kept.
    */
   readonly chainDer?: readonly Uint8Array[];
 }
 
-/** Where an object holds something of a slot. A user holds certificate and key. */
+/** The position of a slot's certificate or key in an object. A kubeconfig user holds both. */
 export type Part = { readonly slot: SlotId } & (
   | { readonly kind: "certificate"; readonly index: number }
   | { readonly kind: "key" }
   | { readonly kind: "user"; readonly user: string }
 );
 
-/** The PEM that an object holds for a part; null for the half that the part lacks. */
+/** The PEM that an object holds for a part. A field is null if the part has no certificate or no key. */
 export interface StoredPart {
   readonly part: Part;
   readonly certificates: Uint8Array | null;
@@ -32,10 +32,10 @@ export interface StoredPart {
 }
 
 export interface Sources {
-  /** Empty for an object that is not there yet. */
+  /** The current content; empty if the object does not exist yet. */
   readonly old: Uint8Array;
   readonly issued: (slot: SlotId) => IssuedMaterial;
-  /** The bytes of another object, by formatAddress. */
+  /** Returns the content of another object, given its formatted address. */
   readonly read: (address: string) => Uint8Array;
 }
 
@@ -43,20 +43,20 @@ export type ContentOf<Form extends Content["form"]> = Extract<Content, { readonl
 
 export interface Codec<C extends Content = Content> {
   readonly name: string;
-  /** Set when an object may hold a private key although no part of the plan is one. */
+  /** Set if an object may contain a private key even though the plan replaces none in it. */
   readonly hidesKeys?: true;
-  /** The object's new bytes. Whatever the content does not name stays, byte for byte. */
+  /** Returns the object's new bytes. Anything that `content` does not name is preserved byte for byte. */
   compose(content: C, sources: Sources): Uint8Array;
-  /** formatAddress of each object that `compose` reads. */
+  /** Returns the formatted address of each object that `compose` reads. */
   sources?(content: C): readonly string[];
   /** Absent for a codec that does not look for certificates. */
   readonly pem?: {
-    /** The parts that get new material. */
+    /** Returns the parts that get a new certificate or key. */
     parts(content: C): readonly Part[];
     read(bytes: Uint8Array, parts: readonly Part[]): readonly StoredPart[];
-    /** Every text with certificates, also those that are no part. */
+    /** Returns every PEM text with certificates in the object, including those outside any part. */
     all(bytes: Uint8Array): readonly Uint8Array[];
-    /** The object with each of these texts changed. */
+    /** Returns the object with `change` applied to each PEM text that `all` returns. */
     map(bytes: Uint8Array, change: (pem: Uint8Array) => Uint8Array): Uint8Array;
   };
 }

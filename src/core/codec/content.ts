@@ -1,4 +1,4 @@
-// A plan's content, whatever its codec: what it consists of, the bytes that it gives, and what an object holds of it.
+// Codec-independent operations on a plan's `Content`: list its parts, compose the new bytes, and read stored parts back.
 import type { SlotId } from "../model/inventory.ts";
 import type { Anchor, Content } from "../model/plan.ts";
 import { makeReason } from "../model/reason.ts";
@@ -17,7 +17,7 @@ import {
 import { kubeconfig } from "./kubeconfig.ts";
 import { certificateAt, pem } from "./pem.ts";
 
-/** The codec of each form that plans store. A new codec is a file beside this one and a row here. */
+/** The codec for each content form that plans store. To add a codec, add a file to this directory and an entry here. */
 const codecs: { readonly [Form in Exclude<Content["form"], "anchors">]: Codec<ContentOf<Form>> } = {
   "pem-certificate": pem,
   "pem-key": pem,
@@ -41,7 +41,7 @@ export function partsOf(content: Content): readonly Part[] {
   return content.form === "anchors" ? [] : (codecOf(content).pem?.parts(content) ?? []);
 }
 
-/** formatAddress of the other objects that an object's bytes are made from. */
+/** Returns the formatted addresses of the other objects that the content is built from. */
 export function sourcesOfContent(content: Content): readonly string[] {
   return content.form === "anchors" ? [] : (codecOf(content).sources?.(content) ?? []);
 }
@@ -50,7 +50,7 @@ export function anchorsOf(content: Content): readonly Anchor[] {
   return "anchors" in content ? (content.anchors ?? []) : [];
 }
 
-/** The slots whose certificates or keys go into an object. */
+/** Returns the slots whose certificates or keys are written to the object. */
 export function slotsOfContent(content: Content): readonly SlotId[] {
   return [...new Set([...partsOf(content), ...anchorsOf(content)].map(({ slot }) => slot))];
 }
@@ -61,20 +61,20 @@ export function getsCertificate(content: Content, slot: SlotId): boolean {
   );
 }
 
-/** The slot of which the object gets only the key or only the certificate. */
+/** Returns the slot if the object receives only its key or only its certificate; otherwise null. */
 export function halfOf(content: Content): SlotId | null {
   const [part, ...others] = partsOf(content);
   return part === undefined || part.kind === "user" || others.length > 0 ? null : part.slot;
 }
 
-/** The users that get this slot, or any. */
+/** Returns the kubeconfig users that receive `slot`, or any slot if it is omitted. */
 export function usersOf(content: Content, slot?: SlotId): readonly string[] {
   return partsOf(content).flatMap((part) =>
     part.kind === "user" && part.slot === (slot ?? part.slot) ? [part.user] : [],
   );
 }
 
-/** True when the object that is replaced may hold a private key. */
+/** Checks whether the replaced object may contain a private key. */
 export function replacesKey(content: Content): boolean {
   return codecOf(content).hidesKeys ?? partsOf(content).some(({ kind }) => kind !== "certificate");
 }
@@ -88,8 +88,9 @@ export interface ComposeRequest {
 }
 
 /**
- * An object's new bytes: exactly the certificates and keys of the plan change.
- * @throws AppError `step-failed` when the old bytes lack what is to be replaced or nothing was issued for a slot; what `spliceKubeconfig` throws
+ * Returns an object's new bytes, in which only the planned certificates and keys change.
+ * @throws AppError `step-failed` if the old bytes lack a part to replace or nothing was issued for a slot
+ * @throws the errors of `spliceKubeconfig`
  */
 export function composeObject({ old, content, issued: all, read = noOther }: ComposeRequest): Uint8Array {
   const issued = (slot: SlotId): IssuedMaterial => {
@@ -111,7 +112,7 @@ function noOther(address: string): never {
   throw lacking("stage", makeReason("{} was not read", address));
 }
 
-/** @throws AppError of the codec's format; `step-failed` when a part is not there */
+/** Returns the PEM that an object holds for each part. @throws AppError for a parse error; `step-failed` if a part is missing */
 export function storedParts(bytes: Uint8Array, content: Content): readonly StoredPart[] {
   return codecOf(content).pem?.read(bytes, partsOf(content)) ?? [];
 }
@@ -120,7 +121,7 @@ export interface Extract {
   readonly slot: SlotId;
   /** null for a part that is only the key. */
   readonly certificate: Certificate | null;
-  /** Public half of the key in the part, null when it holds none. */
+  /** The public key of the part's private key; null if it has none. */
   readonly spkiDer: Uint8Array | null;
 }
 
@@ -131,7 +132,7 @@ export function extractSlots(bytes: Uint8Array, content: Content): readonly Extr
   }));
 }
 
-/** Certificates only, so it works on objects whose key cannot be read any more. */
+/** Returns the content's certificates from an object. It does not parse keys, so it works even if they are damaged. */
 export function extractCertificates(
   bytes: Uint8Array,
   content: Content,
@@ -144,7 +145,7 @@ export function extractCertificates(
   ];
 }
 
-/** Every certificate of the content's anchors in an object. */
+/** Returns every certificate in an object that belongs to one of the content's renewed CAs. */
 export function anchorsIn(
   bytes: Uint8Array,
   content: Content,

@@ -1,4 +1,4 @@
-// What openssl and easy-rsa write around a PEM block to describe it: untrue once the block is another one.
+// Finds the text that openssl and easy-rsa write around a PEM block. It becomes wrong when the block is replaced.
 import type { PemBlock } from "../pki/pem.ts";
 
 /** `openssl x509 -text`, `openssl pkcs12`, `openssl x509 -subject -dates -fingerprint`; the lines in between are indented. */
@@ -8,7 +8,7 @@ const ofCertificates =
 const ofKeys =
   /^(?:(?:RSA )?Private-Key: .*|Key Attributes.*|Bag Attributes.*|(?:modulus|publicExponent|privateExponent|prime\d|exponent\d|coefficient|priv|pub|ASN1 OID|NIST CURVE):.*| {4,}\S.*)$/;
 
-/** The block with the lines that describe it; comments of people and everything else stay outside. */
+/** Returns the block with its range extended over the lines that describe it. Comments and other text are not included. */
 export function withDescription(bytes: Uint8Array, block: PemBlock): PemBlock {
   const isKey = block.label.endsWith("PRIVATE KEY");
   const describes = isKey ? ofKeys : ofCertificates;

@@ -56,12 +56,12 @@ export const kubeconfig: Codec<ContentOf<"kubeconfig" | "kubeconfig-new">> = {
   },
 };
 
-/** The embedded PEM of a user's key; null when it has none. */
+/** Returns the embedded PEM of a user's key, or null if it has none. */
 export function embeddedKey(bytes: Uint8Array, name: string): Uint8Array | null {
   return embedded(userOf(parseKubeconfig(bytes).users, name).key);
 }
 
-/** @throws AppError `step-failed` when the user has none */
+/** Returns a user's embedded client certificate. @throws AppError `step-failed` if there is none */
 export function embeddedCertificate(bytes: Uint8Array, name: string): Certificate {
   return certificateAt(chainOf(parseKubeconfig(bytes).users, name), 0);
 }
@@ -84,7 +84,7 @@ function userOf(users: readonly KubeconfigUser[], name: string): KubeconfigUser 
   return user;
 }
 
-/** Also in entries that no context of today names. */
+/** Applies `change` to all embedded certificates, including those of entries that no context uses. */
 function mapPem(bytes: Uint8Array, change: (pem: Uint8Array) => Uint8Array): Uint8Array {
   const { clusters, users } = parseKubeconfig(bytes);
   const changed = (source: Source): Uint8Array | null => {
@@ -122,7 +122,7 @@ function composeKubeconfig(
   });
 }
 
-/** Without embedded bytes to work on, whole new PEM is handed to the splice, which refuses with its own reason. */
+/** Builds the edit for one user. If nothing is embedded, it still passes new PEM, so that the splice reports the error. */
 function userEdit(name: string, user: KubeconfigUser | undefined, material: IssuedMaterial): UserEdit {
   const { certificate, key } = user ?? {};
   const certificatePem =
@@ -134,13 +134,13 @@ function userEdit(name: string, user: KubeconfigUser | undefined, material: Issu
   return { name, certificatePem, keyPem };
 }
 
-/** A copy that follows a kept key may hold an older one, or one that cannot be read: then it gets the original's. */
+/** Checks whether `pem` holds the wanted key. A copy may have an older or unreadable key, and then gets the original's. */
 function holdsKey(pem: Uint8Array, wanted: Uint8Array): boolean {
   const found = attempt(() => readPrivateKey(pem));
   return !isAppError(found) && isSamePublicKey(found.spkiDer, readPrivateKey(wanted).spkiDer);
 }
 
-/** `authorityPem` is embedded whole, so that a bundle stays one. */
+/** Creates a kubeconfig. `authorityPem` is embedded in full, so that a CA bundle is preserved. */
 function newKubeconfig(
   { cluster, server, user }: ContentOf<"kubeconfig-new">,
   material: IssuedMaterial,

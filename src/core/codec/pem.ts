@@ -1,5 +1,5 @@
-// The codec of PEM. Comments, intermediates, `EC PARAMETERS` of the same curve, line ends and a missing last newline survive a write; openssl's
-// description of what is replaced does not. A kept key keeps its bytes.
+// The PEM codec. A write preserves comments, intermediates, `EC PARAMETERS` of the same curve, line endings and a missing final
+// newline. It removes openssl's description of a replaced block. A kept key is unchanged.
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import { concatBytes } from "../pki/der.ts";
 import { readPrivateKey } from "../pki/keys.ts";
@@ -41,12 +41,12 @@ export const pem: Codec<ContentOf<"pem-certificate" | "pem-key" | "pem-combined"
   },
 };
 
-/** @throws AppError `step-failed` when there are fewer */
+/** Returns the certificate at `index` in a PEM file. @throws AppError `step-failed` if there is none */
 export function certificateAt(bytes: Uint8Array, index: number): Certificate {
   return parseCertificate(certificateBlock(bytes, index).der);
 }
 
-/** Without whatever text stands around them in the file. */
+/** Returns only the certificates of a PEM file, without other blocks or surrounding text. */
 export function certificatesAlone(bytes: Uint8Array): Uint8Array {
   const blocks = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE");
   return concatBytes(blocks.map(({ label, der }) => encodePem(label, der)));
@@ -56,17 +56,17 @@ export function chainPem({ certificateDer, chainDer = [] }: IssuedMaterial): Uin
   return concatBytes([certificateDer, ...chainDer].map((der) => encodePem("CERTIFICATE", der)));
 }
 
-/** The first certificate is the one that is replaced. */
+/** Replaces the first certificate in a PEM file, or all of them if `material` has a chain. */
 export function withLeaf(old: Uint8Array, material: IssuedMaterial): Uint8Array {
   return replacePemBlocks(old, certificateEdit(old, 0, material));
 }
 
-/** A file without any PEM (gone, emptied, half written, DER) holds nothing that could be kept: it becomes the new key. */
+/** Replaces the private key in a PEM file. A file without a PEM key (missing, empty, truncated or DER) is replaced entirely. */
 export function withKey(old: Uint8Array, material: IssuedMaterial): Uint8Array {
   if (material.keyKept) return old;
   const { blocks, hasBom } = parsePem(old);
   if (!blocks.some(({ label }) => label.endsWith("PRIVATE KEY"))) return Uint8Array.from(material.keyPem);
-  // Behind a byte order mark Go does not see the key.
+  // Go does not find a key after a byte order mark.
   const kept = hasBom ? old.subarray(3) : old;
   return replacePemBlocks(kept, keyEdit(kept, material));
 }
@@ -81,7 +81,7 @@ function certificateEdit(old: Uint8Array, index: number, material: IssuedMateria
   return new Map([[withDescription(old, block), encodePem(block.label, certificateDer)]]);
 }
 
-/** The whole chain where the first certificate is; what else is there belongs to the old one. */
+/** Writes the whole chain in place of the first certificate, and removes the others, which belong to the old chain. */
 function chainEdit(old: Uint8Array, chain: readonly Uint8Array[]): PemEdits {
   const first = certificateBlock(old, 0);
   const others = parsePem(old).blocks.filter(

@@ -2,8 +2,8 @@
 import { Buffer } from "node:buffer";
 
 /**
- * The bytes of standard base64, undefined when it is none. Line breaks are skipped and any other white space is refused, as Go's
- * `encoding/base64` does: what is accepted here is what client-go accepts.
+ * Decodes standard base64, or returns undefined if it is invalid. Line breaks are skipped and other whitespace is rejected, as in
+ * Go's `encoding/base64`, so it accepts exactly what client-go accepts.
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
   const digits = text.includes("\n") || text.includes("\r") ? text.replace(/[\r\n]/g, "") : text;
@@ -11,7 +11,7 @@ export function decodeBase64(text: string): Uint8Array | undefined {
   return new Uint8Array(Buffer.from(digits, "base64"));
 }
 
-/** One line with padding, as kubeadm writes it. */
+/** Encodes bytes as one line of padded base64, as kubeadm does. */
 export function encodeBase64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
 }

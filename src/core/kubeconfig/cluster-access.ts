@@ -1,4 +1,4 @@
-// Which server kubeconfigs lead to and with which credentials, over several files as client-go merges them (clientcmd/loader.go).
+// Resolves the server and credentials from one or more kubeconfigs, merged as client-go does (clientcmd/loader.go).
 import { AppError, attempt, isAppError } from "../model/errors.ts";
 import type { KubeconfigFault } from "../model/faults.ts";
 import { reasonOf } from "../model/error-reason.ts";
@@ -13,7 +13,7 @@ export interface KubeconfigFile {
   readonly bytes: Uint8Array;
 }
 
-/** Where something stands, for messages and for paths that are relative to its file. */
+/** The location of a kubeconfig entry, for messages and for resolving relative paths. */
 export interface EntryPlace {
   readonly path: string;
   /** `users/admin` */
@@ -81,7 +81,8 @@ interface Found {
 const fields = { contexts: "context", clusters: "cluster", users: "user" } as const;
 
 /**
- * The first file that has a name has all of its entry; the first `current-context` counts. `context`: another one than that.
+ * Returns the cluster and user of `context`, or of the first `current-context` if it is null. Each entry is taken as a whole from
+ * the first file that defines its name.
  * @throws AppError `kubeconfig-unusable`
  */
 export function readClusterAccess(files: readonly KubeconfigFile[], context: string | null): ClusterAccess {
@@ -147,7 +148,7 @@ function namesOf(trees: readonly Tree[]): string {
   return [...new Set(names.map(({ name }) => name))].join(", ");
 }
 
-/** A context without a user asks anonymously. */
+/** Returns an empty user, because a context without a user is anonymous. */
 function nobody(place: EntryPlace): Found {
   return {
     place,
@@ -155,7 +156,7 @@ function nobody(place: EntryPlace): Found {
   };
 }
 
-/** What the parsers say of a field, with the file and the entry. */
+/** Calls `read`, and adds the file and the entry to any parse error. */
 function within<T>(place: EntryPlace, read: () => T): T {
   const result = attempt(read);
   if (!isAppError(result)) return result;

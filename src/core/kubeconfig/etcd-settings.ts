@@ -1,4 +1,4 @@
-// What etcd is told, wherever: flags, `ETCD_...` of its environment, or a file of configuration. All of it comes out as flags.
+// Reads etcd's settings from flags, `ETCD_...` variables or a configuration file, and normalises them to flag names.
 // Rules: etcd-io/etcd server/etcdmain/config.go and server/embed/config.go (configYAML).
 import { malformed, mapField, asMap } from "./fields.ts";
 import type { Environment } from "./service-unit.ts";
@@ -7,18 +7,18 @@ import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
 import { makeReason } from "../model/reason.ts";
 
-/** A value, and the field of its file that has it: `--cert-file`, `ETCD_CERT_FILE`, `client-transport-security.cert-file`. */
+/** A setting's value, and the field that sets it: `--cert-file`, `ETCD_CERT_FILE`, `client-transport-security.cert-file`. */
 export interface EtcdSetting {
   readonly value: string;
   readonly field: string;
 }
 
-/** By the flag's name without dashes. */
+/** etcd's settings by flag name, without the leading dashes. */
 export type EtcdSettings = ReadonlyMap<string, EtcdSetting>;
 
 /**
- * From its command line, the program first, and its environment; a flag wins over a variable.
- * @throws AppError `manifest-malformed` when the program is not etcd: what a script passes on is not known
+ * Reads etcd's settings from its command line (program first) and its environment. A flag overrides a variable.
+ * @throws AppError `manifest-malformed` if the program is not etcd, because the arguments that a script passes on are unknown
  */
 export function etcdSettings(command: readonly string[], environment: Environment): EtcdSettings {
   const [program = ""] = command;
@@ -35,14 +35,14 @@ export function etcdSettings(command: readonly string[], environment: Environmen
   return new Map([...variables, ...flags]);
 }
 
-/** Its parts for two kinds of connections, with what stands before the same flags. */
+/** The TLS sections of the configuration file, each with the prefix of the corresponding flags. */
 const sections = [
   ["client-transport-security", ""],
   ["peer-transport-security", "peer-"],
 ] as const;
 
 /**
- * Of the file that `--config-file` names; etcd then listens to nothing else.
+ * Reads etcd's settings from the file that `--config-file` names. With such a file, etcd ignores flags and variables.
  * @throws AppError `yaml-malformed`, `manifest-malformed`
  */
 export function etcdConfiguration(bytes: Uint8Array): EtcdSettings {

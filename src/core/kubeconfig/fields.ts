@@ -4,7 +4,7 @@ import { AppError } from "../model/errors.ts";
 import { child, toBoolean } from "./yaml-tree.ts";
 import type { YamlMap, YamlNode } from "./yaml-tree.ts";
 
-/** The text of a field, undefined when it is absent, null or empty. `at` is the address of the mapping. */
+/** Returns a field's text, or undefined if it is absent, null or empty. `at` is the mapping's path, for errors. */
 export function textField(map: YamlMap | undefined, key: string, at: string): string | undefined {
   const node = map && child(map, key);
   if (node === undefined) return undefined;
@@ -30,12 +30,12 @@ export function asMap(node: YamlNode, at: string): YamlMap {
   return node;
 }
 
-/** The mappings of a list, none when it is absent. */
+/** Returns a field that is a list of mappings, or an empty list if it is absent. */
 export function mapsField(map: YamlMap | undefined, key: string, at: string): readonly YamlMap[] {
   return listField(map, key, at).map((node, index) => asMap(node, `${at}.${key}[${index}]`));
 }
 
-/** The words of a list of text, none when it is absent. */
+/** Returns a field that is a list of strings, or an empty list if it is absent. */
 export function wordsField(map: YamlMap | undefined, key: string, at: string): readonly string[] {
   return listField(map, key, at).map((node, index) => {
     if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at}.${key}[${index}]`));

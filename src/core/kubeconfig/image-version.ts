@@ -7,8 +7,8 @@ export interface ImageVersion {
 }
 
 /**
- * `registry:5000/kube-apiserver:v1.20.2@sha256:...` is 1.20.2, `etcd:3.4.13-0` is 3.4.13; undefined when the image has no tag
- * or its tag does not begin with three numbers.
+ * Returns the version in an image's tag, or undefined if there is no tag or it does not start with three numbers. For example,
+ * `registry:5000/kube-apiserver:v1.20.2@sha256:...` gives 1.20.2, and `etcd:3.4.13-0` gives 3.4.13.
  */
 export function imageVersion(image: string): ImageVersion | undefined {
   const [reference = ""] = image.split("@");

@@ -1,7 +1,7 @@
-// Texts in a JSON file that are replaced by splice: every other byte stays.
+// Replaces string values in a JSON file and preserves all other bytes.
 import { AppError } from "../model/errors.ts";
 
-/** Every member called `name` with the text `from`, wherever it stands, gets `to`. */
+/** A replacement: every member `name` with the value `from`, at any depth, is set to `to`. */
 export interface JsonField {
   readonly name: string;
   readonly from: string;
@@ -12,7 +12,7 @@ export function hasJsonField(bytes: Uint8Array, field: JsonField): boolean {
   return patternOf(field).test(textOf(bytes));
 }
 
-/** @throws AppError `step-failed` for what is no JSON */
+/** Returns the JSON file with the replacements applied. @throws AppError `step-failed` if the file is not JSON */
 export function withJsonFields(bytes: Uint8Array, fields: readonly JsonField[]): Uint8Array {
   const text = textOf(bytes);
   try {
@@ -28,12 +28,12 @@ export function withJsonFields(bytes: Uint8Array, fields: readonly JsonField[]):
   return Buffer.from(changed, "latin1");
 }
 
-/** Byte for byte, whatever the encoding of other members is. */
+/** Decodes as Latin-1, so that every byte survives the round trip whatever the file's encoding. */
 function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1");
 }
 
-/** Inside of a text the quotes of such a member would have backslashes. */
+/** The pattern cannot match inside a JSON string, where the quotes would be escaped. */
 function patternOf({ name, from }: JsonField): RegExp {
   const [key, value] = [name, from].map((text) =>
     JSON.stringify(text).replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`),

@@ -1,4 +1,4 @@
-// Reads a kubeconfig: who authenticates with which certificate, and which authority each cluster is trusted by.
+// Parses a kubeconfig: its contexts, the users' client certificates, and the CA of each cluster.
 import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 import { decodeBase64 } from "./base64.ts";
@@ -26,7 +26,7 @@ export interface KubeconfigCluster {
   readonly authority: KubeconfigSource | { readonly form: "none" };
 }
 
-/** `other` lists the ways to authenticate besides the certificate; client-go may use them together. */
+/** A kubeconfig user. `other` lists its authentication methods besides the certificate; client-go may combine them. */
 export interface KubeconfigUser {
   readonly name: string;
   readonly certificate: KubeconfigSource | undefined;
@@ -34,7 +34,7 @@ export interface KubeconfigUser {
   readonly other: readonly OtherCredential[];
 }
 
-/** Embedded bytes are those of the PEM text; a path may be relative to the kubeconfig's folder. */
+/** PEM that a kubeconfig embeds, or the path of a PEM file, which may be relative to the kubeconfig's directory. */
 export type KubeconfigSource =
   | { readonly form: "embedded"; readonly pem: Uint8Array }
   | { readonly form: "file"; readonly path: string };
@@ -58,7 +58,7 @@ export function parseKubeconfig(bytes: Uint8Array): Kubeconfig {
   return readKubeconfig(parseKubeconfigTree(decodeYaml(bytes)));
 }
 
-/** The mapping at the root of a kubeconfig's text. */
+/** Parses a kubeconfig's text and returns its root mapping. */
 export function parseKubeconfigTree(text: string): YamlMap {
   const [root, second] = parseYaml(text);
   if (root === undefined) throw malformed("empty");
@@ -69,7 +69,7 @@ export function parseKubeconfigTree(text: string): YamlMap {
   return map;
 }
 
-/** The model of a root that `parseKubeconfigTree` gave. */
+/** Converts the result of `parseKubeconfigTree` to a `Kubeconfig`. */
 export function readKubeconfig(root: YamlMap): Kubeconfig {
   const currentContext = textOf(root, "current-context", "current-context");
   return {
@@ -84,7 +84,7 @@ export function readKubeconfig(root: YamlMap): Kubeconfig {
   };
 }
 
-/** The user of the current context, undefined when there is no such context or no such user. */
+/** Returns the user of the current context, or undefined if the context or the user does not exist. */
 export function currentUser(kubeconfig: Kubeconfig): KubeconfigUser | undefined {
   const context = kubeconfig.contexts.find(({ name }) => name === kubeconfig.currentContext);
   return kubeconfig.users.find(({ name }) => name === context?.user);
@@ -93,13 +93,13 @@ export function currentUser(kubeconfig: Kubeconfig): KubeconfigUser | undefined 
 export interface NamedEntry {
   readonly name: string;
   readonly body: YamlMap;
-  /** Whether the list or the entry stands for more than one place. */
+  /** True if the list or the entry involves a YAML anchor, alias or merge key. */
   readonly shared: boolean;
-  /** The address shown to people. */
+  /** The entry's path for messages, such as `users[0]`. */
   readonly at: string;
 }
 
-/** The entries of `users`, `clusters` or `contexts`, with the mapping they name; an entry without one counts as empty. */
+/** Returns the entries of `users`, `clusters` or `contexts`. An entry without the mapping `field` gets an empty body. */
 export function entriesOf(root: YamlMap, list: string, field: string): readonly NamedEntry[] {
   const node = child(root, list);
   if (node === undefined) return [];
@@ -143,7 +143,7 @@ function isGiven(node: YamlNode | undefined): boolean {
   return node !== undefined && !(node.kind === "scalar" && node.text === "");
 }
 
-/** PEM that an entry embeds or names: `certificate-authority`, `client-certificate`, `client-key`. */
+/** Returns the embedded PEM or the path for `certificate-authority`, `client-certificate` or `client-key`. */
 export function readSource(body: YamlMap, field: string, at: string): KubeconfigSource | undefined {
   const data = textOf(body, `${field}-data`, at);
   const path = textOf(body, field, at);

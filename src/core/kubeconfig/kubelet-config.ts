@@ -13,12 +13,12 @@ export interface KubeletConfig {
   readonly rotateCertificates?: boolean;
   readonly serverTLSBootstrap?: boolean;
   readonly staticPodPath?: string;
-  /** Where the kubelet itself listens, and where it says how it is. */
+  /** The listen address. This and the next three fields locate the kubelet's server and its health endpoint. */
   readonly address?: string;
   readonly port?: string;
   readonly healthzBindAddress?: string;
   readonly healthzPort?: string;
-  /** From 1.27; before it is a flag only. */
+  /** Supported since Kubernetes 1.27; earlier versions have only the flag. */
   readonly containerRuntimeEndpoint?: string;
   /** A Go duration; the kubelet's default is 20s. */
   readonly fileCheckFrequency?: string;
@@ -65,9 +65,9 @@ function withoutAbsent(config: OrUndefined<KubeletConfig>): KubeletConfig {
 }
 
 /**
- * The kubelet's flags in `kubeadm-flags.env`, `/etc/default/kubelet`, a systemd unit or its drop-ins, or several of these
- * texts joined by a line break in the order systemd reads them. With an `ExecStart` its words count, its variables expanded (an unknown one is
- * nothing, the last `ExecStart` wins); without one all variables count. The last value of a flag wins. Nothing is malformed here.
+ * Returns the kubelet's flags from `kubeadm-flags.env`, `/etc/default/kubelet`, a systemd unit or its drop-ins. Several files can
+ * be joined with line breaks, in the order in which systemd reads them. The last `ExecStart` is used, with its variables expanded
+ * (unknown ones are empty); without one, all variables are read. The last value of a flag wins. Never throws.
  */
 export function parseKubeletFlags(text: string): ReadonlyMap<string, string> {
   const variables = new Map<string, string>();

@@ -1,4 +1,4 @@
-// Reads static pod manifests: what runs, with which flags, and where its files are on the node.
+// Parses static pod manifests: the containers, their flags, and the node paths of their files.
 import { asMap, booleanField, malformed, mapField, mapsField, textField, wordsField } from "./fields.ts";
 import { readFlags, unwrapShell } from "./words.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
@@ -17,7 +17,7 @@ export interface StaticPod {
   readonly labels: ReadonlyMap<string, string>;
   readonly containers: readonly StaticContainer[];
   readonly hostPaths: readonly HostPath[];
-  /** Names that volumeMounts give and volumes does not: the API refuses such a pod. */
+  /** Names in volumeMounts that are not defined in volumes. The API rejects such a pod. */
   readonly unknownVolumes: readonly string[];
   readonly hostNetwork: boolean;
 }
@@ -25,7 +25,7 @@ export interface StaticPod {
 export interface StaticContainer {
   readonly name: string;
   readonly image: string;
-  /** `command` and `args`, the program first, a shell wrapper taken off. */
+  /** `command` followed by `args`, with any shell wrapper removed. */
   readonly command: readonly string[];
   /** By name without dashes, values in order; a flag without a value is "true". */
   readonly flags: ReadonlyMap<string, readonly string[]>;
@@ -70,14 +70,14 @@ export function parseManifest(bytes: Uint8Array): StaticPod {
 }
 
 /**
- * The path on the node of a path in the pod's containers: the longest mount that holds it, itself when there is none.
- * With `container` only the mounts of that container count.
+ * Maps a container path to its path on the node, using the longest matching mount. Returns the path unchanged if no mount
+ * matches. If `container` is given, only its mounts are considered.
  */
 export function hostPathOf(pod: StaticPod, containerPath: string, container?: string): string {
   return mountedPath(pod, containerPath, container) ?? containerPath;
 }
 
-/** The same, and null for a path that no hostPath volume brings into the container: the node does not have that file. */
+/** Maps a container path to its path on the node. Returns null if no hostPath volume provides it, so it is not on the node. */
 export function mountedPath(pod: StaticPod, containerPath: string, container?: string): string | null {
   const holding = pod.hostPaths.filter((mount) => {
     return (

@@ -1,11 +1,11 @@
-// Which files settings name, and what for. Flags, fields of YAML files and variables of etcd follow one grammar, so a name is read by its
-// words: `--etcd-certfile`, `tlsCertFile`, `peer-transport-security.cert-file`. Names of Kubernetes' own flags: k8s.io/apiserver
-// pkg/server/options, cmd/kube-controller-manager/app/options; of etcd's: server/embed/config.go.
+// Finds the files that settings refer to, and their purpose. Flags, YAML fields and etcd variables follow one naming pattern, so
+// a name is classified by its words: `--etcd-certfile`, `tlsCertFile`, `peer-transport-security.cert-file`.
+// Kubernetes flags: k8s.io/apiserver pkg/server/options, cmd/kube-controller-manager/app/options. etcd: server/embed/config.go.
 import type { Component, FileRole } from "../model/processes.ts";
 
 /** One flag, variable or field with its value. */
 export interface Setting {
-  /** Without dashes; of a field its last key. */
+  /** The flag name without leading dashes, or the last key of a field. */
   readonly name: string;
   readonly value: string;
   /** `--tls-cert-file`, `ETCD_CERT_FILE`, `clientConnection.kubeconfig`. */
@@ -14,7 +14,7 @@ export interface Setting {
   readonly source: string;
 }
 
-/** A path as it was written, in the file system of the process that reads it. */
+/** A file reference in a setting. The path is as written, in the file system of the process that reads it. */
 export interface WrittenName {
   readonly role: FileRole | "configuration" | "configuration-folder";
   readonly purpose: string;
@@ -23,7 +23,7 @@ export interface WrittenName {
   readonly setting: Setting;
 }
 
-/** Words of names that are written as one. */
+/** Compound words and synonyms in setting names, with their normalised words. */
 const compounds: Readonly<Record<string, readonly string[]>> = {
   certfile: ["cert", "file"],
   keyfile: ["key", "file"],
@@ -39,7 +39,7 @@ const compounds: Readonly<Record<string, readonly string[]>> = {
   certs: ["cert"],
 };
 
-/** Words that say that a value is a file, not which one. */
+/** Generic words that show that a value is a file, but not which one. */
 const fillers = new Set(["cert", "key", "private", "file", "path", "data", "pem", "ca", "authority"]);
 
 /** `tlsPrivateKeyFile`, `tls-private-key-file` -> tls, private, key, file. */
@@ -81,7 +81,7 @@ function kindOf({ name, value }: Setting, words: readonly string[]): Kind {
   return has("cert") ? "certificate" : null;
 }
 
-/** Absolute, or relative and with a file's ending: `true`, names and URLs are none. */
+/** Checks whether a value looks like a path: it starts like one, or has a known file extension. URLs and plain names do not. */
 export function isPath(value: string): boolean {
   if (/^[a-z][a-z0-9+.-]*:\/\//i.test(value) || value.includes("\n")) return false;
   return (
@@ -89,7 +89,7 @@ export function isPath(value: string): boolean {
   );
 }
 
-/** What stands before the words that all such names have: a certificate and its key have it in common. */
+/** Returns a name without its generic words. A certificate and its key have the same stem. */
 function stemOf(words: readonly string[]): string {
   return words.filter((word) => !fillers.has(word)).join("-");
 }
@@ -110,7 +110,7 @@ function purposeOf(component: Component | null, stem: string): string {
   return /(?:^|-)client(?:-|$)/.test(stem) ? "client" : "serving";
 }
 
-/** Everything that names a file, in the order given; a key stands with its certificate, and alone for nothing. */
+/** Returns the file references in the settings, in order. A key is attached to its certificate, and dropped if it has none. */
 export function writtenNames(
   component: Component | null,
   settings: readonly Setting[],
@@ -131,7 +131,7 @@ export function writtenNames(
   });
 }
 
-/** Fields beside each other belong together; flags all do. */
+/** Returns the group in which a key is matched to its certificate: sibling fields form one group, and so do all flags. */
 function groupOf({ field, source }: Setting): string {
   const at = field.startsWith("--") ? -1 : field.lastIndexOf(".");
   return `${source}:${at < 0 ? "" : field.slice(0, at)}`;
@@ -147,7 +147,7 @@ function pairsIn(setting: Setting): readonly WrittenName[] {
   });
 }
 
-/** Who verifies a certificate of a process, and with which of its CA files: component and purpose of the authority. */
+/** For each component and certificate purpose: the component that verifies it, and the purpose of the CA file that it uses. */
 const verifiers: Readonly<Record<string, readonly [Component, string]>> = {
   "kube-apiserver/serving": ["kube-controller-manager", "root"],
   "kube-apiserver/etcd-client": ["etcd", "trusted"],
@@ -158,7 +158,10 @@ const verifiers: Readonly<Record<string, readonly [Component, string]>> = {
   "kubelet/serving": ["kube-apiserver", "kubelet"],
 };
 
-/** null when nothing is known of who looks at it. A kubeconfig is shown to the API server. */
+/**
+ * Returns the component that verifies a certificate and the purpose of its CA file, or null if unknown. The API server verifies
+ * kubeconfigs.
+ */
 export function verifierOf(
   component: Component | null,
   { role, purpose }: Pick<WrittenName, "role" | "purpose">,

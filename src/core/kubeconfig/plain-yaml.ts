@@ -16,7 +16,7 @@ interface Source {
   at: number;
 }
 
-/** More tokens than the yaml package makes of one line of this shape; and more of its open tokens than one collection takes. */
+/** Upper bounds for the yaml package's tokens per line of this subset, and for its open tokens per collection. */
 const tokensPerLine = 12;
 const tokensPerLevel = 4;
 
@@ -24,11 +24,14 @@ const tokensPerLevel = 4;
 const longestKey = 1000;
 
 /**
- * The tree of a text of this shape, the same as the yaml package makes of it: block mappings and lists with one entry per line,
- * one-line scalars (plain, or quoted without escapes), `{}`, `[]`, comments at the first column, empty lines, no tabs, one document.
- * Undefined for everything else, wrong YAML and texts beyond the bounds included: the package decides about those.
- * Time is linear; `sizeBytes` is for the caller to check.
- * Source: what sigs.k8s.io/yaml writes.
+ * Parses a subset of YAML, the one that sigs.k8s.io/yaml writes, into the same tree as the yaml package would. The subset is one
+ * document without tabs, made of:
+ * - Block mappings and lists with one entry per line.
+ * - One-line scalars (plain, or quoted without escapes), `{}` and `[]`.
+ * - Comments in the first column, and empty lines.
+ *
+ * Returns undefined for anything else, including invalid YAML and text that exceeds the bounds, so that the caller uses the
+ * package. Runs in linear time. The caller must check `sizeBytes`.
  */
 export function readPlainYaml(text: string, bounds: YamlBounds): YamlNode | undefined {
   if (text.includes("\t") || text.includes("\r")) return undefined;
@@ -72,7 +75,7 @@ function isItem({ content }: Line): boolean {
   return content.startsWith("- ");
 }
 
-/** Ends at the first line that is no entry of this mapping; whether that one is in order is for the levels above to say. */
+/** Reads a mapping up to the first line that is not one of its entries. The enclosing levels validate that line. */
 function readMap(source: Source, first: Line, depth: number): YamlMap | undefined {
   const entries = new Map<string, YamlNode>();
   let weight = 1;
@@ -96,7 +99,7 @@ function readValue(source: Source, line: Line, key: string, depth: number): Yaml
   source.at += 1;
   if (line.content.length > key.length + 1) return readScalar(line, key.length + 2);
   const below = source.lines[source.at];
-  // A list may stand at the indentation of its key, a mapping may not.
+  // A list may have the same indentation as its key, but a mapping may not.
   const least = below && isItem(below) ? line.indent : line.indent + 1;
   return below && below.indent >= least ? readBlock(source, depth - 1) : undefined;
 }
@@ -125,7 +128,7 @@ function readListItem(source: Source, line: Line, depth: number): YamlNode | und
     source.at += 1;
     return readScalar(line, 2);
   }
-  // The mapping begins behind the dash: read on as if the dash were a space.
+  // The mapping starts after the dash, so continue as if the dash were a space.
   source.lines[source.at] = inner;
   return depth > 1 ? readMap(source, inner, depth - 1) : undefined;
 }
@@ -139,7 +142,7 @@ function keyOf(content: string): string | undefined {
   return !key.includes(" ") && isPlain(key) ? key : undefined;
 }
 
-/** What stands on the line from `from` on, when it is all of one scalar or an empty collection. */
+/** Reads the rest of the line from `from`, if it is a single scalar or an empty collection. */
 function readScalar(line: Line, from: number): YamlNode | undefined {
   const source = line.content.slice(from);
   const start = line.start + from;
@@ -170,7 +173,7 @@ function isPlain(source: string): boolean {
   return beginsPlain(source) && !source.includes(": ") && !source.includes(" #");
 }
 
-/** Fewer beginnings than YAML allows: letters, digits, `/ . _ +`, at most two hyphens before them; and no mark of a document. */
+/** Accepts fewer starts than YAML does: a letter, a digit or `/ . _ +`, after at most two hyphens, but no document marker. */
 function beginsPlain(source: string): boolean {
   return /^(?:--?)?[A-Za-z0-9/._+]/.test(source) && !source.startsWith("...");
 }

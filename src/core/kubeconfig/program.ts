@@ -1,13 +1,13 @@
-// Which program a command line starts: Kubernetes' own are found behind wrappers, too.
+// Identifies the Kubernetes component that a command line starts, even through a wrapper.
 import { type Component, components } from "../model/processes.ts";
 
 export interface Program {
   readonly component: Component;
-  /** Its own words, without the program. */
+  /** The component's arguments, without the program name. */
   readonly words: readonly string[];
 }
 
-/** As hyperkube calls what it contains (kubernetes/cmd/hyperkube, up to 1.18). */
+/** The component names that hyperkube uses (kubernetes/cmd/hyperkube, up to 1.18). */
 const hyperkube: Readonly<Record<string, Component>> = {
   apiserver: "kube-apiserver",
   "controller-manager": "kube-controller-manager",
@@ -16,13 +16,13 @@ const hyperkube: Readonly<Record<string, Component>> = {
 };
 
 /**
- * The first word that is such a program: `/usr/bin/kube-apiserver`, `entrypoint.sh kube-apiserver ...`, `docker run ... etcd ...`, `hyperkube
- * apiserver`, `etcd-v3.5.9`. null when there is none.
+ * Returns the first component that a command line names, or null. Examples: `/usr/bin/kube-apiserver`, `etcd-v3.5.9`,
+ * `entrypoint.sh kube-apiserver ...`, `docker run ... etcd ...`, `hyperkube apiserver`.
  */
 export function programIn(words: readonly string[]): Program | null {
   for (const [index, word] of words.entries()) {
     const before = words[index - 1] ?? "";
-    // The value of a flag is no program: `--leader-elect-resource-name kube-scheduler`.
+    // A flag's value is not a program: `--leader-elect-resource-name kube-scheduler`.
     if (word.startsWith("-") || (before.startsWith("--") && !before.includes("="))) continue;
     const name = baseName(word);
     const component =

@@ -1,4 +1,4 @@
-// Programs that run on a node as `running` of bin/perennial-collect writes them down: a line for each word, variable and trait.
+// Parses the process list that `running` in bin/perennial-collect prints: one line per argument, variable and attribute.
 import type { RunningCommand } from "../model/processes.ts";
 
 export function parseRunning(text: string): readonly RunningCommand[] {

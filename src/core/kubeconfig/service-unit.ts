@@ -1,23 +1,23 @@
-// Reads a service of systemd: the unit with its drop-ins, files of its environment, and the command line that comes of them.
+// Parses a systemd service: the unit, its drop-ins and environment files, and the resulting command line.
 // Rules: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) "Environment".
 import { malformed } from "./fields.ts";
 import { splitWords, unwrapShell } from "./words.ts";
 import { makeReason } from "../model/reason.ts";
 
 export interface ServiceUnit {
-  /** What `ExecStart=` says. */
+  /** The value of `ExecStart=`. */
   readonly start: string;
-  /** Of `Environment=`. */
+  /** The variables set by `Environment=`. */
   readonly environment: Environment;
   readonly environmentFiles: readonly { readonly path: string; readonly isOptional: boolean }[];
   readonly workingDirectory: string;
-  /** Of `User=`, unless that is root. */
+  /** The value of `User=`; absent for root. */
   readonly user?: string;
 }
 
 export type Environment = ReadonlyMap<string, string>;
 
-/** What the unit's name says (systemd.unit(5), "Specifiers"); the others are known to the running systemd only, and stay. */
+/** Expands the specifiers that derive from the unit's name (systemd.unit(5)). Others need the running systemd, and are kept. */
 function withSpecifiers(value: string, unit: string): string {
   const name = unit.replace(/\.[a-z]+$/, "");
   const [prefix = "", instance = ""] = name.split("@");
@@ -26,14 +26,14 @@ function withSpecifiers(value: string, unit: string): string {
 }
 
 /**
- * The texts of a unit and of its drop-ins in the order systemd reads them; `unit` is its name, `etcd.service`.
- * @throws AppError `manifest-malformed` when it does not say what is started, or starts it in a file system of its own
+ * Parses a unit and its drop-ins, given in the order in which systemd reads them. `unit` is its name, such as `etcd.service`.
+ * @throws AppError `manifest-malformed` unless it has exactly one `ExecStart`, or if it sets `RootDirectory` or `RootImage`
  */
 export function parseServiceUnit(texts: readonly string[], unit: string): ServiceUnit {
   const settings = new Map<string, string[]>();
   for (const [key, raw] of texts.flatMap(serviceSettings)) {
     const value = withSpecifiers(raw, unit);
-    // An empty value forgets those before it.
+    // An empty value resets the setting.
     if (value === "") settings.delete(key);
     else settings.set(key, [...(settings.get(key) ?? []), value]);
   }
@@ -56,7 +56,7 @@ export function parseServiceUnit(texts: readonly string[], unit: string): Servic
   };
 }
 
-/** `KEY=value` lines, quoted or not. */
+/** Parses `KEY=value` lines, with or without quotes. */
 export function parseEnvironmentFile(text: string): Environment {
   return assignments(
     logicalLines(text).map((line) => {
@@ -66,7 +66,7 @@ export function parseEnvironmentFile(text: string): Environment {
   );
 }
 
-/** The program and its words, variables filled in, a shell around them taken off. */
+/** Returns a unit's command line, with variables expanded and any shell wrapper removed. */
 export function commandOf(
   { start }: Pick<ServiceUnit, "start">,
   environment: Environment,
@@ -74,13 +74,13 @@ export function commandOf(
   const fill = (word: string): string =>
     word.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => environment.get(name) ?? "").replaceAll("$$", "$");
   const words = splitWords(start).flatMap((word) => {
-    // Only a word of its own is split where its value has blanks.
+    // Only a standalone `$NAME` is split at whitespace.
     const [, name] = /^\$(\w+)$/.exec(word) ?? [];
     return name === undefined ? [fill(word)] : splitWords(environment.get(name) ?? "");
   });
   const command = unwrapShell(words);
   if (command === words) return words;
-  // The shell's own turn.
+  // The shell expands variables a second time.
   return command.map((word) => fill(word.replaceAll(/\$(\w+)/g, "$${$1}")));
 }
 

@@ -15,7 +15,7 @@ export interface KubeconfigEdits {
   readonly clusters?: readonly ClusterEdit[];
 }
 
-/** What is not given stays. */
+/** New PEM for a kubeconfig user. An omitted field is unchanged. */
 export interface UserEdit {
   readonly name: string;
   readonly certificatePem?: Uint8Array;
@@ -36,11 +36,12 @@ interface Splice {
 }
 
 /**
- * The bytes of the kubeconfig with the named `*-data` fields replaced, base64 in one line as kubeadm writes it. Quotes, block
- * style, comments, order, line ends and a byte order mark stay byte for byte; a field that holds these bytes already is not touched.
- * The result is read again and compared: exactly the wanted paths differ.
- * @throws AppError `splice-unsafe` when a field is not embedded, is reached through an anchor, alias or merge key, or the comparison fails;
- * `yaml-malformed`, `kubeconfig-malformed` · TypeError when an edit is no PEM text or names a field twice
+ * Returns the kubeconfig with the given `*-data` fields replaced by single-line base64, as kubeadm writes it. Quotes, block
+ * style, comments, order, line endings and a BOM are preserved, and so is a field that already has the new value. The result is
+ * parsed again to verify that only the intended fields differ.
+ * @throws AppError `splice-unsafe` if a field is not embedded, involves an anchor, alias or merge key, or verification fails
+ * @throws AppError `yaml-malformed`, `kubeconfig-malformed`
+ * @throws TypeError if an edit is not PEM or names a field twice
  */
 export function spliceKubeconfig(bytes: Uint8Array, edits: KubeconfigEdits): Uint8Array {
   const text = decodeYaml(bytes);

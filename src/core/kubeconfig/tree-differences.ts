@@ -8,8 +8,8 @@ export interface TreeDifference {
 }
 
 /**
- * The paths (`users[0].user.client-key-data`) at which two trees differ in kind, text, style, keys or their order, length, or sharing.
- * Offsets do not count. A difference above others is given alone.
+ * Returns the paths (`users[0].user.client-key-data`) at which two trees differ in kind, text, style, keys, key order, length or
+ * sharing. Offsets are ignored. If a collection itself differs, its children are not compared.
  */
 export function treeDifferences(a: YamlNode, b: YamlNode, path = ""): readonly TreeDifference[] {
   if (a.shared !== b.shared) return [{ path, text: undefined }];

@@ -1,6 +1,8 @@
 // Command lines: splitting text into words as a shell does, and reading flags as Go programs do.
 
-/** Bare text, quoted parts and escapes that stand together; `2>&1` is one word. A quote that is never closed ends with the text. */
+/**
+ * Matches one shell word: adjacent bare text, quoted parts and escapes. `2>&1` is one word. An unclosed quote runs to the end.
+ */
 const wordPattern = String.raw`(?:\\(?:[\s\S]|$)|'[^']*(?:'|$)|"(?:\\(?:[\s\S]|$)|[^"\\]+)*(?:"|$)|[<>]&|[^\s;&|()'"\\])+`;
 const partPattern = String.raw`\\([\s\S]|$)|'([^']*)'?|"((?:\\(?:[\s\S]|$)|[^"\\]+)*)"?`;
 
@@ -19,7 +21,7 @@ function splitCommands(script: string): readonly (readonly string[])[] {
   return commands.map((words) => withoutRedirections(words).map(unquote)).filter((words) => words.length > 0);
 }
 
-/** The words of one line, whatever ends a command in a shell. */
+/** Splits a line into shell words. Command separators are treated like whitespace. */
 export function splitWords(line: string): readonly string[] {
   return splitCommands(line).flat();
 }
@@ -39,8 +41,8 @@ function unquote(word: string): string {
 }
 
 /**
- * The program of a container: its words with a shell wrapper (`sh -c "exec kube-apiserver ..."`) taken off. Of a script it is the
- * command with the most flags, without `exec` and assignments; the words as they are when no command has flags.
+ * Removes a shell wrapper (`sh -c "exec kube-apiserver ..."`) from a command line. From a script, it returns the command with the
+ * most flags, without `exec` and assignments. Returns `argv` itself if there is no wrapper or no command has flags.
  */
 export function unwrapShell(argv: readonly string[]): readonly string[] {
   const [program = "", ...rest] = argv;
@@ -63,8 +65,8 @@ function withoutPrefix(words: readonly string[]): readonly string[] {
 }
 
 /**
- * Flags by name, each with its values in order: `--flag=value`, `--flag value`, `-flag=value`. A flag that no value follows is
- * "true". Underscores in names become dashes, as Kubernetes reads them; `--` ends the flags.
+ * Parses `--flag=value`, `--flag value` and `-flag=value` into each flag's values, in order. A flag without a value is "true".
+ * Underscores in names become dashes, as in Kubernetes, and `--` ends the flags.
  */
 export function readFlags(argv: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const flags = new Map<string, string[]>();

@@ -1,4 +1,4 @@
-// How large a YAML text may be, and the error of one that is larger or wrong.
+// The size limits for YAML input, and the error for invalid or oversized input.
 import type { Reason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 
@@ -12,7 +12,7 @@ export interface YamlBounds {
 
 export const defaultBounds: YamlBounds = { sizeBytes: 1 << 20, depth: 128, tokens: 60_000, nodes: 20_000 };
 
-/** `reason` is a word of this tool or of the yaml package, never text of the input; the first line is 1. */
+/** Creates a `yaml-malformed` error. `reason` must never quote the input, which may hold a key. Lines start at 1. */
 export function malformedYaml(reason: Reason, line: number): AppError<"yaml-malformed"> {
   return new AppError("yaml-malformed", { reason, line });
 }

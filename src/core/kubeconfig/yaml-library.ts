@@ -16,7 +16,7 @@ interface Context {
 }
 
 /**
- * The documents of a YAML text that are not empty, in order.
+ * Parses YAML with the yaml package, and returns the non-empty documents in order.
  * @throws AppError `yaml-malformed`
  */
 export function readWithLibrary(text: string, bounds: YamlBounds): readonly YamlNode[] {
@@ -55,7 +55,7 @@ type Word<T extends string> = T extends `${infer First}_${infer Rest}`
   ? `${Lowercase<First>}-${Word<Rest>}`
   : Lowercase<T>;
 
-/** `BAD_INDENT` as `bad-indent`; the type makes a code of the package without a reason of ours a compile error. */
+/** Converts `BAD_INDENT` to `bad-indent`. A package error code without a matching reason fails to compile. */
 function wordOf(code: ErrorCode): Word<ErrorCode> {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   return code.toLowerCase().replaceAll("_", "-") as Word<ErrorCode>;
@@ -96,7 +96,7 @@ function resolveAlias(context: Context, node: Alias.Parsed): YamlNode {
   return asShared(target);
 }
 
-/** Tags that only say what a node is anyway are read; `!!binary` and the like would change the value. */
+/** Accepts tags that only restate a node's type, and rejects those that would change its value, such as `!!binary`. */
 function refuseTag(context: Context, node: Exclude<ParsedNode, Alias.Parsed>): void {
   if (node.tag === undefined || node.tag === "!") return;
   if (/^tag:yaml\.org,2002:(?:str|map|seq|int|bool|float)$/.test(node.tag)) return;
@@ -136,7 +136,7 @@ function toMap(context: Context, node: YAMLMap.Parsed): YamlMap {
   return { kind: "map", entries, ...placed(node, weight) };
 }
 
-/** Merge keys: what the mapping says itself wins, then the earlier of several sources. */
+/** Applies merge keys. The mapping's own entries take precedence, then the earlier of several sources. */
 function addMerged(context: Context, entries: Map<string, YamlNode>, value: YamlNode): void {
   if (value.kind === "list") {
     for (const item of value.items) addMerged(context, entries, item);

@@ -1,5 +1,6 @@
-// Loads the yaml package when it is first needed: its modules take several milliseconds, and what kubeadm writes is read without them.
-// CommonJS, because only `require` loads later and still at once; Node caches it, and a bundler moves it into the bundle unevaluated.
+// Loads the yaml package on first use, because it takes several milliseconds and kubeadm's files are parsed without it. This is
+// CommonJS because only `require` is both lazy and synchronous. Node.js caches it, and a bundler includes it without evaluating
+// it.
 "use strict";
 
 exports.loadYaml = () => require("yaml");

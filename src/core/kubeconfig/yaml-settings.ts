@@ -1,4 +1,4 @@
-// The fields of a YAML file as settings: what a configuration file says stands beside what flags say.
+// Flattens a YAML configuration file into settings, so that its fields can be treated like flags.
 import type { Setting } from "./named-files.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlNode } from "./yaml-tree.ts";
@@ -7,8 +7,8 @@ import { child, type YamlNode } from "./yaml-tree.ts";
 const deepest = 16;
 
 /**
- * Every text of every document, with the way to it: `clientConnection.kubeconfig`, `egressSelections[0].connection...`. A file that an
- * AdmissionConfiguration names as a plugin's `path` is called `config-file`.
+ * Returns every non-empty scalar of every document with its path, such as `clientConnection.kubeconfig`. A plugin's `path` in an
+ * AdmissionConfiguration gets the name `config-file`.
  * @throws AppError `yaml-malformed`
  */
 export function settingsInYaml(bytes: Uint8Array, source: string): readonly Setting[] {

@@ -9,7 +9,7 @@ import type { YamlNode } from "./yaml-tree.ts";
 export interface YamlLimits {
   /** In bytes of UTF-8; default 1 MiB. */
   readonly sizeBytes?: number;
-  /** Tokens that are open at one place; a collection takes one or two; default 128. */
+  /** The maximum number of nested tokens, of which a collection takes one or two; default 128. */
   readonly depth?: number;
   /** Lexical tokens of the whole text; default 60,000. */
   readonly tokens?: number;
@@ -18,22 +18,22 @@ export interface YamlLimits {
 }
 
 /**
- * The documents of a YAML text that are not empty, in order; JSON is YAML too. Kubernetes reads YAML 1.1, therefore scalars
- * stay text here and `toBoolean` and `toInteger` read them by the old rules. Merge keys are resolved.
- * @throws AppError `yaml-malformed`; its reason is a word of this tool or of the yaml package, never text of the input
+ * Parses YAML or JSON, and returns the non-empty documents in order, with merge keys resolved. Scalars stay text, because
+ * Kubernetes uses YAML 1.1: `toBoolean` and `toInteger` apply its rules.
+ * @throws AppError `yaml-malformed`, whose reason never quotes the input
  */
 export function parseYaml(text: string, limits: YamlLimits = {}): readonly YamlNode[] {
   const bounds = { ...defaultBounds, ...limits };
   if (text.length > bounds.sizeBytes || Buffer.byteLength(text) > bounds.sizeBytes)
     throw malformedYaml("too-large", 1);
-  // A carriage return alone ends a line (YAML 1.2.2 section 5.4), which the package does not know. Offsets stay.
+  // A lone carriage return ends a line (YAML 1.2.2 section 5.4), but the package ignores that. This keeps the offsets.
   const lines = text.replace(/\r(?!\n)/g, "\n");
   const plain = readPlainYaml(lines, bounds);
   return plain ? [plain] : readWithLibrary(lines, bounds);
 }
 
 /**
- * The text of a file. A byte order mark stays, so that the text encodes to the same bytes again.
+ * Decodes a YAML file as UTF-8. A byte order mark is kept, so that the text encodes to the same bytes again.
  * @throws AppError `yaml-malformed` when it is too large or not UTF-8
  */
 export function decodeYaml(bytes: Uint8Array): string {

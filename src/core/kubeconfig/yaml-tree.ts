@@ -1,8 +1,8 @@
 // The tree that kubeconfigs and manifests are read from: scalars as written, with their place in the text.
 
 /**
- * One YAML node. `start` and `end` are offsets in UTF-16 units of the text, without trailing white space.
- * `shared` says that the node carries an anchor or was reached through an alias or a merge key: its bytes stand for more than one place.
+ * One YAML node. `start` and `end` are offsets in UTF-16 units of the text, without trailing whitespace. `shared` is true if the
+ * node has an anchor or was reached through an alias or a merge key, so that editing its text would change several values.
  */
 export type YamlNode = YamlScalar | YamlMap | YamlList;
 
@@ -10,7 +10,7 @@ export interface Placed {
   readonly start: number;
   readonly end: number;
   readonly shared: boolean;
-  /** How many nodes this one stands for when every alias below it is written out. */
+  /** The number of nodes in this subtree with all aliases expanded. */
   readonly weight: number;
 }
 
@@ -33,26 +33,23 @@ export interface YamlList extends Placed {
   readonly items: readonly YamlNode[];
 }
 
-/** A node read through an alias or a merge key. */
+/** Returns a copy of a node that is marked as reached through an alias or a merge key. */
 export function asShared(node: YamlNode): YamlNode {
   return { ...node, shared: true };
 }
 
-/** Empty, `~` and `null` are to Kubernetes what a missing key is. */
+/** Checks whether a node is empty, `~` or `null`. Kubernetes treats these like a missing key. */
 export function isNull(node: YamlNode): boolean {
   return node.kind === "scalar" && node.style === "plain" && /^(?:|~|null|Null|NULL)$/.test(node.text);
 }
 
-/** The value of `key`, undefined when absent or null. */
+/** Returns the value of `key`, or undefined if it is absent or null. */
 export function child(node: YamlMap, key: string): YamlNode | undefined {
   const value = node.entries.get(key);
   return value === undefined || isNull(value) ? undefined : value;
 }
 
-/**
- * YAML 1.1 booleans as go-yaml v2 reads them, undefined when the node is none.
- * Source: gopkg.in/yaml.v2 resolve.go.
- */
+/** Reads a YAML 1.1 boolean as go-yaml v2 does (gopkg.in/yaml.v2 resolve.go). Returns undefined for any other node. */
 export function toBoolean(node: YamlNode): boolean | undefined {
   if (node.kind !== "scalar" || node.style !== "plain") return undefined;
   if (/^(?:y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/.test(node.text)) return true;
@@ -60,7 +57,7 @@ export function toBoolean(node: YamlNode): boolean | undefined {
   return undefined;
 }
 
-/** YAML 1.1 whole numbers (a leading zero means octal), undefined when the node is none. */
+/** Reads a YAML 1.1 integer, in which a leading zero means octal. Returns undefined for any other node. */
 export function toInteger(node: YamlNode): number | undefined {
   if (node.kind !== "scalar" || node.style !== "plain") return undefined;
   if (/^0[0-7]+$/.test(node.text)) return Number.parseInt(node.text, 8);

@@ -1,4 +1,4 @@
-// What people's keyboards, chats and pages put where YAML has a character of its own: named in place of what the parser makes of it. Pure.
+// Detects common typing and copy-paste mistakes in YAML, so that they can be reported instead of the parser's error.
 import type { Reason } from "../model/reason.ts";
 
 interface Slip {
@@ -6,7 +6,7 @@ interface Slip {
   readonly line: number;
 }
 
-/** Behind a key, or what a line is indented with. No-break and full-width spaces are none to YAML. */
+/** Matches a line's indentation and key. YAML does not treat no-break or full-width spaces as whitespace. */
 const key = String.raw`^ *(?:- +)?[\w./-]+`;
 const slips: readonly (readonly [RegExp, Reason])[] = [
   [/^ *```/, "a line of ``` is left of the page it was copied from"],
@@ -15,11 +15,11 @@ const slips: readonly (readonly [RegExp, Reason])[] = [
     new RegExp(`(?:^ *(?:- *)?|${key}:)[\u00A0\u3000]`),
     "a no-break or full-width space stands where a space belongs",
   ],
-  // No address or URL in a list.
+  // Does not match an address or a URL in a list.
   [/^ *[A-Za-z]+:[^\s/]/, "there is no space behind the colon"],
 ];
 
-/** The slip on the line where a parser gave up, or beside it; null for none that is known. */
+/** Returns a known typing mistake on or next to the line at which the parser failed, or null. */
 export function slipNear(text: string, faultLine: number): Slip | null {
   const lines = text.split(/\r\n|[\r\n]/);
   for (const line of [faultLine, faultLine - 1, faultLine + 1]) {

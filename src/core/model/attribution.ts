@@ -1,9 +1,9 @@
-// Whose certificate a log line concerns.
+// Identifies whose certificate a log line is about.
 
 export type Attribution =
   /** A certificate of this node's control plane. */
   | { readonly owner: "node" }
-  /** The line does not show it. */
+  /** The line does not identify the owner. */
   | { readonly owner: "unknown" }
   /** A server that is no part of the control plane, such as a registry or a webhook. */
   | { readonly owner: "service" }

@@ -1,4 +1,4 @@
-// The result of a check: rows as kubeadm shows them, further copies, findings. Everything `report` renders.
+// The result of `check`: rows like those of kubeadm, additional copies, and findings. `report` renders it.
 import type { Capabilities } from "./capabilities.ts";
 import type { NodeName } from "./address.ts";
 import type { AnyFinding, Severity } from "./finding.ts";
@@ -18,7 +18,7 @@ export interface CertificateRow {
   readonly state: StoredState;
   readonly notBefore: number | null;
   readonly notAfter: number | null;
-  /** Name of the authority, as in kubeadm's table; empty when unknown. */
+  /** Name of the signing CA, as in kubeadm's table; empty when unknown. */
   readonly authority: string;
   readonly externallyManaged: boolean;
   readonly management: Management;
@@ -41,7 +41,7 @@ export interface AuthorityRow {
   readonly slot: SlotId;
   readonly node: NodeName;
   readonly name: string;
-  /** As for certificates. */
+  /** True for the CAs that `kubeadm certs check-expiration` lists. */
   readonly isKubeadm: boolean;
   readonly state: StoredState;
   readonly notBefore: number | null;
@@ -53,12 +53,12 @@ export interface AuthorityRow {
   readonly serialHex: string;
   readonly sha256: string;
   readonly keyAlgorithm: string;
-  /** Of its public key: the same for every certificate of the CA's key; empty when there is none to read. */
+  /** SHA-256 of the public key, which is the same for every certificate of this CA key. Empty if it cannot be read. */
   readonly keySha256: string;
 }
 
 export interface CheckResult extends Capabilities {
-  /** The instant the answer is for, ms since the epoch (`--at`, else now). */
+  /** The time for which the certificates are evaluated, in ms since the epoch (`--at`, or now). */
   readonly at: number;
   readonly cluster: string;
   readonly profile: string;
@@ -69,7 +69,7 @@ export interface CheckResult extends Capabilities {
   readonly findings: readonly AnyFinding[];
   /** The worst severity among the findings; null when there are none. */
   readonly worst: Severity | null;
-  /** Absent until the planner was asked, see app/check/with-next-step.ts. */
+  /** The recommended next step. Absent until app/check/with-next-step.ts has run the planner. */
   readonly next?: NextStep;
   /** Set if the API server of this machine is down or unready and no stored file explains that. */
   readonly outage?: ApiOutage;

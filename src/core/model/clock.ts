@@ -1,15 +1,17 @@
-// Who can say what time it is beside the clock itself: instants that were written down, and other machines. Data only.
+// Independent evidence of the current time, used to detect clock skew: recorded timestamps and other machines' clocks.
 import type { NodeName } from "./address.ts";
 
-/** Instants in ms since the epoch. */
+/** One piece of evidence about the current time. Timestamps are ms since the epoch. */
 export type ClockWitness =
-  /** The youngest file of a node, of the only one where none is named: `at` has passed. Path as seen on the node. */
+  /**
+   * The newest file of a node, so `at` must be in the past. `node` is absent for a single node; `path` is the path on the node.
+   */
   | { readonly kind: "file"; readonly node?: NodeName; readonly path: string; readonly at: number }
-  /** The newest entry in the journals of the runs: `at` has passed. */
+  /** The newest entry in any run's journal, so `at` must be in the past. */
   | { readonly kind: "run"; readonly run: string; readonly at: number }
   /**
-   * A stretch of time that left no trace on this machine: it was off, or its clock was set forward. `at` is the last instant before it,
-   * `until` its end. `by` is the youngest file of before, the machine's own start, after which the clock was set, or its hardware clock.
+   * A period from `at` to `until` with no activity on this machine: it was off, or its clock was set forward. `by` is the source
+   * of `at`: the newest earlier file, the boot time (the clock was set after boot), or the hardware clock.
    */
   | {
       readonly kind: "unseen";
@@ -18,7 +20,7 @@ export type ClockWitness =
       readonly at: number;
       readonly until: number;
     }
-  /** Another machine said `at` when this one's clock said `askedAt`. `endpoint` is a URL. */
+  /** Another machine reported the time `at` when the local clock showed `askedAt`. `endpoint` is a URL. */
   | { readonly kind: "peer"; readonly endpoint: string; readonly at: number; readonly askedAt: number };
 
 export type Unseen = Extract<ClockWitness, { readonly kind: "unseen" }>;

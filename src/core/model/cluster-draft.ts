@@ -1,4 +1,4 @@
-// A cluster file before it is written: what one node knows of its cluster, each value with who says so. Data only.
+// The draft of a cluster file: the values discovered on one node, each with its source.
 import type { NodeName } from "./address.ts";
 import type { NodeRole } from "./cluster.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -6,7 +6,7 @@ import type { ReasonOrText } from "./reason.ts";
 export type ClusterSource =
   /** A file of the node; `field` is a flag or a key in it. */
   | { readonly kind: "file"; readonly path: string; readonly field: string }
-  /** The member list that etcd answered with. */
+  /** The member list that etcd returned. */
   | { readonly kind: "member-list" }
   /** etcd's database file, read directly. */
   | { readonly kind: "etcd-data"; readonly path: string }
@@ -14,7 +14,7 @@ export type ClusterSource =
   | { readonly kind: "api" }
   /** An option of the command. */
   | { readonly kind: "option"; readonly option: string }
-  /** Nothing says it. */
+  /** No source; the default is used. */
   | { readonly kind: "default" };
 
 export interface ClusterSign {
@@ -26,9 +26,9 @@ export interface DraftNode {
   readonly name: NodeName;
   readonly address: ClusterSign | null;
   readonly roles: readonly NodeRole[];
-  /** Who says that there is such a node. */
+  /** The source that lists this node. */
   readonly source: ClusterSource;
-  /** `null`: over SSH. */
+  /** How the node is accessed; null means SSH. */
   readonly reach: { readonly kind: "local" } | { readonly kind: "root"; readonly root: string } | null;
 }
 
@@ -36,9 +36,9 @@ export interface ClusterDraft {
   readonly name: ClusterSign;
   readonly profile: string | null;
   readonly params: Readonly<Record<string, string>>;
-  /** Where kubeconfigs find the API: a load balancer, or another node. */
+  /** The API server addresses in the kubeconfigs: a load balancer, or another node. */
   readonly servers: readonly ClusterSign[];
-  /** The one it was made on, if it is one, comes first. */
+  /** The node on which the draft was made comes first, if it belongs to the cluster. */
   readonly nodes: readonly DraftNode[];
   /** False if neither the API nor etcd's database listed the nodes, so that workers may be missing. */
   readonly hasNodeList: boolean;

@@ -1,4 +1,4 @@
-// A cluster as the operator describes it in `cluster.yaml`: its nodes and the way to each. Data only.
+// A cluster as the operator describes it in `cluster.yaml`: its nodes and how to connect to each.
 import type { ObjectName } from "./api-object.ts";
 import type { Upkeep } from "./upkeep.ts";
 import type { NodeName } from "./address.ts";
@@ -6,10 +6,10 @@ import type { ReasonOrText } from "./reason.ts";
 
 export type NodeRole = "control-plane" | "etcd" | "worker";
 
-/** How a node is reached. Paths are this machine's. */
+/** How a node is accessed. Paths are on the local machine. */
 export type Reach =
   | { readonly kind: "local" }
-  /** A tree of files that stands for the node; nothing of it is dialled. */
+  /** A directory that holds the node's files. No network connection is made to the node. */
   | { readonly kind: "root"; readonly root: string }
   | {
       readonly kind: "ssh";
@@ -18,25 +18,25 @@ export type Reach =
       readonly user: string | null;
       readonly port: number | null;
       readonly identityFile: string | null;
-      /** As `ssh -J` takes it. */
+      /** The jump host, in the syntax of `ssh -J`. */
       readonly jump: string | null;
       /** A file for `ssh -F`; null for the user's and the system's. */
       readonly sshConfig: string | null;
       /** True when the login is not root and everything goes through sudo. */
       readonly sudo: boolean;
-      /** Where the password of sudo stands, for unattended runs. */
+      /** The file with the sudo password, for unattended runs. */
       readonly sudoPasswordFile?: string;
     };
 
 export interface ClusterNode {
   readonly name: NodeName;
-  /** Address the other nodes know it by; null when nothing says so. */
+  /** The address that other nodes use for this node; null if unknown. */
   readonly address: string | null;
   readonly roles: readonly NodeRole[];
   readonly reach: Reach;
 }
 
-/** How kubectl reaches a cluster; null takes what it takes. */
+/** The kubeconfig and context of a cluster. null selects kubectl's default. */
 export interface ApiReach {
   readonly kubeconfig: string | null;
   readonly context: string | null;
@@ -44,11 +44,11 @@ export interface ApiReach {
 
 export interface Cluster {
   readonly name: string;
-  /** The id of a built-in profile, or the absolute path of a profile file; null recognises each node by its files. */
+  /** The id of a built-in profile, or the absolute path of a profile file. If null, it is detected from each node's files. */
   readonly profile: string | null;
   /** Parameters of the profile, as `--set`. */
   readonly params: Readonly<Record<string, string>>;
-  /** None where `api` is. */
+  /** Empty if `api` is set. */
   readonly nodes: readonly ClusterNode[];
   /** Set for a control plane that another cluster runs in pods. */
   readonly api?: ApiReach;
@@ -58,20 +58,20 @@ export interface Cluster {
   readonly globalCluster?: ApiReach;
   /** The lifetime of new certificates, unless `--validity` is given. */
   readonly validitySeconds?: number;
-  /** How `perennial serve` renews it. */
+  /** The renewal policy that `perennial serve` applies to this cluster. */
   readonly upkeep: Upkeep;
 }
 
-/** One fault of a cluster file, or of another file that is read like it. */
+/** One validation error in a cluster file, or in another file that uses the same reader. */
 export interface ClusterFault {
   /** The first line is 1. */
   readonly line: number;
   /** `nodes[1].ssh.port`; empty for the file as a whole. */
   readonly at: string;
   readonly fault: ClusterFaultCode;
-  /** What stands there. */
+  /** The invalid value. */
   readonly value: string;
-  /** By fault: what may stand there, why it is no YAML, or the line of the first of two. */
+  /** Depends on `fault`: the allowed values, the YAML syntax error, or the line of the first duplicate. */
   readonly detail: ReasonOrText;
 }
 

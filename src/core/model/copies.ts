@@ -1,25 +1,25 @@
-// Every place that holds a certificate, its key, or another certificate of that key.
+// The result of a search for copies: every location of a certificate, its key, or another certificate for that key.
 import type { ReasonOrText } from "./reason.ts";
 
 export interface Holding {
   /** A node, or the cluster whose API holds it. */
   readonly place: string;
-  /** Path of a file or object, and the place in it. */
+  /** The path of a file or object, and the position within it. */
   readonly where: string;
   readonly holds: "certificate" | "private-key" | "other-certificate";
-  /** As asked for. */
+  /** The name of the certificate that was searched for. */
   readonly of: string;
   readonly subject: string;
   /** ms since the epoch; null for a key. */
   readonly notAfter: number | null;
-  /** A controller of Kubernetes brings it up to date by itself. */
+  /** Set if a Kubernetes controller updates this copy automatically. */
   readonly isKept?: true;
 }
 
 export interface CopiesResult {
   readonly at: number;
   readonly holdings: readonly Holding[];
-  /** What could not be looked through. */
+  /** The locations that could not be searched. */
   readonly unread: readonly {
     readonly place: string;
     readonly what: string;

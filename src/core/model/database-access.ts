@@ -1,4 +1,4 @@
-// Where a program says that its database is, and as whom it logs in there: Java's properties, and MySQL's own options beside them. Pure.
+// Reads a program's database connection settings from Java properties and MySQL option files. No I/O.
 import { type JdbcUrl, parseJdbcUrl } from "./jdbc-url.ts";
 
 export interface DatabaseLogin extends JdbcUrl {
@@ -6,7 +6,10 @@ export interface DatabaseLogin extends JdbcUrl {
   readonly password: string;
 }
 
-/** @throws AppError `input-unreadable` when the file names no database that is known; never with a password */
+/**
+ * Returns the database URL and credentials in a Java properties file.
+ * @throws AppError `input-unreadable` if the file names no supported database; the error never contains the password
+ */
 export function loginIn(properties: Uint8Array, path: string): DatabaseLogin {
   const values = [...propertiesIn(Buffer.from(properties).toString("utf8"))];
   const ending = (...names: readonly string[]): string | undefined =>
@@ -19,7 +22,7 @@ export function loginIn(properties: Uint8Array, path: string): DatabaseLogin {
   };
 }
 
-/** As java.util.Properties reads them. */
+/** Parses properties with the rules of java.util.Properties. */
 function propertiesIn(text: string): ReadonlyMap<string, string> {
   const lines = text.replace(/\\\r?\n[ \t]*/g, "").split(/\r?\n/);
   return new Map(
@@ -38,7 +41,7 @@ function unescaped(text: string): string {
   );
 }
 
-/** The server's socket, as `my.cnf` has it; null where it has none. */
+/** Returns the server's socket path from the contents of `my.cnf`, or null if it is not set. */
 export function socketIn(options: Uint8Array): string | null {
   const [, path] = /^\s*socket\s*=\s*(\S+)/m.exec(Buffer.from(options).toString("utf8")) ?? [];
   return path ?? null;

@@ -1,4 +1,4 @@
-// Diagnoses: what a node's logs and facts say is the cause, how sure that is, and on which evidence. `report` makes the sentences.
+// Types for `diagnose`: the causes that a node's logs and facts indicate, with certainty and evidence. `report` renders them.
 import type { Attribution } from "./attribution.ts";
 import type { Reach } from "./cluster.ts";
 import type { Explanation, LineFault } from "./explanation.ts";
@@ -9,27 +9,27 @@ import type { UnreadForm } from "./unread-form.ts";
 import type { NextStep, Renewal } from "./next-step.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** One line of a log, with whatever wrapped it taken off. */
+/** One log line, without the wrapping added by the journal, syslog or container runtime. */
 export interface LogLine {
   /** File name, `-` for standard input, `journal`. */
   readonly source: string;
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly number: number;
-  /** ms since the epoch; null when the line has no time, or one that cannot be placed. */
+  /** ms since the epoch; null if the line has no usable timestamp. */
   readonly at: number | null;
-  /** The line has no year: `at` is the last such day. */
+  /** The timestamp has no year, so `at` is the most recent matching date. */
   readonly isYearGuessed?: true;
-  /** Its middle or end was left out by the program that showed it. */
+  /** The program that displayed the line cut out its middle or end. */
   readonly isShortened?: true;
-  /** `kubelet`, `kube-apiserver`, `etcd`, a container's name; null when nothing says so. */
+  /** `kubelet`, `kube-apiserver`, `etcd` or a container's name; null if unknown. */
   readonly component: string | null;
   /** The host name in a line of the journal or syslog. */
   readonly host?: string;
   /** Set for errors of a known program; `fatal` if it exits. */
   readonly level?: "error" | "fatal";
-  /** As it was written but for colours, at most 400 characters. Hostile: show it through `safeText` only. */
+  /** The original text without colour codes, at most 400 characters. Untrusted: display it only through `safeText`. */
   readonly text: string;
-  /** For matching: full-width punctuation as ASCII, escaped quotes as quotes. */
+  /** The text normalised for matching: full-width punctuation becomes ASCII, and escaped quotes are unescaped. */
   readonly message: string;
 }
 
@@ -57,24 +57,24 @@ export type SymptomCode =
   | "mesh-alert"
   /** A sidecar gets no configuration from Istio's control plane. */
   | "mesh-not-configured"
-  /** A kubelet serves without a certificate, or waits for one. */
+  /** A kubelet has no serving certificate, or is waiting for one. */
   | "request-pending"
-  /** What a network plugin keeps for itself is old. */
+  /** A network plugin's own credentials are outdated. */
   | "plugin-credentials"
-  /** `kubeadm join` does not trust the cluster, or the other way round. */
+  /** `kubeadm join` does not trust the cluster, or the cluster rejects the joining node. */
   | "join-refused"
-  /** A file is there, and what is in it is no certificate, key or kubeconfig. */
+  /** A file exists but does not contain a valid certificate, key or kubeconfig. */
   | "file-broken"
-  /** A kubelet is refused since it logs in as another node. */
+  /** A kubelet is rejected because it authenticates as another node. */
   | "other-node"
-  /** Why a control plane stands still that has nothing to do with certificates. */
+  /** A control-plane failure that is unrelated to certificates. */
   | "other-fault"
-  /** Complaints that were cut too short to be understood. */
+  /** Error lines that are too truncated to interpret. */
   | "shortened"
-  /** A whole log that is no text, or ends in the middle. */
+  /** The whole log is not text, or is truncated. */
   | "unreadable";
 
-/** Who shows the certificate that is refused, where it is not this node's control plane. */
+/** The server that presented a rejected certificate, if it is not part of this node's control plane. */
 export interface Service {
   readonly kind:
     | "registry"
@@ -87,37 +87,40 @@ export interface Service {
     | "api-server"
     | "etcd-member"
     | "kubelet";
-  /** `HOST:PORT` as a client dials it, whole; null when the line does not say it. */
+  /** The complete `HOST:PORT` that the client connected to; null if the line does not contain it. */
   readonly address: string | null;
-  /** Of a webhook or an APIService; the ID of an etcd member. */
+  /** The name of a webhook or an APIService, or the ID of an etcd member. */
   readonly name: string | null;
 }
 
 /**
- * Whose certificate a line is about. `served`: what the component itself shows as a server; `client`: what a client shows to it;
- * `dialled`: what the server shows that it dials; `own`: what it shows there as a client.
+ * Which certificate a log line is about, relative to the component that wrote it:
+ * - `served`: its own serving certificate.
+ * - `client`: the certificate of a client that connected to it.
+ * - `dialled`: the certificate of a server that it connected to.
+ * - `own`: its own client certificate.
  */
 export type MeantSide = "served" | "client" | "dialled" | "own";
 
-/** `login`: a person's, from an identity provider. */
+/** Why a token was rejected. `login` means a user's token from an identity provider. */
 export type TokenFault = "expired" | "signature" | "audience" | "gone" | "login" | "unknown";
 
-/** What a line says beyond its kind; instants are ms since the epoch. */
+/** The details extracted from a log line. Timestamps are ms since the epoch. */
 export interface SymptomParams {
   /** Serial number as lowercase hex without leading zeros. */
   readonly serialHex?: string;
   readonly notAfter?: number;
   readonly notBefore?: number;
-  /** The writer's clock when it judged. */
+  /** The time on the writer's clock when it verified the certificate. */
   readonly currentAt?: number;
-  /** The names that the certificate has, and the one that was asked for. */
+  /** The names in the certificate. `wanted` is the name that the client requested. */
   readonly names?: readonly string[];
   readonly wanted?: string;
   readonly path?: string;
-  /** Subject of the authority that was tried. */
+  /** Subject of the CA that verification tried. */
   readonly authority?: string;
   readonly port?: number;
-  /** Name of the hosted mesh, or of the platform component whose page it is. */
+  /** Name of the hosted mesh, or of the platform component that serves the web page. */
   readonly subject?: string;
   readonly service?: Service;
   readonly side?: MeantSide;
@@ -129,12 +132,12 @@ export interface SymptomParams {
   readonly fault?: { readonly code: LineFault; readonly name: string | null };
   /** The line says "expired or not yet valid" without the dates that tell which. */
   readonly isUndated?: true;
-  /** `wanted` may go on where the line was cut. */
+  /** The line is truncated, so `wanted` may be incomplete. */
   readonly isCut?: true;
   readonly unread?: UnreadForm;
 }
 
-/** Lines that say the same thing. */
+/** A group of log lines that report the same problem. */
 export interface Symptom {
   readonly code: SymptomCode;
   readonly component: string | null;
@@ -145,9 +148,9 @@ export interface Symptom {
   /** A later line of the same program that supersedes these. */
   readonly laterSuccess?: LogEvidence;
   readonly count: number;
-  /** Newest time among them; null when none has one. */
+  /** The newest timestamp of these lines; null if none has one. */
   readonly lastAt: number | null;
-  /** The last of them. */
+  /** `source`, `line` and `text` describe the last of these lines. */
   readonly source: string;
   readonly line: number;
   readonly text: string;
@@ -177,18 +180,18 @@ export type CauseCode =
   | "api-server-down"
   | "mesh-not-configured"
   | "certificate-expiring"
-  /** Shown by somebody who is none of the control plane: a registry, a webhook, a web page. */
+  /** The certificate of a service outside the control plane: a registry, a webhook or a web page. */
   | "service-certificate"
   | "certificate-refused"
   /** The explanation says which setting. */
   | "misconfigured"
-  /** Another node shows a copy of this node's certificate. */
+  /** Another node presents a copy of this node's certificate. */
   | "copied-certificate"
-  /** A person's kubeconfig is that of another cluster. */
+  /** A user's kubeconfig belongs to another cluster. */
   | "kubeconfig-of-other-cluster"
-  /** A kubelet asked for a certificate, and it was not signed. */
+  /** A kubelet's certificate signing request has not been signed. */
   | "certificate-request-pending"
-  /** A kubelet serves with a certificate that it made itself. */
+  /** A kubelet uses a self-signed serving certificate. */
   | "kubelet-self-signed"
   | "network-plugin-credentials"
   | "join-refused"
@@ -197,7 +200,7 @@ export type CauseCode =
   | "log-unreadable"
   | "log-shortened";
 
-/** What stops a control plane as expired certificates do, and is healed elsewhere. */
+/** Failures that stop a control plane as expired certificates do, but that a renewal does not fix. */
 export type OtherFault =
   | "etcd-full"
   | "disk-full"
@@ -213,13 +216,13 @@ export type OtherFault =
   | "handshake-timeout"
   | "out-of-memory";
 
-/** Why a certificate is refused, as a line says it. */
+/** The reason that a log line gives for rejecting a certificate. */
 export type Refusal = Extract<
   SymptomCode,
   "expired" | "not-yet-valid" | "unknown-authority" | "wrong-name" | "wrong-usage" | "refused"
 >;
 
-/** `rejected`: the facts say that this is not the cause, whatever the log suggests. */
+/** How certain a diagnosis is. `rejected` means that the facts rule the cause out, whatever the log suggests. */
 export type Certainty = "confirmed" | "likely" | "possible" | "rejected";
 
 /** A certificate that a diagnosis is about. Times are null when nothing could be read. */
@@ -242,7 +245,7 @@ interface QuotedLine {
 
 export type LogEvidence = { readonly code: "log" } & QuotedLine;
 
-/** Why we think so. Instants are ms since the epoch. */
+/** An observation that supports or contradicts a diagnosis. Timestamps are ms since the epoch. */
 export type Evidence =
   | LogEvidence
   | ({ readonly code: "later-success" } & QuotedLine)
@@ -259,7 +262,7 @@ export type Evidence =
   | { readonly code: "same-date"; readonly name: string; readonly notAfter: number }
   | { readonly code: "same-names"; readonly name: string; readonly wanted: string }
   | { readonly code: "name-is-there"; readonly name: string; readonly wanted: string }
-  /** Each is within its dates, fits its key and is signed by the CA on this node. */
+  /** Each of these certificates is valid, matches its key and is signed by the CA on this node. */
   | { readonly code: "all-well"; readonly names: readonly string[]; readonly firstEnd: number | null }
   /** `changedAt`: when its files were last written. */
   | {
@@ -273,7 +276,7 @@ export type Evidence =
   | { readonly code: "file-is-there"; readonly path: string }
   | { readonly code: "clock-behind-log"; readonly source: string; readonly newestAt: number }
   | { readonly code: "clock-behind-file"; readonly path: string; readonly newestAt: number }
-  /** Another machine said `theirs` when this one's clock said `ours`. */
+  /** Another machine reported the time `theirs` when the local clock showed `ours`. */
   | {
       readonly code: "clock-of-peer";
       readonly endpoint: string;
@@ -285,7 +288,7 @@ export type Evidence =
   | { readonly code: "running-since"; readonly consumer: string; readonly startedAt: number }
   | { readonly code: "no-facts" };
 
-/** What stops working. */
+/** The functionality that a failure breaks. */
 export type HarmCode =
   | "api-refused"
   | "api-down"
@@ -316,7 +319,7 @@ export type HarmCode =
   | "join"
   | "unknown";
 
-/** What goes on working. */
+/** The functionality that a failure does not affect. */
 export type SparedCode = "containers" | "data" | "tokens" | "files" | "mesh-traffic" | "cluster" | "now";
 
 export interface Diagnosis {
@@ -326,26 +329,26 @@ export interface Diagnosis {
   readonly evidence: readonly Evidence[];
   readonly harms: readonly HarmCode[];
   readonly spares: readonly SparedCode[];
-  /** What the cause is about beyond certificates: a path, a mesh, a component, the name that was asked for. */
+  /** The affected item other than a certificate: a path, a mesh, a component, or the requested host name. */
   readonly subject: string | null;
-  /** Of `service-certificate` and `certificate-refused`. */
+  /** Why the certificate was rejected. Set for `service-certificate` and `certificate-refused`. */
   readonly refusal?: Refusal;
   readonly service?: Service;
-  /** Of `log-unreadable`. */
+  /** The format of the input. Set for `log-unreadable`. */
   readonly unread?: UnreadForm;
   /** Whose certificate the log lines concern. Absent without a node, and if only the files show the cause. */
   readonly attribution?: Attribution;
   readonly explanation?: Explanation;
   /** Set for a failure that is over. Its certainty is `rejected`. */
   readonly isPast?: true;
-  /** What heals it or finds out more, by itself. */
+  /** The step that fixes or investigates this cause, regardless of other diagnoses. */
   readonly step: Step;
 }
 
-/** The one thing to do next. Followed literally on the node that was looked at it heals something or does no harm. */
+/** The recommended next step. Followed literally on the diagnosed node, it either fixes something or is harmless. */
 export type Step =
   | { readonly code: "none" }
-  /** `slots`: what is not due by itself; without any everything that is due. */
+  /** `slots` lists certificates that are not due and must be named. If it is empty, everything that is due is renewed. */
   | {
       readonly code: "renew";
       readonly slots: readonly SlotId[];
@@ -355,11 +358,11 @@ export type Step =
   | { readonly code: "recreate"; readonly authority: string; readonly renewal: Renewal }
   /** Files have to be repaired first. */
   | { readonly code: "replace"; readonly repair: Extract<NextStep, { readonly code: "repair-files" }> }
-  /** The CA's key is elsewhere. */
+  /** Creates certificate signing requests, because the CA is external. */
   | { readonly code: "request" }
   /** Several control-plane nodes have to be renewed together. `members` is the size of etcd, if that is known. */
   | { readonly code: "init"; readonly members: number | null }
-  /** A run of this tool is open, or at work: bare `perennial` says how it goes on. */
+  /** A run is unfinished or in progress. `perennial` without arguments shows how to continue. */
   | { readonly code: "run" }
   | { readonly code: "as-root" }
   /** These CAs have to be renewed first. */
@@ -369,10 +372,10 @@ export type Step =
       readonly members?: number;
       readonly renewal: Renewal;
     }
-  /** What no renewal makes again has to be found first. */
+  /** A file that no renewal can recreate has to be found first. */
   | { readonly code: "find"; readonly path: string }
   | { readonly code: "check" }
-  /** The same, where no node is here. */
+  /** Runs `check` on the node, because the local machine is not one. */
   | { readonly code: "check-there" }
   /** Runs `diagnose` on another host; null for a control-plane node that the line does not name. */
   | { readonly code: "other-host"; readonly host: string | null }
@@ -393,17 +396,17 @@ export type Step =
       readonly addName?: { readonly name: string; readonly file: string; readonly setting: string };
     }
   | { readonly code: "verify" }
-  /** The same, where only files of the node are here. */
+  /** Runs `verify` on the node, because only its files are available locally. */
   | { readonly code: "verify-there" }
   | { readonly code: "clock" }
-  /** It may be right, and then a renewal follows. */
+  /** Compares the clock with a reference. If it is correct, a renewal follows. */
   | { readonly code: "compare-clock" }
-  /** Looks at what the fault is about. */
+  /** Investigates a failure that is unrelated to certificates. */
   | { readonly code: "other-fault"; readonly fault: OtherFault }
   | { readonly code: "diagnose" }
   /** Runs `diagnose` on the host that wrote the line. */
   | { readonly code: "diagnose-writer" }
-  /** Adds a name to the API server's certificate, where no node is here. */
+  /** Adds a name to the API server's certificate on the node, because the local machine is not one. */
   | { readonly code: "add-name-there"; readonly name: string }
   /** Shows the front-proxy settings that the API server publishes. */
   | { readonly code: "requestheader" }
@@ -428,11 +431,11 @@ export type Step =
   | { readonly code: "identity" }
   | { readonly code: "requests" }
   | { readonly code: "plugin-pods"; readonly plugin?: string }
-  /** `certs`: of a control-plane node, which fetches the CAs. */
+  /** `isForCerts`: a control-plane node is joining, and downloads the CAs. */
   | { readonly code: "join"; readonly isForCerts: boolean }
   | { readonly code: "service-account-keys"; readonly paths: readonly string[] }
   | { readonly code: "container-log"; readonly component: string }
-  /** `isMeant`: it is to be diagnosed whole. */
+  /** `isMeant`: the unit's complete log should be passed to `diagnose`. */
   | { readonly code: "unit-log"; readonly unit: string; readonly isMeant: boolean }
   | { readonly code: "renew-there"; readonly host: string }
   | { readonly code: "kubeconfig"; readonly from: string; readonly to: string }
@@ -442,21 +445,21 @@ export type Step =
   | { readonly code: "unpack"; readonly path: string; readonly form: UnreadForm };
 
 export interface DiagnoseResult {
-  /** The instant of the answer, ms. */
+  /** The time of the diagnosis, in ms since the epoch. */
   readonly at: number;
-  /** null when there are no facts: log text alone. */
+  /** null if only log text was analysed, without facts from a node. */
   readonly node: string | null;
   readonly root: string;
   /** The administrator's kubeconfig on the node, where it has one. */
   readonly admin?: string;
-  /** How the node of a cluster file is reached, where its logs are not read from here. */
+  /** The SSH connection to a node of a cluster file, if its logs are not read locally. */
   readonly reach?: Extract<Reach, { readonly kind: "ssh" }>;
   /** Logs that were read. */
   readonly sources: readonly string[];
-  /** Logs that are there and could not be read. */
+  /** Logs that exist but could not be read. */
   readonly unread: readonly { readonly source: string; readonly reason: ReasonOrText }[];
   readonly lines: number;
-  /** The first of them is what to see to first. */
+  /** Ordered by priority, most urgent first. */
   readonly diagnoses: readonly Diagnosis[];
   readonly next: Step;
 }

@@ -25,9 +25,9 @@ const combining: readonly (readonly [number, number])[] = [
   [0xfe20, 0xfe2f],
 ];
 
-/** Columns of a text that has no control characters (see `safeText`). */
+/** Returns the number of terminal columns of a text that has no control characters (see `safeText`). */
 export function displayWidth(text: string): number {
-  // Most lines of a log have none of these.
+  // Fast path: most log lines have no wide or combining characters.
   if (!/[^\u0000-\u02ff]/.test(text)) return text.length;
   let columns = 0;
   for (const char of text) columns += columnsOf(char.codePointAt(0) ?? 0);

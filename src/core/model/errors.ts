@@ -1,5 +1,5 @@
-// Errors as an interface: a closed set of codes, each with typed parameters. The sentence a person reads
-// is made by `report`, in their language; nothing here is prose and nothing here may hold key bytes.
+// The error type and its closed set of codes, each with typed parameters. `report` turns them into localised messages. Parameters
+// must never contain prose or key material.
 import type { StoredCapabilities } from "./capabilities.ts";
 import type { ProfileFault } from "./profile-fault.ts";
 import type {
@@ -30,11 +30,11 @@ import type { ForeignForm } from "./unread-form.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 
 export interface WayByHand {
-  /** What stands behind `ssh` on a command line that goes the same way to the host. */
+  /** The `ssh` arguments with which the operator can connect to the host in the same way. */
   readonly ssh?: readonly string[];
 }
 
-/** Parameters of every error code. Add a code here and the compiler asks `report` for its sentences. */
+/** The parameters of every error code. A code added here does not compile until `report` has a message for it. */
 export interface ErrorParams {
   // --- DER, PEM, X.509 (core/pki). `offset` is in bytes from the start of the DER value.
   "der-malformed": { readonly reason: Reason; readonly offset: number };
@@ -51,17 +51,17 @@ export interface ErrorParams {
     readonly expected: Reason;
   };
 
-  // --- kubeconfig and manifest surgery (core/kubeconfig). `path` is the address shown to people.
+  // --- kubeconfig and manifest editing (core/kubeconfig). `path` is the address shown to the user.
   "yaml-malformed": { readonly reason: Reason; readonly line: number };
   "kubeconfig-malformed": { readonly reason: Reason };
-  /** `entry`: `users/admin`; empty for the file as a whole. `detail` is of the fault: a name, a file, what a program said. */
+  /** `entry` is like `users/admin`, or empty for the whole file. `detail` is a name, a file or a program's output. */
   "kubeconfig-unusable": {
     readonly path: string;
     readonly entry: string;
     readonly fault: KubeconfigFault;
     readonly detail: ReasonOrText;
   };
-  /** Neither a kubeconfig nor a pod's account: `tried` are the files. */
+  /** Neither a kubeconfig nor a pod's service account was found. `tried` lists the files. */
   "kubeconfig-missing": { readonly tried: readonly string[] };
   /** `--kubeconfig` or `--context` names a cluster that is not, or cannot be shown to be, that of the nodes. */
   "cluster-mismatch": NamedCluster;
@@ -71,7 +71,7 @@ export interface ErrorParams {
   // --- profile
   /** A parameter cannot be resolved. A profile file is checked when it is loaded, so the cause is a `--set`. */
   "profile-invalid": { readonly profile: string; readonly reason: ReasonOrText };
-  /** Every fault of the file, by line; never empty. */
+  /** `faults` lists every error in the file, in line order; never empty. */
   "profile-file-invalid": { readonly path: string; readonly faults: readonly ProfileFault[] };
   /** `reason` is an errno name. `extendedBy` is the profile file whose `extends` names this one. */
   "profile-file-unreadable": {
@@ -82,16 +82,19 @@ export interface ErrorParams {
   "profile-unknown": { readonly profile: string; readonly known: readonly string[] };
 
   // --- cluster.yaml
-  /** Every fault of the file, by line; never empty. */
+  /** `faults` lists every error in the file, in line order; never empty. */
   "cluster-invalid": { readonly path: string; readonly faults: readonly ClusterFault[] };
-  /** There is no way to a node of this kind from here. */
+  /** This kind of node access is not supported here. */
   "reach-unsupported": { readonly node: string; readonly reach: string };
-  /** The files reached under one name belong to another node; `found` is what they say. */
+  /** The files accessed as `node` belong to another node, `found`. */
   "node-is-another": { readonly node: string; readonly found: string };
   /** Nodes of one cluster were recognised as different distributions: `PROFILE (NODE, NODE)`. */
   "profiles-differ": { readonly cluster: string; readonly profiles: readonly string[] };
   "file-exists": { readonly path: string };
-  /** A Job of ours whose pod cannot begin. `reason` is Kubernetes' word, or `NoPod`, `NotFound`; what is not known is empty. */
+  /**
+   * The pod of a Job that this tool created cannot start. `reason` comes from Kubernetes, or is `NoPod` or `NotFound`. Unknown
+   * fields are empty.
+   */
   "job-not-started": {
     readonly namespace: string;
     readonly job: string;
@@ -127,10 +130,10 @@ export interface ErrorParams {
   };
   "store-mismatch": { readonly address: string; readonly expected: ReasonOrText; readonly found: string };
 
-  // --- runs: locks, plans that no longer hold, steps that fail, what is kept of them
+  // --- runs: locks, stale plans, failed steps, stored state
   locked: {
     readonly path: string;
-    /** The node that the path is on, of several; absent on this machine. */
+    /** The node that has the path, in a multi-node run; absent for the local machine. */
     readonly node?: string;
     readonly holder: string;
     readonly sinceAt: number;
@@ -141,18 +144,18 @@ export interface ErrorParams {
   };
   "lock-lost": { readonly path: string; readonly token: number; readonly found: number };
   "plan-stale": { readonly differences: readonly PlanDifference[] };
-  /** It is no longer as planned because this run has carried the plan out. */
+  /** The plan is stale because `run` has already applied it. */
   "plan-done": { readonly run: string };
   "plan-invalid": { readonly path: string; readonly reason: Reason };
-  /** Instants in ms since the epoch. `at` is when it was looked at. */
+  /** The check at time `at` was outside the maintenance window. Timestamps are ms since the epoch. */
   "outside-window": {
     readonly fromAt: number;
     readonly toAt: number;
     readonly at: number;
-    /** Set when it is the window that an earlier command gave this run. */
+    /** Set if an earlier command assigned the window to this run. */
     readonly run?: string;
   };
-  /** The clock was set by so many ms (back: negative) between the beginning of a run and its first live byte. */
+  /** The clock jumped by `byMs` (negative: backwards) between the start of a run and its first write to a live file. */
   "clock-stepped": { readonly byMs: number };
   "digest-differs": { readonly approved: string; readonly found: string };
   "run-unfinished": { readonly run: string };
@@ -161,15 +164,17 @@ export interface ErrorParams {
   "run-unknown": { readonly run: string };
   "run-not-open": { readonly run: string; readonly state: RunState };
   "journal-damaged": { readonly path: string; readonly line: number; readonly reason: Reason };
-  /** `later`: runs that wrote the same objects since, newest first; absent when it was somebody else. */
+  /**
+   * `later` lists the runs that have since written the same objects, newest first. It is absent if something else changed them.
+   */
   "rollback-refused": {
     readonly run: string;
     readonly changed: readonly string[];
     readonly later?: readonly string[];
-    /** The run has not ended, and keeps every other one from beginning. */
+    /** The run is unfinished, and blocks all new runs. */
     readonly isOpen?: true;
   };
-  /** The API of a later stage does not answer. The nodes are renewed, or rolled back, and the run is open. */
+  /** The API that a later stage needs is not responding. The nodes are renewed or rolled back, and the run is unfinished. */
   "stage-api-lost": {
     readonly run: string;
     readonly stage: string;
@@ -178,31 +183,33 @@ export interface ErrorParams {
   };
   "rollback-expired": { readonly run: string; readonly names: readonly string[] };
   "proof-failed": { readonly slot: string; readonly reason: Reason };
-  /** What is left of the run needs the running node, and only files are worked on. */
+  /** The remaining steps of the run need the running node, but the command works on files only. */
   "probe-needed": { readonly run: string };
   "step-failed": { readonly step: string; readonly reason: Reason };
-  /** A process did not come back as it has to: `stage` says how far it came, `where` names the endpoint or the consumer */
+  /** A process did not recover after a restart. `stage` is the check that failed; `where` names the endpoint or the consumer. */
   "bounce-failed": Supervised & {
     readonly consumer: string;
     readonly stage: "return" | "health" | "served";
     readonly where: string;
     readonly reason: ReasonOrText;
   };
-  /** etcd is not as a step needs it; `step` is a gate, or the restart of a member. */
+  /** etcd is not healthy enough for `step`, which is a gate or the restart of a member. */
   "gate-refused": {
     readonly step: string;
     readonly node: string;
     readonly objections: readonly Objection[];
     readonly client?: EtcdClient;
   };
-  /** One node of several did not come through; why is the cause, and the cause of that why it could not be taken back. */
+  /**
+   * One node of a multi-node run failed. The error's `cause` says why; if the rollback failed too, that is the cause's `cause`.
+   */
   "node-failed": {
     readonly step: string;
     readonly node: string;
     readonly outcome: TakenBack;
     readonly done: readonly string[];
   };
-  /** Too few kubelets report. `problem`: why the API server could not be asked at all, or empty. */
+  /** Too few nodes are Ready. `problem` says why the API server could not be queried, or is empty. */
   "nodes-not-ready": {
     readonly step: string;
     readonly ready: number;
@@ -211,7 +218,7 @@ export interface ErrorParams {
     readonly silent: readonly SilentNode[];
     readonly problem: ReasonOrText;
   };
-  /** Workers that did not come through, of `of`. `left`: those that were not begun, since too many have failed. */
+  /** Some of the `of` workers failed. `left` lists those that were skipped because too many had failed. */
   "workers-failed": {
     readonly failures: readonly {
       readonly node: string;
@@ -224,28 +231,28 @@ export interface ErrorParams {
     /** The run's id, if this was not its first attempt. */
     readonly resumedRun?: string;
   };
-  /** An open run that is not one of this state directory: of a cluster, or of the node itself. `cluster` is empty for the node's own. */
+  /** An unfinished run from another state directory: a cluster's run, or the node's own (then `cluster` is empty). */
   "run-unfinished-elsewhere": {
     readonly run: string;
     readonly cluster: string;
-    /** Where it was found; empty on this machine. */
+    /** The node on which the run was found; empty for the local machine. */
     readonly node: string;
-    /** Of its journal there. */
+    /** The path of the run's journal on that node. */
     readonly path: string;
-    /** Who began it, where and when (ms). */
+    /** `user`, `host` and `startedAt` (ms) say who started the run, where and when. */
     readonly user: string;
     readonly host: string;
     readonly startedAt: number;
   };
-  /** The old files are back; these processes are not. Never empty. */
+  /** The old files are restored, but these processes did not recover. `failures` is never empty. */
   "rebounce-failed": {
     readonly failures: readonly (Supervised & { readonly consumer: string; readonly reason: ReasonOrText })[];
   };
-  /** `isAlone`: etcd runs and the plan knows no other node, where other members may be what it waits for. */
+  /** `isAlone`: etcd is running and the plan has a single node, so etcd may be waiting for members outside the plan. */
   "snapshot-failed": { readonly step: string; readonly reason: ReasonOrText; readonly isAlone?: true };
   "live-proof-failed": { readonly where: string; readonly reason: ReasonOrText };
   "state-unsafe": { readonly path: string; readonly fault: StateFault; readonly reason: ReasonOrText };
-  /** Too little room for a run. `on` is the nearest parent of `path` that exists; `needed` and `free` are bytes or inodes. */
+  /** Not enough disk space for a run. `on` is the nearest existing parent of `path`; `needed` and `free` are bytes or inodes. */
   "state-full": {
     readonly path: string;
     readonly on: string;
@@ -254,10 +261,10 @@ export interface ErrorParams {
     readonly needed: number;
     readonly free: number;
   };
-  /** Where an encrypted archive cannot go. `cause` is the system's code, or empty. */
+  /** The encrypted archive cannot be written to `path`. `cause` is the system error code, or empty. */
   "archive-target": { readonly path: string; readonly problem: ArchiveProblem; readonly cause: string };
   "archive-full": { readonly path: string; readonly needed: number; readonly free: number };
-  /** The encrypted archive, read back, is not what was encrypted. */
+  /** The encrypted archive differs from what was written when it is read back. */
   "archive-damaged": { readonly path: string };
   /** `given` is empty when it may be a secret; `from` names the file and line it was read from, or is empty. */
   "recipient-invalid": {
@@ -265,10 +272,10 @@ export interface ErrorParams {
     readonly from: string;
     readonly problem: RecipientProblem;
   };
-  /** `isBefore`: no run was begun or gone on with. */
+  /** `isBefore`: the signal arrived before a run was started or resumed. */
   interrupted: { readonly signal: string; readonly isBefore?: true };
 
-  // --- processes of a node (drivers/process). `through` says who was asked.
+  // --- processes of a node (drivers/process). `through` names the runtime or supervisor that was queried.
   "process-unknowable": { readonly consumer: string; readonly tried: readonly ReasonOrText[] };
   "process-not-found": { readonly consumer: string; readonly through: string };
   "process-ambiguous": {
@@ -289,13 +296,13 @@ export interface ErrorParams {
   };
   "command-failed": { readonly command: string; readonly reason: ReasonOrText };
 
-  // --- running servers (drivers/shared, drivers/health). `endpoint` is a URL without credentials, `detail` the system's own words.
+  // --- running servers (drivers/shared, drivers/health). `endpoint` is a URL without credentials, `detail` the system's message.
   "endpoint-unreachable": {
     readonly endpoint: string;
     readonly reason: EndpointFault;
     readonly detail: ReasonOrText;
   };
-  /** `status` is gRPC's number (0 to 16), `message` the server's words. */
+  /** `status` is the gRPC status code (0 to 16), `message` the server's message. */
   "rpc-failed": {
     readonly endpoint: string;
     readonly method: string;
@@ -303,7 +310,7 @@ export interface ErrorParams {
     readonly message: string;
   };
   "protobuf-malformed": { readonly reason: ReasonOrText; readonly offset: number };
-  /** `what` is etcd's name for it, `since` the first minor version that has it. */
+  /** `what` is etcd's name for the feature, `since` the first minor version that has it. */
   "etcd-not-supported": { readonly endpoint: string; readonly what: string; readonly since: string };
   /** `source` is the endpoint or the file. */
   "snapshot-damaged": {
@@ -312,8 +319,12 @@ export interface ErrorParams {
     readonly detail: ReasonOrText;
   };
 
-  // --- a cluster's API (drivers/shared/kubernetes). `server` is a URL without credentials, `verb` Kubernetes' word, `path` the API's own.
-  /** `reason` and `message` are the server's; `kubectl`: options with which kubectl asks the same server as the same user; `credentials`: the kubeconfig that has them, null in a pod. */
+  // --- a cluster's API (drivers/shared/kubernetes). `server` is a URL without credentials, `verb` a Kubernetes API verb, and
+  // `path` the request path.
+  /**
+   * `reason` and `message` come from the server. `kubectl` has the options with which kubectl reaches the same server as the same
+   * user. `credentials` is the kubeconfig that was used, or null in a pod.
+   */
   "api-refused": {
     readonly server: string;
     readonly verb: string;
@@ -331,16 +342,16 @@ export interface ErrorParams {
     readonly kubectl: readonly string[];
   };
 
-  // --- other machines (drivers/exec). `host` is what the operator calls it, `detail` the far side's or ssh's own words.
+  // --- remote hosts (drivers/exec). `host` is the operator's name for the host, `detail` the message of ssh or the remote side.
   "ssh-missing": { readonly host: string; readonly program: string };
-  /** `address` as `ssh-keygen -R` takes it: a name, or `[name]:port`. Nothing was sent. */
+  /** `address` is in the form that `ssh-keygen -R` accepts: a name, or `[name]:port`. Nothing was sent to the host. */
   "host-key-unknown": WayByHand & {
     readonly host: string;
     readonly address: string;
     readonly keyType: string;
     readonly fingerprint: string;
   };
-  /** `file` and `line` are where the other key stands; null and 0 when ssh does not say so. */
+  /** `file` and `line` locate the previously known key; they are null and 0 if ssh does not report them. */
   "host-key-changed": WayByHand & {
     readonly host: string;
     readonly address: string;
@@ -349,7 +360,7 @@ export interface ErrorParams {
     readonly file: string | null;
     readonly line: number;
   };
-  /** `methods` are those the server would still take. */
+  /** `methods` lists the authentication methods that the server still offers. */
   "login-refused": WayByHand & {
     readonly host: string;
     readonly methods: readonly string[];
@@ -360,63 +371,65 @@ export interface ErrorParams {
     readonly reason: HostFault;
     readonly detail: ReasonOrText;
   };
-  /** Nothing of the tool can run there: programs that are missing, `sh` among them. */
+  /** The host lacks programs that this tool needs, such as `sh`. */
   "host-unfit": { readonly host: string; readonly missing: readonly string[]; readonly detail: ReasonOrText };
   "sudo-refused": WayByHand & {
     readonly host: string;
     readonly reason: SudoFault;
     readonly detail: ReasonOrText;
   };
-  /** Whether what was under way there ended is not known. */
+  /** The connection was lost. It is unknown whether the operation in progress completed. */
   "host-lost": { readonly host: string; readonly reason: ReasonOrText };
 
   // --- daemon
-  /** `detail`: what the fault is about, in the fault's own terms; empty when there is nothing to name. */
+  /** `detail` depends on `fault` (see {@link RequestFault}), and may be empty. */
   "request-refused": { readonly fault: RequestFault; readonly detail: string };
-  /** A file of the daemon's own: users and TLS, or whom it tells of changes. Never empty. */
+  /** The daemon's web (users and TLS) or notification configuration is invalid. `faults` is never empty. */
   "settings-invalid": {
     readonly path: string;
     readonly of: "web" | "notify";
     readonly faults: readonly ClusterFault[];
   };
-  /** `cause`: OpenSSL's words. */
+  /** `cause` is OpenSSL's message. */
   "web-pair-unusable": { readonly certificate: string; readonly key: string; readonly cause: string };
-  /** Everybody could reach the address, and the web config file, if there is one, does not keep them out. */
+  /** The address is reachable from other machines, and no web config file protects it with both TLS and users. */
   "listen-refused": { readonly address: string; readonly path: string; readonly lacks: "tls" | "users" };
-  /** TLS is switched on or off by a start only; `path` is the web config file. */
+  /** Enabling or disabling TLS requires a restart. `path` is the web config file. */
   "web-restart-needed": { readonly path: string };
-  /** A demand that the state of things does not allow; `detail` names the cluster, the plan or the run. */
+  /** The current state does not allow the request. `detail` names the cluster, the plan or the run. */
   "not-now": { readonly why: NotNow; readonly detail: string; readonly path?: string };
   /** A command that the daemon started has failed. `error` is the error that it reported; without one, `said` quotes its stderr. */
   "tool-failed": { readonly command: string; readonly said: string; readonly error?: CodedError };
-  /** Two cluster files of the daemon's folder. */
+  /** Two cluster files in the daemon's directory use the same cluster name. */
   "name-shared": { readonly path: string; readonly other: string; readonly name: string };
-  /** A file of the daemon's state directory. */
+  /** A file in the daemon's state directory could not be written. */
   "state-not-written": { readonly path: string; readonly cause: string };
-  /** Another daemon works in the same state directory. */
+  /** Another daemon is using the same state directory. */
   "daemon-runs": { readonly path: string; readonly pid: number };
-  /** `address` is host:port, `cause` the system's code. */
+  /** `address` is host:port, `cause` the system error code. */
   "listen-failed": { readonly address: string; readonly cause: string };
 
   // --- app, cli
-  /** Steps of a plan that `plan --script` has no shell for. */
+  /** The plan has steps that `plan --script` cannot express in shell. */
   "script-unsupported": { readonly steps: readonly string[] };
-  /** `command`: the command that was typed, as far as it is one. */
+  /** `command` is the part of the command line that was recognised as a command. */
   usage: { readonly reason: ReasonOrText; readonly command?: string };
-  /** Only files of these nodes are named, and what is asked is of what runs; none for the one of `--root`. */
+  /** The command needs running nodes, but only the files of `nodes` are available. `nodes` is empty with `--root`. */
   "needs-probe": { readonly nodes: readonly string[] };
-  /** `option` is set where the name is not a certificate's. */
+  /** `option` is set if the name is the value of an option and not a certificate name. */
   "name-unknown": { readonly name: string; readonly option?: string; readonly known: readonly string[] };
-  /** `cause`: the system's code when there is no directory to look into. */
+  /** `cause` is the system error code if the directory cannot be opened. */
   "not-a-node": { readonly root: string; readonly cause?: string };
-  /** A node of a distribution that something else looks after; `distribution` is its profile's id, `path` what it was recognised by. */
+  /** Another tool manages this node's certificates. `distribution` is the profile's id, `path` the file that identified it. */
   "not-kubeadm": {
     readonly root: string;
     readonly distribution: string;
     readonly path: string;
     readonly owner: Owner;
   };
-  /** No such control plane in that cluster, or none was named; `context` is null inside a pod, `known` are those that are there. */
+  /**
+   * The hosted control plane was not found, or none was named. `context` is null inside a pod; `known` lists those that exist.
+   */
   "place-unknown": {
     readonly profile: string;
     readonly title: string;
@@ -429,34 +442,39 @@ export interface ErrorParams {
   };
   "input-unreadable": { readonly path: string; readonly reason: ReasonOrText };
   "secret-open": { readonly path: string; readonly mode: string };
-  /** Common names of CAs whose keys a lab has not: what they have signed cannot be given other dates. */
+  /** The lab lacks the keys of these CAs (common names), so it cannot change the dates of the certificates that they signed. */
   "lab-keys-missing": { readonly authorities: readonly string[] };
-  /** Files and listeners that the facts do have. */
+  /** `path` is not in the collected facts. `known` lists the files and listeners that are. */
   "not-collected": { readonly path: string; readonly known: readonly string[] };
   "no-password": Readonly<Record<string, never>>;
-  /** Text of `perennial collect` that is not whole; `path` is where it was read from. Never empty. */
-  /** Another program makes text of it. */
+  /** The input is packed in a format that another program has to convert to text first. */
   "input-packed": { readonly path: string; readonly form: ForeignForm };
   "facts-damaged": { readonly path: string; readonly damages: readonly FactsDamage[] };
   refused: { readonly refusals: readonly Refusal[] };
-  /** What was asked for with `--out` could not be written; `cause` is the system's code. */
+  /** The `--out` file could not be written. `cause` is the system error code. */
   "out-failed": { readonly path: string; readonly cause: string };
-  /** stdout took no more: `cause` is the system's code, `work` what became of what the command was to do, `hasJournal` that a run tells it. */
+  /**
+   * Writing to stdout failed. `cause` is the system error code, `work` the outcome of the command itself, and `hasJournal` is
+   * true if a run's journal records that outcome.
+   */
   "output-lost": {
     readonly cause: string;
     readonly work: "looked" | "done" | "failed" | "not-begun";
     readonly hasJournal: boolean;
   };
-  /** `look`: the command that shows what would be done, empty when it stands above; `typed`: the whole call, for sh; `warning`: lines that have to be known before. */
+  /**
+   * `look` is the command that previews the change, or empty if the preview was already printed. `typed` is the full command
+   * line, quoted for sh. `warning` has the lines to read before confirming.
+   */
   "confirmation-needed": {
     readonly command: string;
     readonly look: string;
     readonly typed: string;
     readonly warning?: readonly string[];
   };
-  /** `word`: what had to be typed; default `yes`. */
+  /** `word` is the confirmation that had to be typed; the default is `yes`. */
   declined: { readonly command: string; readonly word?: string; readonly isOneOfSeveral?: true };
-  /** `onlyReads`: of a command that changes nothing, so that there is nothing to undo. */
+  /** `onlyReads`: the command is read-only, so there is nothing to undo. */
   internal: { readonly reason: ReasonOrText; readonly onlyReads?: boolean };
 }
 
@@ -471,7 +489,7 @@ export function codedError({ code, params }: AppError): CodedError {
   return { code, params } as CodedError;
 }
 
-/** The one error type: what went wrong as a code, where and why as parameters, the system's own error as `cause`. */
+/** The project's error type: a code, its typed parameters, and optionally the underlying error as `cause`. */
 export class AppError<C extends ErrorCode = ErrorCode> extends Error {
   override readonly name = "AppError";
   readonly code: C;
@@ -484,18 +502,21 @@ export class AppError<C extends ErrorCode = ErrorCode> extends Error {
   }
 }
 
-/** Narrows an unknown error to one code. By name: the daemon is a bundle of its own, with a class of its own. */
+/**
+ * Checks whether a value is an `AppError`, optionally with the given code. It compares the name because the daemon is a separate
+ * bundle with its own copy of the class.
+ */
 export function isAppError<C extends ErrorCode>(error: unknown, code?: C): error is AppError<C> {
   if (!(error instanceof Error) || error.name !== "AppError") return false;
   return code === undefined || (error as AppError).code === code;
 }
 
-/** For exhaustive switches: a value of type never reached at run time is a bug. */
+/** Marks a switch as exhaustive. Throws if it is reached at run time, which is a bug. */
 export function assertNever(value: never): never {
   throw new TypeError(`unreachable value ${JSON.stringify(value)}`);
 }
 
-/** Runs a parser whose coded error is a result here; anything else is a bug and passes through. */
+/** Calls `parse` and returns its result, or the `AppError` that it throws. Any other exception is a bug and is rethrown. */
 export function attempt<T>(parse: () => T): T | AppError {
   try {
     return parse();
@@ -505,7 +526,7 @@ export function attempt<T>(parse: () => T): T | AppError {
   }
 }
 
-/** What anything that was thrown says of itself. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,4 +1,4 @@
-// What a run tells its audience while it works: progress for people and, with `-o json`, for programs.
+// Progress events of a run. They are shown to the user, or printed as JSON with `-o json`.
 import type { NodeName } from "./address.ts";
 import type { ObjectRef } from "./api-object.ts";
 import type { Workload } from "./ca-copies.ts";
@@ -16,12 +16,12 @@ export type RunEvent =
   | { readonly type: "step-done"; readonly phase: PhaseId; readonly step: Step; readonly changed: boolean }
   | { readonly type: "issued"; readonly name: string; readonly issued: Issued }
   | { readonly type: "proved"; readonly name: string; readonly issued: Issued }
-  /** `node`: whose member it is, in a plan over several. */
+  /** `node` is the node of the etcd member, in a multi-node plan. */
   | { readonly type: "snapshot-taken"; readonly snapshot: Snapshot; readonly node?: NodeName }
   | { readonly type: "archived"; readonly archive: Archive; readonly recipients: number }
   | {
       readonly type: "process";
-      /** Given where there are several. */
+      /** Set in a multi-node plan. */
       readonly node?: NodeName;
       readonly consumer: string;
       readonly state: ProcessState;
@@ -38,7 +38,7 @@ export type RunEvent =
       readonly members: number;
     }
   | { readonly type: "nodes-ready"; readonly step: string; readonly count: ReadyCount }
-  /** A worker that did not come through; the others of its batch go on. */
+  /** A worker failed. The other workers of its batch continue. */
   | {
       readonly type: "worker-failed";
       readonly node: NodeName;
@@ -46,7 +46,9 @@ export type RunEvent =
       readonly outcome: TakenBack;
     }
   | { readonly type: "leader-moved"; readonly from: NodeName; readonly to: NodeName }
-  /** A run of another machine was taken over from its copy on a node; `hasSnapshot`: etcd's snapshot stays on `host`. */
+  /**
+   * Another machine's run was taken over from its copy on the node `from`. `hasSnapshot`: the etcd snapshot remains on `host`.
+   */
   | {
       readonly type: "run-adopted";
       readonly run: RunId;
@@ -59,12 +61,12 @@ export type RunEvent =
   /** Ids of the endpoints that were compared, and whether an object was created and deleted. */
   | {
       readonly type: "live-proved";
-      /** Of several; absent for the only one. */
+      /** Set in a multi-node plan. */
       readonly node?: NodeName;
       readonly served: readonly string[];
       readonly wrote: boolean;
     }
-  /** Somebody leads as each of these again. */
+  /** Each of these components has an elected leader again. */
   | { readonly type: "leading"; readonly consumers: readonly string[] }
   | { readonly type: "stage-entered"; readonly stage: Stage["id"] }
   /** `reason` says why the object stays as it is; null if it was updated and verified. */
@@ -77,7 +79,7 @@ export type RunEvent =
       readonly reason?: ReasonOrText;
     }
   | { readonly type: "swept"; readonly paths: readonly string[] }
-  /** `staysDown` names a process that a rollback gives up on; the rollback goes on. */
+  /** `staysDown` names a process that the rollback could not start. The rollback continues. */
   | {
       readonly type: "step-failed";
       readonly step: string;
@@ -86,10 +88,10 @@ export type RunEvent =
     }
   | { readonly type: "rollback-started"; readonly run: RunId; readonly cause: "operator" | "failure" }
   | { readonly type: "undone"; readonly step: string; readonly object: string }
-  /** An earlier run that was cut off before it touched anything. */
+  /** An earlier run was closed, because it was interrupted before it changed anything. */
   | { readonly type: "untouched-ended"; readonly run: RunId }
   | { readonly type: "lock-not-released"; readonly code: string }
   | { readonly type: "run-ended"; readonly run: RunId; readonly outcome: RunOutcome };
 
-/** How far the restart of a process has come. */
+/** The progress of a process restart. */
 export type ProcessState = "reloading" | "reloaded" | "stopping" | "unblocked" | "returned" | "well";

@@ -1,6 +1,6 @@
 // The closed sets of values that the parameters of errors use.
 
-/** Why a kubeconfig leads to no cluster, or why its credentials cannot be had. */
+/** Why a kubeconfig does not identify a cluster, or why its credentials cannot be obtained. */
 export type KubeconfigFault =
   | "malformed"
   | "no-context"
@@ -18,10 +18,10 @@ export type KubeconfigFault =
 
 export type PemFault = "truncated" | "bad-base64" | "label-differs" | "nested-begin";
 
-/** What is wrong with one section of collected facts; `section` is its number, null for the text as a whole. */
+/** Damage in one section of collected facts. `section` is its number, or null for the whole text. */
 export interface FactsDamage {
   readonly section: number | null;
-  /** As the text names it; the neighbour before it when the section itself is lost. */
+  /** The section's title, or that of the preceding section if this one is missing. */
   readonly title: string;
   readonly fault: FactsFault;
 }
@@ -50,7 +50,7 @@ export type StateFault = "not-opened" | "of-root" | "in-use" | "unsafe";
 
 export type ArchiveProblem = "missing" | "not-a-directory" | "exists" | "not-writable";
 
-/** Why something is no age recipient that can be encrypted to. */
+/** Why a value is not a usable age recipient. */
 export type RecipientProblem =
   | "identity"
   | "ssh"
@@ -60,7 +60,7 @@ export type RecipientProblem =
   | "file-unreadable"
   | "file-empty";
 
-/** One object whose state no longer is what the plan was made from. */
+/** A difference between the planned and the current state of an object. */
 export interface PlanDifference {
   readonly address: string;
   readonly what: "bytes" | "mode" | "owner" | "link" | "presence";
@@ -68,10 +68,10 @@ export interface PlanDifference {
   readonly found: string;
 }
 
-/** Why bytes are no snapshot of etcd. */
+/** Why data is not a valid etcd snapshot. */
 export type SnapshotFault = "too-short" | "hash-differs" | "not-bbolt" | "read-back-differs";
 
-/** Why no conversation with a server came about, or why it broke off. */
+/** Why a connection to a server failed or was lost. */
 export type EndpointFault =
   | "refused"
   | "no-socket"
@@ -92,24 +92,28 @@ export type EndpointFault =
 
 /** Why the current state does not allow a request to the daemon. */
 export type NotNow =
-  /** The plan has its answer, or another one has taken its place. */
+  /** The plan has already been approved or rejected, or a newer plan has replaced it. */
   | "answered"
   /** A bare digest matches the plans of several clusters. */
   | "plan-ambiguous"
   | "nothing-due"
-  /** The plan stops etcd, and the answer does not say that it may. */
+  /** The plan causes an etcd outage, and the approval does not accept one. */
   | "not-allowed"
-  /** A window that is over, or none of the plan's. */
+  /** The chosen window has passed, or is not one of the plan's. */
   | "no-such-start"
   | "run-over"
-  /** No run of the cluster was cut off. */
+  /** The cluster has no interrupted run. */
   | "nothing-open"
-  /** Another run of the cluster is at work. */
+  /** Another run of the cluster is in progress. */
   | "busy";
 
 /**
- * Why the daemon did not do what a request asked for. `detail` of each: the role it needs; seconds to wait; the name it was called by; what the request has to have; the address that is not
- * there.
+ * Why the daemon rejected an HTTP request. The error's `detail` depends on the value:
+ * - `role`: the required role.
+ * - `too-many`: the seconds to wait.
+ * - `host`: the host name in the request.
+ * - `form`: what the request must contain.
+ * - `not-there`: the address that does not exist.
  */
 export type RequestFault =
   | "not-signed-in"
@@ -121,7 +125,7 @@ export type RequestFault =
   | "form"
   | "not-there";
 
-/** Why no connection to a host came about. */
+/** Why an SSH connection to a host failed. */
 export type HostFault =
   | "refused"
   | "no-such-host"
@@ -131,7 +135,7 @@ export type HostFault =
   | "configuration"
   | "negotiation";
 
-/** Why a login did not become the user who may change the node. */
+/** Why sudo failed on a node. */
 export type SudoFault =
   | "password-needed"
   | "password-wrong"

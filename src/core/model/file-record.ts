@@ -1,5 +1,5 @@
-// What a store of files records beside the bytes, and the forms in which plans and journals keep it. Objects of other stores have no such record.
-// The engine hands a record from one port to another and asks here whether two are alike; it does not take one apart.
+// File metadata (mode, owner, modification time, extended attributes), and its stored forms in plans and journals. Objects that
+// are not files have none. The engine treats these records as opaque, and compares them only with the functions here.
 import type { PlanDifference } from "./faults.ts";
 
 export interface Permissions {
@@ -9,15 +9,15 @@ export interface Permissions {
   readonly gid: number;
 }
 
-/** Of a file that has several names. */
+/** Identifies a file that has several hard links. */
 export interface HardLinks {
-  /** The number of its names. */
+  /** The number of links. */
   readonly count: number;
-  /** Decimal; it may exceed the range of a number. */
+  /** The inode number in decimal. It is a string because it may exceed the safe integer range. */
   readonly inode: string;
 }
 
-/** Everything beside the bytes that a write must keep and a rollback must restore. */
+/** The file metadata that a write must preserve and a rollback must restore. */
 export interface Attributes extends Permissions {
   /** Modification time, ms since the epoch. */
   readonly mtimeMs: number;
@@ -25,13 +25,15 @@ export interface Attributes extends Permissions {
   readonly xattrs: Readonly<Record<string, string>>;
 }
 
-/** Of a file that is written. Owner and labels default to the live file's, the time to that of writing. */
+/**
+ * The metadata requested for a write. Owner and labels default to those of the existing file, the time to the time of writing.
+ */
 export type WantedAttributes = Partial<Attributes> & Pick<Attributes, "mode">;
 
-/** Of a file for which nothing is asked. */
+/** The default metadata of a written file: only its owner can read and write it. */
 export const ownerOnly: WantedAttributes = { mode: 0o600 };
 
-/** Plans and journals have the mode as octal text. An object that is no file has none of the fields. */
+/** The stored form of metadata, with the mode as octal text. An object that is not a file has none of the fields. */
 type Stored<T extends Permissions> =
   | (Omit<T, "mode"> & { readonly mode: string })
   | { readonly [Field in keyof T]?: never };
@@ -40,18 +42,18 @@ export type GuardedRecord = Stored<Permissions>;
 export type KeptRecord = Stored<Attributes>;
 
 export interface PlannedRecord {
-  /** Octal text; owner and labels are the old file's. */
+  /** The mode as octal text. Owner and labels are taken from the old file. */
   readonly mode?: string;
-  /** Of a file that was not there: as its neighbours have it. */
+  /** The owner of a newly created file, taken from neighbouring files. */
   readonly owner?: Omit<Permissions, "mode">;
 }
 
-/** `0600` from 0o600; with set-id or sticky bits `4755`. */
+/** Formats a mode as four octal digits, such as `0600` or `4755`. */
 export function octal(mode: number): string {
   return mode.toString(8).padStart(4, "0");
 }
 
-/** A private key's file ends 0600 whatever it was (CIS 1.1.21). */
+/** Returns the mode for a private key file: the old mode restricted to 0600 (CIS 1.1.21). */
 export function keyMode(mode: number): number {
   return mode & 0o600;
 }
@@ -65,7 +67,10 @@ export function plannedRecord(
   return { mode: octal(isKey ? keyMode(mode) : mode), ...(isNew && { owner: { uid, gid } }) };
 }
 
-/** `changedAt` is null where the bytes stay. New bytes get a new time, since tools that copy by time and size would miss them. */
+/**
+ * Returns the metadata to write for a planned record. `changedAt` is null if the content is unchanged. New content gets a new
+ * modification time, because tools that compare time and size would otherwise miss it.
+ */
 export function plannedAttributes(
   { mode, owner }: PlannedRecord,
   changedAt: number | null,
@@ -78,7 +83,7 @@ export function guardedRecord(file: Permissions | undefined): GuardedRecord {
   return file ? { mode: octal(file.mode), uid: file.uid, gid: file.gid } : {};
 }
 
-/** Each guarded property with its planned and its present value. */
+/** Returns the planned and the current value of each guarded property. */
 export function guardedValues(
   guard: GuardedRecord,
   file: Permissions | undefined,
@@ -90,7 +95,7 @@ export function guardedValues(
   ];
 }
 
-/** Format v1 has these fields for an object that was not there. */
+/** The record that format v1 stores for an object that did not exist. */
 export const absentRecord: KeptRecord = { mode: "0000", uid: 0, gid: 0, mtimeMs: 0, xattrs: {} };
 
 export function keptRecord(file: Attributes | undefined): KeptRecord {
@@ -103,7 +108,7 @@ export function keptAttributes(kept: KeptRecord): Attributes | undefined {
   return { mode: Number.parseInt(mode, 8), uid, gid, mtimeMs, xattrs };
 }
 
-/** A file system may round a time; the journal promises a millisecond. */
+/** Checks whether a file has the metadata recorded for its backup. Times may differ by under 1 ms, as file systems round them. */
 export function isAsKept(file: Attributes | undefined, record: KeptRecord): boolean {
   const kept = keptAttributes(record);
   if (!file || !kept) return true;

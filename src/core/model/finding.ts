@@ -1,4 +1,4 @@
-// Findings: what is wrong, as a code with typed parameters and evidence. `report` makes the sentence.
+// Findings: the problems that checks report, each a code with typed parameters. `report` renders the messages.
 import type { Address, NodeName } from "./address.ts";
 import type { Unseen } from "./clock.ts";
 import type { NodeRole, Reach } from "./cluster.ts";
@@ -17,14 +17,17 @@ import type { ReasonOrText } from "./reason.ts";
 
 export type Severity = "info" | "warning" | "critical";
 
-/** A finding that its code says whole. */
+/** The parameters of a finding that needs none. */
 export interface NoParams {
   readonly none?: never;
 }
 
-/** Why `renew NAME` would be refused or would leave the certificate as it is, so that something else is to be advised. */
+/** Why `renew NAME` would be refused or would not change the certificate, so that the finding needs different advice. */
 export type Obstacle =
-  /** `by`: the flag or field that names it, and the file that has it. `needsControlPlane`: only workers were read, so its CA may be on another node. */
+  /**
+   * This tool only observes the certificate. `by` is the file, and the flag or field in it, that names the certificate.
+   * `needsControlPlane`: only workers were read, so its CA may be on another node.
+   */
   | {
       readonly code: "observed";
       readonly by?: { readonly source: string; readonly field: string };
@@ -32,7 +35,7 @@ export type Obstacle =
       /** Set to the slot if no consumer is known, so that only `renew SLOT` renews it. */
       readonly untraced?: string;
     }
-  /** Something else renews it, in its own way. */
+  /** Another tool renews it. */
   | { readonly code: "owned"; readonly owner: Owner }
   /** The kubelet requests it from the API, and the request needs approval. */
   | { readonly code: "kubelet-requests" }
@@ -42,7 +45,7 @@ export type Obstacle =
   | { readonly code: "authority-elsewhere"; readonly authority: string; readonly isWorker?: true }
   | { readonly code: "kubelet-elsewhere"; readonly authority: string; readonly node: string }
   | { readonly code: "authority-not-usable"; readonly authority: string }
-  /** It can be made anew or put back on demand: the front-proxy CA. */
+  /** The CA can be recreated or restored on request. This applies to the front-proxy CA. */
   | { readonly code: "authority-recreatable"; readonly authority: string }
   /** A key that a renewal needs cannot be read by this user. */
   | { readonly code: "not-read" }
@@ -56,16 +59,19 @@ export type TruncationRepair =
 /** Whether the API servers verify the serving certificates of kubelets; `unknown` if no API server was read. */
 export type KubeletVerification = "verified" | "unverified" | "unknown";
 
-/** The kubeconfig with which the API was asked, and the node that has it. */
+/** The kubeconfig that was used to query the API, and the node that has it. */
 interface Swept {
   readonly path?: string;
   readonly askedOn?: string;
 }
 
-/** Instants are ms since 1970-01-01T00:00Z, `...Hex` lowercase hex without separators, modes octal text like `0600`. */
+/**
+ * The parameters of every finding code. Timestamps are ms since the epoch, `...Hex` fields are lowercase hex without separators,
+ * and modes are octal text such as `0600`.
+ */
 export interface FindingParams {
   // --- time
-  /** `seenAt`: the last instant that the machine knows of before a stretch without a trace (`ClockWitness`). */
+  /** `seenAt` is the machine's last recorded time before a period with no activity (see `ClockWitness`). */
   "clock-ahead": {
     readonly by: Unseen["by"];
     readonly path: string;
@@ -84,8 +90,10 @@ export interface FindingParams {
     readonly obstacle?: Obstacle;
   };
   "certificate-not-yet-valid": { readonly notBefore: number };
-  /** `key`: where its private key is, when that can give it a new certificate here. */
-  /** `members`: etcd's, on a lone node that has one of several. */
+  /**
+   * `key` is the location of the CA's private key, if the CA can be renewed with it here. `members` is the size of etcd, if a
+   * single node was read and etcd has several members.
+   */
   "authority-expired": { readonly notAfter: number; readonly key?: string; readonly members?: number };
   "authority-expiring": { readonly notAfter: number; readonly withinMs: number; readonly key?: string };
   "authority-not-yet-valid": { readonly notBefore: number };
@@ -113,7 +121,7 @@ export interface FindingParams {
   "key-broken": { readonly path: string; readonly reason: ReasonOrText };
   "key-encrypted": { readonly path: string; readonly format: string };
   "kubeconfig-broken": { readonly path: string; readonly reason: ReasonOrText };
-  /** `context`: the one that leads to this cluster, or empty. */
+  /** `context` is the context that points to this cluster, or empty. */
   "context-missing": { readonly path: string; readonly context: string };
   "manifest-broken": { readonly path: string; readonly reason: ReasonOrText };
   "kubelet-config-broken": { readonly path: string; readonly reason: ReasonOrText };
@@ -124,29 +132,31 @@ export interface FindingParams {
   "common-name-unexpected": {
     readonly expected: readonly string[];
     readonly found: string;
-    /** A renewal gives the name of the role. */
+    /** Set if a renewal replaces it with the role's common name. */
     readonly isCorrected?: true;
   };
   "organization-unexpected": {
     readonly expected: readonly string[];
     readonly found: readonly string[];
-    /** As for the common name. */
+    /** Set if a renewal replaces them with the role's organizations. */
     readonly isCorrected?: true;
   };
   "san-missing": {
     readonly missing: readonly { readonly kind: string; readonly value: string; readonly source: string }[];
   };
-  /** `isUnlimited`: there is no such extension, and without one Go takes a certificate in any role. */
+  /** `isUnlimited`: the certificate has no extended key usage extension, so Go accepts it in any role. */
   "usage-missing": { readonly missing: readonly string[]; readonly isUnlimited?: true };
   "usage-unexpected": { readonly unexpected: readonly string[] };
   "is-authority": { readonly isCorrected?: true };
   "authority-is-leaf": NoParams;
-  /** Its key has signed the certificates here under the name `issuer`. `original` is a kubeconfig that embeds the CA of before. */
+  /**
+   * The CA's key signed this node's certificates under another name, `issuer`. `original` is a kubeconfig that embeds the old CA.
+   */
   "authority-renamed": { readonly subject: string; readonly issuer: string; readonly original?: string };
   "more-than-one-certificate": { readonly count: number };
   "leaf-not-first": { readonly position: number };
   "authority-bundle": { readonly count: number; readonly signing: number | null };
-  /** `keptBy`: what a renewal does not change, the name that the certificate is for, or the CA itself. */
+  /** `keptBy` is set if a renewal keeps the anomaly, because it is in the certificate's name or in the CA itself. */
   "certificate-anomaly": { readonly anomaly: string; readonly keptBy?: "name" | "authority" };
   /** `isMended`: a renewal of the slot corrects it. */
   "kubeconfig-authority-differs": {
@@ -154,27 +164,27 @@ export interface FindingParams {
     readonly authority: string;
     readonly path: string;
     readonly isMended?: true;
-    /** It is the same CA, with its certificate of before, which ended then. */
+    /** Set if the kubeconfig has an older certificate of the same CA: the time at which that certificate expired. */
     readonly endedAt?: number;
   };
-  /** A kubeconfig left by a cluster that was here before; `isAlone` when nothing else is in it. */
+  /** A kubeconfig left over from an earlier cluster on this node. `isAlone`: the file contains nothing else. */
   "kubeconfig-of-older-cluster": {
     readonly path: string;
     readonly original: string;
     readonly isAlone: boolean;
   };
-  /** `dated`: where the kubelet would keep it. */
+  /** `dated` is the dated file name under which the kubelet would store the certificate. */
   "kubelet-client-no-link": { readonly path: string; readonly dated: string };
-  /** A kubeconfig dials an address that the node had. */
+  /** A kubeconfig points to a former address of the node. */
   "server-has-moved": { readonly path: string; readonly former: string; readonly now: string };
-  /** The key in the CA's place belongs to an intermediate CA, whose certificate stands in `path`. */
+  /** The CA key file holds the key of an intermediate CA, whose certificate is in `path`. */
   "authority-is-intermediate": { readonly subject: string; readonly path: string };
   // --- copies
   "replica-differs": {
     readonly original: SlotId;
     readonly originalSerialHex: string;
     readonly serialHex: string;
-    /** Ends of the original's and of the copy's certificate: a re-issued one may keep the serial. */
+    /** The expiry dates of the original and the copy. They tell the two apart if a reissued certificate kept its serial. */
     readonly originalNotAfter: number;
     readonly notAfter: number;
   };
@@ -190,22 +200,22 @@ export interface FindingParams {
   "left-over-temporary": { readonly path: string };
   /** `path` has each byte that is not UTF-8 as `\\xff`. */
   "name-not-utf8": { readonly path: string };
-  // --- who can do what
+  // --- privileges and exposure
   "holds-system-masters": { readonly subject: string; readonly notAfter: number };
-  /** What is stolen stays good for as long: Kubernetes asks no revocation list. */
+  /** A stolen credential would stay valid until `notAfter`, because Kubernetes does not check revocation lists. */
   "lives-for-decades": { readonly notAfter: number };
-  /** Readable with rights that do not reach a Secret. */
+  /** A private key is stored where users without access to Secrets can read it. */
   "key-in-clear": { readonly path: string; readonly store: "configmap" | "database" };
-  /** Other clusters with the same CA key: each takes the other's client certificates. */
+  /** Other clusters have the same CA key, so they accept each other's client certificates. */
   "authority-shared": { readonly clusters: readonly string[] };
   "externally-managed": { readonly authority: string; readonly isWorker?: true };
   "external-etcd": { readonly source: string };
   "etcd-unit-unclear": { readonly path: string; readonly reason: ReasonOrText };
   "credential-without-certificate": { readonly path: string; readonly kind: string };
-  // --- what the answer does not cover, and who else has a hand in it
+  // --- gaps in the check, and certificates that other tools manage
   /** Most or all of the node's certificates are renewed by something else. */
   "renewed-elsewhere": { readonly owner: Owner };
-  /** A process names it, by `field` of `source`, and it could not be read. */
+  /** A process refers to this file in `field` of `source`, and the file could not be read. */
   "named-unread": {
     readonly process: string;
     readonly path: string;
@@ -214,9 +224,9 @@ export interface FindingParams {
     readonly reason: ReasonOrText;
     readonly isHidden?: true;
   };
-  /** How a unit starts its program cannot be told from its files. */
+  /** The unit's command line cannot be determined from its files. */
   "process-unclear": { readonly process: string; readonly path: string; readonly reason: ReasonOrText };
-  /** `found` is where a manifest of that kind lies; null when it is in none of the usual places. */
+  /** `found` is the path of a matching manifest; null if there is none in the usual locations. */
   "manifest-missing": {
     readonly component: string;
     readonly path: string;
@@ -224,30 +234,30 @@ export interface FindingParams {
     readonly found: string | null;
   };
   "manifest-copied": { readonly path: string; readonly original: string };
-  /** `holdsAddress`: the pod keeps an address that clients find the API server by. */
+  /** `holdsAddress`: the pod holds the virtual IP through which clients reach the API server. */
   "pod-loses-certificate": {
     readonly pod: string;
     readonly path: string;
     readonly certificate: string;
     readonly notAfter: number;
     readonly holdsAddress: boolean;
-    /** Of the container runtime. */
+    /** The socket of the container runtime. */
     readonly socket: string;
   };
   "rotation-off": { readonly notAfter: number };
   "rotation-overdue": { readonly notAfter: number };
-  // --- a platform above the cluster
+  // --- platforms that manage the cluster
   "platform-recognised": {
     readonly platform: PlatformFacts["id"];
     readonly role: PlatformFacts["role"];
-    /** As the platform calls the cluster, with the file that says so. */
+    /** The platform's name for the cluster, and the file that contains it. */
     readonly cluster: PlatformFacts["cluster"];
   };
   "platform-left-alone": { readonly platform: PlatformFacts["id"]; readonly why: LeftAlone };
-  /** The distribution has a node that hands out certificates, and it is none of those that were read. */
+  /** The distribution has a node that distributes certificates, and that node was not read. */
   "manager-unread": { readonly profile: string };
   "token-kubeconfig-left": { readonly platform: PlatformFacts["id"]; readonly path: string };
-  // --- what runs (`verify` only)
+  // --- running processes (`verify` only)
   /** `path` is the file with the certificate that should be served. */
   "served-differs": {
     readonly endpoint: string;
@@ -256,19 +266,19 @@ export interface FindingParams {
     readonly notAfter: number;
     readonly storedSerialHex: string;
     readonly path: string;
-    /** End of the one on disk: an earlier one was put back there. */
+    /** The expiry date of the stored certificate. Set if an older certificate was restored on disk. */
     readonly storedNotAfter?: number;
-    /** The process reads its files by itself, within a minute or so. */
+    /** The process reloads its files automatically, within about a minute. */
     readonly reloads?: true;
   };
-  /** `storedNotAfter` is null when the process makes its certificate itself. */
+  /** `storedNotAfter` is null if the process generates its own certificate. */
   "served-expired": {
     readonly endpoint: string;
     readonly consumer: string;
     readonly serialHex: string;
     readonly notAfter: number;
     readonly storedNotAfter: number | null;
-    /** Who renews it in place of this tool. */
+    /** The tool that renews it instead of this one. */
     readonly owner?: Owner;
   };
   "endpoint-unreachable": Supervised & {
@@ -276,7 +286,7 @@ export interface FindingParams {
     readonly consumer: string;
     readonly reason: ReasonOrText;
   };
-  /** `detail` says why it is unwell; empty otherwise. */
+  /** `detail` says why the process is unhealthy; it is empty in the other states. */
   "process-down": Supervised & {
     readonly consumer: string;
     readonly state: "exited" | "absent" | "off" | "unwell";
@@ -284,7 +294,7 @@ export interface FindingParams {
     /** Set for a failed unit that no profile lists, which `renew` does not start. */
     readonly hasFailed?: true;
   };
-  /** Whether it runs is not known. */
+  /** It is unknown whether the process is running. */
   "process-unseen": { readonly consumer: string; readonly through: string };
   "process-holds-old": Supervised & {
     readonly consumer: string;
@@ -294,14 +304,14 @@ export interface FindingParams {
     /** The slot that is newer on disk, or the endpoint that shows it. */
     readonly what: string;
     readonly isContainer: boolean;
-    /** It presents a certificate that ends later than the one on disk, as after a rollback. */
+    /** It presents a certificate that expires later than the stored one, as after a rollback. */
     readonly isNewer?: true;
-    /** It reads its files by itself, within a minute or so. */
+    /** It reloads its files automatically, within about a minute. */
     readonly reloads?: true;
     /** `kubectl rollout restart` would lose etcd's data or skip pods, so it must not be advised. */
     readonly isRolloutUnsafe?: true;
   };
-  /** `detail` is the reason, the kind of the alarm, or etcd's own words; empty without a leader. */
+  /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
   "etcd-unwell": Supervised & {
     readonly problem: "no-read" | "alarm" | "no-leader" | "errors" | "no-status";
     readonly client?: EtcdClient;
@@ -311,7 +321,7 @@ export interface FindingParams {
   "api-not-writable": { readonly reason: ReasonOrText; readonly path?: string; readonly server?: string };
   "node-not-ready": Swept & { readonly reason: ReasonOrText; readonly since: number | null };
   "pod-crashing": Swept & { readonly pod: string; readonly container: string; readonly restarts: number };
-  /** A pod behind APIServices that runs for a year or more. */
+  /** A pod that backs APIServices and has been running for a year or more. */
   "api-backend-old": Swept & {
     readonly pod: string;
     readonly apiServices: readonly string[];
@@ -344,7 +354,7 @@ export interface FindingParams {
     readonly notAfter: number | null;
     readonly isPublished: boolean;
   };
-  /** Something the sweep could not look at: nothing follows from its silence. `path` is the kubeconfig that was used. */
+  /** Part of the cluster-wide check failed, so a lack of findings there means nothing. `path` is the kubeconfig that was used. */
   "sweep-incomplete": {
     readonly what: SweptPart;
     readonly reason: ReasonOrText;
@@ -358,7 +368,7 @@ export interface FindingParams {
   // --- nodes of a cluster
   /** Which cluster `check` read, compared with the one that `--kubeconfig` or `--context` names. */
   "named-cluster": NamedCluster;
-  /** `where` is what was reached for: `ops@10.0.0.12`, `/mnt/m2`; empty for this machine. */
+  /** `where` is the target, such as `ops@10.0.0.12` or `/mnt/m2`; empty for the local machine. */
   "node-unreachable": {
     readonly reach: Reach["kind"];
     readonly where: string;
@@ -367,43 +377,45 @@ export interface FindingParams {
   };
   /** `others`: nodes that agree with one another, and not with this one. */
   "authority-differs-between-nodes": { readonly path: string; readonly others: readonly NodeName[] };
-  /** What no member says alone (`verify` only). */
+  /** etcd problems that show only when the members are compared (`verify` only). */
   "etcd-cluster-unwell": { readonly objections: readonly Objection[]; readonly client?: EtcdClient };
   // --- runs
   /**
-   * Of the node, or of the cluster: then `node` says where its newest journal is, empty for the operator's own. With `own` it is one of
-   * the node's own in an answer about a cluster; with `cluster` one of a cluster in an answer about a single node, which has its copy.
-   * `needsProbe`: what is left of it needs the running node, and below a root nothing is dialled unless it is said.
+   * An unfinished run of the node or the cluster. For a cluster's run, the finding's `node` has the newest journal, and is empty
+   * if the operator's machine has it.
+   * - `own`: a node's own run, found while checking a cluster.
+   * - `cluster`: a cluster's run, whose copy was found while checking a single node.
+   * - `needsProbe`: the remaining steps need the running node, and `--root` makes no connections unless `--probe` is given.
    */
   "run-unfinished": {
     readonly run: string;
     readonly own?: NodePlace;
     readonly cluster?: RunOfCluster;
     readonly needsProbe?: true;
-    /** It was cut off before it changed anything; the next renewal ends it. */
+    /** The run was interrupted before it changed anything. The next renewal closes it. */
     readonly isUntouched?: true;
     /** Its workers failed, also when it was resumed. */
     readonly hasStuckWorkers?: true;
   };
-  /** An open run whose lock is held by somebody who lives, or may live. */
+  /** An unfinished run whose lock is held by a process that is, or may be, alive. */
   "run-locked": {
     readonly run: string;
     readonly own?: NodePlace;
     readonly cluster?: RunOfCluster;
     readonly needsProbe?: true;
-    /** What the lock says: `renew`, `rollback`; by whom; since when. Instants are of the holder's clock. */
+    /** The command that holds the lock: `renew` or `rollback`. The timestamps below are from the holder's clock. */
     readonly what: string;
     readonly holder: string;
     readonly host: string;
     readonly pid: number;
     readonly sinceAt: number;
-    /** The newest entry of its journals, or the beginning of the lock. */
+    /** The time of the newest journal entry, or else the time at which the lock was taken. */
     readonly heardAt: number;
     readonly life: HolderLife;
   };
-  /** What is kept of runs could not be read: one of them may have been cut off. `node` is empty for the operator's own part. */
+  /** The stored runs could not be read, so an interrupted run may be hidden. `node` is empty for the operator's machine. */
   "runs-unreadable": { readonly error: CodedError };
-  /** One run's journal could not be read, or is damaged. `isEnded`: other copies of it are whole, and say that the run has ended. */
+  /** A run's journal is unreadable or damaged. `isEnded`: intact copies of it show that the run has finished. */
   "journal-unreadable": {
     readonly run: string;
     readonly own?: NodePlace;
@@ -412,13 +424,13 @@ export interface FindingParams {
   };
 }
 
-/** How a node is gone to: `where` as in `node-unreachable`. */
+/** How a node is accessed. `where` is the target, such as `ops@10.0.0.12` or `/mnt/m2`; empty for the local machine. */
 export interface NodePlace {
   readonly reach: Reach["kind"];
   readonly where: string;
 }
 
-/** Whose run a copy on a node belongs to: who began it, where and when (ms). */
+/** The cluster run that a journal copy on a node belongs to: who started it, where and when (ms). */
 export interface RunOfCluster {
   readonly name: string;
   readonly user: string;
@@ -426,25 +438,28 @@ export interface RunOfCluster {
   readonly startedAt: number;
 }
 
-/** `alive`: its process was seen. `heard`: it cannot be looked up from here, and was heard of lately. `silent`: not even that. */
+/**
+ * The state of a lock's holder. `alive`: its process was seen. `heard`: it cannot be looked up from here, but was recently
+ * active. `silent`: it cannot be looked up, and shows no recent activity.
+ */
 export type HolderLife = "alive" | "heard" | "silent";
 
 export type SweptPart = "nodes" | "pods" | "logs" | "apiservices" | "ca-copies";
 
 export type FindingCode = keyof FindingParams;
 
-/** One finding. `subject` names it for people and filters: a slot id, an authority's id, or an address. */
+/** One problem found by a check. */
 export interface Finding<C extends FindingCode = FindingCode> {
   readonly code: C;
   readonly severity: Severity;
   readonly node: NodeName;
-  /** Slot or authority concerned; null when the finding is about a file only. */
+  /** The affected certificate or CA; null if the finding is only about a file. */
   readonly slot: SlotId | null;
   /** Short name as in kubeadm's table. */
   readonly name: string;
   readonly address: Address;
   readonly params: FindingParams[C];
-  /** Set when this tool never writes what the finding is about: who does. */
+  /** Set if this tool never writes the affected object. It says why, or which tool does. */
   readonly unwritten?: Obstacle;
   /** Set if the planner refuses to renew this certificate by name. */
   readonly refusals?: readonly Refusal[];

@@ -1,6 +1,6 @@
-// File names are bytes: those that are not UTF-8 travel as text with each foreign byte as a lone surrogate (U+DC80 to U+DCFF).
+// Handles file names that are not valid UTF-8. Each invalid byte is represented as a lone surrogate (U+DC80 to U+DCFF).
 
-/** As Python's `surrogateescape` (PEP 383): different names stay different, and no valid name looks like one of these. */
+/** Decodes a file name like Python's `surrogateescape` (PEP 383), so that different names never decode to the same string. */
 export function textOfName(name: Uint8Array): string {
   const text = utf8(name);
   return text.includes("\ufffd") && !Buffer.from(text, "utf8").equals(name) ? withForeignBytes(name) : text;
@@ -10,7 +10,7 @@ export function hasForeignBytes(text: string): boolean {
   return foreign.test(text);
 }
 
-/** For people: `\\xff` for each foreign byte. */
+/** Replaces each invalid byte with `\\xff`-style text, for display. */
 export function escapeForeignBytes(text: string): string {
   return text.replace(
     new RegExp(foreign, "gu"),
@@ -18,10 +18,10 @@ export function escapeForeignBytes(text: string): string {
   );
 }
 
-/** With `u` a surrogate of a pair is no match. */
+/** The `u` flag keeps this from matching half of a surrogate pair. */
 const foreign = /[\udc80-\udcff]/u;
 
-/** Byte by byte as soon as something is foreign: ASCII stays, a sequence that decodes stays, the rest is escaped. */
+/** Decodes a name that contains invalid bytes: valid sequences are kept, and every other byte is escaped. */
 function withForeignBytes(name: Uint8Array): string {
   let text = "";
   for (let at = 0; at < name.length;) {
@@ -33,7 +33,7 @@ function withForeignBytes(name: Uint8Array): string {
   return text;
 }
 
-/** Without a copy of the bytes. */
+/** Decodes bytes as UTF-8 without copying them first. */
 export function utf8(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("utf8");
 }

@@ -1,4 +1,4 @@
-// Decoded JSON or YAML of others, of which nothing is taken for granted: what is not of the kind asked for is empty.
+// Lenient accessors for untrusted JSON or YAML. A value of the wrong type is returned as an empty value of the expected type.
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -18,7 +18,7 @@ export function isObject(value: unknown): value is Json {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-/** null for what is no JSON in UTF-8. */
+/** Parses UTF-8 JSON. Returns null if the bytes are not valid. */
 export function jsonIn(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));

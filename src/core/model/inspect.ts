@@ -5,8 +5,10 @@ export type InspectedItem =
   | {
       readonly kind: "certificate";
       /**
-       * `line 14`, `users/kubernetes-admin`, `clusters/kubernetes`; in an object `secrets/NAMESPACE/NAME/KEY`, and behind it the place in
-       * the value, unless that is its first line; `handshake 1` is what a listener shows first.
+       * The position of the item:
+       * - In a file: `line 14`, `users/kubernetes-admin` or `clusters/kubernetes`.
+       * - In an object: `secrets/NAMESPACE/NAME/KEY`, followed by the position in the value unless that is the first line.
+       * - From a listener: `handshake 1` for the first certificate presented.
        */
       readonly where: string;
       readonly subject: string;
@@ -25,9 +27,9 @@ export type InspectedItem =
       readonly subjectKeyId: string | null;
       readonly authorityKeyId: string | null;
       readonly anomalies: readonly string[];
-      /** Extensions we have no name for: object identifiers, with criticality. */
+      /** The extensions that this tool does not recognise. */
       readonly otherExtensions: readonly { readonly oid: string; readonly critical: boolean }[];
-      /** `where` of a private key in the same file that belongs to it; null when there is none. */
+      /** The `where` of the matching private key in the same file; null if there is none. */
       readonly keyAt: string | null;
     }
   | {
@@ -47,7 +49,7 @@ export type InspectedItem =
     }
   | { readonly kind: "request"; readonly where: string }
   | { readonly kind: "other"; readonly where: string; readonly label: string }
-  /** What another program opens: a keystore, an archive. */
+  /** A container that needs another program to open it, such as a keystore or an archive. */
   | { readonly kind: "closed"; readonly where: string; readonly form: string }
   | { readonly kind: "broken"; readonly where: string; readonly code: string; readonly reason: ReasonOrText };
 
@@ -55,9 +57,9 @@ export interface InspectResult {
   readonly at: number;
   readonly path: string;
   readonly form: "pem" | "der" | "kubeconfig" | "objects" | "handshake" | "closed";
-  /** True when all of it was still in base64, as the value of a Secret is. */
+  /** Set if the whole input was base64-encoded, like the value of a Secret. */
   readonly isBase64?: true;
   readonly items: readonly InspectedItem[];
-  /** PEM damage: a BEGIN without END and the like. */
+  /** PEM syntax errors, such as a BEGIN line without an END line. */
   readonly faults: readonly { readonly line: number; readonly fault: string }[];
 }

@@ -1,4 +1,4 @@
-// The inventory: every slot, authority, key pair and consumer of one cluster, and how we know of each.
+// The inventory: every certificate slot, CA, key pair and consumer of one cluster, and how each was discovered.
 import type { Capabilities } from "./capabilities.ts";
 import type { ProfileRef } from "./profile-ref.ts";
 import type { Address, NodeName } from "./address.ts";
@@ -14,13 +14,13 @@ export type SlotId = string;
 /** How a path became known; shown by `check -o wide` and by the plan. */
 export interface Origin {
   readonly kind: "flag" | "kubelet-config" | "kubeconfig" | "default" | "scan";
-  /** The file that said so; absent for a default. */
+  /** The file that names the path; absent for a default. */
   readonly source?: string;
   /** The flag or field, e.g. `--tls-cert-file`. */
   readonly field?: string;
 }
 
-/** Where a certificate and its key live. For kubeconfigs `file` is one object that holds both. */
+/** Where a certificate and its key are stored. For a kubeconfig, `file` holds both. */
 export type Holder =
   | { readonly form: "pem"; readonly certificate: Address; readonly key: Address | null }
   | {
@@ -33,8 +33,8 @@ export type Holder =
     };
 
 /**
- * What a role asks of its certificate. `organizations: null` means "whatever it is" (kubeadm's own choice
- * changed over versions, facts/kubeadm 1.1); the SAN list holds what the node must be reachable by.
+ * The identity that a certificate needs for its role. `organizations: null` accepts any, because kubeadm's choice has changed
+ * between versions. `sans` lists the names under which the node must be reachable.
  */
 export interface ExpectedIdentity {
   readonly commonNames: readonly string[] | null;
@@ -46,20 +46,22 @@ export interface ExpectedIdentity {
 export interface ExpectedSan {
   readonly kind: "dns" | "ip";
   readonly value: string;
-  /** Where the demand comes from, e.g. `--advertise-address of kube-apiserver.yaml`. */
+  /** The source of the requirement, e.g. `--advertise-address of kube-apiserver.yaml`. */
   readonly source: string;
-  /** A new certificate gets it without being asked. */
+  /** The name is added to a new certificate automatically. */
   readonly isRequired?: true;
 }
 
 /**
- * Who renews a slot:
- * `renew` – we do, by default; `kubelet` – the kubelet rotates it while it is valid, we do once it expired;
- * `copy` – follows the slot whose identity it holds; `observe` – never written by us.
+ * How a slot is renewed:
+ * - `renew`: this tool renews it by default.
+ * - `kubelet`: the kubelet rotates it while it is valid; this tool renews it once it has expired.
+ * - `copy`: it is updated together with its original.
+ * - `observe`: this tool never writes it.
  */
 export type Management = "renew" | "kubelet" | "copy" | "observe";
 
-/** A renewal issues a certificate for it: it is no copy, and not only observed. */
+/** Checks whether a renewal issues a certificate for the slot, that is, whether it is neither a copy nor only observed. */
 export function isIssued({ management }: { readonly management: Management }): boolean {
   return management === "renew" || management === "kubelet";
 }
@@ -75,15 +77,15 @@ export interface CertificateSlot {
   /** kubeadm's name where it has one; else the path without its leading slash. */
   readonly name: string;
   readonly holder: Holder;
-  /** Name of the authority that should have signed it; null when nothing says so. */
+  /** Name of the CA that should have signed it; null if unknown. */
   readonly authority: string | null;
   readonly expected: ExpectedIdentity;
   readonly management: Management;
-  /** Per node (its names are in it) or shared by all nodes. */
+  /** Whether each node has its own certificate, with its own names, or all nodes share one. */
   readonly sharing: "per-node" | "shared";
   /** Set when the kubelet's configuration does not have it rotate its client certificate. */
   readonly isRotationOff?: true;
-  /** Set for what kubeadm leaves to others: the client pair of an etcd elsewhere. */
+  /** Set for a certificate that kubeadm does not manage, such as the client certificate for an external etcd. */
   readonly isOutsideKubeadm?: true;
   /** No profile lists it. It is renewed because it is in use and a CA of the cluster has signed it. */
   readonly isAdopted?: true;
@@ -97,9 +99,9 @@ export interface CertificateSlot {
   readonly isSelfSigned?: true;
   /** A serving certificate that the kubelet requests from the API (`serverTLSBootstrap`). */
   readonly isRotatedByKubelet?: true;
-  /** Its key signs service-account tokens as well, or verifies them: it is never replaced. */
+  /** Its key also signs or verifies service-account tokens, so the key is never replaced. */
   readonly signsTokens?: true;
-  /** A successor lives as long as the certificate was made for. */
+  /** A renewed certificate gets the same lifetime as the old one. */
   readonly keepsValidity?: true;
   /** Set if the usual procedure of the distribution that owns it does not renew it. Empty if no procedure is known. */
   readonly ownerWays?: readonly OwnerWay[];
@@ -119,9 +121,9 @@ export interface AuthoritySlot {
   readonly certificate: Address;
   readonly key: Address;
   readonly origin: Origin;
-  /** As for certificates. */
+  /** Set for a CA that kubeadm does not manage, such as that of an external etcd. */
   readonly isOutsideKubeadm?: true;
-  /** It gets a new certificate for its own key once it is due, without being named. */
+  /** The CA is renewed with its existing key when it is due, without being named. */
   readonly isRenewedWhenDue?: true;
 }
 
@@ -135,10 +137,9 @@ export interface KeyPairSlot {
   readonly origin: Origin;
 }
 
-/** Files whose mode and owner matter though they hold no certificate of ours (manifests, kubeconfigs by token). */
 /** A container of a pod that came from the API. */
 export interface ApiPod {
-  /** Of the container runtime. */
+  /** The socket of the container runtime. */
   readonly socket: string;
   readonly namespace: string;
   readonly pod: string;
@@ -155,16 +156,16 @@ export interface Consumer {
   /** The CAs that it loads and its position in the restart order, if its profile declares them. */
   readonly trusts?: readonly SlotId[];
   readonly order?: number;
-  /** Of the controller-manager: the file with the certificate that it signs with, on the node and as its flag has it. */
+  /** For the controller-manager: its signing certificate, as a path on the node and as written in its flag. */
   readonly signing?: { readonly file: string; readonly flag: string };
   /** Set for a process that the profile does not list, such as kube-vip's static pod. */
   readonly isOther?: true;
-  /** Of such a pod, if it can be restarted: the name of a container. Without a manifest, the pod came from the API. */
+  /** For a restartable pod that the profile does not list: a container name. Without a manifest, the pod came from the API. */
   readonly container?: string;
   readonly apiPod?: ApiPod;
-  /** Of such a service, if it can be restarted: its systemd unit. */
+  /** For a restartable service that the profile does not list: its systemd unit. */
   readonly unit?: string;
-  /** Of such a pod: the socket of the container runtime, where the kubelet names one. */
+  /** For a pod that the profile does not list: the container runtime's socket, if the kubelet configures one. */
   readonly socket?: string;
   /** Set for etcd if it has several voters: by `storedMembers`, or else by its manifest, which may name too few. */
   readonly members?: number;
@@ -172,7 +173,7 @@ export interface Consumer {
   readonly storedMembers?: readonly StoredMember[];
 }
 
-/** Something discovery wants said: a manifest it could not read, a path it had to assume. */
+/** A problem or observation from discovery, such as an unreadable manifest. */
 export type DiscoveryNote =
   | {
       readonly code:
@@ -189,7 +190,7 @@ export type DiscoveryNote =
     }
   | {
       readonly code:
-        /** `detail` is the context that leads to this cluster, or empty. */
+        /** `detail` is the context that points to this cluster, or empty. */
         "context-missing" | "kubeconfig-without-certificate" | "name-not-utf8" | "external-etcd";
       readonly address: Address;
       readonly detail: string;
@@ -198,11 +199,11 @@ export type DiscoveryNote =
 /** A static pod that a control plane needs and that has no manifest. */
 export interface MissingManifest {
   readonly component: string;
-  /** Where it belongs. */
+  /** The expected path of the manifest. */
   readonly manifest: string;
-  /** The manifest of what needs it, or the name of the distribution. */
+  /** The manifest of the component that needs it, or the name of the distribution. */
   readonly neededBy: string;
-  /** Where one like it lies; null when it is in none of the usual places. */
+  /** The path of a matching manifest; null if there is none in the usual locations. */
   readonly found: string | null;
 }
 
@@ -224,18 +225,18 @@ export interface NodeInventory extends Capabilities {
   readonly keyPairs: readonly KeyPairSlot[];
   readonly consumers: readonly Consumer[];
   readonly notes: readonly DiscoveryNote[];
-  /** What the node's own configuration says of its processes: every file that they name, also those without a slot. */
+  /** The processes in the node's configuration, with every file that they refer to, including files without a slot. */
   readonly processes?: readonly NamingProcess[];
   readonly missingManifests?: readonly MissingManifest[];
-  /** Files beside a manifest that hold the same pod once more: the kubelet runs either. */
+  /** Files in the manifest directory that define the same pod again. The kubelet may run either. */
   readonly copiedManifests?: readonly { readonly path: string; readonly original: string }[];
-  /** Places with copies of its certificates that this tool does not reach. */
+  /** Locations with copies of the node's certificates that this tool cannot update. */
   readonly elsewhere?: readonly string[];
-  /** Members of JSON files that get another text when an authority of the node is renewed. */
+  /** Fields of JSON files that are changed when a CA of the node is renewed. */
   readonly settings?: readonly Setting[];
-  /** It gives the others their certificates again when their roles are changed: it gets new ones before them. */
+  /** The node redistributes certificates to other nodes when their roles change, so it is renewed before them. */
   readonly handsOut?: true;
-  /** What renews this node's certificates in place of this tool. */
+  /** The tool that renews this node's certificates instead of this one. */
   readonly owner?: Owner;
   /** Absent for plain kubeadm. */
   readonly platform?: PlatformFacts;

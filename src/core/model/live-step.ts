@@ -1,13 +1,13 @@
-// The steps of a plan around a running node: etcd saved, processes restarted, proof taken from what runs.
+// The plan steps that act on a running node: etcd snapshots, restarts, health gates and live verification.
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 import type { Endpoint, HealthCheck, ProcessCommands } from "./live.ts";
 import type { MinReady } from "./readiness.ts";
 
-/** How the etcd member is reached, whatever its certificates look like. */
+/** How to connect to an etcd member, even if its certificates have expired. */
 export interface EtcdAccess {
   readonly endpoints: readonly Endpoint[];
-  /** formatAddress of the authority that signs a client certificate for one hour, in memory; the key is null when it is not here. */
+  /** Formatted addresses of the CA that signs a one-hour client certificate in memory. The key is null if it is unavailable. */
   readonly authorityCertificate: string;
   readonly authorityKey: string | null;
   /** formatAddress of the stored client pair, used when there is no key to sign with. */
@@ -24,11 +24,14 @@ export interface SnapshotStep {
   readonly kind: "snapshot";
   readonly id: string;
   readonly access: EtcdAccess;
-  /** Path of the data directory on the node; null when nothing names it. */
+  /** Path of the data directory on the node; null if unknown. */
   readonly dataDirectory: string | null;
 }
 
-/** An endpoint that has to present a certificate: the one issued for `slot`, else the one with this hash, else only to answer. */
+/**
+ * The certificate that an endpoint must present: the one issued for `slot`, or else the one with the hash `sha256`. If both are
+ * null, the endpoint only has to respond.
+ */
 export interface ServedDemand {
   readonly id: string;
   readonly endpoint: Endpoint;
@@ -36,33 +39,33 @@ export interface ServedDemand {
   readonly sha256: string | null;
 }
 
-/** Stops a process, waits until another one has come, is well and presents what it has to. */
+/** Restarts a process, and waits until the new one is healthy and presents the expected certificates. */
 export interface BounceStep {
   readonly kind: "bounce";
   readonly id: string;
   readonly consumer: string;
-  /** Of systemd, when neither the kubelet nor its unit is meant. */
+  /** The systemd unit, if the process is run neither by the kubelet nor by the kubelet's own unit. */
   readonly unit?: string;
-  /** Of a static pod that the profile does not list, or whose container name is not unique on the node. */
+  /** Set for a static pod that the profile does not list, or whose container name is not unique on the node. */
   readonly pod?: { readonly name: string; readonly container: string };
   /** Path of the workload whose pods run it; absent for a process of a node. */
   readonly workload?: string;
-  /** Slots that the pods of a workload are given to read; absent for a process of a node, of which the profile says it. */
+  /** The slots that a workload's pods mount. Absent for a process of a node, whose slots are in the profile. */
   readonly loads?: readonly SlotId[];
   /** Its position in the restart order, if its profile declares one. */
   readonly order?: number;
-  /** `always`, or `if-needed`: only when it does not present the new certificate by itself in time. */
+  /** `if-needed` restarts the process only if it does not reload the new certificate in time. */
   readonly when: "always" | "if-needed";
   readonly graceSeconds: number;
-  /** Seconds that a process which reloads by itself is given; 0 with `always`. */
+  /** Seconds to wait for the process to reload its certificates; 0 with `always`. */
   readonly reloadSeconds: number;
-  /** Seconds from the stop until the new process is well and presents what it has to. */
+  /** Seconds allowed from the stop until the new process is healthy and presents the expected certificates. */
   readonly timeoutSeconds: number;
   readonly health: HealthCheck;
   readonly demands: readonly ServedDemand[];
-  /** Set for etcd, whose health is a read that needs the quorum. */
+  /** Set for etcd, whose health check is a quorum read. */
   readonly access: EtcdAccess | null;
-  /** The operator's own; absent when the usual way is taken throughout. */
+  /** The operator's custom commands; absent if only the defaults are used. */
   readonly commands?: ProcessCommands;
   /** Set for etcd: the id of the step of an API server that has no other etcd endpoint. That API server is stopped first. */
   readonly drains?: string;
@@ -70,7 +73,7 @@ export interface BounceStep {
   readonly isOutOfService?: true;
 }
 
-/** Proof taken from what runs: every certificate served, etcd read, the API written to. */
+/** Verifies the running node: checks every served certificate, reads from etcd and writes to the API. */
 export interface ProveLiveStep {
   readonly kind: "prove-live";
   readonly id: string;
@@ -78,21 +81,20 @@ export interface ProveLiveStep {
   readonly access: EtcdAccess | null;
   /** Ready checks, by consumer. */
   readonly health: readonly { readonly consumer: string; readonly check: HealthCheck }[];
-  /** The kubeconfig with which an object is created and deleted (formatAddress), and where; null when there is none. */
+  /** The kubeconfig (formatted address) and endpoint used to create and delete a test object; null if there is none. */
   readonly api: { readonly kubeconfig: string; readonly user: string; readonly endpoint: Endpoint } | null;
 }
 
-/** Waits until etcd is as it has to be; read fresh each time. The members are the plan's. */
+/** Waits until the plan's etcd members meet `demand`. Their status is always read again, never taken from the journal. */
 export interface GateStep {
   readonly kind: "gate";
   readonly id: string;
-  /** `stable`: every member well and agreeing; `quorum`: enough of them. */
+  /** `stable`: all members are healthy and agree. `quorum`: a majority does. */
   readonly demand: "stable" | "quorum";
-  /** Seconds until it gives up. */
   readonly timeoutSeconds: number;
 }
 
-/** A way to ask the API server of a node, as its administrator. */
+/** How to connect to a node's API server as its administrator. */
 export interface ApiAccess {
   readonly node: NodeName;
   /** formatAddress of the kubeconfig. */
@@ -101,38 +103,37 @@ export interface ApiAccess {
   readonly endpoint: Endpoint;
 }
 
-/** Waits until kubelets report, and counts them; asked fresh each time. */
+/** Waits until nodes are Ready, and counts them. The API is always queried again. */
 export interface ReadyStep {
   readonly kind: "ready";
   readonly id: string;
-  /** `node`: that of the step; `cluster`: all that the API server lists. */
+  /** `node` waits for the step's node, `cluster` for all nodes that the API server lists. */
   readonly of: "node" | "cluster";
-  /** Of the cluster: how many are needed to go on; null counts only. */
+  /** For `cluster`: the number of Ready nodes required to continue. If null, they are only counted. */
   readonly need: MinReady | null;
-  /** Nodes that do not count: the plan does without them. */
+  /** Nodes that the plan skips, and that are not counted. */
   readonly without: readonly NodeName[];
-  /** Seconds that all of them are waited for; after that as many as are needed will do. */
+  /** Seconds to wait for all nodes. After that, the number in `need` is enough. */
   readonly settleSeconds: number;
-  /** Seconds until it gives up. */
   readonly timeoutSeconds: number;
   /** Tried in this order. */
   readonly apis: readonly ApiAccess[];
 }
 
-/** A member that counts, and how it is asked. */
+/** An etcd member that gates check, and how to connect to it. */
 export interface GateMember {
   readonly node: NodeName;
   readonly access: EtcdAccess;
 }
 
-/** What a plan over several nodes knows of the whole. */
+/** The cluster-wide settings of a multi-node plan. */
 export interface PlanCluster {
-  /** `rolling` keeps etcd's quorum; `outage` brings it back. */
+  /** `rolling` preserves etcd's quorum; `outage` restores it. */
   readonly order: "rolling" | "outage";
-  /** etcd's members on the nodes of the plan; empty when etcd is elsewhere. */
+  /** The etcd members on the plan's nodes; empty if etcd is external. */
   readonly members: readonly GateMember[];
-  /** True when the operator accepted that etcd stops answering. */
+  /** True if the operator accepted an etcd outage. */
   readonly acceptOutage: boolean;
-  /** Set when there are workers: how many are worked on at a time, and how many may fail before the rest is left alone. */
+  /** Set if there are workers: how many are renewed in parallel, and how many may fail before the rest are skipped. */
   readonly workers?: { readonly batch: number; readonly tolerated: number };
 }

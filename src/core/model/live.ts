@@ -1,9 +1,9 @@
-// The live view of a node: which processes load the slots, where they listen, what they present, how they are.
+// The live state of a node: which processes load the slots, where they listen, which certificates they present, and their health.
 import type { NodeName } from "./address.ts";
 import type { Holder, SlotId } from "./inventory.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** A place that can be dialled. `serverName` is the SNI of a TLS handshake; null sends none. */
+/** A network endpoint. `serverName` is the SNI for the TLS handshake; null sends none. */
 export interface Endpoint {
   readonly scheme: "http" | "https";
   readonly host: string;
@@ -11,7 +11,7 @@ export interface Endpoint {
   readonly serverName: string | null;
 }
 
-/** `127.0.0.1:6443`, `[::1]:6443`. */
+/** Formats an endpoint as `127.0.0.1:6443` or `[::1]:6443`. */
 export function hostPort({ host, port }: Pick<Endpoint, "host" | "port">): string {
   return `${urlHost(host)}:${port}`;
 }
@@ -26,19 +26,19 @@ export function urlOf(endpoint: Endpoint): string {
 
 /** One listener of a process, and the slot whose certificate it has to present. */
 export interface ServingEndpoint {
-  /** `m1/kube-apiserver:6443`, with `@NAME` behind it when a server name is sent. */
+  /** Such as `m1/kube-apiserver:6443`, followed by `@NAME` if a server name is sent. */
   readonly id: string;
   readonly consumer: string;
   readonly endpoint: Endpoint;
-  /** null when the process makes its certificate itself, in memory. */
+  /** null if the process generates its own certificate in memory. */
   readonly slot: SlotId | null;
 }
 
-/** How to ask a process whether it is well. */
+/** How to check the health of a process. */
 export type HealthCheck =
   | { readonly form: "http"; readonly endpoint: Endpoint; readonly path: string }
   | { readonly form: "etcd" }
-  /** What started it says whether all of it is there and ready. */
+  /** The supervisor reports whether all instances exist and are ready. */
   | { readonly form: "supervisor" }
   | { readonly form: "none" };
 
@@ -47,24 +47,26 @@ export interface ProcessSlot {
   readonly node: NodeName;
   /** `etcd`, `kube-apiserver`, `kube-controller-manager`, `kube-scheduler`, `kubelet`. */
   readonly consumer: string;
-  /** Path of its manifest on the node; null for what is no static pod: the kubelet, an etcd that systemd runs. */
+  /** Path of its manifest on the node; null if it is not a static pod, such as the kubelet or an etcd run by systemd. */
   readonly manifest: string | null;
-  /** Of its container, where its pod calls that by another name than the consumer's. */
+  /** The container name, if it differs from `consumer`. */
   readonly container?: string;
   /** The name of its pod, if that of the container may not be unique on the node. */
   readonly pod?: string;
   /** The profile does not list it. It is restarted only if it runs with outdated files; nothing else is required of it. */
   readonly isOther?: true;
-  /** Default `CONSUMER.service`. */
+  /** The systemd unit; the default is `CONSUMER.service`. */
   readonly unit?: string;
-  /** Its files are copies of Secrets, which follow them late: it is started anew with a new pod. `manifest` is the path of the workload. */
+  /**
+   * It mounts Secrets, whose files are updated with a delay, so it is restarted in a new pod. `manifest` is the workload's path.
+   */
   readonly isInPod?: true;
   /** A pod that came through the API and reads files of the node; the kubelet starts it again. */
   readonly isFromApi?: true;
   readonly version: string | null;
-  /** Slots whose bytes it loads. */
+  /** The slots that it loads. */
   readonly reads: readonly SlotId[];
-  /** Flags with the node's own files, which tell a process outside pods from another node's: `config`, `kubeconfig`. */
+  /** Flags with node-specific paths (`config`, `kubeconfig`). They distinguish a process outside pods from another node's. */
   readonly flags?: readonly { readonly name: string; readonly path: string }[];
   readonly endpoints: readonly ServingEndpoint[];
   /** TLS ports of a pod that cannot be checked, because they are bound to the pod IP alone. */
@@ -90,7 +92,7 @@ export interface DeclaredRules {
 /** The etcd member of the node. */
 export interface EtcdSlot {
   readonly clients: readonly Endpoint[];
-  /** Path on the node; null when nothing says so. */
+  /** Path on the node; null if unknown. */
   readonly dataDirectory: string | null;
   /** Number of voters; see `Consumer.members`. */
   readonly members: number;
@@ -105,22 +107,25 @@ export interface LiveInventory {
   readonly etcd: EtcdSlot | null;
   /** Client certificates for health checks of servers that reject anonymous requests, in the order in which they are tried. */
   readonly apiClients?: readonly Holder[];
-  /** The kubelet's endpoint of its container runtime, as its flags or configuration say; null when they are silent. */
+  /** The container runtime endpoint from the kubelet's flags or configuration; null if it is not set. */
   readonly runtimeEndpoint: string | null;
 }
 
-/** Lines for `sh -c` that the operator gives for one process; what is not said is done the usual way. */
+/** The operator's `sh -c` commands for one process. An omitted command uses the default method. */
 export interface ProcessCommands {
   readonly stop?: string;
   readonly start?: string;
-  /** Exit 0 and a first line that is another one for every life (a pid) when it runs; exit 3, no line or `0` when it does not. */
+  /**
+   * If the process is running, this exits with 0 and its first line identifies the instance, such as a PID. Otherwise it exits
+   * with 3, or prints nothing or `0`.
+   */
   readonly status?: string;
 }
 
-/** By consumer. */
+/** Custom commands by consumer name. */
 export type CommandsByProcess = Readonly<Record<string, ProcessCommands>>;
 
-/** Why a process, once it does not run, could not be started by us. */
+/** Why this tool could not start a process again after stopping it. */
 export type NotStartable =
   | "not-known"
   | "launch-unreadable"
@@ -131,26 +136,28 @@ export type NotStartable =
   | "data-in-container"
   | "paused";
 
-/** Whether somebody can start a process anew: its supervisor, the operator's command, or we, as it was seen to run. */
+/** Whether a process can be started again: by its supervisor, by the operator's command, or from its observed command line. */
 export type Startability =
   /** `method` is set for a workload that a rollout must not or cannot restart. */
   | { readonly state: "can"; readonly method?: "delete-pods" | "in-place" }
   /** An etcd in a pod whose data is on no volume: any restart would delete it. */
   | { readonly state: "reload-only" }
-  /** It does not run; an earlier run of ours has seen its command line. */
+  /** It is not running, but an earlier run recorded its command line. */
   | { readonly state: "recorded"; readonly command: string; readonly recordedAt: number }
   | { readonly state: "cannot"; readonly why: NotStartable };
 
-/** A process in a pod, as its runtime was seen to have it. */
+/** A container as its runtime reports it. */
 export interface Container {
-  /** Who was asked: `cri unix:///run/containerd/containerd.sock`, `docker /var/run/docker.sock`. */
+  /** The runtime that was queried: `cri unix:///run/containerd/containerd.sock`, `docker /var/run/docker.sock`. */
   readonly through: string;
   readonly name: string;
-  /** Of its newest life; null when none is listed. */
+  /** The ID of the newest instance; null if none is listed. */
   readonly id: string | null;
 }
 
-/** What runs a process, for commands that a person types. Without any of these it is the kubelet, or a static pod of its own name. */
+/**
+ * What runs a process, used to suggest commands. If no field is set, the process is the kubelet or a static pod of its own name.
+ */
 export interface Supervised {
   readonly unit?: string;
   /** Path of the workload whose pods run it. */
@@ -158,25 +165,25 @@ export interface Supervised {
   readonly container?: Container;
 }
 
-/** What is known of a running process */
+/** The observed state of a process. */
 export interface ProcessFacts {
   readonly consumer: string;
-  /** `off`: its workload is scaled to 0, so that nothing of it is to run. */
+  /** `off`: its workload is scaled to 0, so it is not expected to run. */
   readonly state: "running" | "exited" | "absent" | "off" | "unknown";
-  /** How it was found: `cri unix:///run/containerd/containerd.sock`, `docker`, `systemd kubelet.service`; why not, when unknown. */
+  /** How it was found, such as `docker` or `systemd kubelet.service`. In the state `unknown`, why it could not be found. */
   readonly through: string;
   /** ms since the epoch. */
   readonly startedAt: number | null;
   readonly container?: Container;
   /** Set for a systemd unit in the state `failed`. */
   readonly hasFailed?: true;
-  /** null when it is well; why not otherwise. */
+  /** Why it is unhealthy; null if it is healthy. */
   readonly ailment: ReasonOrText | null;
-  /** Absent when that was not looked at: it counts as `can`. */
+  /** Absent if it was not checked, which counts as `can`. */
   readonly startability?: Startability;
 }
 
-/** What an endpoint presents. Times in ms since the epoch, hashes lowercase hex of SHA-256. */
+/** The certificate that an endpoint presents. Times are ms since the epoch; hashes are SHA-256 in lowercase hex. */
 export type ServedFacts =
   | {
       readonly state: "served";
@@ -205,7 +212,7 @@ export type RestartReason =
   /** Its containers are restarted and its pods are kept, to protect etcd's data. */
   | { readonly code: "in-place" }
   | { readonly code: "holds-expired"; readonly slot: SlotId }
-  /** It has the old certificates of renewed authorities in memory: `notAfter` is the first of their ends. */
+  /** It still has the old certificates of renewed CAs in memory. `notAfter` is their earliest expiry date. */
   | { readonly code: "holds-authority"; readonly authorities: readonly string[]; readonly notAfter: number }
   | { readonly code: "started-before"; readonly slot: SlotId; readonly startedAt: number }
   | { readonly code: "serves-other"; readonly endpoint: string; readonly serialHex: string }
@@ -214,7 +221,7 @@ export type RestartReason =
   /** `notAfter` is absent in plans of released versions. */
   | { readonly code: "loopback-certificate"; readonly startedAt: number; readonly notAfter?: number };
 
-/** Those that say that a process holds in memory what is on disk no more. */
+/** The restart reasons that mean that a process still uses a certificate that is no longer on disk. */
 export type HeldReason = Extract<
   RestartReason["code"],
   "started-before" | "serves-other" | "loopback-certificate"
@@ -228,7 +235,7 @@ export type KeepRunningReason =
   /** Its profile says so. */
   | { readonly code: "reloads-declared"; readonly seconds: number }
   | { readonly code: "several-members"; readonly members: number }
-  /** Its pod is started anew for another one, `with`. */
+  /** Its pod is already restarted for another consumer, `with`. */
   | { readonly code: "shares-pod"; readonly with: string }
   | { readonly code: "not-here"; readonly through: string }
   | { readonly code: "data-in-container" }
@@ -237,7 +244,7 @@ export type KeepRunningReason =
   | { readonly code: "not-running" }
   | { readonly code: "scaled-to-zero" };
 
-/** `node` is given where there are several. */
+/** Whether a process is restarted, and why. `node` is set in a multi-node plan. */
 export type RestartDecision = { readonly node?: NodeName; readonly consumer: string } & (
   | { readonly action: "bounce"; readonly reasons: readonly RestartReason[] }
   | { readonly action: "await" | "keep"; readonly reasons: readonly KeepRunningReason[] }

@@ -1,26 +1,26 @@
-// What facts do not hold and a rehearsal needs: named, so that it is not taken for the node's own.
+// Records the files that a rehearsal had to substitute or omit, so that they are not mistaken for the node's own.
 
 export type MadeUpWhat =
-  /** A public half stood there: a key of ours stands there now. */
+  /** Only the public key was collected. A generated key replaces it. */
   | "key"
-  /** Not a word of the key was collected: taken for that of the certificate beside it. */
+  /** Nothing of the key was collected. It is assumed to match the certificate next to it. */
   | "key-unread"
-  /** Encrypted, cut off or broken there, and here. */
+  /** The key is encrypted, truncated or damaged on the node, and so is its substitute. */
   | "key-faulty"
-  /** A kind of key that nothing here can make: the certificate is the node's own, there is no key for it. */
+  /** The key type cannot be generated. The node's own certificate is kept, without a key. */
   | "kept"
-  /** Only that it is there, and how long. */
+  /** Only the file's existence and size were collected. */
   | "content"
   /** Only the name was collected. */
   | "name"
-  /** Could not be read on the node: it is not there. */
+  /** The file could not be read on the node, and is omitted. */
   | "unread"
-  /** It would lie where the lab has files of its own, or lead out of the tree. */
+  /** The file would collide with the lab's own files, or its path leaves the tree. */
   | "left-out";
 
 export interface MadeUp {
   readonly node: string;
-  /** On the node. */
+  /** The path on the node. */
   readonly path: string;
   readonly what: MadeUpWhat;
 }

@@ -1,45 +1,51 @@
-// Steps of a plan that bring a certificate: made here, signed elsewhere, or taken as it is for its copies.
+// The plan steps that provide a certificate: issue one, install one from an external CA, or reuse one for its copies.
 import type { SlotId } from "./inventory.ts";
 
-/** What every step that brings a certificate says of it. */
+/** The fields common to the steps that provide a new certificate. */
 interface Making {
   readonly id: string;
   readonly slot: SlotId;
   readonly name: string;
   readonly subject: string;
   readonly authority: string;
-  /** formatAddress of the authority's certificate; several may stand there. */
+  /** Formatted address of the CA certificate file, which may hold several certificates. */
   readonly authorityCertificate: string;
   readonly authoritySerialHex: string;
-  /** Of the DER: old kubeadm gives every CA the serial 0, so in a bundle the serial tells nothing. `issued` when this run makes it. */
+  /**
+   * SHA-256 of the CA certificate's DER, or `issued` if this run creates it. The serial cannot identify a CA in a bundle, because
+   * old kubeadm versions give every CA the serial 0.
+   */
   readonly authoritySha256: string;
 }
 
-/** What the new certificate has by its role where the old one had something else. A field is absent where nothing is corrected. */
+/** How a new certificate is changed from the old one to fit its role. A field is absent if nothing is corrected. */
 export interface Correction {
-  /** Whose it becomes; `from` says whose it was. */
+  /** The new subject. `from` is the old one. */
   readonly subject?: {
     readonly commonName: string;
     readonly organizations: readonly string[];
     readonly from: string;
   };
-  /** All extended key usages of the new one. */
+  /** All extended key usages of the new certificate. */
   readonly usages?: readonly string[];
-  /** Those of them that the old one lacks. */
+  /** The extended key usages that the old certificate lacks. */
   readonly addedUsages?: readonly string[];
-  /** Of the old extensions only the names are taken over, and why. */
+  /** Why the extensions are rebuilt. Only the subject alternative names are carried over. */
   readonly anew?: "old-version" | "extension-twice" | "was-authority";
-  /** Names of another host. */
+  /** Names that are removed because they belong to another host. */
   readonly withoutSans?: readonly { readonly kind: "dns" | "ip"; readonly value: string }[];
-  /** Its names come from flags and kubeconfigs: the old one has none that are its own, and a load balancer's may be missing. */
+  /**
+   * The names come from flags and kubeconfigs, because the old certificate has none for this node. A load balancer's may be
+   * missing.
+   */
   readonly isNamedByFlags?: true;
-  /** The old one is encoded in a way that some programs refuse. */
+  /** The old certificate uses an encoding that some programs reject. */
   readonly isRecoded?: true;
 }
 
 export interface IssueStep extends Making {
   readonly kind: "issue";
-  /** formatAddress of the authority's key. */
+  /** Formatted address of the CA's private key. */
   readonly authorityKey: string;
   /** Where the old certificate is read: the template of the new one. */
   readonly template: IssueTemplate;
@@ -49,33 +55,33 @@ export interface IssueStep extends Making {
     | { readonly mode: "generate"; readonly algorithm: string }
     | { readonly mode: "keep"; readonly algorithm: string };
   readonly validitySeconds: number;
-  /** ms; the new notAfter never passes the authority's. */
+  /** The latest allowed notAfter, in ms, so that the certificate does not outlive its CA. */
   readonly notAfterCap: number;
   readonly addSans: readonly { readonly kind: "dns" | "ip"; readonly value: string }[];
   readonly correction?: Correction;
-  /** Nodes have it in common: it is the very certificate, with its key, that is made for this slot. */
+  /** Set for a certificate that nodes share: the certificate and key issued for this slot are reused. */
   readonly sameAs?: SlotId;
-  /** Its own key signs it. The fields of the authority name the slot's own files. */
+  /** The certificate is self-signed. The `authority*` fields name the slot's own files. */
   readonly isSelfSigned?: true;
-  /** The authority's certificate is not among those that peers trust: it is stored behind the new one. */
+  /** Peers do not trust the signing CA directly, so its certificate is appended to the new one. */
   readonly isChained?: true;
-  /** Set when the certificate is not there: where it goes, and every name it gets with who says so. */
+  /** Set if the certificate is missing: its destination, and each name that it gets, with the name's sources. */
   readonly recreates?: {
     readonly object: string;
     readonly names: readonly NamedSource[];
   };
 }
 
-/** A certificate in a file of answers, by its number among the certificates there. */
+/** Identifies a certificate in a file returned by an external CA, by its index among the file's certificates. */
 export interface AnswerPlace {
   /** formatAddress in the store `answer`. */
   readonly file: string;
   readonly index: number;
-  /** Of the DER. */
+  /** SHA-256 of the certificate's DER. */
   readonly sha256: string;
 }
 
-/** Puts in place what a CA elsewhere has signed, with the key that was made for it. */
+/** Installs a certificate signed by an external CA, together with the key that was generated for it. */
 export interface InstallStep extends Making {
   readonly kind: "install";
   readonly template: Template;
@@ -89,19 +95,19 @@ export interface InstallStep extends Making {
       }
     | { readonly mode: "keep"; readonly algorithm: string };
   readonly answer: AnswerPlace;
-  /** Intermediates on the way to the authority, lowest first: they are stored behind the certificate. */
+  /** The intermediate CAs, starting with the direct issuer. They are appended to the certificate. */
   readonly chain: readonly AnswerPlace[];
   readonly serialHex: string;
   readonly notBefore: number;
   readonly notAfter: number;
-  /** What was asked for otherwise than the old one has it. */
+  /** How the signing request differed from the old certificate. */
   readonly correction?: Correction;
 }
 
-/** Steps that bring a certificate that was not there before. */
+/** A step that provides a new certificate. */
 export type MakingStep = IssueStep | InstallStep;
 
-/** Removes a pending key and its request once the certificate for it is proved. */
+/** Removes a pending key and its signing request once the installed certificate is verified. */
 export interface ForgetStep {
   readonly kind: "forget";
   readonly id: string;
@@ -111,14 +117,14 @@ export interface ForgetStep {
   readonly file: string;
 }
 
-/** A name of a certificate that is made again: `ip 192.0.2.11 from --advertise-address of ...`. */
+/** A name for a recreated certificate and its sources: `ip 192.0.2.11 from --advertise-address of ...`. */
 export interface NamedSource {
   readonly kind: string;
   readonly value: string;
   readonly sources: readonly string[];
 }
 
-/** Without an old certificate: kubeadm's form, for a role of the profile or for an authority that signs itself. */
+/** The template of a new certificate: the old certificate, or kubeadm's defaults for a profile role or a self-signed CA. */
 export type IssueTemplate =
   | Template
   | {
@@ -130,21 +136,21 @@ export type IssueTemplate =
   | { readonly form: "authority"; readonly commonName: string }
   | RenewedAuthority;
 
-/** An authority's successor for its own key: subject, subject key identifier and extensions stay. */
+/** The template for renewing a CA with its existing key. Subject, subject key identifier and extensions are preserved. */
 export interface RenewedAuthority {
   readonly form: "renewed-authority";
-  /** formatAddress of the file with the old certificate, and its number there. */
+  /** Formatted address of the file with the old certificate. `index` is the certificate's position in it. */
   readonly certificate: string;
   readonly index: number;
-  /** Set on further nodes: the very certificate that is made for this slot. */
+  /** Set on the other nodes: the certificate issued for this slot is reused. */
   readonly sameAs?: SlotId;
-  /** Certificates below it name its serial, which stays for their sake. */
+  /** The serial is preserved, because certificates that the CA signed refer to it. */
   readonly keepsSerial?: true;
-  /** Every certificate below it: each has to hold under the new one before anything is written. */
+  /** Every certificate that the CA signed. Each must verify against the new CA certificate before anything is written. */
   readonly below: readonly { readonly slot: SlotId; readonly template: Template }[];
 }
 
-/** Takes a certificate that stays as it is, with its key, so that a stale copy can follow it. */
+/** Reads an unchanged certificate and its key, so that a stale copy can be updated from them. */
 export interface TakeStep {
   readonly kind: "take";
   readonly id: string;
@@ -154,7 +160,7 @@ export interface TakeStep {
   readonly serialHex: string;
 }
 
-/** The old certificate's place inside an object: PEM certificate number `index`, or a kubeconfig user's. */
+/** The location of the old certificate: PEM certificate number `index` of a file, or a kubeconfig user. */
 export type Template =
   | {
       readonly form: "pem";

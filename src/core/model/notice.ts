@@ -1,4 +1,4 @@
-// What a plan tells beside its steps: consequences, and what is left to people.
+// Notices of a plan: its side effects, and the work that is left to the operator.
 import type { FindingParams } from "./finding.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ApiPod, SlotId } from "./inventory.ts";
@@ -8,11 +8,13 @@ import type { PlatformFacts } from "./platform.ts";
 import type { ReasonOrText } from "./reason.ts";
 
 export type Notice =
-  /** The clock may be ahead; then nothing is due. */
+  /** The clock may be ahead, in which case nothing may be due. */
   | ({ readonly code: "clock-ahead" } & FindingParams["clock-ahead"])
-  /** What the new certificate has otherwise than the old one, beside dates, key and the names that are added. */
+  /** How the new certificate differs from the old one, apart from dates, key and added names. */
   | { readonly code: "corrected"; readonly slot: SlotId; readonly correction: Correction }
-  /** Certificates whose successors end earlier than they do: `notAfter` is the latest of their ends, `newNotAfter` of the new ones'. */
+  /**
+   * The new certificates expire earlier than the old ones. `notAfter` and `newNotAfter` are the latest old and new expiry dates.
+   */
   | {
       readonly code: "ends-earlier";
       readonly slots: readonly SlotId[];
@@ -29,13 +31,13 @@ export type Notice =
       readonly closestDays: number;
       readonly source?: ValiditySource | { readonly kind: "flag" };
     }
-  /** The kubelet may run these in place of what is restarted. */
+  /** The kubelet may run these duplicate manifests instead of the ones that are restarted. */
   | { readonly code: "manifests-copied"; readonly node: string; readonly paths: readonly string[] }
   /** Where the distribution keeps copies that no step writes. */
   | { readonly code: "copies-elsewhere"; readonly places: readonly string[] }
   /**
-   * The controller-manager takes one certificate to sign with, and certificate `number` of several in `file` is it: `alone` is where it
-   * could stand by itself. `flag` is the file as the manifest says it.
+   * The controller-manager needs a file with a single signing certificate, but `file` has several. `number` identifies the
+   * signing one, and `alone` is a suggested separate file for it. `flag` is the path as written in the manifest.
    */
   | {
       readonly code: "signing-bundle";
@@ -52,13 +54,13 @@ export type Notice =
       readonly authority: string;
       readonly notAfter: number;
     }
-  /** etcd has no quorum, or will have none: everything is renewed first, then everything is started. `restarts`: how many processes. */
+  /** etcd has no quorum, or will lose it, so all files are renewed before any of the `restarts` processes is restarted. */
   | { readonly code: "outage-order"; readonly hasQuorum: boolean; readonly restarts: number }
-  /** A control plane in pods: while they are restarted its API takes no changes. */
+  /** The API of a hosted control plane accepts no changes while its pods restart. */
   | { readonly code: "api-pauses" }
-  /** Nodes of the cluster that could not be read and are done without. */
+  /** Nodes of the cluster that could not be read and are skipped. */
   | { readonly code: "nodes-skipped"; readonly nodes: readonly string[] }
-  /** Controller-managers are started although it is not known how many nodes report: the operator's word, or no API server can be asked. */
+  /** Controller-managers are started without waiting for Ready nodes: the operator chose so, or no API server can be queried. */
   | {
       readonly code: "nodes-not-awaited";
       readonly because: "not-wanted" | "not-askable";
@@ -68,16 +70,16 @@ export type Notice =
   | { readonly code: "swap-window"; readonly consumers: readonly string[] }
   /** `isTogether`: etcd's members may have to be restarted all at once, as `members-together` says. */
   | { readonly code: "restart-needed"; readonly consumers: readonly string[]; readonly isTogether?: true }
-  /** This node's member of etcd has expired; where the others have as well, none gets the quorum back alone. */
+  /** The certificates of this node's etcd member have expired. If the others' have too, no member can restore quorum alone. */
   | {
       readonly code: "members-together";
       readonly members: number;
-      /** Those that the plan renews, and that the other nodes need renewed as well. */
+      /** The CAs that the plan renews, and that the other nodes need renewed as well. */
       readonly authorities?: readonly string[];
     }
   | { readonly code: "authority-bundle"; readonly authority: string }
   | { readonly code: "mode-kept-open"; readonly address: string; readonly mode: string }
-  /** A certificate among the answers that is not installed. */
+  /** A certificate from the external CA that is not installed. */
   | {
       readonly code: "answer-unmatched";
       readonly address: string;
@@ -86,11 +88,11 @@ export type Notice =
       readonly because: "no-request" | "present-key" | "in-place";
     }
   | { readonly code: "answer-unreadable"; readonly address: string; readonly reason: ReasonOrText }
-  /** In the whole folder is no certificate that could be an answer. */
+  /** The directory contains no certificate that could match a signing request. */
   | { readonly code: "answer-none" }
-  /** Requests that no answer was found for. */
+  /** Signing requests for which no signed certificate was found. */
   | { readonly code: "answer-awaited"; readonly names: readonly string[] }
-  /** A key that its group (not root's) can read now, and cannot any more afterwards. `mode` is the old one. */
+  /** A non-root group can read this key now, and will lose access. `mode` is the old mode. */
   | {
       readonly code: "group-loses-key";
       readonly address: string;
@@ -98,11 +100,13 @@ export type Notice =
       readonly newMode: string;
       readonly gid: number;
     }
-  /** Made from flags and other files, not after an old certificate: a person should look at the names. */
+  /**
+   * These certificates are built from flags and other files, not from an old certificate. The operator should review their names.
+   */
   | { readonly code: "reconstructed"; readonly slots: readonly SlotId[] }
   | { readonly code: "authority-restored"; readonly authority: string; readonly from: string }
   | { readonly code: "authority-made-anew"; readonly authority: string }
-  /** A new certificate for its own key; `below`: how many certificates stay valid under it. */
+  /** The CA is renewed with its existing key. `below` is the number of certificates that stay valid under it. */
   | {
       readonly code: "authority-renewed";
       readonly authority: string;
@@ -110,7 +114,7 @@ export type Notice =
       readonly newNotAfter: number;
       readonly below: number;
     }
-  /** A text in a file of settings, which holds for what others make there. */
+  /** A value in a settings file is changed. It applies to the certificates that other tools issue on the node. */
   | {
       readonly code: "setting-changed";
       readonly node: string;
@@ -119,31 +123,31 @@ export type Notice =
       readonly from: string;
       readonly to: string;
     }
-  /** A static pod's, which somebody has moved to `from`. */
+  /** A static pod manifest that was moved to `from` is restored. */
   | {
       readonly code: "manifest-returned";
       readonly node: string;
       readonly path: string;
       readonly from: string;
     }
-  /** The new certificate lives for so long that it outlives all who know of it. */
+  /** The new CA certificate is valid for decades, long enough for its expiry to be forgotten. */
   | { readonly code: "authority-for-decades"; readonly authority: string; readonly newNotAfter: number }
-  /** The plan is for one node: whatever else trusts the authority does so until `notAfter`. */
+  /** The plan covers one node. Everything else that trusts these CAs keeps the old certificates, which expire at `notAfter`. */
   | {
       readonly code: "authority-elsewhere";
       readonly authorities: readonly string[];
       readonly notAfter: number;
     }
-  /** The plan leaves these as they are: `notAfter` is the first of their ends, and may have passed. */
+  /** These CAs are due, but the plan does not renew them. `notAfter` is their earliest expiry date, and may have passed. */
   | {
       readonly code: "authority-due";
       readonly authorities: readonly string[];
       readonly notAfter: number;
       readonly hasEnded: boolean;
-      /** Etcd's, on a lone node that has one of several and cannot come back alone. */
+      /** The size of etcd, if a single node was read and its member cannot recover without the others. */
       readonly members?: number;
     }
-  /** What holds the old certificate and is not written: objects of the API, pods that talk to it. */
+  /** API objects, and pods that use the API, hold the old CA certificate and are not updated. */
   | { readonly code: "authority-in-api"; readonly authority: string; readonly notAfter: number }
   | {
       readonly code: "key-pair-missing";
@@ -151,36 +155,36 @@ export type Notice =
       readonly path: string;
       readonly found: string | null;
     }
-  /** It does not run, and is started as an earlier run of ours saw it run. */
+  /** The process is not running. It is started with the command line that an earlier run recorded. */
   | {
       readonly code: "process-from-record";
       readonly consumer: string;
       readonly command: string;
       readonly recordedAt: number;
     }
-  /** The kubelet's client certificate is a file where it expects its own link, and becomes one. */
+  /** The kubelet's client certificate is a regular file instead of the symlink that the kubelet expects. It becomes a symlink. */
   | { readonly code: "client-is-no-link"; readonly node: string; readonly path: string }
   /** The recreated certificate has no organization, so its rights depend on a ClusterRoleBinding for `user`. */
   | { readonly code: "kubelet-client-needs-binding"; readonly user: string }
   | { readonly code: "bootstrap-not-needed"; readonly path: string; readonly file: string }
-  /** Expired before and after: `unproven` are processes of which the plan can therefore prove neither health nor certificate. */
+  /** These certificates stay expired. The run cannot verify the health or certificates of the `unproven` processes. */
   | {
       readonly code: "stays-expired";
       readonly slots: readonly SlotId[];
       readonly unproven: readonly string[];
       readonly isWriteProved: boolean;
     }
-  /** What speaks against the clock, and was overruled. */
+  /** Signs of clock skew that the operator overrode. */
   | { readonly code: "clock-accepted"; readonly doubts: readonly Refusal[] }
-  /** etcd runs on none of the plan's nodes: `servers` as API servers name them. */
+  /** etcd runs on none of the plan's nodes. `servers` are its endpoints as the API servers configure them. */
   | { readonly code: "etcd-not-in-plan"; readonly servers: readonly string[] }
-  /** The node that hands out certificates is none of the plan's. */
+  /** The plan does not include the node that distributes certificates. */
   | { readonly code: "manager-not-in-plan" }
   /** Even after a restart, the loopback certificate of the API servers expires before the new certificates. */
   | { readonly code: "loopback-expires-first"; readonly notAfter: number }
   /** etcd's manifests name more `members` than were `found` on the plan's nodes. */
   | { readonly code: "members-not-in-plan"; readonly members: number; readonly found: number }
-  /** The platform above the cluster renews by itself as well, and stores credentials when the cluster is updated. */
+  /** The platform that manages the cluster also renews certificates, and stores credentials when the cluster is updated. */
   | {
       readonly code: "platform-renews";
       readonly platform: PlatformFacts["id"];

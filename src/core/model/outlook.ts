@@ -1,10 +1,10 @@
-// What taking a run back would bring back, for the question that is asked before it, and for what is said afterwards. Data only.
+// The expected consequences of rolling back a run, for the confirmation prompt and the final report.
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 import type { RunId } from "./run.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** A certificate that was replaced and has ended by now. */
+/** A certificate that a run replaced and that has since expired. */
 export interface EndedCertificate {
   readonly slot: SlotId;
   readonly node: NodeName;
@@ -12,7 +12,7 @@ export interface EndedCertificate {
   readonly name: string;
   /** ms since the epoch. */
   readonly notAfter: number;
-  /** Set for a CA: what it signed has ended with it. */
+  /** Set for a CA. The certificates that it signed are then invalid too. */
   readonly isAuthority?: true;
 }
 
@@ -24,15 +24,15 @@ export interface NodeProcess {
 
 export interface Outlook {
   readonly run: RunId;
-  /** In the order of the plan. */
+  /** The expired certificates that a rollback would restore, in plan order. */
   readonly ended: readonly EndedCertificate[];
-  /** Processes that cannot work with these, or without one that cannot; in the order in which they are started. */
+  /** The processes that would fail with these certificates or depend on one that would, in start order. */
   readonly dead: readonly NodeProcess[];
 }
 
-/** A process that does not work after a rollback, and its own word or the system's for it. */
+/** A process that does not work after a rollback. `reason` is its own error or the system's. */
 export interface DownProcess extends NodeProcess {
   readonly reason: ReasonOrText;
-  /** True when its old certificates have ended: nothing else could come of it. */
+  /** True if its restored certificates have expired, so that the failure was unavoidable. */
   readonly isExpected: boolean;
 }

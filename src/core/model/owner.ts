@@ -1,33 +1,40 @@
-// What renews the certificates of a node where this tool does not: a distribution's own way, as data. The sentences are made in `report`.
+// Describes how a distribution renews its own certificates when this tool does not. `report` renders the advice.
 
 export interface Owner {
   /** The profile's id: `k3s`. */
   readonly id: string;
-  /** As people call it. */
+  /** The distribution's display name. */
   readonly title: string;
-  /** When it does so by itself; `on-command`: only when told to, `by-hand`: it has no command at all. */
+  /** When the distribution renews certificates. `on-command`: only on request. `by-hand`: it has no renewal command. */
   readonly renews: "at-start" | "while-running" | "with-upgrade" | "on-command" | "by-hand";
-  /** `at-start`: only what ends within so many days. */
+  /** For `at-start`: only certificates that expire within this many days are renewed. */
   readonly withinDays?: number | undefined;
   /** The systemd unit that runs the distribution. `diagnose` reads its journal. */
   readonly unit?: string | undefined;
-  /** Where additional names of the API server are configured. The first way applies them. */
+  /** Where additional names of the API server are configured. The first entry of `ways` applies them. */
   readonly names?: { readonly file: string; readonly setting: string } | undefined;
   /** A directory with the certificates of a server that is no longer set up on this agent. They are not read. */
   readonly leftover?: string | undefined;
-  /** Most useful first. */
+  /** The renewal procedures, most useful first. */
   readonly ways: readonly OwnerWay[];
   readonly order?: "servers-first" | "one-at-a-time" | undefined;
-  /** What its way leaves as it was: files, or `Secret NAMESPACE/NAME`. */
+  /** What the procedure does not update: files, or `Secret NAMESPACE/NAME`. */
   readonly stale: readonly string[];
 }
 
 export interface OwnerWay {
   /**
-   * `all`: everything that ends; `sooner`: also what does not end yet; `serving`: the API server's certificate alone; `after-outage`: where the
-   * cluster was off for too long; `kubeconfig`: a new one for people; `new-authority`: a new CA, and everything below it;
-   * `rotate-authority`: new CAs that the old ones cross-sign; `regenerate-authority`: the step of a manual CA replacement that creates the CA;
-   * `rejoin`: a node gets certificates only when it joins the cluster; `api-down`: replaces the others once an expired certificate has stopped the API.
+   * The purpose of the procedure:
+   * - `all`: renews everything that is expiring.
+   * - `sooner`: also renews certificates that are not expiring yet.
+   * - `serving`: renews only the API server's certificate.
+   * - `after-outage`: recovers a cluster that was off for too long.
+   * - `kubeconfig`: creates a new kubeconfig for users.
+   * - `new-authority`: creates a new CA and reissues everything that it signs.
+   * - `rotate-authority`: creates new CAs that the old ones cross-sign.
+   * - `regenerate-authority`: the step of a manual CA replacement that creates the CA.
+   * - `rejoin`: joins the node again, because it gets certificates only then.
+   * - `api-down`: replaces the other procedures once an expired certificate has stopped the API.
    */
   readonly for:
     | "all"
@@ -40,9 +47,12 @@ export interface OwnerWay {
     | "regenerate-authority"
     | "rejoin"
     | "api-down";
-  /** `node`: typed on this node; `admin`: where its own command line tool is set up; a path: on the machine that has that file. */
+  /**
+   * Where to run it. `node`: on this node. `admin`: where the distribution's CLI is set up. A path: on the machine with that
+   * file.
+   */
   readonly on: string;
-  /** Commands in their order; for `by-hand` the pages of its guide. */
+  /** The commands in order. For `by-hand`, the pages of the distribution's guide. */
   readonly run: readonly string[];
 }
 

@@ -1,8 +1,8 @@
-// A request that waits for its answer: what is kept beside the key that was made for it.
+// A certificate signing request that is waiting for an external CA. It is stored next to the key generated for it.
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 
-/** `pending/NODE/NAME.json` in the state directory; the key is `NAME.key` beside it. No key bytes in here. */
+/** The content of `pending/NODE/NAME.json` in the state directory. It has no key material; the key is in `NAME.key`. */
 export interface PendingRequest {
   readonly format: "perennial/pending/v1";
   readonly node: NodeName;
@@ -10,12 +10,12 @@ export interface PendingRequest {
   readonly name: string;
   /** kubeadm's spelling, `RSA-2048`. */
   readonly algorithm: string;
-  /** Of the SubjectPublicKeyInfo, hex. */
+  /** SHA-256 of the SubjectPublicKeyInfo, in hex. */
   readonly spkiSha256: string;
   /** ISO 8601 UTC. */
   readonly createdAt: string;
   /** The certificate that the request was made from. */
   readonly from: { readonly serialHex: string; readonly sha256: string };
-  /** The request itself: what the answer is held against, and given out again when it is asked for again. */
+  /** The CSR. The signed certificate is checked against it, and a repeated request returns it again. */
   readonly csrPem: string;
 }

@@ -1,4 +1,4 @@
-// The plan as data: names, serials, revisions, reasons; no keys. What is not in it does not happen.
+// The plan: names, serials, revisions and reasons, but no keys. A run does only what its plan contains.
 import type { ProfileRef } from "./profile-ref.ts";
 import type { NodeName } from "./address.ts";
 import type { Decision } from "./decision.ts";
@@ -28,10 +28,10 @@ export interface RenewRequest {
   /** kubeadm's names or slot ids; empty means the default selection; `all` is a flag of its own. */
   readonly names: readonly string[];
   readonly all: boolean;
-  /** A certificate that ends within this many seconds is due. */
+  /** A certificate that expires within this many seconds is due. */
   readonly withinSeconds: number;
   readonly validitySeconds: number;
-  /** True when the operator named a validity: then one past the authority is refused, not capped. */
+  /** True if the operator specified a validity. One that outlasts the CA is then refused instead of capped. */
   readonly validityIsExplicit: boolean;
   /** Set if `validitySeconds` comes from a configuration, and is neither `--validity` nor the default. */
   readonly validitySource?: ValiditySource;
@@ -45,21 +45,21 @@ export interface RenewRequest {
     readonly value: string;
   }[];
   readonly allowLinksTo: readonly string[];
-  /** True when the operator keeps a copy of etcd's data in another way. */
+  /** Skips the etcd snapshot, because the operator backs up etcd in another way. */
   readonly noSnapshot?: boolean;
-  /** True when the operator says that the clock is right, whatever speaks against it. */
+  /** Proceeds despite suspected clock skew. */
   readonly acceptClock?: boolean;
-  /** Where an encrypted copy of the backup goes, and for whom. */
+  /** The destination and recipients of an encrypted copy of the backup. */
   readonly archive?: ArchiveChoice;
-  /** Authorities to make again by explicit word: from the old one where it is found, or `anew` without asking for it. */
+  /** CAs that the operator asked to recreate. An old copy is restored if one is found, unless `anew` is set. */
   readonly recreateAuthorities?: readonly { readonly name: string; readonly anew: boolean }[];
-  /** Authorities that get a new certificate for their own key. */
+  /** CAs to renew with their existing key. */
   readonly authorities?: readonly string[];
-  /** Of these certificates; absent for as long as the old one was made for, a year at least. */
+  /** The lifetime of renewed CA certificates. The default is that of the old certificate, and at least a year. */
   readonly authorityValiditySeconds?: number;
-  /** formatAddress of their key, where it is not beside the certificate. */
+  /** Formatted address of the CA key, if it is not stored next to the certificate. */
   readonly authorityKey?: string;
-  /** How the operator has processes stopped, started, looked at; the steps say it again. */
+  /** The operator's commands to stop, start and query processes. The steps repeat them. */
   readonly processes?: CommandsByProcess;
   /** Which copies in the cluster's API are updated; absent for `known`. */
   readonly copies?: CopiesMode;
@@ -81,7 +81,7 @@ export interface ConfiguredValidity {
   readonly source: ValiditySource;
 }
 
-/** An encrypted archive: a place on the machine that the tool runs on, and who can read it. */
+/** The local destination and the recipients of an encrypted archive. */
 export interface ArchiveChoice {
   /** Absolute path of a directory. */
   readonly directory: string;
@@ -97,19 +97,19 @@ export type Guard = GuardedRecord & {
   readonly address: string;
   readonly presence: "present" | "absent";
   readonly sha256: string;
-  /** Path at which the bytes really live when links lead there, else null. */
+  /** The resolved path if the address is a symlink; otherwise null. */
   readonly link: string | null;
   /** Whether a step writes it or only reads it. */
   readonly use: "written" | "read";
 };
 
-/** An authority that this plan renews, known by the hash of its name and key wherever a certificate of it stands. */
+/** A CA that this plan renews. `identity` is the hash of its name and key, which identifies its certificates in any file. */
 export interface Anchor {
   readonly slot: SlotId;
   readonly identity: string;
 }
 
-/** Wherever the object holds the old certificate of one of these, it gets the new one. */
+/** Every old certificate of these CAs in the object is replaced with the new one. */
 interface Anchored {
   readonly anchors?: readonly Anchor[];
 }
@@ -119,7 +119,7 @@ export type Content =
   | ({ readonly form: "pem-certificate"; readonly slot: SlotId; readonly index: number } & Anchored)
   | { readonly form: "pem-key"; readonly slot: SlotId }
   | ({ readonly form: "pem-combined"; readonly slot: SlotId; readonly index: number } & Anchored)
-  /** As it was, but for the certificates of renewed authorities. */
+  /** The old content, with only the certificates of renewed CAs replaced. */
   | ({ readonly form: "anchors"; readonly codec: "pem" | "kubeconfig" } & Required<Anchored>)
   | ({
       readonly form: "kubeconfig";
@@ -129,7 +129,7 @@ export type Content =
       /** Clusters that get the certificates of a CA file of this node (formatAddress) as their CA. */
       readonly clusters?: readonly { readonly cluster: string; readonly authority: string }[];
     } & Anchored)
-  /** A kubeconfig made from nothing; `authority` is the formatAddress of the CA file it embeds. */
+  /** A newly created kubeconfig. `authority` is the formatted address of the CA file that it embeds. */
   | {
       readonly form: "kubeconfig-new";
       readonly slot: SlotId;
@@ -138,7 +138,7 @@ export type Content =
       readonly server: string;
       readonly authority: string;
     }
-  /** As it was, but for these texts of a JSON file. */
+  /** The old JSON file, with only these fields changed. */
   | {
       readonly form: "json";
       readonly fields: readonly { readonly name: string; readonly from: string; readonly to: string }[];
@@ -163,9 +163,9 @@ export interface SwapStep {
   readonly kind: "swap";
   readonly id: string;
   readonly object: string;
-  /** The file gets a dated name beside this one, which becomes a link to it, as the kubelet keeps its own. */
+  /** The content is written to a dated file, and this path becomes a symlink to it, as the kubelet does. */
   readonly becomesLink?: true;
-  /** A rollback leaves the file there: it starts a process that the control plane needs. */
+  /** A rollback keeps the file, because it starts a process that the control plane needs. */
   readonly isKept?: true;
 }
 
@@ -176,18 +176,18 @@ export interface ProveStep {
   readonly name: string;
 }
 
-/** Encrypts what the run has saved (etcd's data, before-images, the plan) into one file elsewhere, before anything is written. */
+/** Encrypts the run's backups (etcd data, old files, the plan) into one file outside the state directory, before any change. */
 export interface ArchiveStep extends ArchiveChoice {
   readonly kind: "archive";
   readonly id: string;
-  /** Of a plan for the nodes of a `cluster.yaml`: one file for all of them. */
+  /** Set in a plan for a `cluster.yaml`. One archive covers all nodes. */
   readonly cluster?: ArchivedCluster;
 }
 
 export interface ArchivedCluster {
-  /** The file is named after it. */
+  /** The cluster's name, which is used in the file name. */
   readonly name: string;
-  /** Nodes whose private keys leave them in the file, said in the plan and in its digest. */
+  /** The nodes whose private keys are copied into the archive. The plan shows them, and its digest covers them. */
   readonly keysOf: readonly NodeName[];
 }
 
@@ -226,9 +226,9 @@ export type PhaseId =
   | "prove-live";
 
 /**
- * Phases run one after the other; inside a phase nodes run in the order given, and a node's steps in order. In a `roll` the node
- * of etcd's leader comes last, also when the leader has changed by then; a node is finished before the next begins. A phase `workers` is one batch: its
- * nodes are worked on side by side, and what fails on one stops none of the others.
+ * One phase of a plan. Phases run in sequence, and so do a phase's nodes and each node's steps, with two exceptions:
+ * - In `roll`, the node of the current etcd leader comes last. Each node is finished before the next starts.
+ * - A `workers` phase is one batch. Its nodes run in parallel, and a failure on one does not stop the others.
  */
 export interface Phase<S extends AnyStep = Step> {
   readonly id: PhaseId;
@@ -246,7 +246,7 @@ export interface Plan {
   readonly toolVersion: string;
   readonly cluster: string;
   readonly root: string;
-  /** `digest` of its text, which is not part of the plan's own. */
+  /** The plan's profile. Its `digest` is not covered by the plan's digest. */
   readonly profile: ProfileRef;
   /** ISO 8601 UTC; not part of the digest. */
   readonly createdAt: string;
@@ -258,14 +258,17 @@ export interface Plan {
   readonly phases: readonly Phase[];
   /** The stages that follow these phases, in order; part of what is approved. */
   readonly stages?: readonly Stage[];
-  /** What their rules selected when the plan was made; for people, like the decisions. */
+  /** The objects that the stages' rules selected at planning time. For display only. */
   readonly preview?: readonly Survey[];
   /** Set when the plan is for the nodes of a `cluster.yaml`. */
   readonly nodes?: PlanCluster;
-  /** What people do when the run has succeeded, in this order; part of what is approved. Absent when there is nothing of the kind. */
+  /** Manual steps to follow a successful run, in order; part of what is approved. Absent if there are none. */
   readonly manual?: readonly ManualStep[];
-  /** What becomes of each process, when the node is live; for people, like the decisions. */
+  /** Whether each process of a live node is restarted. For display only. */
   readonly restarts?: readonly RestartDecision[];
-  /** `sha256:` over guards, phases, stages, what is left to people, the profile's id, root; not over clocks, versions, decisions or notices. */
+  /**
+   * `sha256:` of the guards, phases, stages, manual steps, profile id and root. Times, versions, decisions and notices are
+   * excluded.
+   */
   readonly digest: string;
 }

@@ -1,44 +1,44 @@
-// A platform that made a cluster and looks after it, as its nodes' files tell; and copies of certificates that only the API holds.
+// The platform that created and manages a cluster, as detected from node files, and certificate copies that only the API holds.
 import type { NodeName } from "./address.ts";
 import type { SlotId } from "./inventory.ts";
 
-/** `global`: the platform itself runs in it. `unknown` when no file says how the platform calls the cluster. */
+/** The cluster's role in its platform. `global`: it runs the platform. `unknown`: no file gives the platform's name for it. */
 export type PlatformRole = "global" | "standalone" | "unknown";
 
 export interface PlatformFacts {
   readonly id: "tkestack";
-  /** Path of the file that the node was recognised by; null when `--profile` said so and nothing on the node does. */
+  /** Path of the file that identified the platform; null if only `--profile` did. */
   readonly mark: string | null;
   readonly role: PlatformRole;
-  /** As the platform calls the cluster, and the file that says so. */
+  /** The platform's name for the cluster, and the file that contains it. */
   readonly cluster: { readonly name: string; readonly source: string } | null;
-  /** Why the node is left alone; null when it is not. */
+  /** Why this tool does not modify the node; null if it does. */
   readonly leftAlone: LeftAlone | null;
   /** Kubeconfigs in which the platform keeps a token. */
   readonly tokenKubeconfigs: readonly string[];
 }
 
 export type LeftAlone =
-  /** Older than what the runbook is for: `version` as the operator said it, or `path` of the file that shows it. */
+  /** The platform is older than the runbook supports. `version` is from the operator; `path` is the file that shows the age. */
   | { readonly code: "too-old"; readonly version: string | null; readonly path: string | null }
-  /** Nothing of the platform is on the node: a cluster that was imported, or another one. */
+  /** The node has no files of the platform. It belongs to an imported or unrelated cluster. */
   | { readonly code: "no-marks" };
 
-/** A copy of a slot in the API of a cluster. The store for it is not there yet: it is data for people, and for a store to come. */
+/** A copy of a slot's certificate and key that a platform stores in a cluster's API. */
 export interface ApiCopy {
-  /** As the profile calls it: `tke-certs`. */
+  /** The name in the profile, such as `tke-certs`. */
   readonly name: string;
   readonly source: SlotId;
   readonly store: "config-map" | "cluster-credential";
   readonly namespace: string | null;
-  /** null when the cluster's name finds it. */
+  /** The object's name; null if it is looked up by the cluster's name. */
   readonly object: string | null;
   /** Names of the fields with certificate and key. */
   readonly certificate: string;
   readonly key: string;
 }
 
-/** What people do after a run, in the order given: an API copy of a certificate that the plan renews. */
+/** A manual step after a run: update an API copy of a certificate that the plan renews. */
 export interface ManualStep extends ApiCopy {
   readonly kind: "manual";
   /** `m1/manual/tke-certs`. */
@@ -47,9 +47,9 @@ export interface ManualStep extends ApiCopy {
   readonly node: NodeName;
   /** Paths on the node. */
   readonly files: { readonly certificate: string; readonly key: string };
-  /** Of the certificate that the plan replaces: a copy holds it until then. null when there was none. */
+  /** The serial of the replaced certificate, which the copy holds until it is updated; null if there was none. */
   readonly oldSerialHex: string | null;
   readonly role: PlatformRole;
-  /** As the platform calls the cluster; null when no file says. */
+  /** The platform's name for the cluster; null if unknown. */
   readonly cluster: string | null;
 }

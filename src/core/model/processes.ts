@@ -1,4 +1,4 @@
-// Processes of a control plane as their own configuration tells them: where each was found, and every file that it names.
+// The control-plane processes found in a node's configuration, and the files that each refers to.
 import type { NodeName } from "./address.ts";
 import type { ReasonOrText } from "./reason.ts";
 
@@ -20,24 +20,25 @@ export type FileRole = "certificate" | "authority" | "kubeconfig" | "token-key";
 export interface NamedFile {
   readonly role: FileRole;
   /**
-   * Of a certificate: `serving`, `peer`, `etcd-client`, `kubelet-client`, `front-proxy-client`, `client`. Of an authority: whose certificates the
-   * process verifies with it (`client`, `etcd`, `requestheader-client`), or `cluster-signing`. Of a kubeconfig `client`.
+   * For a certificate: `serving`, `peer`, `etcd-client`, `kubelet-client`, `front-proxy-client` or `client`.
+   * For a CA: the peers that it verifies (`client`, `etcd`, `requestheader-client`), or `cluster-signing`.
+   * For a kubeconfig: `client`.
    */
   readonly purpose: string;
   /** Absolute, on the node. */
   readonly path: string;
-  /** The private key that is named with it; null where nothing names one. */
+  /** The path of the corresponding private key; null if none is configured. */
   readonly key: string | null;
   /** The CA file that the other side verifies this certificate with, where a process of this node names it. */
   readonly verifiedWith: string | null;
-  /** The file that says so, and the flag or field in it. */
+  /** The file that contains the reference. `field` is the flag or field in it. */
   readonly source: string;
   readonly field: string;
-  /** Set for a file that may be missing: the process makes it, or does without. */
+  /** Set if the file may be missing, because the process creates it or does not need it. */
   readonly isOptional?: true;
 }
 
-/** Something that a process names and that could not be read. */
+/** A file that a process refers to and that could not be read. */
 export interface UnreadName {
   readonly path: string;
   readonly source: string;
@@ -51,11 +52,11 @@ export interface UnreadName {
 export interface RunningCommand {
   readonly pid: number;
   readonly words: readonly string[];
-  /** Where its relative paths begin; empty when that may not be seen. */
+  /** Its working directory; empty if that cannot be read. */
   readonly folder: string;
-  /** Variables of etcd's own. */
+  /** Its etcd-specific environment variables. */
   readonly environment: ReadonlyMap<string, string>;
-  /** The unit of systemd that it runs in; null outside of any. */
+  /** Its systemd unit; null if it has none. */
   readonly unit: string | null;
 }
 
@@ -63,14 +64,14 @@ export type RunBy = "static-pod" | "unit" | "arguments-file" | "container" | "pr
 
 export interface NamingProcess {
   readonly node: NodeName;
-  /** As it is called where it was found: the pod's name, the unit's, the container's, the program's. */
+  /** The name of its pod, unit, container or program. */
   readonly name: string;
-  /** null for a program that is none of Kubernetes' own and names certificates of the control plane. */
+  /** null for a non-Kubernetes program that uses certificates of the control plane. */
   readonly component: Component | null;
   readonly runBy: RunBy;
-  /** The manifest, unit, file of arguments or of a container's configuration; `/proc/PID/cmdline` of what somebody started by hand. */
+  /** Its manifest, unit file, arguments file or container configuration; `/proc/PID/cmdline` if it was started manually. */
   readonly source: string;
-  /** Of a unit that does not run as root. */
+  /** The user of a unit that does not run as root. */
   readonly user?: string;
   readonly files: readonly NamedFile[];
   readonly unread: readonly UnreadName[];

@@ -1,20 +1,20 @@
-// What the members of one etcd cluster say of themselves and of each other, read at one time. Data only.
+// The status that the members of one etcd cluster report at one point in time.
 import type { NodeName } from "./address.ts";
 import type { Container } from "./live.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** One member as it answered. Ids and indexes are decimal digits: they have 64 bits. */
+/** The status that one member reported. IDs and indexes are decimal strings, because they have 64 bits. */
 export interface MemberStatus {
   readonly clusterId: string;
   readonly memberId: string;
   readonly version: string;
-  /** null when it knows none. */
+  /** null if the member knows no leader. */
   readonly leaderId: string | null;
   readonly raftTerm: string;
   readonly raftIndex: string;
-  /** null before 3.4, which does not send it: then nothing can be said about a lag. */
+  /** null before etcd 3.4, which does not report it. The member's lag is then unknown. */
   readonly appliedIndex: string | null;
-  /** What it reports of itself; empty before 3.4. */
+  /** The errors that the member reports; empty before etcd 3.4. */
   readonly errors: readonly string[];
   /** Its own list of members. */
   readonly members: readonly {
@@ -22,9 +22,9 @@ export interface MemberStatus {
     readonly name: string;
     readonly isLearner: boolean;
   }[];
-  /** Alarms raised anywhere; null when they could not be asked for, which needs a quorum. */
+  /** The alarms of all members; null if the query failed, as it does without a quorum. */
   readonly alarms: readonly { readonly memberId: string; readonly kind: string }[] | null;
-  /** null when a linearizable read through this member succeeded; else why not. */
+  /** Why a linearizable read through this member failed; null if it succeeded. */
   readonly readFailure: ReasonOrText | null;
 }
 
@@ -33,7 +33,7 @@ export interface MemberReading {
   readonly answer: MemberStatus | { readonly unreachable: ReasonOrText };
 }
 
-/** What etcdctl needs on the node of one member. Files are paths there; without a container etcd is a program of the node. */
+/** The settings for running etcdctl on a member's node. Paths are on that node. Without `container`, etcd runs on the host. */
 export interface EtcdClient {
   readonly node: NodeName;
   readonly container?: Container;
@@ -43,7 +43,7 @@ export interface EtcdClient {
   readonly key: string;
 }
 
-/** Everything that keeps a gate shut; ids and indexes as in {@link MemberStatus}. */
+/** A reason why etcd fails a health gate. IDs and indexes are as in {@link MemberStatus}. */
 export type Objection =
   | { readonly code: "member-unreachable"; readonly node: NodeName; readonly reason: ReasonOrText }
   | { readonly code: "member-unhealthy"; readonly node: NodeName; readonly reason: ReasonOrText }
@@ -52,13 +52,13 @@ export type Objection =
   | { readonly code: "terms-differ"; readonly terms: readonly string[] }
   | { readonly code: "clusters-differ"; readonly clusters: readonly string[] }
   | { readonly code: "behind"; readonly node: NodeName; readonly entries: string }
-  /** `on` is the node of that member; null when it is on none of the plan. */
+  /** `on` is the member's node; null if the plan does not include it. */
   | { readonly code: "alarm"; readonly memberId: string; readonly on: NodeName | null; readonly kind: string }
   | { readonly code: "learner"; readonly memberId: string; readonly name: string }
   | { readonly code: "members-differ"; readonly nodes: readonly NodeName[] }
   /** A member of the cluster that is on no node of the plan. */
   | { readonly code: "member-unknown"; readonly memberId: string; readonly name: string }
-  /** No more than the quorum is there: one more that goes away stops the cluster. */
+  /** Exactly a quorum is healthy, so losing one more member stops the cluster. */
   | {
       readonly code: "no-spare-voter";
       readonly voters: number;

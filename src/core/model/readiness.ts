@@ -1,25 +1,25 @@
-// Which nodes report: what the API server knows of their kubelets, and how many are needed. Data only.
+// Node readiness as the API server reports it, and the thresholds that a run waits for.
 
-/** How many nodes have to report before something goes on: so many, or a share of all that count, rounded up. */
+/** The number of Ready nodes required to continue: a count, or a percentage of the counted nodes, rounded up. */
 export type MinReady =
   | { readonly form: "nodes"; readonly count: number }
   | { readonly form: "share"; readonly percent: number };
 
-/** How many workers are worked on at a time: so many, or a share of all of them, at least one. */
+/** The number of workers renewed in parallel: a count, or a percentage of all workers, and at least one. */
 export type BatchSize = MinReady;
 
 /** One Node as the API server has it. */
 export interface NodeReport {
   readonly name: string;
-  /** Whether the condition Ready is True, as its kubelet, or the controller-manager that missed it, wrote last. */
+  /** Whether the Ready condition is True, as last written by the kubelet or the controller-manager. */
   readonly isReady: boolean;
-  /** Of that condition; empty when there is none. */
+  /** The reason of the Ready condition; empty if there is none. */
   readonly reason: string;
-  /** Changes with everything that the node's kubelet says: the times of its lease and of its condition. Compared, never read as a time. */
+  /** An opaque value made of the lease and condition times. It changes whenever the kubelet reports, and is only compared. */
   readonly heartbeat: string;
 }
 
-/** A node that does not count as ready. `no-heartbeat`: its kubelet has said nothing since the first look. */
+/** A node that does not count as ready. `no-heartbeat`: its kubelet has not reported since the first poll. */
 export interface SilentNode {
   readonly node: string;
   readonly why: "not-ready" | "no-heartbeat" | "no-such-node";
@@ -27,17 +27,17 @@ export interface SilentNode {
   readonly reason: string;
 }
 
-/** What one look at all nodes came to. */
+/** The result of one poll of all nodes. */
 export interface Readiness {
   readonly ready: readonly string[];
   readonly silent: readonly SilentNode[];
 }
 
-/** The same as a proof: in the journal and the report. */
+/** The readiness counts that the journal and the report record. */
 export interface ReadyCount {
   readonly ready: number;
   readonly of: number;
-  /** null when no number was asked for. */
+  /** null if no minimum was requested. */
   readonly needed: number | null;
   readonly silent: readonly SilentNode[];
 }

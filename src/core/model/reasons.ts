@@ -34,7 +34,7 @@ export const faultWords = {
   "read-back-differs": "the file does not hold what was written",
 } as const satisfies Readonly<Record<EndpointFault | HostFault | SudoFault | SnapshotFault, string>>;
 
-/** Of errors that may say nothing more than their code. */
+/** The reasons for errors whose parameters may contain no reason. */
 export const codeWords = {
   "ssh-missing": "there is no ssh on this machine",
   "host-key-unknown": "its host key is not known here",
@@ -57,7 +57,7 @@ const serverWords: readonly (
 )[] = [...Object.values(faultWords), ...Object.values(codeWords)];
 
 export const reasonTemplates = [
-  // --- in what a file holds: DER, keys, PEM, YAML, kubeconfigs, manifests; and in what is to be signed
+  // --- file contents (DER, keys, PEM, YAML, kubeconfigs, manifests) and issuing
   "its end is missing",
   // DER and X.509
   "truncated",
@@ -191,7 +191,7 @@ export const reasonTemplates = [
   "a full-width colon stands where a colon and a space belong",
   "a no-break or full-width space stands where a space belongs",
   "there is no space behind the colon",
-  // a password that is given as a line
+  // a password read from a line of input
   "the line is too long for a password",
   "it is UTF-16: save it as UTF-8",
   "empty",
@@ -230,7 +230,7 @@ export const reasonTemplates = [
   "the result is not a kubeconfig",
   "other fields would change",
   "{} would not get its value",
-  // --- in plans and steps: why a certificate is left, what a proof lacks, what an answer of a CA is not
+  // --- plans and steps: skipped certificates, failed verification, rejected certificates from an external CA
   // plans
   "larger than {} bytes",
   "not a JSON object",
@@ -275,7 +275,7 @@ export const reasonTemplates = [
   "it does not belong to the certificate",
   "missing",
   "broken",
-  // steps and proofs
+  // steps and verification
   "authority {} no longer has the certificate with serial {}",
   "there is no certificate number {}",
   "there is no private key to replace",
@@ -313,7 +313,7 @@ export const reasonTemplates = [
   "it does not hold the new certificate of {}",
   "the extended key usages differ from the old ones",
   "the object is not there",
-  // answers of a CA elsewhere
+  // certificates from an external CA
   "the answer is not the one that was planned",
   "the key does not match the answer",
   "the answer has expired meanwhile",
@@ -339,7 +339,7 @@ export const reasonTemplates = [
   "name-constraints-unchecked",
   "unhandled-critical-extension",
   "{} needs {}",
-  // --- in paths and in values that people give: what is there, what a value is, and what it should be
+  // --- paths and user-supplied values
   // files
   "there is no such file",
   "not a usable path",
@@ -368,7 +368,7 @@ export const reasonTemplates = [
   "socket",
   "character device",
   "block device",
-  // what a value is, and what it should be
+  // kinds of values, and their expected formats
   "address",
   "STORE:NODE:PATH[#ENTRY]",
   "name attribute",
@@ -473,7 +473,7 @@ export const reasonTemplates = [
   "a restart would delete its data, which is not on a volume",
   "it signs service-account tokens; keep it: --keep-key",
   "it signs service-account tokens, and its certificate is missing",
-  // --- machines and servers that did not answer
+  // --- unreachable hosts and servers
   "no answer in time",
   ...serverWords,
 ] as const;

@@ -111,7 +111,7 @@ interface RefusalFields {
   };
   "shared-file-wrong": ForNodes & { readonly address: string; readonly path: string };
 
-  // --- a platform above the cluster
+  // --- platforms that manage the cluster
   /** `version` is the one that the operator specified, `path` the file that shows an old version. */
   "platform-too-old": ForNodes & { readonly path: string | null; readonly version: string | null };
   "platform-not-here": ForNodes & { readonly platform: string };

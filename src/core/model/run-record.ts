@@ -1,4 +1,4 @@
-// Everything a finished, open or undone run left behind, for its report. No keys: neither plan nor journal holds any.
+// The stored record of a run, used for its report. It contains no keys, because neither plans nor journals do.
 import type { Plan } from "./plan.ts";
 import type { JournalEntry, RunSummary } from "./run.ts";
 
@@ -6,6 +6,6 @@ export interface RunRecord {
   readonly summary: RunSummary;
   readonly plan: Plan;
   readonly entries: readonly JournalEntry[];
-  /** Absolute path of the run's folder. */
+  /** Absolute path of the run's directory. */
   readonly folder: string;
 }

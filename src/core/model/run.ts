@@ -1,4 +1,4 @@
-// Runs: the journal's entries and what can be derived from them.
+// Runs: the journal's entries, and the summaries derived from them.
 import type { StoredRefusal } from "./encode-refusal.ts";
 import type { NodeName } from "./address.ts";
 import type { MinReady, ReadyCount } from "./readiness.ts";
@@ -7,22 +7,22 @@ import type { StagePlan } from "./plan.ts";
 import type { Stage } from "./stage.ts";
 import type { KeptRecord } from "./file-record.ts";
 
-/** `20261122T160000Z-3f9a1c`: start in UTC and six random hex digits; sorts by time. */
+/** A run's ID, such as `20261122T160000Z-3f9a1c`: the start time in UTC and six random hex digits. IDs sort by time. */
 export type RunId = string;
 
-/** Who did it, as the change ticket wants it. */
+/** The user and process that performed a run, for the audit trail. */
 export interface Actor {
   readonly user: string;
   readonly sudoUser: string | null;
   readonly sshConnection: string | null;
   readonly host: string;
   readonly pid: number;
-  /** Start time of the process in clock ticks and the boot id: a re-used pid is not the same one. */
+  /** The process start time in clock ticks. Together with `bootId`, it detects a reused PID. */
   readonly processStart: string;
   readonly bootId: string;
 }
 
-/** A new file lying beside its target, complete and synced, not yet live. */
+/** A complete, synced temporary file next to its target, which it has not replaced yet. */
 export interface Staged {
   /** formatAddress of the object it will replace. */
   readonly object: string;
@@ -32,31 +32,31 @@ export interface Staged {
   readonly expect: string;
   /** sha256 (hex) of the new bytes. */
   readonly sha256: string;
-  /** True when the new bytes equal the live ones: nothing is staged, nothing will be swapped. */
+  /** True if the new content equals the current content, so that nothing is staged or swapped. */
   readonly unchanged: boolean;
 }
 
-/** The prior state of one object, as kept in the run's folder: enough to undo, readable without the tool. */
+/** The backup of one object in the run's directory. It is enough for a rollback, and readable without this tool. */
 export type BeforeImage = KeptRecord & {
   readonly object: string;
-  /** Path relative to the run's folder: `before/NODE/etc/kubernetes/...`; null when the object was absent. */
+  /** Path relative to the run's directory, `before/NODE/etc/kubernetes/...`; null if the object did not exist. */
   readonly file: string | null;
   readonly sha256: string;
-  /** Where the bytes really lived when links led there. */
+  /** The resolved path if the object was a symlink. */
   readonly link: string | null;
 };
 
-/** etcd's data as it was before the run. */
+/** The backup of etcd's data that is taken before a run. */
 export interface Snapshot {
   readonly form: "snapshot" | "cold-copy";
-  /** Relative to the run's folder. */
+  /** Path relative to the run's directory. */
   readonly file: string;
   readonly bytes: number;
-  /** Of the file, or of the list of files and their hashes (hex). */
+  /** SHA-256 (hex) of the file, or of the list of files and their hashes. */
   readonly sha256: string;
-  /** True when keys of etcd's v2 API were seen and are in no file: a v3 snapshot holds none of them. */
+  /** True if etcd has v2 API keys that were not backed up. A v3 snapshot does not contain them. */
   readonly hasV2Data: boolean;
-  /** Beside `file`: the keys of etcd's v2 API, as its JSON answer has them. */
+  /** A file next to `file` with the v2 API keys, as etcd's JSON response. */
   readonly v2File?: string;
 }
 
@@ -65,9 +65,9 @@ export interface Archive {
   /** Absolute path on the machine that the tool ran on. */
   readonly file: string;
   readonly bytes: number;
-  /** Of the encrypted file (hex). */
+  /** SHA-256 (hex) of the encrypted file. */
   readonly sha256: string;
-  /** How many files are in it, its own manifest and the plan among them. */
+  /** The number of files in the archive, including its manifest and the plan. */
   readonly files: number;
 }
 
@@ -81,7 +81,7 @@ export interface Issued {
   readonly certificateSha256: string;
 }
 
-/** When live bytes may be changed; ms since the epoch. */
+/** The maintenance window in which live files may be changed, in ms since the epoch. */
 export interface ChangeWindow {
   readonly fromAt: number;
   readonly toAt: number;
@@ -98,10 +98,10 @@ type EntryBody =
       readonly actor: Actor;
       readonly ticket: string | null;
       readonly reason: string | null;
-      /** What spoke against the clock and was overruled (`--accept-clock`). */
+      /** The signs of clock skew that `--accept-clock` overrode. */
       readonly clock?: readonly StoredRefusal[];
       readonly window?: ChangeWindow;
-      /** `--yes` has answered the question of `--copies all`, also for a resume. */
+      /** `--yes` has confirmed `--copies all`. This also applies when the run is resumed. */
       readonly approvesCopies?: true;
     }
   | { readonly type: "intent"; readonly step: string }
@@ -110,25 +110,28 @@ type EntryBody =
   | { readonly type: "staged"; readonly step: string; readonly staged: Staged }
   | { readonly type: "all-staged" }
   | { readonly type: "snapshot"; readonly step: string; readonly snapshot: Snapshot }
-  /** The encrypted file is complete and read back; from here on a file with this hash in its place is the run's own. */
+  /** The archive is written and verified. From now on, a file at that path with this hash belongs to this run. */
   | { readonly type: "archived"; readonly step: string; readonly archive: Archive }
-  /** Before a process is stopped: which instances there were. */
+  /** Records the instances of a process before it is stopped. */
   | { readonly type: "bounce-begun"; readonly step: string; readonly instances: readonly string[] }
   | { readonly type: "effect"; readonly step: string; readonly sha256: string }
   | { readonly type: "proof"; readonly step: string; readonly sha256: string }
-  /** Kubelets that reported; the proof of a step that counts them. */
+  /** The result of a step that waits for Ready nodes. */
   | { readonly type: "nodes-ready"; readonly step: string; readonly count: ReadyCount }
   | { readonly type: "failed"; readonly step: string; readonly code: string; readonly detail: string }
   | {
       readonly type: "resumed";
       readonly actor: Actor;
       readonly clock?: readonly StoredRefusal[];
-      /** Takes the place of the one before. */
+      /** Replaces the previous window. */
       readonly window?: ChangeWindow;
-      /** Takes the place of the plan's number of nodes; null waits for none. */
+      /** Replaces the plan's minimum of Ready nodes; null waits for none. */
       readonly minReady?: MinReady | null;
     }
-  /** Another machine goes on, from the copy on the node `from`: what was done behind it is known to the world only. */
+  /**
+   * Another machine resumes the run from its copy on the node `from`. Steps after that copy are not in the journal, and can only
+   * be inferred from the state of the nodes.
+   */
   | { readonly type: "adopted"; readonly actor: Actor; readonly from: NodeName }
   | { readonly type: "rollback-started"; readonly actor: Actor; readonly cause: "operator" | "failure" }
   | { readonly type: "undo-intent"; readonly step: string }
@@ -152,10 +155,10 @@ export interface JournalEntry {
   readonly sum: string;
 }
 
-/** What the journal says of a run. */
+/** The state of a run according to its journal. */
 export type RunState = "running-or-crashed" | "rolling-back" | RunOutcome;
 
-/** A run as `runs list` and `runs show` give it: derived from its journal and its plan, nothing else. */
+/** A run as `runs list` and `runs show` report it. It is derived only from the journal and the plan. */
 export interface RunSummary {
   readonly run: RunId;
   /** ms since the epoch. */
@@ -168,7 +171,7 @@ export interface RunSummary {
   readonly ticket: string | null;
   readonly reason: string | null;
   readonly steps: readonly RunStepSummary[];
-  /** What it failed with last, unless it succeeded or was resumed since. */
+  /** The last failure, unless the run has since succeeded or been resumed. */
   readonly failure?: RunFailure;
   readonly issued: readonly Issued[];
   /** sha256 (hex) or `absent`; `after` is null when the object was not written. */
@@ -180,7 +183,7 @@ export interface RunSummary {
 }
 
 export interface RunFailure {
-  /** Empty where no step failed; `m2/` for the whole of a node. */
+  /** The ID of the failed step: empty if no step failed, or like `m2/` if a whole node did. */
   readonly step: string;
   /** ms since the epoch. */
   readonly at: number;
@@ -189,7 +192,7 @@ export interface RunFailure {
   readonly detail: string;
 }
 
-/** How far one step came; a missing instant means the journal has no such entry. */
+/** The progress of one step. A timestamp is absent if the journal has no such entry. */
 export interface RunStepSummary {
   readonly id: string;
   readonly kind?: string;

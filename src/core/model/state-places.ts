@@ -1,14 +1,14 @@
-// Where a node keeps what belongs to runs, as paths of the node.
+// The paths at which a node stores the state of runs.
 
-/** Lock, journals, before-images and pending keys, below the node's root. */
+/** The state directory, relative to the node's root. It holds the lock, journals, backups and pending keys. */
 export const stateOnNode = "var/lib/perennial";
 
-/** What belongs to runs over several nodes, below the node's state directory. */
+/** Returns the directory for a cluster's multi-node runs, relative to the node's state directory. */
 export function partOf(cluster: string): string {
   return `clusters/${cluster}`;
 }
 
-/** The same, absolute. */
+/** Returns the absolute path of the directory for a cluster's multi-node runs on a node. */
 export function nodeDirectoryOf(cluster: string): string {
   return `/${stateOnNode}/${partOf(cluster)}`;
 }

@@ -1,6 +1,6 @@
-// What a file turns out to be that was meant to be text.
+// The formats of input files that were expected to be text but are not.
 
-/** What this tool does not read by itself; other programs make text of most of it. */
+/** A format that this tool cannot read. Other programs can convert most of them to text. */
 export type ForeignForm =
   | "xz"
   | "bzip2"
@@ -15,9 +15,9 @@ export type ForeignForm =
   | "utf-32"
   | "binary";
 
-/** `damaged`: packed text that ends in the middle; what came before was read. */
+/** An input that could not be read in full. `damaged` means truncated compressed text, which was read up to the damage. */
 export interface UnreadForm {
   readonly form: ForeignForm | "damaged";
-  /** It lies inside gzip. */
+  /** True if it is gzip-compressed. */
   readonly isPacked: boolean;
 }

@@ -1,25 +1,25 @@
-// How a cluster wants to be renewed by `perennial serve`: the section `upkeep` of its file. Data only.
+// A cluster's renewal policy for `perennial serve`: the `upkeep` section of its cluster file.
 
-/** A maintenance window that comes again every week. Minutes count from midnight; one that ends before it begins ends on the next day. */
+/** A weekly maintenance window. `from` and `to` are minutes since midnight; if `to` is smaller, it ends on the next day. */
 export interface WeeklyWindow {
   /** 0 is Sunday. */
   readonly days: readonly number[];
   readonly from: number;
   readonly to: number;
-  /** IANA name; null is that of the machine on which the daemon runs. */
+  /** The IANA time zone; null means that of the daemon's machine. */
   readonly zone: string | null;
 }
 
 export interface Upkeep {
-  /** `alone` renews leaves without a question. */
+  /** Whether leaf certificates are renewed after an approval (`ask`) or automatically (`alone`). */
   readonly leaves: "ask" | "alone";
-  /** An authority asks unless it is named here. */
+  /** The CAs that are renewed without an approval. */
   readonly authorities: readonly string[];
-  /** How long before its end a certificate is due: a span in ms, or a share of its lifetime. */
+  /** How long before expiry a certificate is due: a duration in ms, or a fraction of its lifetime. */
   readonly before: { readonly ms: number } | { readonly share: number };
-  /** Without any, every time is right. */
+  /** The maintenance windows. If there are none, a run may start at any time. */
   readonly windows: readonly WeeklyWindow[];
-  /** What becomes of a run that was cut off. */
+  /** What the daemon does with an interrupted run. */
   readonly afterCrash: "resume" | "wait";
 }
 

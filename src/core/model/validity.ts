@@ -1,4 +1,4 @@
-// When a certificate holds: the one place that compares its dates with a clock. Instants are ms since the epoch.
+// Compares certificate dates with a clock. All such comparisons belong here. Timestamps are ms since the epoch.
 
 interface Begins {
   readonly notBefore: number;
@@ -8,8 +8,8 @@ interface Ends {
 }
 
 /**
- * Valid from notBefore through notAfter, both included (RFC 5280 section 4.1.2.5). The two are whole seconds: a clock that shows the
- * last one and a fraction is past it, as in Go's crypto/x509, which the control plane judges by.
+ * Checks whether a certificate has expired at time `at`. The validity period includes notAfter (RFC 5280 section 4.1.2.5), but
+ * any fraction of a second after it counts as expired, as in Go's crypto/x509, which the control plane uses.
  */
 export function isExpired({ notAfter }: Ends, at: number): boolean {
   return at > notAfter;
@@ -19,14 +19,14 @@ export function isNotYetValid({ notBefore }: Begins, at: number): boolean {
   return at < notBefore;
 }
 
-/** True for what has ended as well. */
+/** Checks whether a certificate expires within `ms` after `at`, or has already expired. */
 export function endsWithin({ notAfter }: Ends, at: number, ms: number): boolean {
   return notAfter - at < ms;
 }
 
 const decadesMs = 20 * 365 * 86_400_000;
 
-/** Longer than any plan for its key. */
+/** Checks whether a certificate is valid for more than 20 years. */
 export function isForDecades({ notBefore, notAfter }: Begins & Ends): boolean {
   return notAfter - notBefore > decadesMs;
 }

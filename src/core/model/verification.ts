@@ -1,4 +1,4 @@
-// The present state of a running node, as `verify` looked at it. Data only; what is wrong with it are findings.
+// The state of a running node as `verify` observed it. Problems are reported separately, as findings.
 import type { NodeName } from "./address.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { SlotId } from "./inventory.ts";
@@ -6,23 +6,26 @@ import type { LiveFacts, RestartDecision } from "./live.ts";
 import type { EtcdClient } from "./quorum.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** Every answer is there, or why it is not. */
+/** The result of one query: its value, or why there is none. */
 export type Looked<T> =
   | { readonly state: "seen"; readonly value: T }
-  /** Not asked: not of this node, or the operator did not want it. */
+  /** The query does not apply to this node, or the operator disabled it. */
   | { readonly state: "skipped"; readonly because?: SkippedBecause }
   | { readonly state: "failed"; readonly reason: ReasonOrText };
 
-/** `read-only`: the operator wants no write. `no-identity`: nothing here may ask it. `pod-ip-only`: a port-forward cannot reach it. */
+/**
+ * Why a check was skipped. `read-only`: the operator disabled writes. `no-identity`: no available credentials are allowed to run
+ * it. `pod-ip-only`: a port-forward cannot reach the endpoint.
+ */
 export type SkippedBecause = "read-only" | "no-identity" | "pod-ip-only" | "no-global-cluster";
 
-/** What the node's etcd member says. `readFailure` is null when a linearizable read succeeded: the quorum was asked. */
+/** The status of the node's etcd member. `readFailure` is null if a linearizable read succeeded, which shows a quorum. */
 export interface EtcdReport {
   readonly version: string;
   readonly hasLeader: boolean;
   /** `NOSPACE`, `CORRUPT`, with the id of the member concerned (hex). */
   readonly alarms: readonly { readonly kind: string; readonly member: string }[];
-  /** The member's own words; empty before 3.4. */
+  /** The errors that the member reports; empty before etcd 3.4. */
   readonly errors: readonly string[];
   readonly readFailure: ReasonOrText | null;
 }
@@ -30,7 +33,7 @@ export interface EtcdReport {
 export interface SweptNode {
   readonly name: string;
   readonly isReady: boolean;
-  /** Of the condition `Ready`: `KubeletNotReady`, `NodeStatusUnknown`. */
+  /** The reason of the `Ready` condition, such as `KubeletNotReady` or `NodeStatusUnknown`. */
   readonly reason: ReasonOrText;
   /** ms since the epoch. */
   readonly since: number | null;
@@ -45,7 +48,7 @@ export interface SweptContainer {
   readonly isCrashLooping: boolean;
 }
 
-/** Lines that say that somebody was not let in. */
+/** The log lines of one container that report an authentication failure. */
 export interface SweptLog {
   readonly pod: string;
   readonly container: string;
@@ -56,12 +59,12 @@ export interface SweptLog {
   readonly loggedAt: number | null;
 }
 
-/** A pod that answers for a part of the API. */
+/** A pod that backs an APIService. */
 export interface SweptBackend {
   /** `NAMESPACE/NAME`. */
   readonly pod: string;
   readonly node: string;
-  /** ms since the epoch; of the oldest of its containers. */
+  /** The start time of its oldest container, in ms since the epoch. */
   readonly runsSince: number;
   /** `v1beta1.metrics.k8s.io`, sorted. */
   readonly apiServices: readonly string[];
@@ -69,34 +72,34 @@ export interface SweptBackend {
   readonly backend?: Workload;
 }
 
-/** What the API knows of the rest of the cluster. */
+/** The state of the rest of the cluster, as read from the API. */
 export interface Sweep {
   readonly nodes: Looked<readonly SweptNode[]>;
   readonly containers: Looked<readonly SweptContainer[]>;
   /** After a failure, `pod` (`NAMESPACE/NAME`) is the one whose log could not be read. */
   readonly logs: Looked<readonly SweptLog[]> & { readonly pod?: string };
-  /** Pods whose newest lines were read. */
+  /** The number of pods whose recent log lines were read. */
   readonly logsRead: number;
-  /** Pods behind APIServices that run. */
+  /** The running pods that back APIServices. */
   readonly apiBackends: Looked<readonly SweptBackend[]>;
 }
 
 export interface RunningState {
   readonly live: LiveFacts;
-  /** As a plan that changes no file would decide. */
+  /** The restart decisions of a plan that changes no files. */
   readonly restarts: readonly RestartDecision[];
   readonly etcd: Looked<EtcdReport>;
   /** `seen`: an object was created and deleted. */
   readonly write: Looked<true>;
   readonly sweep: Looked<Sweep>;
-  /** How a person asks the same on the node: the kubeconfig with the API server's URL, and what etcdctl needs. */
+  /** The kubeconfig and API server URL for suggested kubectl commands. `client` serves the same purpose for etcdctl. */
   readonly admin?: { readonly path: string; readonly server: string } | undefined;
   readonly client?: EtcdClient;
 }
 
-/** One thing that was proved, or not. `subject` is an endpoint's id, a consumer, or what was asked. */
+/** The result of one verification. `subject` is an endpoint's id, a consumer, or the name of the query. */
 export interface Proof {
-  /** Whose it is, when several nodes were looked at; absent for what is the whole cluster's. */
+  /** The node, if several were verified; absent for a cluster-wide result. */
   readonly node?: NodeName;
   readonly kind: "served" | "process" | "etcd" | "members" | "write" | "nodes" | "pods" | "logs" | "copies";
   readonly subject: string;
@@ -104,7 +107,7 @@ export interface Proof {
   readonly evidence: ProofEvidence;
 }
 
-/** For people and programs: what was seen. Instants in ms since the epoch. */
+/** What a verification observed. Timestamps are ms since the epoch. */
 export type ProofEvidence =
   | {
       readonly code: "serves";
@@ -116,13 +119,13 @@ export type ProofEvidence =
       readonly code: "runs";
       readonly startedAt: number | null;
       readonly through: string;
-      /** Whose files it loads, and those of them that it has loaded before they were written anew. */
+      /** The slots that the process loads. `old` lists those that were rewritten after it loaded them. */
       readonly reads: readonly SlotId[];
       readonly old: readonly SlotId[];
     }
   | { readonly code: "etcd-read"; readonly version: string }
   | { readonly code: "wrote" }
-  /** Members of etcd that agree, and how many of the voters are well. */
+  /** The etcd members agree, and `healthy` of the `voters` are healthy. */
   | { readonly code: "members"; readonly healthy: number; readonly voters: number }
   | { readonly code: "counted"; readonly count: number; readonly faulty: number }
   /** Objects in the API and workloads that hold an outdated certificate. */

@@ -1,4 +1,4 @@
-// X.509 certificates (RFC 5280 section 4.1) as slices of their DER: cheap to read by the ten thousand, exact to the byte.
+// Parses X.509 certificates (RFC 5280 section 4.1) into views of their DER, which is fast and preserves the exact bytes.
 import { type Reason, makeReason } from "../model/reason.ts";
 import type { KeyObject } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
@@ -30,21 +30,21 @@ import { nameStringFaults, parseName } from "./names.ts";
 export interface Extension {
   readonly oid: string;
   readonly critical: boolean;
-  /** Whether the BOOLEAN is there at all: DER leaves out `critical FALSE`, some writers do not. */
+  /** Whether the `critical` BOOLEAN is encoded. DER omits it when false, but some encoders do not. */
   readonly isCriticalEncoded: boolean;
-  /** What the OCTET STRING holds. */
+  /** The content of the OCTET STRING. */
   readonly valueDer: Uint8Array;
   /** The whole extension. */
   readonly der: Uint8Array;
 }
 
-/** Everything in bytes is a view into `der`. */
+/** A parsed certificate. All byte fields are views into `der`. */
 export interface Certificate {
   readonly der: Uint8Array;
   /** The signed part, tag and length included. */
   readonly tbsDer: Uint8Array;
   readonly version: 1 | 2 | 3;
-  /** Content bytes of the INTEGER, as they stand (two's complement). */
+  /** The content bytes of the INTEGER, unchanged (two's complement). */
   readonly serial: Uint8Array;
   /** Lower case, no separators, no sign byte: `0a1b`; `-05` when negative, `00` when zero. */
   readonly serialHex: string;
@@ -60,11 +60,11 @@ export interface Certificate {
   readonly notBefore: number;
   readonly notAfter: number;
   readonly spkiDer: Uint8Array;
-  /** The key as OpenSSL reads it, once per certificate; undefined when it cannot. */
+  /** The public key, loaded by OpenSSL on first use; undefined if OpenSSL cannot read it. */
   readonly publicKey: KeyObject | undefined;
   /** In the order of the encoding; empty below version 3. */
   readonly extensions: readonly Extension[];
-  /** What is odd about it but did not keep it from being read. */
+  /** Irregularities that did not prevent parsing. */
   readonly anomalies: readonly CertificateAnomaly[];
 }
 
@@ -84,7 +84,7 @@ type LazyField = "serialHex" | "serialDecimal" | "anomalies" | "publicKey";
 
 type EagerFields = Omit<Certificate, LazyField> & { readonly notes: ReaderNotes };
 
-/** On a shared prototype: getters in each literal would cost more than all the rest of the reading. */
+/** These getters share one prototype, because defining them for each certificate would cost more than the parsing. */
 const lazyFields: Pick<Certificate, LazyField> & ThisType<Certificate & EagerFields> = {
   get serialHex() {
     return serialHexOf(this.serial);
@@ -120,7 +120,7 @@ function readVersion(der: Uint8Array, tlv: Tlv): 1 | 2 | 3 {
   return version === 0 ? 1 : version === 1 ? 2 : 3;
 }
 
-/** One Extension (RFC 5280 section 4.1), also of a certification request. @throws AppError der-malformed */
+/** Reads one Extension (RFC 5280 section 4.1) of a certificate or a CSR. @throws AppError der-malformed */
 export function readExtension(der: Uint8Array, tlv: Tlv): Extension {
   const [oidTlv, second, third, ...rest] = readChildren(der, expectTag(tlv, tags.sequence));
   const hasBoolean = second?.tag === tags.boolean;
@@ -148,7 +148,7 @@ function readExtensions(der: Uint8Array, parts: readonly Tlv[]): Extension[] {
   );
 }
 
-/** Structure only: names are decoded when somebody asks for them. @throws AppError der-malformed */
+/** Checks the structure of a Name. Its values are decoded only on demand. @throws AppError der-malformed */
 export function checkName(der: Uint8Array, tlv: Tlv): void {
   for (const rdn of readChildren(der, expectTag(tlv, tags.sequence))) {
     if (rdn.tag !== tags.set || rdn.contentStart === rdn.end)
@@ -164,7 +164,7 @@ export function checkName(der: Uint8Array, tlv: Tlv): void {
   }
 }
 
-/** Structure only. @throws AppError der-malformed */
+/** Checks the structure of a SubjectPublicKeyInfo, without loading the key. @throws AppError der-malformed */
 export function checkSpki(der: Uint8Array, tlv: Tlv): void {
   const [algorithm, key, ...rest] = readChildren(der, expectTag(tlv, tags.sequence));
   const [oid] = readChildren(der, expectTag(required(algorithm, "key algorithm missing"), tags.sequence));
@@ -249,12 +249,12 @@ export function parseCertificate(der: Uint8Array): Certificate {
   }
 }
 
-/** The first extension with this OID; undefined when there is none. */
+/** Returns the first extension with this OID, or undefined. */
 export function findExtension(certificate: Certificate, oid: string): Extension | undefined {
   return certificate.extensions.find((extension) => extension.oid === oid);
 }
 
-/** RFC 5280 sections 4.1 and 4.2; the comment says what Go's crypto/x509 does. */
+/** A deviation from RFC 5280 sections 4.1 and 4.2. Each comment says how Go's crypto/x509 treats it. */
 export type CertificateAnomaly =
   | "serial-negative" // refused since Go 1.23
   | "serial-zero" // accepted (kubeadm 1.20 gives its CAs serial 0)
@@ -270,7 +270,7 @@ export type CertificateAnomaly =
   | "non-der-critical-false" // accepted
   | "critical-identifier"; // AKI, SKI or AIA marked critical: refused by newer versions (Go 1.19 accepts it)
 
-/** What only the reader knows. */
+/** Irregularities that are visible only while parsing the DER. */
 export interface ReaderNotes {
   readonly hasOddTime: boolean;
   readonly hasExtensionsAnyway: boolean;

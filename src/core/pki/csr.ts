@@ -1,4 +1,4 @@
-// Certification requests (PKCS#10, RFC 2986): what a CA elsewhere is asked to sign.
+// Creates and parses certificate signing requests (PKCS#10, RFC 2986) for an external CA.
 import { createPublicKey } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
@@ -34,17 +34,17 @@ export interface CertificationRequest {
   readonly tbsDer: Uint8Array;
   readonly subjectDer: Uint8Array;
   readonly spkiDer: Uint8Array;
-  /** Of the extensionRequest attribute, in its order; empty without one. */
+  /** The extensions in the extensionRequest attribute, in order; empty if there is none. */
   readonly extensions: readonly Extension[];
-  /** OID. */
+  /** OID of the signature algorithm. */
   readonly signatureAlgorithm: string;
   readonly signature: Uint8Array;
 }
 
 export interface CsrRequest {
-  /** A whole Name. */
+  /** The DER of the complete Name. */
   readonly subjectDer: Uint8Array;
-  /** Whole extensions, in the order they shall have. */
+  /** The DER of each complete extension, in the order in which they are written. */
   readonly extensionsDer: readonly Uint8Array[];
   readonly key: PrivateKey;
 }
@@ -52,11 +52,11 @@ export interface CsrRequest {
 /** PKCS#9 extensionRequest (RFC 2985 section 5.4.2). */
 const extensionRequest = "1.2.840.113549.1.9.14";
 
-/** No request of a control plane comes near this; a larger one is refused unread. */
+/** Far more than a control plane's CSR needs. A larger one is rejected without parsing. */
 const limitBytes = 64 * 1024;
 
 /**
- * A request signed by the key itself: SHA-256 for RSA, the curve's hash for ECDSA, Ed25519.
+ * Creates a CSR signed with its own key, using SHA-256 for RSA, the curve's hash for ECDSA, or Ed25519.
  * @returns DER
  * @throws AppError issue-refused when the signature does not verify
  */
@@ -79,12 +79,12 @@ export function createRequest({ subjectDer, extensionsDer, key }: CsrRequest): U
   return der;
 }
 
-/** Whether the request was signed with the key that it names: its sender holds that key. */
+/** Checks that a CSR is signed with the key that it contains, which shows that its sender has the private key. */
 export function isSelfSignedRequest(request: CertificationRequest): boolean {
   return isSignedByKey(request, readPublicKey(request.spkiDer));
 }
 
-/** True when both ask for the same: subject and extensions to the byte, whatever the key. */
+/** Checks whether a CSR has exactly this subject and these extensions. The key is ignored. */
 export function asksTheSame(
   request: CertificationRequest,
   { subjectDer, extensionsDer }: Pick<CsrRequest, "subjectDer" | "extensionsDer">,
@@ -140,7 +140,7 @@ function readRequest(der: Uint8Array): CertificationRequest {
   };
 }
 
-/** Other attributes (challengePassword) mean nothing here. */
+/** Returns the requested extensions. Other attributes, such as challengePassword, are ignored. */
 function readAttributes(der: Uint8Array, attributes: Tlv): readonly Extension[] {
   const lists = readChildren(der, expectTag(attributes, 0xa0)).flatMap((attribute) => {
     const [oid, values, ...rest] = readChildren(der, expectTag(attribute, tags.sequence));

@@ -37,8 +37,8 @@ function hasSeconds(der: Uint8Array, at: number): boolean {
 }
 
 /**
- * Milliseconds since 1970, always whole seconds. Like Go's cryptobyte this also reads UTCTime without seconds and
- * numeric time zones, which RFC 5280 section 4.1.2.5 forbids: ask `isDerTime`.
+ * Decodes a time to milliseconds since 1970, always whole seconds. Like Go's cryptobyte, it also accepts UTCTime without seconds
+ * and numeric time zones, which RFC 5280 section 4.1.2.5 forbids. `isDerTime` detects those.
  * @throws AppError der-malformed
  */
 export function decodeTime(der: Uint8Array, tlv: Tlv): number {
@@ -69,7 +69,7 @@ export function decodeTime(der: Uint8Array, tlv: Tlv): number {
   return Date.UTC(year + 400, month - 1, day, hour, minute, second) - fourHundredYearsMs - zone * 60_000;
 }
 
-/** Whether a time `decodeTime` accepts is written as RFC 5280 wants it: seconds, `Z`, UTCTime up to 2049. */
+/** Checks whether a time that `decodeTime` accepts is encoded as RFC 5280 requires: seconds, `Z`, and UTCTime up to 2049. */
 export function isDerTime(der: Uint8Array, tlv: Tlv): boolean {
   const length = tlv.end - tlv.contentStart;
   if (der[tlv.end - 1] !== 0x5a) return false;
@@ -80,7 +80,7 @@ export function isDerTime(der: Uint8Array, tlv: Tlv): boolean {
 }
 
 /**
- * UTCTime up to 2049, GeneralizedTime before 1950 and from 2050 (RFC 5280 section 4.1.2.5).
+ * Encodes a time as UTCTime from 1950 to 2049, and as GeneralizedTime otherwise (RFC 5280 section 4.1.2.5).
  * @param ms milliseconds since 1970, whole seconds, years 0000 to 9999
  * @throws AppError value-invalid
  */

@@ -3,7 +3,7 @@ import { AppError } from "../model/errors.ts";
 import { contentOf, derMalformed, encodeTlv, expectTag, tags, type Tlv } from "./der.ts";
 
 /**
- * Two's complement content bytes of an INTEGER, checked to be minimal (X.690 section 8.3.2).
+ * Returns the two's complement content bytes of an INTEGER, and checks that they are minimal (X.690 section 8.3.2).
  * @throws AppError der-malformed
  */
 export function readIntegerBytes(der: Uint8Array, tlv: Tlv): Uint8Array {
@@ -16,7 +16,7 @@ export function readIntegerBytes(der: Uint8Array, tlv: Tlv): Uint8Array {
   return contentOf(der, tlv);
 }
 
-/** The value of two's complement bytes. */
+/** Converts big-endian two's complement bytes to an integer. */
 export function integerFromBytes(content: Uint8Array): bigint {
   if (content.length === 0) return 0n;
   const value = BigInt(`0x${Buffer.from(content).toString("hex")}`);
@@ -28,7 +28,7 @@ export function decodeInteger(der: Uint8Array, tlv: Tlv): bigint {
   return integerFromBytes(readIntegerBytes(der, tlv));
 }
 
-/** A small non-negative INTEGER such as a version or a path length. @throws AppError der-malformed */
+/** Decodes a small non-negative INTEGER, such as a version or a path length. @throws AppError der-malformed */
 export function decodeSmallInteger(der: Uint8Array, tlv: Tlv): number {
   const content = readIntegerBytes(der, tlv);
   if (content.length > 4 || (content[0] ?? 0) >= 0x80) throw derMalformed("integer out of range", tlv.start);
@@ -42,7 +42,7 @@ export function encodeInteger(value: bigint): Uint8Array {
   return encodeTlv(tags.integer, Buffer.from(hex.padStart(Number(bytes) * 2, "0"), "hex"));
 }
 
-/** An INTEGER from the big-endian bytes of an unsigned number: leading zeros dropped, a zero added before a high bit. */
+/** Encodes unsigned big-endian bytes as an INTEGER. Leading zeros are dropped, and one is added before a high bit. */
 export function encodeUnsignedInteger(magnitude: Uint8Array): Uint8Array {
   let skip = 0;
   while (skip < magnitude.length - 1 && magnitude[skip] === 0) skip++;
@@ -51,7 +51,7 @@ export function encodeUnsignedInteger(magnitude: Uint8Array): Uint8Array {
   return encodeTlv(tags.integer, ...pad, bytes);
 }
 
-/** DER allows 0x00 and 0xff only (X.690 section 11.1). @throws AppError der-malformed */
+/** Decodes a BOOLEAN. DER allows only 0x00 and 0xff (X.690 section 11.1). @throws AppError der-malformed */
 export function decodeBoolean(der: Uint8Array, tlv: Tlv): boolean {
   expectTag(tlv, tags.boolean);
   const value = der[tlv.contentStart];
@@ -85,12 +85,12 @@ function oidArcs(der: Uint8Array, tlv: Tlv): string {
   return text;
 }
 
-/** Dotted text such as `2.5.29.17`. @throws AppError der-malformed */
+/** Decodes an object identifier to dotted text, such as `2.5.29.17`. @throws AppError der-malformed */
 export function decodeOid(der: Uint8Array, tlv: Tlv): string {
   expectTag(tlv, tags.oid);
   const at = tlv.contentStart;
   const last = der[at + 2] ?? 0x80;
-  // id-ce (2.5.29.x) and id-at (2.5.4.x): most of what a certificate holds.
+  // Fast path for id-ce (2.5.29.x) and id-at (2.5.4.x), which are most of the OIDs in a certificate.
   if (tlv.end - at === 3 && der[at] === 0x55 && last < 0x80) {
     if (der[at + 1] === 0x1d) return `2.5.29.${last}`;
     if (der[at + 1] === 0x04) return `2.5.4.${last}`;
@@ -126,7 +126,10 @@ export interface BitString {
   readonly bytes: Uint8Array;
 }
 
-/** @throws AppError der-malformed also when unused bits are not zero (X.690 section 11.2.1) */
+/**
+ * Validates a BIT STRING and returns its number of unused bits.
+ * @throws AppError der-malformed, also if the unused bits are not zero (X.690 section 11.2.1)
+ */
 export function checkBitString(der: Uint8Array, tlv: Tlv): number {
   expectTag(tlv, tags.bitString);
   const length = tlv.end - tlv.contentStart;

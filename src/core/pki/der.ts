@@ -1,14 +1,14 @@
-// Strict DER (X.690): slices of a byte array in, values out, and back. Nothing here copies until asked to.
+// Reads and writes strict DER (X.690). Readers return offsets and views, and do not copy.
 import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 
-/** One tag-length-value as offsets into the array it was read from. Tags are the identifier octet as it stands. */
+/** One tag-length-value, as offsets into its source array. `tag` is the raw identifier octet. */
 export interface Tlv {
   readonly tag: number;
   /** Offset of the tag, in bytes. */
   readonly start: number;
   readonly contentStart: number;
-  /** Offset behind the last content byte. */
+  /** Offset just after the last content byte. */
   readonly end: number;
 }
 
@@ -34,7 +34,7 @@ export const tags = {
 
 const maxDepth = 32;
 
-/** The error of this file: what is wrong, and how many bytes from the start of the array. */
+/** Creates the error for malformed DER. `offset` is in bytes from the start of the array. */
 export function derMalformed(reason: Reason, offset: number): AppError<"der-malformed"> {
   return new AppError("der-malformed", { reason, offset });
 }
@@ -51,8 +51,8 @@ function longLength(der: Uint8Array, offset: number, end: number, first: number)
 }
 
 /**
- * Reads the tag and length at `offset`; the value must fit before `end` (default: the end of the array).
- * Bytes behind the value are not looked at; see `readWhole` and `readChildren` for that.
+ * Reads the tag and length at `offset`. The value must fit before `end`, by default the end of the array. Bytes after the value
+ * are not checked; `readWhole` and `readChildren` do that.
  * @throws AppError der-malformed
  */
 export function readTlv(der: Uint8Array, offset: number, end: number = der.length): Tlv {
@@ -68,7 +68,7 @@ export function readTlv(der: Uint8Array, offset: number, end: number = der.lengt
   return { tag, start: offset, contentStart, end: valueEnd };
 }
 
-/** Reads the one value the array consists of, with this tag. @throws AppError der-malformed */
+/** Reads a value that must have this tag and fill the whole array. @throws AppError der-malformed */
 export function readWhole(der: Uint8Array, tag: number): Tlv {
   const tlv = expectTag(readTlv(der, 0), tag);
   if (tlv.end !== der.length) throw derMalformed("trailing bytes", tlv.end);
@@ -83,7 +83,7 @@ export function expectTag(tlv: Tlv, tag: number): Tlv {
   );
 }
 
-/** The values inside a constructed value; they fill it exactly. @throws AppError der-malformed */
+/** Returns the values inside a constructed value, which they must fill exactly. @throws AppError der-malformed */
 export function readChildren(der: Uint8Array, tlv: Tlv): Tlv[] {
   const children: Tlv[] = [];
   for (let at = tlv.contentStart; at < tlv.end;) {
@@ -95,7 +95,7 @@ export function readChildren(der: Uint8Array, tlv: Tlv): Tlv[] {
 }
 
 /**
- * Walks every constructed value of a complete DER value: well-formed, at most 32 deep, nothing behind it.
+ * Checks that a complete DER value is well-formed, is nested at most 32 deep, and has no trailing bytes.
  * @throws AppError der-malformed
  */
 export function checkDer(der: Uint8Array): void {
@@ -117,12 +117,12 @@ export function checkDer(der: Uint8Array): void {
   }
 }
 
-/** The content bytes of a value: a view, not a copy. */
+/** Returns a view of a value's content bytes. */
 export function contentOf(der: Uint8Array, tlv: Tlv): Uint8Array {
   return der.subarray(tlv.contentStart, tlv.end);
 }
 
-/** The whole value, tag and length included: a view, not a copy. */
+/** Returns a view of a whole value, including its tag and length. */
 export function bytesOf(der: Uint8Array, tlv: Tlv): Uint8Array {
   return der.subarray(tlv.start, tlv.end);
 }

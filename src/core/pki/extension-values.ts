@@ -1,4 +1,4 @@
-// What the known extensions hold (RFC 5280 section 4.2.1): values out of the DER inside an extension's OCTET STRING.
+// Decodes the values of known extensions (RFC 5280 section 4.2.1) from the DER inside their OCTET STRING.
 import { isAppError } from "../model/errors.ts";
 import {
   bytesOf,
@@ -34,7 +34,7 @@ export const extensionOids = {
   authorityInfoAccess: "1.3.6.1.5.5.7.1.1",
 } as const;
 
-/** Marked critical, these keep Go's crypto/x509 from reading the certificate at all. */
+/** Go's crypto/x509 refuses to parse a certificate in which one of these extensions is marked critical. */
 export const neverCritical: ReadonlySet<string> = new Set([
   extensionOids.subjectKeyId,
   extensionOids.authorityKeyId,
@@ -43,7 +43,7 @@ export const neverCritical: ReadonlySet<string> = new Set([
 
 export interface SanEntry {
   readonly kind: "dns" | "ip" | "email" | "uri" | "other";
-  /** Text as people write it; for `other` the kind and what can be shown: `dirname:CN=x`, `rid:1.2.3`, `othername:1.2.3`. */
+  /** The name as text. For `other`, it has a type prefix: `dirname:CN=x`, `rid:1.2.3`, `othername:1.2.3`. */
   readonly value: string;
   /** The GeneralName, tag included. */
   readonly der: Uint8Array;
@@ -147,7 +147,7 @@ function decodeGeneralName(der: Uint8Array, tlv: Tlv): SanEntry {
   }
 }
 
-/** @throws AppError der-malformed, as all decoders of this file */
+/** Decodes the value of a subjectAltName extension. @throws AppError der-malformed, like all decoders in this file */
 export function decodeSubjectAltNames(valueDer: Uint8Array): SanEntry[] {
   return readChildren(valueDer, readWhole(valueDer, tags.sequence)).map((tlv) =>
     decodeGeneralName(valueDer, tlv),
@@ -205,7 +205,7 @@ function checkSubjectAltNames(valueDer: Uint8Array): void {
 }
 
 /**
- * Go's crypto/x509 refuses a certificate with a malformed known extension; so does the reader, with this.
+ * Validates the value of a known extension, because Go's crypto/x509 rejects a certificate in which one is malformed.
  * @throws AppError der-malformed
  */
 export function checkExtensionValue(oid: string, valueDer: Uint8Array): void {

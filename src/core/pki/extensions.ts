@@ -1,4 +1,4 @@
-// The known extensions of a certificate, read by name and written as whole extensions.
+// Reads the known extensions of a certificate, and encodes complete extensions.
 import type { Reason } from "../model/reason.ts";
 import { AppError, assertNever } from "../model/errors.ts";
 import { findExtension, type Certificate, type Extension } from "./certificate.ts";
@@ -28,7 +28,7 @@ function read<T>(certificate: Certificate, oid: string, decode: (extension: Exte
   return extension && decode(extension);
 }
 
-/** Empty when the certificate has none. `parseCertificate` has checked the form: the readers of this file do not throw. */
+/** Returns the SANs, or an empty list. Like all readers here it cannot throw, as `parseCertificate` has validated the value. */
 export function subjectAltNames(certificate: Certificate): readonly SanEntry[] {
   return read(certificate, extensionOids.subjectAltName, (e) => decodeSubjectAltNames(e.valueDer)) ?? [];
 }
@@ -42,7 +42,7 @@ export function keyUsage(
   }));
 }
 
-/** Usages by name (`serverAuth`, `clientAuth`, ...) or by OID when unknown. */
+/** Returns the extended key usages by name (`serverAuth`), or by OID if unknown; undefined if the extension is absent. */
 export function extendedKeyUsages(
   certificate: Certificate,
 ): { readonly critical: boolean; readonly usages: readonly string[] } | undefined {
@@ -69,13 +69,13 @@ export function authorityKeyId(certificate: Certificate): AuthorityKeyId | undef
   return read(certificate, extensionOids.authorityKeyId, (e) => decodeAuthorityKeyId(e.valueDer));
 }
 
-/** Whether it says of itself that it may issue: basicConstraints CA:TRUE, keyCertSign if it has a key usage. */
+/** Checks whether a certificate may act as a CA: it has CA:TRUE, and keyCertSign if it has a key usage extension. */
 export function isAuthority(certificate: Certificate): boolean {
   if (basicConstraints(certificate)?.isCa !== true) return false;
   return keyUsage(certificate)?.bits.includes("keyCertSign") ?? true;
 }
 
-/** One whole extension; `critical` is written only when true, as DER wants it. */
+/** Encodes a complete extension. `critical` is written only when true, as DER requires. */
 export function encodeExtension(oid: string, critical: boolean, valueDer: Uint8Array): Uint8Array {
   return encodeSequence(
     encodeOid(oid),
@@ -100,7 +100,7 @@ function encodeAscii(tag: number, what: Reason, value: string): Uint8Array {
   return encodeTlv(tag, Buffer.from(value, "latin1"));
 }
 
-/** One GeneralName. @throws AppError value-invalid */
+/** Encodes one GeneralName. @throws AppError value-invalid */
 export function encodeGeneralName({ kind, value }: SanInput): Uint8Array {
   switch (kind) {
     case "email":
@@ -116,13 +116,13 @@ export function encodeGeneralName({ kind, value }: SanInput): Uint8Array {
   }
 }
 
-/** Names as text, or entries of another certificate, which are taken over byte for byte. */
+/** Encodes a subjectAltName extension. Entries from another certificate are copied byte for byte. */
 export function encodeSubjectAltNames(names: readonly (SanInput | SanEntry)[], critical = false): Uint8Array {
   const entries = names.map((name) => ("der" in name ? name.der : encodeGeneralName(name)));
   return encodeExtension(extensionOids.subjectAltName, critical, encodeSequence(...entries));
 }
 
-/** A named bit list: trailing zero bits are left out (X.690 section 11.2.2). */
+/** Encodes a keyUsage extension. Trailing zero bits are omitted (X.690 section 11.2.2). */
 export function encodeKeyUsage(bits: readonly KeyUsageBit[], critical = true): Uint8Array {
   const positions = bits.map((bit) => keyUsageBits.indexOf(bit));
   const last = Math.max(-1, ...positions);
@@ -132,7 +132,7 @@ export function encodeKeyUsage(bits: readonly KeyUsageBit[], critical = true): U
   return encodeExtension(extensionOids.keyUsage, critical, value);
 }
 
-/** Usages by name or OID. @throws AppError value-invalid */
+/** Encodes an extendedKeyUsage extension from names or OIDs. @throws AppError value-invalid */
 export function encodeExtendedKeyUsages(usages: readonly string[], critical = false): Uint8Array {
   const oids = usages.map(
     (usage) => Object.entries(usageNames).find(([, name]) => name === usage)?.[0] ?? usage,
@@ -152,7 +152,7 @@ export function encodeSubjectKeyId(keyId: Uint8Array): Uint8Array {
   return encodeExtension(extensionOids.subjectKeyId, false, encodeOctetString(keyId));
 }
 
-/** The SEQUENCE inside the extension. */
+/** Encodes only the value of an authorityKeyIdentifier extension: the SEQUENCE inside it. */
 export function encodeAuthorityKeyIdValue({ keyId, issuerDer, serial }: AuthorityKeyId): Uint8Array {
   return encodeSequence(
     ...(keyId ? [encodeTlv(0x80, keyId)] : []),

@@ -1,19 +1,22 @@
-// Digests that people and programs compare.
+// Hashes that identify certificates, keys and CAs.
 import { hash } from "node:crypto";
 import { derMalformed, readChildren, readWhole, tags } from "./der.ts";
 import { decodeBitString } from "./der-values.ts";
 
-/** 64 lower-case hex digits. */
+/** Returns the SHA-256 hash as 64 lower-case hex digits. */
 export function sha256Hex(bytes: Uint8Array): string {
   return hash("sha256", bytes, "hex");
 }
 
-/** `SHA256:` and the hex digest of the SubjectPublicKeyInfo: the same for a certificate and its key. */
+/** Returns `SHA256:` and the hex hash of a SubjectPublicKeyInfo. It is the same for a certificate and its key. */
 export function publicKeyFingerprint(spkiDer: Uint8Array): string {
   return `SHA256:${sha256Hex(spkiDer)}`;
 }
 
-/** An authority is a name and a key (RFC 5280 section 6.1.1 d). Go looks an issuer up by the bytes of its name (crypto/x509, findPotentialParents). */
+/**
+ * Returns a hash of a CA's name and key, which together identify it (RFC 5280 section 6.1.1 d). The name is hashed as bytes,
+ * because Go looks up issuers that way (crypto/x509, findPotentialParents).
+ */
 export function authorityIdentity({
   subjectDer,
   spkiDer,
@@ -22,7 +25,7 @@ export function authorityIdentity({
 }
 
 /**
- * The key identifier of RFC 5280 section 4.2.1.2 method 1: SHA-1 of the public key's bits, 20 bytes.
+ * Returns the key identifier of RFC 5280 section 4.2.1.2, method 1: the 20-byte SHA-1 of the public key's bits.
  * @throws AppError der-malformed
  */
 export function keyIdOfSpki(spkiDer: Uint8Array): Uint8Array {

@@ -1,4 +1,4 @@
-// IP addresses as certificates hold them (4 or 16 bytes) and as people write them (RFC 5952).
+// Converts IP addresses between bytes (4 or 16, as in certificates) and text (RFC 5952).
 import { AppError } from "../model/errors.ts";
 
 function groupsOf(bytes: Uint8Array): number[] {
@@ -27,7 +27,7 @@ function formatIpv6(bytes: Uint8Array): string {
   return at === -1 ? hex.join(":") : `${hex.slice(0, at).join(":")}::${hex.slice(at + length).join(":")}`;
 }
 
-/** @param bytes 4 or 16 bytes @throws TypeError for another length */
+/** Formats 4 or 16 bytes as an IP address. @throws TypeError for any other length */
 export function formatIpAddress(bytes: Uint8Array): string {
   if (bytes.length === 4) return bytes.join(".");
   if (bytes.length === 16) return formatIpv6(bytes);
@@ -65,18 +65,18 @@ function parseIpv6(text: string): readonly number[] | undefined {
   const [head, tail] = [parseGroups(halves[0] ?? ""), parseGroups(halves[1] ?? "")];
   if (!head || !tail || text === "" || halves.length > 2) return undefined;
   if (halves.length === 1) return head.length === 16 ? head : undefined;
-  // "1.2.3.4::1": an IPv4 part may stand last only.
+  // An IPv4 part is only allowed at the end, so "1.2.3.4::1" is invalid.
   if ((halves[0] ?? "").includes(".") || head.length + tail.length > 14) return undefined;
   return [...head, ...Array.from({ length: 16 - head.length - tail.length }, () => 0), ...tail];
 }
 
-/** 4 or 16 bytes, or undefined when the text is no IP address (a zone such as `%eth0` is none). */
+/** Parses an IP address into 4 or 16 bytes. Returns undefined for other text, including addresses with a zone (`%eth0`). */
 export function tryParseIpAddress(text: string): Uint8Array | undefined {
   const bytes = text.includes(":") ? parseIpv6(text) : parseIpv4(text);
   return bytes && Uint8Array.from(bytes);
 }
 
-/** 4 or 16 bytes. @throws AppError value-invalid */
+/** Parses an IP address into 4 or 16 bytes. @throws AppError value-invalid */
 export function parseIpAddress(text: string): Uint8Array {
   const bytes = tryParseIpAddress(text);
   if (bytes) return bytes;

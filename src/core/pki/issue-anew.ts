@@ -1,4 +1,4 @@
-// Issuing without an old certificate: leafs and authorities in the form that kubeadm gives them (app/util/pkiutil/pki_helpers.go).
+// Issues leaf and CA certificates without an old one as template, in kubeadm's format (app/util/pkiutil/pki_helpers.go).
 import {
   encodeAuthorityKeyId,
   encodeBasicConstraints,
@@ -23,7 +23,7 @@ export interface LeafRequest extends SigningRequest {
 }
 
 /**
- * Organizations stand before the common name, as Go writes them; digitalSignature and keyEncipherment are critical.
+ * Issues a leaf certificate in kubeadm's format, with the critical key usages digitalSignature and keyEncipherment.
  * @returns DER
  * @throws AppError issue-refused, value-invalid
  */
@@ -49,7 +49,7 @@ export function issueLeaf(request: LeafRequest): Uint8Array {
   });
 }
 
-/** The subject of such a leaf, for comparing. */
+/** Encodes the subject that `issueLeaf` writes: the organizations before the common name, as in Go. */
 export function subjectOf({
   commonName,
   organizations,
@@ -68,7 +68,7 @@ export interface AuthorityRequest {
   readonly notAfter: number;
 }
 
-/** A self-signed authority. @returns DER @throws AppError issue-refused */
+/** Issues a self-signed CA certificate. @returns DER @throws AppError issue-refused */
 export function issueAuthority({ commonName, key, ...rest }: AuthorityRequest): Uint8Array {
   checkPositive(rest.serial);
   const subjectDer = encodeName([{ type: "CN", value: commonName }]);

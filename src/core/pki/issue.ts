@@ -1,4 +1,4 @@
-// Issuing: a new certificate for an old identity, byte for byte where nothing has to change (RFC 5280 section 4.1).
+// Issues and renews certificates (RFC 5280 section 4.1). A renewal copies every field that need not change byte for byte.
 import type { Reason } from "../model/reason.ts";
 import { createPublicKey } from "node:crypto";
 import { AppError } from "../model/errors.ts";
@@ -30,18 +30,18 @@ export interface IssueRequest {
   readonly notBefore: number;
   readonly notAfter: number;
   readonly spkiDer: Uint8Array;
-  /** Whole extensions, in the order they shall have. */
+  /** The DER of each complete extension, in the order in which they are written. */
   readonly extensionsDer: readonly Uint8Array[];
   readonly issuerKey: PrivateKey;
-  /** Signature algorithm to stay with when the key allows it (SHA-384 and SHA-512 with RSA). */
+  /** The signature algorithm to keep if the key allows it (SHA-384 and SHA-512 with RSA). */
   readonly preferredAlgorithm?: string;
 }
 
-/** Who signs, for which key, and for how long. */
+/** The issuer, public key, serial and validity of a certificate to sign. */
 export interface SigningRequest {
   readonly issuer: Certificate;
   readonly issuerKey: PrivateKey;
-  /** The key of the new certificate; the old certificate's own to keep the key. */
+  /** The public key of the new certificate. Pass the old certificate's to keep the key. */
   readonly publicKeySpki: Uint8Array;
   readonly serial: Uint8Array;
   /** Milliseconds since 1970, whole seconds. */
@@ -56,7 +56,7 @@ export interface RenewRequest extends SigningRequest {
   readonly correction?: Correction;
 }
 
-/** What the role of a certificate asks for where the old one has something else. */
+/** Changes that make a renewed certificate fit its role. */
 export interface Correction extends RequestCorrection {
   readonly subjectDer?: Uint8Array;
 }
@@ -65,7 +65,7 @@ export interface RenewAuthorityRequest {
   readonly old: Certificate;
   /** The key to certify and to sign with: the old one, or a new one for a rollover. */
   readonly key: PrivateKey;
-  /** Default: the old serial, so that leafs naming it in their AKI keep their path. */
+  /** Defaults to the old serial, so that leaf certificates whose AKI names it still verify. */
   readonly serial?: Uint8Array;
   readonly notBefore: number;
   readonly notAfter: number;
@@ -86,7 +86,7 @@ export function checkPositive(serial: Uint8Array): void {
 }
 
 /**
- * Builds and signs one certificate exactly as requested, and checks the signature before handing it out.
+ * Builds and signs one certificate exactly as requested, and verifies the signature.
  * @returns DER
  * @throws AppError issue-refused, value-invalid (times)
  */
@@ -121,7 +121,10 @@ function isSelfIssued({ issuerDer, subjectDer }: Certificate): boolean {
   return equalBytes(issuerDer, subjectDer);
 }
 
-/** Like Go, a version 1 certificate passes as an authority if it is a root: it could not say CA:TRUE. */
+/**
+ * Throws `issue-refused` unless `issuer` may sign certificates and matches `key`. As in Go, a root certificate older than version
+ * 3 counts as a CA, because it cannot carry CA:TRUE.
+ */
 export function checkIssuer(issuer: Certificate, key: PrivateKey): void {
   const isOldRoot = issuer.version < 3 && isSelfIssued(issuer);
   if (basicConstraints(issuer)?.isCa !== true && !isOldRoot) throw refused("the issuer is not a CA");
@@ -132,10 +135,14 @@ export function checkIssuer(issuer: Certificate, key: PrivateKey): void {
 }
 
 /**
- * A new certificate for the same identity. Subject and extensions stay byte for byte, in order, unknown ones included. What changes:
- * serial, validity, issuer (the CA's subject), key, signature; the SKI when the key changes; the values of the AKI's existing parts;
- * the SAN when `addSans` brings a name it lacks; what keeps Go from reading the old one; and what `correction` names. A certificate
- * of version 1 or 2 has a successor of version 3 with kubeadm's extensions.
+ * Issues a new certificate for the same identity. The subject and extensions, including unknown ones, are copied byte for byte
+ * and in order. Only the following change:
+ * - The serial, validity, issuer, key and signature.
+ * - The SKI if the key changes, and the values of the AKI's existing fields.
+ * - The SAN, if `addSans` has a name that it lacks.
+ * - Encodings that Go cannot parse, and the fields in `correction`.
+ *
+ * A version 1 or 2 certificate is replaced by a version 3 certificate with kubeadm's extensions.
  * @returns DER
  * @throws AppError issue-refused
  */
@@ -171,8 +178,8 @@ export function renewCertificate(request: RenewRequest): Uint8Array {
 }
 
 /**
- * A new self-signed certificate of an authority. With the same key, leafs stay valid under it (by default the serial
- * stays too, even kubeadm 1.20's zero); with a new key this is the first half of a rollover.
+ * Issues a new self-signed certificate for a CA. With the same key, existing leaf certificates stay valid; with a new key, this
+ * is the first half of a rollover. The serial is kept by default, even kubeadm 1.20's zero.
  * @returns DER
  * @throws AppError issue-refused
  */
@@ -185,7 +192,7 @@ export function renewAuthority(request: RenewAuthorityRequest): Uint8Array {
   checkOld(old);
   const isSameKey = isSamePublicKey(old.spkiDer, key.spkiDer);
   const keptId = isSameKey ? subjectKeyId(old) : undefined;
-  // Byte for byte: programs know an authority by the hash of it (kubeadm's --discovery-token-ca-cert-hash).
+  // Keep the exact bytes, because their hash pins the CA (kubeadm's --discovery-token-ca-cert-hash).
   const spkiDer = isSameKey ? old.spkiDer : key.spkiDer;
   const identity: IssuerIdentity = {
     keyId: keptId ?? keyIdOfSpki(key.spkiDer),

@@ -1,4 +1,4 @@
-// Private keys as control planes hold them: PKCS#1, SEC1, PKCS#8, encrypted or not, PEM or DER; and what kind a key is.
+// Reads and writes private keys (PKCS#1, SEC1 and PKCS#8, encrypted or not, PEM or DER), and identifies key types.
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { AppError, assertNever } from "../model/errors.ts";
 import { makeReason } from "../model/reason.ts";
@@ -33,7 +33,7 @@ export type KeyFormat = "pkcs1" | "sec1" | "pkcs8";
 export interface PrivateKey {
   readonly keyObject: KeyObject;
   readonly spec: KeySpec;
-  /** How it was stored, to be stored the same way again. */
+  /** The format in which the key was stored, so that it can be written in the same one. */
   readonly format: KeyFormat;
   readonly spkiDer: Uint8Array;
 }
@@ -47,7 +47,7 @@ function modulusBits(rsaPublicKey: Uint8Array): number {
 }
 
 /**
- * The kind of a public key.
+ * Returns the algorithm and the size or curve of a public key.
  * @param spkiDer SubjectPublicKeyInfo (RFC 5280 section 4.1)
  * @throws AppError key-unsupported for DSA, RSA-PSS, other curves; der-malformed
  */
@@ -67,7 +67,7 @@ export function keySpecOfSpki(spkiDer: Uint8Array): KeySpec {
   throw new AppError("key-unsupported", { algorithm: curveOid || oid });
 }
 
-/** kubeadm's spelling: `RSA-2048`, `ECDSA-P256`; and `Ed25519`. */
+/** Formats a key type as kubeadm does (`RSA-2048`, `ECDSA-P256`), or as `Ed25519`. */
 export function formatKeySpec(spec: KeySpec): string {
   switch (spec.kind) {
     case "rsa":
@@ -100,7 +100,7 @@ export function parseKeySpec(text: string): KeySpec {
   throw new AppError("value-invalid", { what: "key algorithm", value: text, expected });
 }
 
-/** What PEM stores a key of this kind in, staying with `format` where the kind allows it. */
+/** Returns the storage format for a key of this type: `format` if the type supports it, or else the type's own. */
 export function formatFor(spec: KeySpec, format: KeyFormat): KeyFormat {
   if (format === "pkcs8" || spec.kind === "ed25519") return "pkcs8";
   return spec.kind === "rsa" ? "pkcs1" : "sec1";
@@ -114,7 +114,7 @@ export function asPrivateKey(keyObject: KeyObject, format: KeyFormat = "pkcs1"):
   return { keyObject, spec, format: formatFor(spec, format), spkiDer };
 }
 
-/** PEM, unencrypted: `RSA PRIVATE KEY`, `EC PRIVATE KEY` or `PRIVATE KEY`; see `formatFor` when the kind forbids the format. */
+/** Encodes a private key as unencrypted PEM. If its type does not support `format`, `formatFor` chooses the format. */
 export function encodePrivateKey(keyObject: KeyObject, format: KeyFormat): Uint8Array {
   const type = asPrivateKey(keyObject, format).format;
   return Uint8Array.from(Buffer.from(keyObject.export({ type, format: "pem" }).toString(), "latin1"));
@@ -122,7 +122,7 @@ export function encodePrivateKey(keyObject: KeyObject, format: KeyFormat): Uint8
 
 type StoredForm = KeyFormat | "encrypted-pkcs8";
 
-/** Which of the four structures it is: labels lie (PKCS#8 under RSA PRIVATE KEY is seen), the DER does not. */
+/** Detects a key's format from its DER. PEM labels are unreliable: PKCS#8 has been seen under `RSA PRIVATE KEY`. */
 function formOf(der: Uint8Array): StoredForm {
   checkDer(der);
   const [first, second] = readChildren(der, readWhole(der, tags.sequence)).map((tlv: Tlv) => tlv.tag);

@@ -1,4 +1,4 @@
-// Distinguished names (RFC 5280 section 4.1.2.4): every string type seen in the field, read and written.
+// Reads and writes distinguished names (RFC 5280 section 4.1.2.4), with every string type seen in practice.
 import { AppError } from "../model/errors.ts";
 import {
   contentOf,
@@ -81,7 +81,7 @@ function decodeText(der: Uint8Array, tlv: Tlv): string {
   }
 }
 
-/** Why Go's crypto/x509 refuses a string, though it can be read; undefined when all is well. */
+/** Returns why Go's crypto/x509 rejects a string, or undefined if it accepts it. */
 function stringFault(der: Uint8Array, tlv: Tlv): string | undefined {
   const content = contentOf(der, tlv);
   switch (tlv.tag) {
@@ -122,7 +122,7 @@ function readRdns(der: Uint8Array): AttributeTlv[][] {
   });
 }
 
-/** The same Name with every string that Go refuses as a UTF8String; all others stay byte for byte. @throws AppError der-malformed */
+/** Re-encodes the strings of a Name that Go rejects as UTF8String, and keeps all others. @throws AppError der-malformed */
 export function withSoundStrings(der: Uint8Array): Uint8Array {
   if (nameStringFaults(der).length === 0) return der;
   const attribute = ({ oid, value }: AttributeTlv): Uint8Array => {
@@ -146,7 +146,7 @@ export function parseName(der: Uint8Array): DistinguishedName {
   return { rdns };
 }
 
-/** Strings of a Name that Go refuses: "invalid PrintableString" and the like. @throws AppError der-malformed */
+/** Returns why Go rejects strings of a Name, such as "invalid PrintableString". @throws AppError der-malformed */
 export function nameStringFaults(der: Uint8Array): string[] {
   return readRdns(der).flatMap((rdn) => rdn.flatMap(({ value }) => stringFault(der, value) ?? []));
 }
@@ -157,17 +157,17 @@ function valuesOf(name: DistinguishedName, type: string): string[] {
   );
 }
 
-/** The last CN, as Go and OpenSSL-based servers take it; undefined when there is none. */
+/** Returns the last CN, which is the one that Go and OpenSSL-based servers use, or undefined if there is none. */
 export function commonName(name: DistinguishedName): string | undefined {
   return valuesOf(name, "CN").at(-1);
 }
 
-/** All O values in order: the groups of a Kubernetes user. */
+/** Returns all O values in order. Kubernetes treats them as the user's groups. */
 export function organizations(name: DistinguishedName): readonly string[] {
   return valuesOf(name, "O");
 }
 
-/** `CN=x, OU=y + OU=z, O=w`: last RDN first, as RFC 2253 orders them. Values are raw; the caller escapes them for output. */
+/** Formats a name as `CN=x, OU=y + OU=z, O=w`, last RDN first (RFC 2253). The caller must escape the result for output. */
 export function formatName(name: DistinguishedName): string {
   const rdns = name.rdns.map((rdn) => rdn.map(({ type, value }) => `${type}=${value}`).join(" + "));
   return rdns.reverse().join(", ");
@@ -199,7 +199,7 @@ function encodeText(oid: string, value: string): Uint8Array {
   return encodeTlv(isPrintable ? tags.printableString : tags.utf8String, Buffer.from(value, "utf8"));
 }
 
-/** A Name with one attribute per RDN, in the order given; PrintableString where it fits, UTF8String otherwise. */
+/** Encodes a Name with one attribute per RDN, in the given order. It uses PrintableString if possible, or else UTF8String. */
 export function encodeName(attributes: readonly NameInput[]): Uint8Array {
   const rdns = attributes.map(({ type, value }) => {
     const oid = oidOfType(type);

@@ -1,4 +1,4 @@
-// PEM files as people leave them on disk: blocks among comments, CRLF, a BOM, foreign blocks and rubbish.
+// Reads and edits PEM files. It tolerates comments, CRLF, a BOM, unknown blocks and other text between the blocks.
 import type { PemFault } from "../model/faults.ts";
 import { concatBytes } from "./der.ts";
 import { decodeBase64 } from "./base64.ts";
@@ -9,7 +9,7 @@ export interface PemBlock {
   readonly der: Uint8Array;
   /** RFC 1421 headers (`Proc-Type`, `DEK-Info`), empty for nearly every block. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Byte range in the file, the newline behind END included. */
+  /** The byte range in the file, including the newline after END. */
   readonly start: number;
   readonly end: number;
   /** Line of BEGIN, from 1. */
@@ -18,7 +18,7 @@ export interface PemBlock {
 
 export interface PemFaultAt {
   readonly kind: PemFault;
-  /** Line of the BEGIN (for a glued `-----END X----------BEGIN`: of the END) that is at fault, from 1. */
+  /** The line of the faulty BEGIN, starting at 1. For `-----END X----------BEGIN` on one line, that line. */
   readonly line: number;
 }
 
@@ -36,7 +36,7 @@ interface Scan {
   readonly bytes: Buffer;
   readonly blocks: PemBlock[];
   readonly faults: PemFaultAt[];
-  /** Where a BEGIN may stand besides the start of a line: behind the BOM, and glued to the END before it. */
+  /** An offset other than a line start at which BEGIN is accepted: after the BOM, or directly after an END marker. */
   extraLineStart: number;
   /** Last known positions of markers at the start of a line, -1 for none; searched again only when passed. */
   nextBegin: number;
@@ -152,9 +152,9 @@ function readBlock(scan: Scan, start: number): number {
 }
 
 /**
- * Every block of a PEM file, in order, with what is wrong around them. Never throws on content: text without a
- * block gives no blocks. A BEGIN whose END is missing is "truncated" (end of file) or "nested-begin" (another BEGIN
- * comes first). Linear in the size of the file. RFC 7468, RFC 1421 section 4.4.
+ * Returns every block of a PEM file in order, with the syntax errors (RFC 7468, RFC 1421 section 4.4). It never throws on
+ * content, and runs in linear time. A BEGIN without an END is "truncated" at the end of the file, or "nested-begin" if another
+ * BEGIN comes first.
  */
 export function parsePem(bytes: Uint8Array): PemFile {
   const buffer = plainBuffer(bytes);
@@ -177,7 +177,7 @@ export function parsePem(bytes: Uint8Array): PemFile {
   return { blocks: scan.blocks, faults: scan.faults, hasBom, lineEnding };
 }
 
-/** One block with 64 columns and LF, as openssl and Go write it. */
+/** Encodes one PEM block with 64 columns and LF, as openssl and Go do. */
 export function encodePem(label: string, der: Uint8Array): Uint8Array {
   const base64 = plainBuffer(der).toString("base64");
   const lines: string[] = [];
@@ -187,7 +187,7 @@ export function encodePem(label: string, der: Uint8Array): Uint8Array {
   );
 }
 
-/** A replacement in the manner of what it replaces: its line ending, and no newline at the end of a file that had none. */
+/** Adapts a replacement to the old block: it uses the same line ending, and omits the final newline if the file had none. */
 function inMannerOf(bytes: Buffer, block: PemBlock, replacement: Uint8Array): Uint8Array {
   const old = bytes.subarray(block.start, block.end);
   const firstLf = old.indexOf(lf);
@@ -200,8 +200,8 @@ function inMannerOf(bytes: Buffer, block: PemBlock, replacement: Uint8Array): Ui
 }
 
 /**
- * The same file with some of its blocks replaced; every other byte stays. Replacements are PEM, and take over CRLF
- * and a missing last newline from the block they replace. An empty replacement removes the block.
+ * Replaces blocks of a PEM file and preserves all other bytes. Each replacement is PEM, and inherits CRLF or a missing final
+ * newline from the old block. An empty replacement removes the block.
  */
 export function replacePemBlocks(
   bytes: Uint8Array,

@@ -1,5 +1,5 @@
-// The public half of a stored private key, read from its DER alone: what a check needs, without loading the key into OpenSSL,
-// which costs a start-up fifty times as much.
+// Reads the public key of a stored private key directly from its DER. A check needs no more, and loading the key into OpenSSL
+// takes fifty times as long at start-up.
 import { createECDH } from "node:crypto";
 import { AppError, isAppError } from "../model/errors.ts";
 import {
@@ -23,8 +23,9 @@ export interface PublicHalf {
 }
 
 /**
- * Same answers and errors as `readPrivateKey(bytes)`, without the key object; `pem` is what `parsePem` says of the same bytes. RSA keys (RFC 8017 appendix A.1.2) are also held
- * against their own primes and P-256 keys against their own point, which OpenSSL does not do: a damaged one is `key-malformed`.
+ * Returns the public key of a private key file, with the same results and errors as `readPrivateKey(bytes)`. `pem` is the result
+ * of `parsePem` for the same bytes. Unlike OpenSSL, it also checks RSA keys against their primes (RFC 8017 appendix A.1.2) and
+ * P-256 keys against their point, and throws `key-malformed` for a damaged key.
  */
 export function readPublicHalf(bytes: Uint8Array, pem: PemFile = parsePem(bytes)): PublicHalf {
   const spkiDer = fromPlain(pem);
@@ -33,7 +34,7 @@ export function readPublicHalf(bytes: Uint8Array, pem: PemFile = parsePem(bytes)
   return { spkiDer: key.spkiDer, spec: key.spec };
 }
 
-/** kubeadm's forms: one unencrypted block of PKCS#1 or SEC1. Everything else, broken ones included, is `readPrivateKey`'s to judge. */
+/** Handles kubeadm's formats: one unencrypted PKCS#1 or SEC1 block. Returns undefined to leave the rest to `readPrivateKey`. */
 function fromPlain({ blocks }: PemFile): Uint8Array | undefined {
   const block = blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
   if (!block || Object.keys(block.headers).length > 0) return undefined;
@@ -41,11 +42,11 @@ function fromPlain({ blocks }: PemFile): Uint8Array | undefined {
   return block.label === "RSA PRIVATE KEY" ? fromRsa(block) : undefined;
 }
 
-/** RFC 5915 section 3 has one encoding for a P-256 key with curve and point: these bytes stand before the 32 of its secret and the 65 of its point. */
+/** The fixed bytes before the 32-byte secret and the 65-byte point of a P-256 key with curve and point (RFC 5915 section 3). */
 const beforeSecret = Buffer.from("30770201010420", "hex");
 const beforePoint = Buffer.from("a00a06082a8648ce3d030107a144034200", "hex");
 
-/** Go computes the point from the secret and refuses the pair (crypto/x509, parseECPrivateKey), where OpenSSL believes the stored one. */
+/** Checks the stored point against the secret. Go recomputes it (crypto/x509, parseECPrivateKey), while OpenSSL trusts it. */
 function fromP256({ der }: PemBlock): Uint8Array | undefined {
   const isPlain =
     der.length === 121 &&

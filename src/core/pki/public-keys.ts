@@ -1,5 +1,5 @@
-// Public keys and their SubjectPublicKeyInfo (RFC 5280 section 4.1). For each of these OpenSSL 3 looks through all its encoders and decoders, a
-// quarter of a millisecond: what is inside is given to it, and taken from it, as it is.
+// Converts public keys to and from SubjectPublicKeyInfo (RFC 5280 section 4.1). OpenSSL 3 searches all its encoders and decoders
+// for each one, which takes a quarter of a millisecond, so RSA keys are exchanged with it as bare PKCS#1.
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { encodeSequence, encodeTlv, equalBytes, expectTag, readChildren, readWhole, tags } from "./der.ts";
 import { decodeBitString, decodeOid, encodeBitString, encodeOid } from "./der-values.ts";
@@ -19,8 +19,9 @@ export const namedCurves: Readonly<Record<string, "P-256" | "P-384" | "P-521">> 
 const rsaAlgorithm = encodeSequence(encodeOid(keyAlgorithms.rsa), encodeTlv(tags.null));
 
 /**
- * As OpenSSL writes it: NULL parameters for RSA, a named curve with both coordinates. Never by way of a JWK: Node.js 20 locks the key while it makes
- * the strings, and waits for itself for ever when they set off a collection of the job that made the key.
+ * Encodes a public key's SubjectPublicKeyInfo as OpenSSL does: NULL parameters for RSA, or a named curve with both coordinates.
+ * Never export through a JWK: Node.js 20 locks the key while it creates the strings, and deadlocks if that triggers garbage
+ * collection of the job that generated the key.
  */
 export function spkiOf(publicKey: KeyObject): Uint8Array {
   if (publicKey.asymmetricKeyType === "rsa")
@@ -28,12 +29,12 @@ export function spkiOf(publicKey: KeyObject): Uint8Array {
   return new Uint8Array(publicKey.export({ type: "spki", format: "der" }));
 }
 
-/** Around an RSAPublicKey (RFC 8017 appendix A.1.1): rsaEncryption with NULL parameters (RFC 3279 section 2.3.1). */
+/** Wraps an RSAPublicKey (RFC 8017 appendix A.1.1) in a SubjectPublicKeyInfo with NULL parameters (RFC 3279 section 2.3.1). */
 export function spkiOfRsa(publicKey: Uint8Array): Uint8Array {
   return encodeSequence(rsaAlgorithm, encodeBitString(publicKey));
 }
 
-/** undefined when OpenSSL cannot read the key: no signature can be verified with it. */
+/** Loads a public key from its SubjectPublicKeyInfo. Returns undefined if OpenSSL cannot read it. */
 export function readPublicKey(spkiDer: Uint8Array): KeyObject | undefined {
   try {
     const { oid, bits } = partsOf(spkiDer);
@@ -45,7 +46,7 @@ export function readPublicKey(spkiDer: Uint8Array): KeyObject | undefined {
   }
 }
 
-/** The same public key, whatever the encoding of its parameters. */
+/** Checks whether two SubjectPublicKeyInfos hold the same key, however their parameters are encoded. */
 export function isSamePublicKey(one: Uint8Array, other: Uint8Array): boolean {
   if (equalBytes(one, other)) return true;
   if (haveOtherBits(one, other)) return false;
@@ -53,7 +54,7 @@ export function isSamePublicKey(one: Uint8Array, other: Uint8Array): boolean {
   return first !== undefined && second !== undefined && isOfOneKind(first, second) && first.equals(second);
 }
 
-/** Node.js leaves OpenSSL's error behind when it compares keys of two kinds, and the next private key that is read fails with it. */
+/** Comparing keys of different types leaves an OpenSSL error pending in Node.js, which fails the next read of a private key. */
 function isOfOneKind(one: KeyObject, other: KeyObject): boolean {
   const [first, second] = [one, other].map(
     ({ asymmetricKeyType, asymmetricKeyDetails }) =>
@@ -62,7 +63,7 @@ function isOfOneKind(one: KeyObject, other: KeyObject): boolean {
   return first === second;
 }
 
-/** True only for two keys. False says nothing: a point of a curve has a short form and a long one, which begin differently. */
+/** Returns true only if the keys certainly differ. False is inconclusive, because a point may be compressed or uncompressed. */
 function haveOtherBits(one: Uint8Array, other: Uint8Array): boolean {
   try {
     const [{ bits: first }, { bits: second }] = [partsOf(one), partsOf(other)];

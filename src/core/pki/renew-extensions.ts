@@ -1,4 +1,4 @@
-// The extensions of a certificate's successor: those of the old one, byte for byte where nothing has to change.
+// Builds the extensions of a renewed certificate, copying the old ones byte for byte where nothing has to change.
 import { findExtension, type Certificate, type Extension } from "./certificate.ts";
 import { encodeSequence, encodeTlv, equalBytes, readChildren, readWhole, tags } from "./der.ts";
 import { encodeOctetString } from "./der-values.ts";
@@ -20,19 +20,19 @@ import {
 import { keyIdOfSpki } from "./fingerprints.ts";
 import { isSamePublicKey } from "./public-keys.ts";
 
-/** The same extension with another value; critical where it was, but as DER has it, and never where Go refuses it. */
+/** Re-encodes an extension with another value. It stays critical unless Go would reject that. */
 function withValue({ oid, critical }: Extension, valueDer: Uint8Array): Uint8Array {
   return encodeExtension(oid, critical && !neverCritical.has(oid), valueDer);
 }
 
-/** The extension as it stands, without what keeps others from reading it. */
+/** Returns the extension's DER, with its `critical` flag corrected if parsers would reject it. */
 function sound(extension: Extension): Uint8Array {
   const { oid, critical, isCriticalEncoded, valueDer, der } = extension;
   const isFaulty = critical ? neverCritical.has(oid) : isCriticalEncoded;
   return isFaulty ? withValue(extension, valueDer) : der;
 }
 
-/** What the AKI of a certificate has to say about its issuer. */
+/** The issuer's values for a certificate's authority key identifier (AKI). */
 export interface IssuerIdentity {
   readonly keyId: Uint8Array;
   readonly issuerDer: Uint8Array;
@@ -85,11 +85,11 @@ interface NameChanges {
   readonly withoutSans?: readonly Uint8Array[];
 }
 
-/** What the new certificate has otherwise than the old one, beside dates and key. */
+/** Changes to the extensions of a renewed certificate. */
 export interface ExtensionCorrection {
-  /** All of its extended key usages. */
+  /** The complete list of extended key usages. */
   readonly usages?: readonly string[];
-  /** True for kubeadm's extensions of a leaf; of the old ones only the names are taken over. */
+  /** If true, kubeadm's leaf extensions are used, and only the SANs are carried over. */
   readonly isAnew?: boolean;
 }
 
@@ -125,7 +125,7 @@ function newExtensions(old: Certificate, changes: ExtensionChanges): Uint8Array[
   ];
 }
 
-/** What a CA elsewhere is asked for in the same form. */
+/** Applies the changes to SANs and usages. CSRs for an external CA use the same logic. */
 function asRequested(extension: Extension, names: NameChanges, { usages }: ExtensionCorrection): Uint8Array {
   if (extension.oid === extensionOids.subjectAltName) return renewSans(extension, names);
   if (extension.oid === extensionOids.extendedKeyUsage && usages)
@@ -155,9 +155,9 @@ const requestedOids: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The extensions that a CA elsewhere is asked for: SAN, key usage and extended key usage of the old certificate, byte for byte and in
- * its order, with names added and corrections made as `renewCertificate` does. What a CA decides for itself (SKI, AKI,
- * basicConstraints) is left out.
+ * Returns the extensions of a CSR for an external CA: the old certificate's SAN, key usage and extended key usage, byte for byte
+ * and in order. Names are added and corrections made as in `renewCertificate`. Extensions that the CA decides (SKI, AKI,
+ * basicConstraints) are omitted.
  * @returns whole extensions, DER
  */
 export function requestedExtensions(

@@ -1,4 +1,4 @@
-// Signature algorithms of certificates: which one a key signs with, and how to check any that may be met.
+// Chooses the signature algorithm for a key, and verifies signatures of any known algorithm.
 import { sign, verify, X509Certificate, type KeyObject } from "node:crypto";
 import { assertNever } from "../model/errors.ts";
 import type { Certificate } from "./certificate.ts";
@@ -10,7 +10,7 @@ type Hash = "sha1" | "sha224" | "sha256" | "sha384" | "sha512" | "md5";
 
 interface Algorithm {
   readonly keyType: "rsa" | "ec" | "ed25519";
-  /** null: the key hashes by itself. */
+  /** null if the algorithm does its own hashing (Ed25519). */
   readonly hash: Hash | null;
 }
 
@@ -55,7 +55,8 @@ export interface Signer {
 }
 
 /**
- * SHA-256 for RSA (SHA-384 or SHA-512 when `preferredOid` names it), the hash of the curve's size for ECDSA.
+ * Returns a signer for the key. RSA uses SHA-256, unless `preferredOid` names SHA-384 or SHA-512. ECDSA uses the hash that
+ * matches the curve's size.
  * @param preferredOid signature algorithm of the certificate that is being renewed
  */
 export function signerFor(key: PrivateKey, preferredOid?: string): Signer {
@@ -70,8 +71,8 @@ export function signerFor(key: PrivateKey, preferredOid?: string): Signer {
 }
 
 /**
- * A signature of this very algorithm, old ones included: for copies of what others have signed, never for what is issued.
- * @returns null where the algorithm is not known or the key is of another kind
+ * Signs with exactly this algorithm, even a weak one. Use it only to imitate existing certificates, never for a renewal.
+ * @returns null if the algorithm is unknown or does not match the key type
  */
 export function signAs(oid: string, tbsDer: Uint8Array, key: PrivateKey): Uint8Array | null {
   const algorithm = algorithms[oid];
@@ -79,10 +80,10 @@ export function signAs(oid: string, tbsDer: Uint8Array, key: PrivateKey): Uint8A
   return new Uint8Array(sign(algorithm.hash, tbsDer, key.keyObject));
 }
 
-/** What a signature check looks at: a certificate's fields, or a certification request's of the same meaning. */
+/** The fields that signature verification needs. Both certificates and CSRs have them. */
 export type Signed = Pick<Certificate, "der" | "tbsDer" | "signatureAlgorithm" | "signature">;
 
-/** RSA-PSS and whatever else OpenSSL knows of certificates; false when it does not. */
+/** Verifies RSA-PSS and other algorithms through OpenSSL. Returns false if OpenSSL does not support the algorithm. */
 function isVerifiedByOpenssl(certificate: Signed, key: KeyObject): boolean {
   try {
     return new X509Certificate(certificate.der).verify(key);
@@ -91,7 +92,7 @@ function isVerifiedByOpenssl(certificate: Signed, key: KeyObject): boolean {
   }
 }
 
-/** Whether the holder of this public key signed it. Names and dates do not matter. */
+/** Checks the signature against a public key. Names and dates are ignored. */
 export function isSignedByKey(certificate: Signed, key: KeyObject | undefined): boolean {
   if (!key) return false;
   const algorithm = algorithms[certificate.signatureAlgorithm];

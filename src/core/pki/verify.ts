@@ -1,4 +1,4 @@
-// Who signed what: chains are found by signature, never by name alone (two CAs may share a subject).
+// Verifies certificate chains. Issuers are matched by signature, never by name alone, because two CAs may share a subject.
 import { sign, verify } from "node:crypto";
 import { findExtension, type Certificate } from "./certificate.ts";
 import { equalBytes } from "./der.ts";
@@ -22,7 +22,7 @@ export type ChainResult =
   | {
       readonly ok: false;
       readonly reason: ChainFault;
-      /** The path that came nearest (leaf first), and the certificate at fault in it; absent for "no-path". */
+      /** The first chain that was found, leaf first. `at` is its invalid certificate. Both are absent for "no-path". */
       readonly path?: readonly Certificate[];
       readonly at?: Certificate;
     };
@@ -44,14 +44,14 @@ const maxPathLength = 10;
 /** Extensions that a verifier may find critical: handled here, or without meaning for the path (RFC 5280 section 6.1). */
 const handledExtensions: readonly string[] = Object.values(extensionOids);
 
-/** Issued under this name and signed with this key; dates and CA:TRUE do not matter. */
+/** Checks whether `issuer`'s name and key issued the certificate. Dates and CA:TRUE are ignored. */
 export function isSignedBy(certificate: Certificate, issuer: Certificate): boolean {
   return equalBytes(certificate.issuerDer, issuer.subjectDer) && isSignedByKey(certificate, issuer.publicKey);
 }
 
 /**
- * Signed by this authority, and named as OpenSSL looks for it: where the authority key identifier says a key identifier or a serial, they are
- * the authority's (X509_check_akid). Dates do not matter.
+ * Checks whether a certificate is signed by this CA and OpenSSL would select the CA as its issuer: any key identifier or serial
+ * in the AKI must be the CA's (X509_check_akid). Dates are ignored.
  */
 export function holdsUnder(certificate: Certificate, authority: Certificate): boolean {
   const { keyId, serial } = authorityKeyId(certificate) ?? {};
@@ -61,7 +61,7 @@ export function holdsUnder(certificate: Certificate, authority: Certificate): bo
   return isSignedBy(certificate, authority) && isKey && isSerial;
 }
 
-/** Whether the certificate is for this key: a private key, or a SubjectPublicKeyInfo. */
+/** Checks whether a certificate matches a private key or a SubjectPublicKeyInfo. */
 export function keyMatches(certificate: Certificate, key: PrivateKey | Uint8Array): boolean {
   return isSamePublicKey(certificate.spkiDer, key instanceof Uint8Array ? key : key.spkiDer);
 }
@@ -101,7 +101,7 @@ function isSelfIssued({ issuerDer, subjectDer }: Certificate): boolean {
   return equalBytes(issuerDer, subjectDer);
 }
 
-/** A root from before version 3 has no extension to say so, and Go and OpenSSL take it. */
+/** Checks whether a certificate is a CA: it has CA:TRUE, or is a root older than version 3, which Go and OpenSSL accept. */
 export function isAuthority(certificate: Certificate): boolean {
   return (
     basicConstraints(certificate)?.isCa === true || (certificate.version < 3 && isSelfIssued(certificate))
@@ -134,8 +134,8 @@ function judge(path: readonly Certificate[], { atMs, ignoreTime = false }: Chain
 }
 
 /**
- * Looks for a path from the leaf to one of the anchors as Go's crypto/x509 does, without host names and usages.
- * Of several paths a good one wins; if there is none, the fault of the first one found is told.
+ * Verifies a chain from the leaf to one of the anchors as Go's crypto/x509 does, but ignores host names and usages. Returns a
+ * valid chain if there is one, or else the error of the first chain found.
  */
 export function verifyChain(request: ChainRequest): ChainResult {
   const results = findPaths(request).map((path) => judge(path, request));

@@ -8,9 +8,12 @@ export function builtinProfileIds(): readonly string[] {
   return Object.keys(profileData);
 }
 
-/** What says more comes first: a node that a profile fits also has the marks of the one it extends. */
+/**
+ * Returns the built-in node profiles in detection order. A profile comes before the one that it extends, because a node that
+ * matches it also matches the parent.
+ */
 export function profilesToTry(): readonly string[] {
-  // What lives in an API is no node's.
+  // Profiles of hosted control planes do not apply to nodes.
   const ids = builtinProfileIds().filter((id) => builtinProfileSource(id)?.["place"] === undefined);
   const generations = (id: string): number => {
     const parent = builtinProfileSource(id)?.["extends"];
@@ -19,7 +22,7 @@ export function profilesToTry(): readonly string[] {
   return ids.toSorted((a, b) => generations(b) - generations(a));
 }
 
-/** As its file says it. */
+/** Returns a built-in profile's data without its parents merged in, or undefined for an unknown id. */
 export function builtinProfileSource(id: string): ProfileSource | undefined {
   return Object.hasOwn(profileData, id) ? (profileData[id]?.data as ProfileSource) : undefined;
 }
@@ -35,7 +38,7 @@ export function builtinDefinition(id: string): {
   return { definition, digest: entry.digest };
 }
 
-/** The tests validate the generated data, so the schema is not loaded here. */
+/** Returns a resolved built-in profile. The tests validate the generated data, so the schema is not loaded here. */
 export function builtinProfile(id: string): ResolvedProfile {
   const { definition, digest } = builtinDefinition(id);
   return { digest, profile: resolveProfile(definition) };

@@ -1,4 +1,4 @@
-// cluster.yaml -> Cluster: which nodes there are and the way to each. Checked by hand: the schema library costs more than the reading.
+// Parses cluster.yaml. Validation is hand-written, because loading the schema library takes longer than the parsing.
 import { isProfilePath } from "./is-profile-path.ts";
 import { objectExample, tryParseObjectName } from "../model/api-object.ts";
 import type { ApiReach, Cluster, ClusterFault, ClusterNode, NodeRole } from "../model/cluster.ts";
@@ -15,7 +15,7 @@ import { lateFaults } from "./cluster-rules.ts";
 const clusterApiVersion = "perennial/v1";
 
 const commonKeys = ["apiVersion", "kind", "name", "profile", "set", "validity", "upkeep"];
-/** Of a control plane on nodes, and of one that a cluster runs in pods. */
+/** The allowed top-level keys for a control plane on nodes, and for one hosted in another cluster's pods. */
 const topKeys = {
   nodes: [...commonKeys, "ssh", "nodes", "copies", "globalCluster"],
   api: [...commonKeys, "kubeconfig", "context"],
@@ -32,9 +32,8 @@ export interface KnownProfiles {
 }
 
 /**
- * The cluster that a file describes; relative paths in it start at the file's folder, `~/` is left to the reader.
- * `path` is the file's, for messages and for that folder.
- * @throws AppError `cluster-invalid` with every fault and its line
+ * Parses a cluster file. Relative paths in it are resolved against the directory of `path`; the caller expands `~/`.
+ * @throws AppError `cluster-invalid` with every error and its line
  */
 export function parseClusterFile(text: string, path: string, profiles: KnownProfiles): Cluster {
   const faults: ClusterFault[] = [];
@@ -46,9 +45,9 @@ export function parseClusterFile(text: string, path: string, profiles: KnownProf
   return cluster;
 }
 
-/** The mapping that a configuration file is; null with a fault for anything else. */
+/** Returns the root mapping of a configuration file. For any other content, it records an error and returns null. */
 export function readRoot(text: string, reader: ClusterReader): YamlMap | null {
-  // An editor of another system puts a byte order mark in front.
+  // Some editors add a byte order mark.
   const documents = attempt(() => parseYaml(text.replace(/^\ufeff/, "")));
   if (isAppError(documents)) {
     const { line } = documents.params as { readonly line?: unknown };

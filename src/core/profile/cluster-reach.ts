@@ -1,4 +1,5 @@
-// The way to a node in cluster.yaml: `local: true`, `root: DIR`, `ssh:` as a mapping or as USER@HOST:PORT; SSH to its address by default.
+// Parses how a node in cluster.yaml is accessed: `local: true`, `root: DIR`, or `ssh:` as a mapping or USER@HOST:PORT. The
+// default is SSH to the node's address.
 import type { Reach } from "../model/cluster.ts";
 import { type YamlMap, type YamlNode, child, toBoolean } from "../kubeconfig/yaml-tree.ts";
 import { type ClusterReader, isHost, keyAt } from "./cluster-reader.ts";
@@ -10,7 +11,7 @@ export type SshDefaults = Omit<SshReach, "kind" | "host">;
 const sshKeys = ["user", "port", "identityFile", "jump", "sudo", "sudoPasswordFile"];
 const reaches = ["local", "root", "ssh"] as const;
 
-/** A login of the far side; no leading dash, which ssh would take for an option. */
+/** Checks a remote user name. A leading dash is rejected, because ssh would read it as an option. */
 const isUser = (text: string): boolean => /^[A-Za-z0-9_][A-Za-z0-9._\\@+-]{0,127}\$?$/.test(text);
 const isPort = (text: string): boolean => /^[1-9]\d{0,4}$/.test(text) && Number(text) <= 65_535;
 /** `[USER@]HOST[:PORT]`, several with commas, or ssh:// addresses (ssh(1), -J). */
@@ -25,7 +26,7 @@ const nothing: SshDefaults = {
   sudo: false,
 };
 
-/** The mapping `ssh:` at the top of the file: what holds for all nodes unless they say otherwise. */
+/** Reads the top-level `ssh:` mapping, which holds the defaults for all nodes. */
 export function sshDefaults(root: YamlMap, reader: ClusterReader): SshDefaults {
   const map = reader.mapAt(root, "ssh", "");
   if (map === null) return nothing;
@@ -39,7 +40,7 @@ export function sshDefaults(root: YamlMap, reader: ClusterReader): SshDefaults {
 interface Place {
   readonly at: string;
   readonly defaults: SshDefaults;
-  /** Where SSH leads when nothing else is said. */
+  /** The default SSH host. */
   readonly host: string;
 }
 
@@ -57,7 +58,7 @@ function readLocal(map: YamlMap, at: string, reader: ClusterReader): Reach {
   const node = child(map, "local");
   if (node === undefined || toBoolean(node) === true) return { kind: "local" };
   reader.fault(node, keyAt(at, "local"), "not-true");
-  // Nowhere: what is wrong already is not wrong twice.
+  // Return a placeholder that causes no further errors.
   return { kind: "root", root: "" };
 }
 
@@ -95,7 +96,7 @@ function readSsh(
   };
 }
 
-/** `USER@HOST:PORT`, user and port optional; an IPv6 address with a port stands in brackets. */
+/** Parses `USER@HOST:PORT`. User and port are optional, and an IPv6 address with a port needs brackets. */
 function readLogin(
   node: YamlNode,
   at: string,
@@ -121,6 +122,6 @@ function splitPort(text: string): { readonly host: string; readonly port: string
   if (bracketed !== undefined) return { host: bracketed, port: after ?? null };
   const parts = text.split(":");
   const [host = "", port] = parts;
-  // More colons than one are an IPv6 address.
+  // More than one colon means an IPv6 address.
   return parts.length === 2 && port !== undefined ? { host, port } : { host: text, port: null };
 }

@@ -1,4 +1,4 @@
-// Typed fields of cluster.yaml: what does not fit becomes a fault with its line, and reading goes on, so that all faults are told at once.
+// Reads typed fields of cluster.yaml. Errors are collected with their lines, so that all can be reported at once.
 import type { ClusterFault, ClusterFaultCode } from "../model/cluster.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 import { tryParseIpAddress } from "../pki/ip-address.ts";
@@ -16,32 +16,32 @@ interface Said {
   readonly detail?: ReasonOrText;
 }
 
-/** Every method that finds a fault notes it and answers null. `at` is the address of the mapping that holds the key. */
+/** Reads fields and collects errors. A method returns null for an invalid field. `at` is the path of the key's mapping. */
 export interface ClusterReader {
-  /** For relative paths. */
+  /** The directory against which relative paths are resolved. */
   readonly folder: string;
   fault(node: YamlNode, at: string, fault: ClusterFaultCode, said?: Said): void;
   faultAt(line: number, fault: Omit<ClusterFault, "line">): void;
   lineOf(node: YamlNode): number;
-  /** Notes every key that is not among `keys`. */
+  /** Records an error for every key that is not in `keys`. */
   known(map: YamlMap, at: string, keys: readonly string[]): void;
   map(node: YamlNode, at: string): YamlMap | null;
   mapAt(map: YamlMap, key: string, at: string): YamlMap | null;
-  /** Empty when absent; a list that is there has entries. */
+  /** Returns a list's items, or none if it is absent. An empty list is an error. */
   list(map: YamlMap, key: string, at: string, options?: Required): readonly YamlNode[];
   scalar(node: YamlNode, at: string): string | null;
   text(map: YamlMap, key: string, at: string, options?: Required): string | null;
   boolean(map: YamlMap, key: string, at: string): boolean | null;
   oneOf(map: YamlMap, key: string, at: string, known: readonly string[], options?: Required): string | null;
-  /** Of the cluster; it has to be there. */
+  /** Reads a required cluster name. */
   clusterName(map: YamlMap, key: string, at: string): string | null;
-  /** Of a node; it has to be there. */
+  /** Reads a required node name. */
   name(map: YamlMap, key: string, at: string): string | null;
-  /** A name, an address, or a host of the SSH configuration. */
+  /** Reads a host name, an IP address or an SSH host alias. */
   host(map: YamlMap, key: string, at: string): string | null;
-  /** Absolute, or what begins with `~/`. */
+  /** Reads a path and resolves it against `folder`, unless it starts with `~/`. */
   path(map: YamlMap, key: string, at: string): string | null;
-  /** A text that has to match. */
+  /** Reads a string that must match `form`. */
   matching(map: YamlMap, key: string, at: string, form: Form): string | null;
 }
 
@@ -54,13 +54,13 @@ export interface Form {
   readonly fault: ClusterFaultCode;
 }
 
-/** Of a cluster, in any script: it is the name of folders. */
+/** A valid cluster name. Letters of any script are allowed. The name is used for directories. */
 export const clusterNamePattern = /^[\p{L}\p{N}][\p{L}\p{M}\p{N}._-]{0,62}$/u;
 
-/** Of a node, as in /etc/hostname; it becomes part of `NODE/NAME`. */
+/** A valid node name, as in /etc/hostname. It becomes part of `NODE/NAME`. */
 const namePattern = /^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$/;
 
-/** Nothing that ssh could take for an option, and nothing that breaks a line. */
+/** Checks whether a text is a host name or an IP address. This excludes ssh options and line breaks. */
 export function isHost(text: string): boolean {
   return namePattern.test(text) || tryParseIpAddress(text) !== undefined;
 }
@@ -75,7 +75,7 @@ export function keyAt(at: string, key: string): string {
   return at === "" ? key : `${at}.${key}`;
 }
 
-/** Collects into `faults`. */
+/** Creates a reader that appends its errors to `faults`. */
 export function clusterReader(text: string, folder: string, faults: ClusterFault[]): ClusterReader {
   // A byte order mark is not part of what was parsed.
   const offset = text.startsWith("\ufeff") ? 1 : 0;

@@ -1,4 +1,4 @@
-// What no single field of cluster.yaml can say: two nodes that are one, two that are this machine.
+// The checks of cluster.yaml that span several nodes: duplicate nodes, and more than one local node.
 import type { ClusterNode, Reach } from "../model/cluster.ts";
 import { type YamlNode, child } from "../kubeconfig/yaml-tree.ts";
 import { type ClusterReader, keyAt } from "./cluster-reader.ts";
@@ -21,7 +21,7 @@ export function lateFaults(nodes: readonly ReadNode[], reader: ClusterReader): v
 
 interface Trait {
   readonly key: string;
-  /** Empty says nothing. */
+  /** Returns the value that must be unique. Empty values are ignored. */
   readonly of: (node: ClusterNode) => string;
 }
 
@@ -37,7 +37,7 @@ function noteTwice(nodes: readonly ReadNode[], { key, of }: Trait, reader: Clust
   }
 }
 
-/** Two hosts behind one name differ in port or in the way there. */
+/** Returns a key for an SSH target. Hosts with the same name are distinct if their port or jump host differs. */
 function loginOf(reach: Reach): string {
   if (reach.kind !== "ssh" || reach.host === "") return "";
   const port = reach.port === null ? "" : `:${reach.port}`;

@@ -14,7 +14,7 @@ export const componentOrder: ReadonlyMap<string, number> = new Map([
   ["kube-controller-manager", 60],
 ]);
 
-/** Of a consumer that is no Kubernetes component and declares no order. */
+/** The order of a consumer that is not a Kubernetes component and declares none. */
 const defaultOrder = 100;
 
 export function restartPosition(name: string, declared?: number): number {

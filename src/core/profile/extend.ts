@@ -1,17 +1,17 @@
-// `extends`: a profile that says only what differs from another one.
+// Implements `extends`, with which a profile specifies only its differences from another.
 import { AppError } from "../model/errors.ts";
 import { isObject } from "../model/foreign-json.ts";
 
-/** Data of a profile.yaml before its parent is laid under it. */
+/** The data of a profile.yaml before it is merged with its parent. */
 export type ProfileSource = Readonly<Record<string, unknown>>;
 
-/** Profiles in a row that a profile may extend: more is a circle. */
+/** The maximum depth of `extends`. A deeper chain is treated as a cycle. */
 const maxGenerations = 4;
 
 /**
- * The whole data of a profile. `params` and other maps are laid over the parent's by key, lists of named things by `name` (an entry of the
- * same name takes the parent's place, new ones come last); every other list takes the parent's place.
- * @throws AppError `profile-invalid` for a parent that is not there, or a circle
+ * Merges a profile with its parents. Maps such as `params` are merged by key. Lists of named entries are merged by `name`: an
+ * entry replaces the parent's of the same name, and new ones are appended. Any other list replaces the parent's.
+ * @throws AppError `profile-invalid` for an unknown parent or a cycle
  */
 export function extendProfile(
   source: ProfileSource,

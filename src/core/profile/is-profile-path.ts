@@ -1,6 +1,6 @@
 // Tells the path of a profile file from the id of a built-in profile.
 
-/** An id has neither a slash nor a dot. */
+/** Checks whether a name is a profile file's path: it contains a slash or ends in `.yaml`, `.yml` or `.json`. */
 export function isProfilePath(name: string): boolean {
   return name.includes("/") || /\.(?:ya?ml|json)$/i.test(name);
 }

@@ -1,4 +1,4 @@
-// The second kind of profile: a distribution that something else looks after. Its certificates are looked at, never written.
+// Read-only profiles, for distributions that manage their own certificates. This tool checks them but never writes them.
 import type { Owner, OwnerWay } from "../model/owner.ts";
 import type { Recognition } from "./recognition.ts";
 
@@ -6,7 +6,7 @@ export interface OwnedProfile {
   readonly id: string;
   readonly title: string;
   readonly recognise: readonly string[] | Recognition;
-  /** Certificates and kubeconfigs; a `*` in one part of a path. */
+  /** Paths of the certificates and kubeconfigs to check. One path segment may contain a `*`. */
   readonly look: readonly string[];
   /** A certificate that every node has. It is reported as missing if `look` finds no certificate file. */
   readonly expects?: string | undefined;
@@ -18,12 +18,12 @@ export interface OwnedProfile {
   readonly exceptions?:
     | readonly { readonly paths: readonly string[]; readonly ways: readonly OwnerWay[] }[]
     | undefined;
-  /** Folders with a file of arguments for each process, as snaps have them. */
+  /** Directories with an arguments file for each process, as used by snaps. */
   readonly arguments?: readonly string[] | undefined;
-  /** Folders of static pods. */
+  /** Directories of static pod manifests. */
   readonly manifests?: readonly string[] | undefined;
   readonly owner: Omit<Owner, "id" | "title">;
-  /** Nodes without a control plane, where the way is another one. */
+  /** How nodes without a control plane are recognised and renewed. */
   readonly agents?: Agents | undefined;
 }
 

@@ -1,4 +1,4 @@
-// A profile: the description of one distribution, as data. `{param}` is the only construct in it.
+// The profile type, which describes one distribution as data. Its only template syntax is `{param}`.
 import type { DeclaredConsumer } from "./declared-consumer.ts";
 import { AppError } from "../model/errors.ts";
 import type { JsonField } from "../kubeconfig/json-fields.ts";
@@ -12,7 +12,7 @@ export interface FlagSource {
   readonly key?: string | undefined;
 }
 
-/** Organizations that kubeadm writes below a version (`1.29`), or from the last such version on. */
+/** The organizations that kubeadm writes in versions below `before` (such as `1.29`), or in all later ones if that is absent. */
 export interface VersionedOrganizations {
   readonly before?: string | undefined;
   readonly organizations: readonly string[];
@@ -22,14 +22,14 @@ export interface AuthorityDescription {
   readonly name: string;
   readonly certificate: string;
   readonly key: string;
-  /** Where people say that the key is; what is no path leaves it beside the certificate. */
+  /** A key path that the operator supplies. If the value is not a path, the key is expected next to the certificate. */
   readonly givenKey?: string | undefined;
-  /** Where else files of these names may lie; the first that is there counts. */
+  /** Other directories that may contain files with these names. The first match is used. */
   readonly folders?: readonly string[] | undefined;
-  /** `when-due`: it gets a new certificate for its own key without being asked for, like any other certificate. */
+  /** `when-due`: the CA is renewed automatically with its existing key, like any other certificate. */
   readonly renewed?: "when-due" | undefined;
   readonly part?: "etcd" | undefined;
-  /** The common name to make it again with, by explicit word; without it that is refused. */
+  /** The common name to use if the operator asks to recreate the CA. Without it, the CA cannot be recreated. */
   readonly recreate?: string | undefined;
   readonly flags: readonly FlagSource[];
 }
@@ -40,15 +40,15 @@ export interface CertificateDescription {
   readonly key: string;
   readonly authority: string;
   readonly part?: "etcd" | "etcd-client" | undefined;
-  /** Empty for any. */
+  /** The accepted common names; empty accepts any. */
   readonly commonNames: readonly string[];
-  /** Empty for any. */
+  /** The accepted sets of organizations; empty accepts any. */
   readonly organizations: readonly (readonly string[])[];
   readonly writes?: readonly VersionedOrganizations[] | undefined;
   readonly usages: readonly string[];
-  /** The discovery function that knows which names it must carry. */
+  /** The discovery function that determines the required SANs. */
   readonly names?: "apiserver" | "etcd-peer" | "etcd-server" | "etcd-cluster" | undefined;
-  /** `as-before`: a new one lives as long as the old one was made for. */
+  /** `as-before`: a renewed certificate gets the same lifetime as the old one. */
   readonly validity?: "as-before" | undefined;
   /** All nodes have the same one, with the same key. */
   readonly shared?: boolean | undefined;
@@ -56,7 +56,7 @@ export interface CertificateDescription {
   readonly signsTokens?: boolean | undefined;
   /** Not every node has it. */
   readonly optional?: boolean | undefined;
-  /** Names that it has to carry whatever flags say: a new one gets those that the old one lacks. */
+  /** SANs that are always required. A renewal adds those that the old certificate lacks. */
   readonly sans?: readonly string[] | undefined;
   readonly flags?: FlagSource | undefined;
 }
@@ -64,7 +64,7 @@ export interface CertificateDescription {
 export interface KubeconfigDescription {
   readonly name: string;
   readonly path: string;
-  /** Where else it may lie. Only places of root: what is found there gets a new key. */
+  /** Alternative paths. List only locations that root owns, because a file found there receives a new key. */
   readonly otherPaths?: readonly string[] | undefined;
   readonly authority: string;
   readonly role?: "kubelet" | undefined;
@@ -89,10 +89,10 @@ export interface ApiCopyDescription {
   readonly name: string;
   /** The certificate it is a copy of. */
   readonly of: string;
-  /** The clusters of the platform in whose API it is; without it every one's. */
+  /** Restricts the copy to platform clusters with this role. By default, every cluster has it. */
   readonly role?: "global" | undefined;
   readonly store: "config-map" | "cluster-credential";
-  /** null for objects that every cluster has one of. */
+  /** null for a cluster-scoped object. */
   readonly namespace: string | null;
   readonly object: string | null;
   readonly certificate: string;
@@ -101,9 +101,9 @@ export interface ApiCopyDescription {
 
 export interface PlaceDescription {
   readonly namespace: string;
-  /** The parameter with its name. */
+  /** The parameter that holds the control plane's name. */
   readonly name: string;
-  /** An object that each of them has, optionally followed by a key that this object must contain. */
+  /** An object that every such control plane has, optionally followed by a key that the object must contain. */
   readonly found: string;
 }
 
@@ -120,30 +120,30 @@ export interface Profile {
   readonly title: string;
   readonly params: Readonly<Record<string, string>>;
   readonly recognise: readonly string[] | Recognition;
-  /** With these the profile fits whatever signs of another distribution there are. */
+  /** Files that select this profile even if there are signs of another distribution. */
   readonly certain?: readonly string[] | Recognition | undefined;
-  /** One of these has to be there as well: it tells the nodes of a profile from those of the one it extends. */
+  /** One of these files must also exist. They distinguish this profile's nodes from those of the profile that it extends. */
   readonly marks?: readonly string[] | undefined;
   /**
-   * `units`: systemd runs every process, and nothing is there but what their flags and configuration name. `workloads`: a cluster runs them in
-   * pods, and `place` says where.
+   * How the processes run. `units`: systemd runs them all, and only the files named in their flags and configuration exist.
+   * `workloads`: another cluster runs them in pods, at `place`.
    */
   readonly processes?: "units" | "workloads" | undefined;
   /** A control plane whose files are Secrets of another cluster: every path is `/NAMESPACE/secrets/NAME/KEY` or alike. */
   readonly place?: PlaceDescription | undefined;
   /** The first one that applies is used. */
   readonly layouts?: readonly Layout[] | undefined;
-  /** `pods`: those that the API brings to a node and that read its certificates are started anew as well. */
+  /** `pods`: pods scheduled through the API that read the node's certificates are restarted as well. */
   readonly dependents?: "pods" | undefined;
-  /** Members of JSON files that get another text when an authority of the node is renewed. */
+  /** Fields of JSON files that are changed when a CA of the node is renewed. */
   readonly settings?: readonly (JsonField & { readonly file: string })[] | undefined;
-  /** A node with one of these hands certificates out to the others. */
+  /** A node that has one of these files distributes certificates to the other nodes. */
   readonly handsOut?: readonly string[] | undefined;
-  /** Folders of more manifests whose pods may read its certificates. */
+  /** Additional manifest directories whose pods may read the certificates. */
   readonly pods?: readonly string[] | undefined;
   /** Copies of its certificates that this tool does not reach: files of other machines, or `Secret NAMESPACE/NAME`. */
   readonly elsewhere?: readonly string[] | undefined;
-  /** The discovery function that knows what else is to be known of such a node. */
+  /** The discovery function that collects additional facts about the platform. */
   readonly platform?: "tkestack" | undefined;
   readonly apiCopies?: readonly ApiCopyDescription[] | undefined;
   readonly authorities: readonly AuthorityDescription[];
@@ -153,21 +153,24 @@ export interface Profile {
     readonly of: readonly string[];
     readonly files: readonly string[];
     readonly scan: readonly string[];
-    /** Where anything may lie: only kubeconfigs that this control plane's CA has signed are copies. */
+    /** Directories with arbitrary content. Only kubeconfigs signed by this control plane's CA count as copies there. */
     readonly search?: readonly string[] | undefined;
   };
   /** Set if kubeadm configures the cluster: where installers leave its configuration file. */
   readonly kubeadmConfig?: string | undefined;
-  /** Where old files lie. */
+  /** Where old copies of files may be found. */
   readonly backups?:
     | {
-        /** Folders laid out like `{kubernetesDir}`, like `{pkiDir}`; folders with kubeconfigs in them. */
+        /**
+         * Directories laid out like `{kubernetesDir}`. Those in `pki` are like `{pkiDir}`; those in `kubeconfigs` hold
+         * kubeconfigs.
+         */
         readonly kubernetes: readonly string[];
         readonly pki: readonly string[];
         readonly kubeconfigs: readonly string[];
         /** Files with a kubelet's client certificate. */
         readonly kubelet: readonly string[];
-        /** Of copies beside the file itself. */
+        /** The suffixes of backup copies next to the original file. */
         readonly endings: readonly string[];
       }
     | undefined;
@@ -186,9 +189,9 @@ export interface Profile {
   readonly consumers: readonly {
     readonly name: string;
     readonly manifest: string;
-    /** Where the distribution's runbook moves the manifest for a restart: one that lies there belongs back. */
+    /** Where the distribution's runbook moves the manifest during a restart. A manifest found there is moved back. */
     readonly aside?: string | undefined;
-    /** The unit of systemd that runs it where there is no such manifest; read by the discovery function of that name. */
+    /** The systemd unit that runs it if there is no manifest. The discovery function of the same name reads it. */
     readonly unit?: string | undefined;
     readonly reads: readonly string[];
   }[];
@@ -196,7 +199,7 @@ export interface Profile {
   readonly declared?: readonly DeclaredConsumer[] | undefined;
 }
 
-/** Where packages and kubeadm have it; a control plane in pods has none. */
+/** The kubelet's default paths with kubeadm and distribution packages. A hosted control plane has no kubelet. */
 export const kubeadmKubelet: Profile["kubelet"] = {
   configuration: "/var/lib/kubelet/config.yaml",
   flags: "/var/lib/kubelet/kubeadm-flags.env",
@@ -218,7 +221,7 @@ export function withLayout(profile: Profile, layout: Layout): Profile {
   return { ...profile, authorities, certificates, kubeconfigs, copies, consumers, declared };
 }
 
-/** Parameters of a profile with `--set` applied and references among them resolved; unknown names are refused. */
+/** Returns a profile's parameters with `--set` applied and references resolved. Throws `name-unknown` for an unknown name. */
 export function resolveParams(
   profile: Profile,
   overrides: Readonly<Record<string, string>>,

@@ -1,19 +1,19 @@
-// What a node is recognised by: files that are there, and files that are not.
+// The rules that match a node to a profile: files that must exist, and files that must not.
 
 export interface Recognition {
-  /** One of these; without it `all` decides. */
+  /** At least one of these files must exist. If this is absent, `all` decides. */
   readonly any?: readonly string[] | undefined;
   readonly all?: readonly string[] | undefined;
-  /** With one of these it is something else. */
+  /** None of these files may exist. */
   readonly none?: readonly string[] | undefined;
 }
 
-/** A list by itself means any of it. */
+/** Normalises a rule. A plain list means `any`. */
 export function recognitionOf(said: readonly string[] | Recognition): Recognition {
   return isList(said) ? { any: said } : said;
 }
 
-/** Every file that is looked at for it. */
+/** Returns every file that a rule tests. */
 export function signsIn(said: readonly string[] | Recognition): readonly string[] {
   const { any = [], all = [], none = [] } = recognitionOf(said);
   return [...all, ...any, ...none];

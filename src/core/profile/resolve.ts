@@ -9,7 +9,7 @@ export interface ResolvedProfile extends Pick<ProfileRef, "digest" | "file" | "d
   readonly profile: Profile;
 }
 
-/** `definition` is a whole profile: its parents are merged into it, and it has passed the schema. */
+/** Converts a definition to a `Profile`. Its parents must already be merged in, and it must have passed the schema. */
 export function resolveProfile(definition: ProfileSource): Profile {
   const raw = definition as unknown as Profile;
   const runsWorkloads = raw.place !== undefined;

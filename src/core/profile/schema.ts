@@ -199,7 +199,7 @@ const way = v.strictObject({
   run: v.pipe(texts, v.minLength(1)),
 });
 
-/** Of a distribution that something else looks after. */
+/** The renewal procedures of a distribution that manages its own certificates. */
 const owner = v.strictObject({
   renews: v.picklist(["at-start", "while-running", "with-upgrade", "on-command", "by-hand"]),
   withinDays: v.optional(v.number()),

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2013
-# `renew_anchor pem|kubeconfig FILE NEW`: wherever FILE holds a certificate of the authority in NEW, it gets NEW. Needs pem.sh.
+# `renew_anchor pem|kubeconfig FILE NEW` replaces each certificate in FILE of the same CA as NEW with NEW. Needs pem.sh.
 
 authority_of() { openssl x509 -noout -subject -issuer -pubkey 2>/dev/null; }
 renew_anchor() {

@@ -1,4 +1,4 @@
 # shellcheck shell=sh
-# How a script on a host answers: fields that end with NUL (parse-answers.ts).
+# The response format of scripts on a host: NUL-terminated fields (parse-answers.ts).
 
 out() { for value; do printf '+%s\0' "$value"; done; }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Copies the data of a stopped etcd member into a run's folder, with the hash of every file.
+# Copies the data of a stopped etcd member into a run's directory, with the hash of every file.
 
 fail() {
   rm -rf "$new"

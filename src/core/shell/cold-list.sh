@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Names, sizes and hashes of such a copy.
+# Lists the names, sizes and hashes of the files that cold-copy.sh copied.
 
 cd "$folder" || exit 1
 for file in member/snap/*.snap member/snap/db member/wal/*.wal; do

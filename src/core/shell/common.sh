@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2086
-# Whether a path is there, and which life of a process has its number.
+# Checks whether a path exists, and identifies a process instance so that a reused PID is detected.
 
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 

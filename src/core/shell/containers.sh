@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The control plane's containers by the command line $runtime, which `client SECONDS WORDS...` runs for that long at most.
+# Manages control-plane containers through the CLI in $runtime. `client SECONDS WORDS...` runs that CLI with a timeout.
 
 L=io.kubernetes.container.name N=io.kubernetes.pod.namespace
 

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The ground of every script that runs on a host: answering, taking input, new files with their attributes. POSIX sh with the
-# userland of CentOS 7, busybox or newer. OUTPUTS: files in the current folder.
+# Helpers for every script that runs on a host: responses, input, and creating files with their attributes. Needs POSIX sh and the
+# userland of CentOS 7, busybox or newer. OUTPUTS: files in the current directory.
 
 umask 077
 set -f

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What has to be known of a host before anything is done there. INPUTS: its clock, its disks, its programs.
+# Collects the facts that are needed before any work on a host. INPUTS: its clock, disks and programs.
 
 facts() {
   missing=''

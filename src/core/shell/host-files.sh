@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# What a store of files does on a host. INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME`, then the target itself.
+# The file store operations on a host. INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME`, then the target itself.
 
 # --- looking
 

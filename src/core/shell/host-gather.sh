@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2086,SC2209
-# Reading many files of a host with a handful of programs. INPUTS: files below the root. It does as host-files.sh does for one.
+# Reads many files of a host with few processes, in the same way as host-files.sh reads one. INPUTS: files below the root.
 
 # read_files NUMBER PATH...: read_file for each, whose answers have the numbers from NUMBER on. Plain files behind no link are read in one
 # go, what is odd is read alone. An answer that is left out is asked for once more, alone: nothing here has to explain itself.

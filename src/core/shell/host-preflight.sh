@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Whether a file of a host could be replaced, found out without changing anything.
+# Checks whether a file on a host can be replaced, without changing anything.
 
 # Answers with what a write would fail with, or with the room there is.
 preflight() {

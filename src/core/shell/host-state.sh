@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# What a state directory does on a host. INPUTS and OUTPUTS: everything below one 0700 directory; what keeps it safe is host-base.sh
-# and that the shell stands in the folder that was checked.
+# The state directory operations on a host. INPUTS and OUTPUTS: everything below one 0700 directory. Its safety relies on
+# host-base.sh, and on the shell's working directory being the directory that was checked.
 
 # A folder as such, no link to one.
 refuse_link() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The way to a file on a host: component by component, links resolved by us against the root, folders held by the shell itself.
+# Resolves a path on a host one component at a time. Symlinks are resolved against the root, and the shell holds each directory.
 
 # Takes slashes and dots off the front of what is left of a link.
 trim() {

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# The engine's own lock (src/engine/lock.ts), taken by hand. `take_lock` refuses while the newest claim is held, unless `may_take CLAIM` says
-# that its holder is dead; no process has the number 0. The claim is made whole or not at all (link(2)); $what, $mark and $boot go into it.
+# Takes the engine's lock (src/engine/lock.ts) from a shell. `take_lock` fails while the newest claim is held, unless `may_take
+# CLAIM` reports that its holder is dead; no process has PID 0. The claim is created atomically with link(2), and records $what,
+# $mark and $boot.
 
 take_lock() {
   mkdir -p "$S/lock" || return 1; n=$(newest_claim)

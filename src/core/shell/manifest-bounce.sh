@@ -1,12 +1,12 @@
 # shellcheck shell=sh
-# The script that takes a static pod's manifest out and puts it back, alone on the node: POSIX sh, dash, busybox, CentOS 7.
-# INPUTS: the manifest, the runtime's command line or /proc. OUTPUTS: the manifest's place, a status file, the pod's containers.
+# Restarts a static pod by moving its manifest out and back. Runs unattended on the node: POSIX sh, dash, busybox, CentOS 7.
+# INPUTS: the manifest, the runtime's CLI or /proc. OUTPUTS: the manifest's path, a status file, the pod's containers.
 #
-#   begun -> out -> (stopping) -> done        the manifest is back and the containers of before are gone
-#                               > stuck       the manifest is back, the containers would not go
-#                               > back        it was told to end, or had no time left; the manifest is back
+#   begun -> out -> (stopping) -> done        the manifest is back and the old containers are gone
+#                               > stuck       the manifest is back, but the containers did not stop
+#                               > back        the script was terminated or timed out; the manifest is back
 #            failed                           it could not be moved; nothing was changed
-#            conflict                         somebody has put another manifest in its place meanwhile; theirs stays, ours is kept
+#            conflict                         another manifest appeared at the path; it stays, and the original is kept aside
 
 set -u
 umask 077

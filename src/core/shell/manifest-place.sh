@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Brings the script that takes a manifest out and in to its place, starts it, and says how far it came.
+# Installs and starts manifest-bounce.sh on a node, and reports its progress.
 
 umask 077
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Which programs and sockets a node has, and when it came up.
+# Reports the programs and sockets of a node, and its boot time.
 
 for name in $programs; do
   path=$(command -v "$name") && printf 'program %s %s\n' "$name" "$path"

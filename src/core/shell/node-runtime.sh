@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# The container runtime of a node, found by the script or the runbook itself; with containers.sh.
+# Detects a node's container runtime from within a script or runbook. Used with containers.sh.
 
 # limited SECONDS COMMAND...: nothing hangs for ever; the input is passed on.
 limited() {

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Reading and replacing PEM blocks, the extensions of a certificate, whether key and certificate belong together. Needs `stop`.
-# `extensions CERT [SAN]` writes the old certificate's extensions as an extension file for openssl, `put_certificate FILE N NEW` and
-# `put_key FILE NEW` print FILE with one PEM block replaced.
+# Reads and replaces PEM blocks, extracts certificate extensions, and checks that a key matches a certificate. Needs `stop`.
+# `extensions CERT [SAN]` writes the old certificate's extensions as an openssl extension file.
+# `put_certificate FILE N NEW` and `put_key FILE NEW` print FILE with one PEM block replaced.
 
 extensions() { openssl x509 -in "$1" -noout -text | extension_lines "${2:-}"; }
 extension_lines() {

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Without what leads the command lines of runtimes to other machines, namespaces and sockets than this node's; its own are given as arguments.
+# Unsets the variables that could point a runtime CLI at another machine, namespace or socket. The node's own are passed as
+# arguments.
 
 unset DOCKER_HOST DOCKER_CONTEXT DOCKER_TLS DOCKER_TLS_VERIFY DOCKER_CERT_PATH DOCKER_CONFIG DOCKER_API_VERSION
 unset CONTAINERD_ADDRESS CONTAINERD_NAMESPACE CONTAINERD_SNAPSHOTTER NERDCTL_TOML

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2013,SC2016,SC2046,SC1003
-# A process without a supervisor: found by its name, stopped by signals, started again as it was seen to run.
+# Manages a process that has no supervisor: finds it by name, stops it with signals, and restarts it with its observed command
+# line.
 
 umask 077
 nl='

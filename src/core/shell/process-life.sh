@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Whether a process still runs, for who holds a lock.
+# Checks whether the process that holds a lock is still running.
 
 life() {
   boot=''

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# A line of the operator's: what it says goes to a log, and its end to standard error. What it leaves in the background lives on.
+# Runs an operator's command. Its output goes to a log, whose tail is printed to standard error. Its background processes keep
+# running.
 
 umask 077
 mkdir -p "${log%/*}" || exit 125

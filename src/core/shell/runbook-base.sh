@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2010
-# What the steps of a runbook use beside pem.sh and lock.sh: typed into a shell by people.
+# Helpers for runbook steps, which an operator types into a shell. Used with pem.sh and lock.sh.
 
 stop() { echo "STOP: $*" >&2; return 1; }
 same() { echo "$1  $2" | sha256sum -c - || stop "$2 was changed since the plan"; }

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2086,SC2174
-# The script's ground: telling, links below a root, guards, the lock, the log of steps. POSIX sh.
-# INPUTS: the guarded files. OUTPUTS: the state directory (lock, by-hand-DIGEST: log, before-images, working files).
+# Base functions of the generated script: messages, symlinks below a root, guards, the lock and the step log. POSIX sh.
+# INPUTS: the guarded files. OUTPUTS: the state directory (lock, and by-hand-DIGEST with the log, backups and working files).
 
 newline='
 '

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The script's files: before-images, the new bytes, swap by rename, the way back.
-# INPUTS: the plan's objects. OUTPUTS: dot-named files beside them, then the objects themselves.
+# File operations of the generated script: backups, staging, swapping by rename, and rollback.
+# INPUTS: the plan's objects. OUTPUTS: dot files next to them, then the objects themselves.
 
 # Mode and owner come last in a copy: without them it is a half one.
 is_before_image() { [ -f "$1" ] && is_file "$1" "$sha" "$old_mode $ids"; }

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Issuing with nothing but openssl's signature: the certificate is put together byte for byte after the old one, so that every
-# openssl from 1.0.2 on gives the same (x509 -x509toreq keeps the old public key before 3.0, x509 -req adds its own ideas since).
+# Issues certificates using openssl only to sign. Each is assembled byte for byte from the old one, so that every openssl since
+# 1.0.2 gives the same result: `x509 -x509toreq` keeps the old public key before 3.0, and `x509 -req` makes its own additions
+# since.
 
 # der subjects: do $OLD and $NEW name the same one? der tbs: hash, algorithm and what is to be signed (RFC 5280 section 4.1), after
 # the certificate in the file $OLD, by that in $CA, for the key whose PEM is $PUBLIC; where identifiers of keys are needed that are not

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Kubeconfigs without kubectl: the data of one user, in the layout that kubeadm and kubectl write. Anything else is refused.
+# Reads and replaces one user's data in a kubeconfig without kubectl. Only the layout of kubeadm and kubectl is accepted.
 
 # Prints the numbers of the two data lines of a user, and the data: one list of users in block style, each field once, in its place.
 kube_lines() {

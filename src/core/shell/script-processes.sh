@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The script's restarts: through the node's runtime (node-runtime.sh), the kubelet through systemd.
-# INPUTS: crictl, docker, nerdctl or ctr, systemctl, /proc. OUTPUTS: containers, manifests (out and in again), the kubelet.
+# Restarts in the generated script: containers through the node's runtime (node-runtime.sh), and the kubelet through systemd.
+# INPUTS: crictl, docker, nerdctl or ctr, systemctl, /proc. OUTPUTS: containers, manifests (moved out and back), the kubelet.
 
 is_gone() { gone=$(containers "$process") && [ -z "$gone" ]; }
 

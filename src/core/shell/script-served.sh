@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The script's proof from what runs: what listeners present, whether they are well, whether the API takes a write.
-# INPUTS: listeners. OUTPUTS: an object of the API, created and deleted again.
+# Live verification in the generated script: served certificates, health checks, and a write to the API.
+# INPUTS: listeners. OUTPUTS: an API object, which is created and deleted again.
 
 # s_client before OpenSSL 1.1 takes the first colon for the one before the port: no proof could be had.
 can_dial() {

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2046
-# etcd's data before the first write, as the script saves it.
+# Backs up etcd's data in the generated script, before the first write.
 # INPUTS: etcd, etcdctl of the host or of etcd's container. OUTPUTS: a snapshot, or a copy of a stopped member's files.
 
 # --- etcd's data before the first write
