@@ -1,11 +1,12 @@
-// The load balancer before the API servers: bytes to the next one that takes a connection, as HAProxy in mode tcp.
+// The lab's load balancer for the API servers. Like HAProxy in TCP mode, it forwards to the next server that accepts a
+// connection.
 import { type Socket, connect, createServer } from "node:net";
 import { listening } from "./listening.ts";
 import type { Lab, LabHost } from "./places.ts";
 
 const patienceMs = 2000;
 
-/** Resolves when it listens. @throws TypeError for a lab of one host, which has none */
+/** Starts the balancer, and resolves when it is listening. @throws TypeError for a single-host lab, which has none */
 export async function runBalancer({ hosts, network }: Lab): Promise<void> {
   if (!network) throw new TypeError("a lab of one host has no balancer");
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => process.exit(0));

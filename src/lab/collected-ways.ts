@@ -1,8 +1,8 @@
-// The addresses of a rehearsed cluster, in the lab's network only: on the link, each with a route of its own, and no way out of the rooms.
+// Assigns a rehearsed cluster's addresses inside the lab's network. Each has its own route, and no traffic leaves the namespaces.
 import { isIP, isIPv6 } from "node:net";
 import type { Lab, LabNetwork } from "./places.ts";
 
-/** Lines of shell: the addresses `own` for `device`, and routes to all others with the own one of their family as their source. */
+/** Returns shell commands that add the `own` addresses to `device`, and routes from them to all other collected addresses. */
 export function collectedWays(
   { hosts, network }: Lab,
   { own, device }: { readonly own: readonly string[]; readonly device: string },
@@ -23,7 +23,7 @@ export function collectedWays(
   ].join("\n");
 }
 
-/** It becomes a word of a shell. */
+/** Accepts only plain IP addresses, because the value is inserted into a shell command. */
 function isAddress(address: string): boolean {
   return isIP(address) > 0 && !address.includes("%");
 }
@@ -32,7 +32,7 @@ function alone(address: string): string {
   return isIPv6(address) ? `${address}/128` : `${address}/32`;
 }
 
-/** The balancer's own address is on its bridge already. */
+/** Returns the load balancer addresses that still have to be added to the bridge, which already has the lab balancer's own. */
 export function frontsNotIn({ fronts = [], endpoint }: LabNetwork): readonly string[] {
   return [...new Set(fronts.map(({ address }) => address))].filter((address) => address !== endpoint);
 }

@@ -1,5 +1,5 @@
-// crictl and docker for the lab: the words that Perennial's drivers and scripts use, said to the lab's runtime, and no others.
-// OUTPUTS: DIR/bin/{crictl,docker}; those of the runtime
+// Fake crictl and docker commands that talk to the lab's runtime. They support only what Perennial's drivers and scripts use.
+// OUTPUTS: DIR/bin/{crictl,docker}, and the outputs of the runtime
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { openCri, type CriClient } from "./cri-client.ts";
@@ -12,7 +12,7 @@ export type ConsoleName = "crictl" | "docker";
 
 const names: readonly ConsoleName[] = ["crictl", "docker"];
 
-/** Programs of those names that run this very program. */
+/** Writes the `crictl` and `docker` wrapper scripts, which run this program. */
 export function writeConsoles(lab: Lab, host: LabHost): void {
   mkdirSync(binOf(lab), { recursive: true });
   for (const name of names) {
@@ -39,13 +39,13 @@ interface Item {
 
 interface Command {
   readonly cri: CriClient;
-  /** Behind the leading options; the first one is the verb. */
+  /** The arguments after the global options, starting with the subcommand. */
   readonly words: readonly string[];
-  /** The host's. */
+  /** The host's root directory. */
   readonly root: string;
 }
 
-/** The exit code. What went wrong is said on standard error. */
+/** Runs the fake `crictl` or `docker`, and returns its exit code. Errors are printed to standard error. */
 export async function runConsole(
   name: ConsoleName,
   words: readonly string[],
@@ -64,7 +64,7 @@ export async function runConsole(
   }
 }
 
-/** `-r unix://PATH -t 20s`, `-H unix://PATH`: both take a value each. */
+/** Parses the global options (`-r unix://PATH -t 20s`, `-H unix://PATH`), each of which takes a value. */
 function leading(words: readonly string[]): { readonly socket: string; readonly rest: readonly string[] } {
   const first = words.findIndex((word, index) => index % 2 === 0 && !word.startsWith("-"));
   const options = words.slice(0, first);
@@ -212,7 +212,7 @@ async function stopOne(cri: CriClient, { kind, id }: Item, graceSeconds: number)
   await (kind === "sandbox" ? cri.stopSandbox(id) : cri.stopContainer(id, graceSeconds));
 }
 
-/** dockershim's labels beside the kubelet's; it keeps annotations as labels with a prefix. */
+/** Returns the kubelet's labels together with dockershim's, which stores annotations as prefixed labels. */
 function dockerLabels({ kind, labels, annotations, sandboxId }: Item): Labels {
   const kept = Object.entries(annotations).map(([name, value]) => [`annotation.${name}`, value]);
   return {
@@ -247,7 +247,7 @@ function carries(labels: Labels, wanted: readonly string[]): boolean {
   });
 }
 
-/** Options with a value are named; the others have none; the rest are ids. */
+/** Splits arguments into options and IDs. Only the options in `withValue` take a value. */
 function parsed(
   words: readonly string[],
   withValue: readonly string[],

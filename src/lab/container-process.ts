@@ -1,4 +1,5 @@
-// A container of the lab: one process with the node's root in front of every path among its words, its output in the pod's log.
+// Runs a lab container as one process. Paths in its arguments get the node's root as a prefix, and its output goes to the pod's
+// log.
 // INPUTS: none. OUTPUTS: a process; /var/log/pods below the host's root
 import { type ChildProcess, spawn } from "node:child_process";
 import { createWriteStream, existsSync, mkdirSync } from "node:fs";
@@ -13,11 +14,11 @@ import { environmentOf, wordsFor } from "./processes.ts";
 export interface ContainerStart {
   readonly command: readonly string[];
   readonly image: string;
-  /** Below the host's root. */
+  /** The path of the log file, below the host's root. */
   readonly log: string;
 }
 
-/** What is run by a stand-in of ours where the real program is not. */
+/** The programs that the lab simulates if the real binary is unavailable. */
 const standIns: ReadonlySet<string> = new Set([
   "kube-apiserver",
   "kube-controller-manager",
@@ -30,7 +31,7 @@ export function startContainer(
   { command, image, log }: ContainerStart,
 ): ChildProcess {
   const [path = "", ...words] = command;
-  // An image may have its program anywhere; here it is in PATH.
+  // An image may have its program at any path. The lab finds it in PATH.
   const program = basename(path);
   const below = words.map((word) => translated(word, rootOf(lab, host)));
   const real = realProgram(lab, program);
@@ -51,7 +52,7 @@ export function startContainer(
   return child;
 }
 
-/** An idle member spends its time on heartbeats and on threads that look for work. etcd refuses a variable beside its flag. */
+/** Returns variables that reduce an idle etcd's CPU use. etcd rejects a variable if the matching flag is also set. */
 function thrifty(words: readonly string[]): Readonly<Record<string, string>> {
   const hasOwnPace = words.some((word) => /^--(?:heartbeat-interval|election-timeout)/.test(word));
   return { GOMAXPROCS: "1", GOGC: "400", ...(!hasOwnPace && { ETCD_HEARTBEAT_INTERVAL: "200" }) };
@@ -62,18 +63,20 @@ function realProgram({ assets }: Lab, program: string): string | null {
   return path !== null && existsSync(path) ? path : null;
 }
 
-/** The mount namespace of a host that has none: `--data-dir=/var/lib/etcd` is meant below its root. */
+/**
+ * Prefixes an absolute path with the host's root, in place of a mount namespace: `--data-dir=/var/lib/etcd` is below the root.
+ */
 function translated(word: string, root: string): string {
   return word.replace(/^(--[\w-]+=)?(\/.*)$/, (_, flag: string | undefined, path: string) => {
     return `${flag ?? ""}${join(root, path)}`;
   });
 }
 
-/** As the kubelet's runtimes write: `2026-11-22T16:00:00.000000000Z stderr F message`. */
+/** Logs a child's output in the CRI format: `2026-11-22T16:00:00.000000000Z stderr F message`. */
 function keepOutput(child: ChildProcess, path: string): void {
   mkdirSync(dirname(path), { recursive: true });
   const file = createWriteStream(path, { flags: "a", mode: 0o640 });
-  // `lab down` takes the folder away while the last words come.
+  // `lab down` may remove the directory while the last lines are written.
   file.on("error", () => {});
   const keep = (stream: Readable | null, name: string): void => {
     if (stream === null) return;

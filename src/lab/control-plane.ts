@@ -1,4 +1,4 @@
-// Makes the files of a kubeadm control-plane node from scratch, with the dates somebody wants to see: for trials and tests.
+// Generates the files of a kubeadm control-plane node with chosen certificate dates, for demos and tests.
 //
 // OUTPUTS  etc/kubernetes/{pki,manifests,*.conf}, root/.kube/config, var/lib/kubelet, etc/hostname
 import { createPublicKey } from "node:crypto";
@@ -26,7 +26,7 @@ import { kubeconfigText } from "./kubeconfig-text.ts";
 import { kubeletConfigText, kubeletFlagsText, manifestTexts } from "./lab-texts.ts";
 import { type TreeWriter, treeWriter } from "./tree-writer.ts";
 
-/** What all nodes of one cluster share. */
+/** The CAs and the service-account key that all nodes of one cluster share. */
 export interface LabAuthorities {
   readonly ca: LabPair;
   readonly etcdCa: LabPair;
@@ -35,7 +35,7 @@ export interface LabAuthorities {
 }
 
 export interface ControlPlaneOptions {
-  /** The node's file system; made when it is not there, files in it are overwritten. */
+  /** The node's root directory. It is created if necessary, and existing files are overwritten. */
   readonly directory: string;
   /** Default `m1`. */
   readonly node?: string;
@@ -45,11 +45,11 @@ export interface ControlPlaneOptions {
   readonly endpoint?: string;
   /** As kubeadm spells it; default `RSA-2048`. */
   readonly keySpec?: string;
-  /** notBefore of the leafs, ms since the epoch. */
+  /** notBefore of the leaf certificates, in ms since the epoch. */
   readonly issuedAt: number;
   /** Default 365 days. */
   readonly validitySeconds?: number;
-  /** notBefore of the authorities; default `issuedAt`. */
+  /** notBefore of the CAs; default `issuedAt`. */
   readonly caIssuedAt?: number;
   /** Default 3650 days. */
   readonly caValiditySeconds?: number;
@@ -59,15 +59,15 @@ export interface ControlPlaneOptions {
   readonly kubelet?: "linked" | "embedded";
   /** Default `/etc/kubernetes/pki`. */
   readonly pkiDir?: string;
-  /** Of another node of the same cluster. */
+  /** The CAs of an existing cluster. By default, new ones are generated. */
   readonly authorities?: LabAuthorities;
-  /** For a node that is to run: kubeadm's ports when not given, and then no files of the kubelet's that name them. */
+  /** Set for a node that will run. If absent, kubeadm's ports are used and the kubelet's configuration files are not written. */
   readonly ports?: LabPorts;
   /** Tag of etcd's image; default `3.4.13-0`. */
   readonly etcdVersion?: string;
   /** Every member of etcd's cluster; default is the node alone. */
   readonly members?: readonly LabMember[];
-  /** Of a node that is to run; default `cri`. */
+  /** The container runtime of a node that will run; default `cri`. */
   readonly runtime?: LabRuntime;
 }
 
@@ -80,7 +80,7 @@ interface Leaf {
 
 const day = 86_400;
 
-/** Writes the tree. Modes are kubeadm's: keys and kubeconfigs 0600, certificates 0644. */
+/** Writes a control-plane node's files with kubeadm's modes: 0600 for keys and kubeconfigs, 0644 for certificates. */
 export async function makeControlPlane(options: ControlPlaneOptions): Promise<void> {
   const authorities = options.authorities ?? (await makeAuthorities(options));
   const lab = labNode(options);
@@ -100,7 +100,7 @@ export async function makeControlPlane(options: ControlPlaneOptions): Promise<vo
   ]);
 }
 
-/** A worker's tree: the kubelet's files and the cluster's authority. */
+/** Writes a worker's files: those of the kubelet, and the cluster's CA certificate. */
 export async function makeWorker(
   options: ControlPlaneOptions & { readonly authorities: LabAuthorities },
 ): Promise<void> {
@@ -113,7 +113,7 @@ export async function makeWorker(
   await writeKubelet(tree, options, options.authorities);
 }
 
-/** Three authorities and the service-account key, to be given to every node of a cluster. */
+/** Generates the three CAs and the service-account key that all nodes of a cluster share. */
 export async function makeAuthorities(
   options: Pick<ControlPlaneOptions, "keySpec" | "issuedAt" | "caIssuedAt" | "caValiditySeconds">,
 ): Promise<LabAuthorities> {
@@ -234,7 +234,7 @@ async function writePair(tree: TreeWriter, options: ControlPlaneOptions, leaf: L
   tree.open(`${leaf.path}.crt`, certificatePem(pair));
 }
 
-/** root/.kube/config is the copy that everybody makes with `cp`. */
+/** Writes a kubeconfig. admin.conf is also copied to root/.kube/config, as most operators do. */
 async function writeKubeconfig(tree: TreeWriter, options: ControlPlaneOptions, leaf: Leaf): Promise<void> {
   const pair = await issue(options, leaf);
   const text = kubeconfigText({

@@ -1,4 +1,4 @@
-// A kubeconfig as the node's processes use it: read once, its certificate shown to the API server alone.
+// An API client for the lab's components. It reads a kubeconfig once, and presents its certificate only to the API server.
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
@@ -10,7 +10,7 @@ export interface Credentials {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
-  /** Its connections, which are kept as client-go keeps them: a handshake for each question takes a small machine half its time. */
+  /** Keeps connections alive as client-go does. A handshake per request would take half of a small machine's CPU. */
   readonly agent: Agent;
 }
 
@@ -19,7 +19,7 @@ export interface ApiAnswer {
   readonly body: string;
 }
 
-/** Paths in it are the node's: `root` goes in front of them. @throws the system's error, AppError `kubeconfig-malformed` */
+/** Reads a kubeconfig's credentials, resolving its paths below `root`. @throws system errors, AppError `kubeconfig-malformed` */
 export function readCredentials(root: string, path: string): Credentials {
   const kubeconfig = parseKubeconfig(readFileSync(path));
   const user = currentUser(kubeconfig);
@@ -39,7 +39,9 @@ export function readCredentials(root: string, path: string): Credentials {
   };
 }
 
-/** Parses once; the function says whether the certificate is valid at the moment of its call. */
+/**
+ * Returns a function that checks whether the certificate is valid at the time of the call. The certificate is parsed only once.
+ */
 export function validityOf(cert: string): () => boolean {
   const { validFrom, validTo } = new X509Certificate(cert);
   return () => Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
@@ -51,7 +53,7 @@ interface Question {
   readonly body?: object;
 }
 
-/** Rejects as client-go does, in the words of Go where they are known. */
+/** Sends a request to the API server. It rejects like client-go, with Go's error messages where they are known. */
 export function askApi(credentials: Credentials, question: Question): Promise<ApiAnswer> {
   const { server, ca, cert, key, agent } = credentials;
   return new Promise((resolve, reject) => {

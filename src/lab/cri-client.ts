@@ -1,4 +1,4 @@
-// What the kubelet asks of its runtime.
+// The CRI client with which the lab's kubelet calls its runtime.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/shared/network/protobuf.ts";
@@ -39,12 +39,12 @@ export interface CriClient {
   stopContainer(id: string, graceSeconds: number): Promise<void>;
   removeContainer(id: string): Promise<void>;
   stopSandbox(id: string): Promise<void>;
-  /** Stops and removes. */
+  /** Stops and removes a sandbox. */
   removeSandbox(id: string): Promise<void>;
   close(): void;
 }
 
-/** Only pods that come from files. */
+/** Opens a CRI client. It lists only the sandboxes of static pods. */
 export function openCri(socket: string): CriClient {
   const connection = openGrpc({ kind: "unix", path: socket }, { deadlineMs: 120_000 });
   const call = (method: string, fields: readonly ProtoField[]): Promise<Uint8Array> =>
@@ -53,7 +53,7 @@ export function openCri(socket: string): CriClient {
     await call(method, [[1, "bytes", id]]);
   };
   const lists = new Map<string, { readonly revision: string; readonly reply: Uint8Array }>();
-  /** Asked again only when the runtime has counted a change on its socket (runtime.ts). */
+  /** Returns a cached list until the runtime signals a change through its socket's timestamp (runtime.ts). */
   const list = async (method: string): Promise<Uint8Array> => {
     const stats = statSync(socket, { throwIfNoEntry: false });
     const revision = `${stats?.mtimeMs} ${stats?.ctimeMs}`;

@@ -1,4 +1,4 @@
-// The Container Runtime Interface as its server and the kubelet speak it (kubernetes/cri-api, pkg/apis/runtime/v1/api.proto).
+// Encodes and decodes the Container Runtime Interface messages of the lab (kubernetes/cri-api, pkg/apis/runtime/v1/api.proto).
 import {
   decodeMessage,
   encodeMessage,
@@ -8,7 +8,7 @@ import {
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** Labels that the kubelet gives (pkg/kubelet/types/labels.go). */
+/** The labels that the kubelet sets (pkg/kubelet/types/labels.go). */
 export const labelNames = {
   container: "io.kubernetes.container.name",
   pod: "io.kubernetes.pod.name",
@@ -17,7 +17,7 @@ export const labelNames = {
   source: "kubernetes.io/config.source",
 } as const;
 
-/** Times in ms since the epoch, 0 for what has not been. */
+/** A pod sandbox. Times here and in `Container` are ms since the epoch, or 0 if the event has not happened. */
 export interface Sandbox {
   readonly id: string;
   readonly name: string;
@@ -70,7 +70,7 @@ export function entriesIn(message: ProtoMessage | null, field: number): Labels {
 
 const nanoseconds = (at: number): bigint => BigInt(Math.round(at)) * 1_000_000n;
 
-/** ListPodSandboxResponse. */
+/** Encodes a ListPodSandboxResponse. */
 export function sandboxList(sandboxes: readonly Sandbox[]): Uint8Array {
   return encodeMessage(
     sandboxes.map((one): ProtoField => [
@@ -109,7 +109,7 @@ export function containerMetadata({ name, attempt }: Pick<Container, "name" | "a
   ]);
 }
 
-/** ListContainersResponse. */
+/** Encodes a ListContainersResponse. */
 export function containerList(containers: readonly Container[]): Uint8Array {
   return encodeMessage(
     containers.map((one): ProtoField => [
@@ -130,7 +130,7 @@ export function containerList(containers: readonly Container[]): Uint8Array {
   );
 }
 
-/** ContainerStatusResponse, with the pid where containerd tells it. */
+/** Encodes a ContainerStatusResponse, with the PID in `info` as containerd reports it. */
 export function containerStatus(one: Container): Uint8Array {
   const status = encodeMessage([
     [1, "bytes", one.id],
@@ -151,7 +151,7 @@ export function containerStatus(one: Container): Uint8Array {
   ]);
 }
 
-/** What the kubelet wants of ListPodSandbox. */
+/** Decodes the fields of a ListPodSandboxResponse that the kubelet needs. */
 export function readSandboxes(
   bytes: Uint8Array,
 ): readonly Pick<
@@ -172,7 +172,7 @@ export function readSandboxes(
     }));
 }
 
-/** What the kubelet wants of ListContainers. */
+/** Decodes the fields of a ListContainersResponse that the kubelet needs. */
 export function readContainers(
   bytes: Uint8Array,
 ): readonly Pick<
@@ -193,7 +193,7 @@ export function readContainers(
     }));
 }
 
-/** finished_at of a ContainerStatusResponse. */
+/** Returns `finished_at` of a ContainerStatusResponse, in ms since the epoch. */
 export function readFinishedAt(bytes: Uint8Array): number {
   const finished = decodeMessage(bytes).message(1)?.int(6) ?? 0n;
   return Number(finished / 1_000_000n);
@@ -202,12 +202,12 @@ export function readFinishedAt(bytes: Uint8Array): number {
 export interface Started {
   /** ms since the epoch, 0 for one that never started. */
   readonly startedAt: number;
-  /** 0 for one that does not run. */
+  /** 0 if the container is not running. */
   readonly pid: number;
   readonly logPath: string;
 }
 
-/** Of a ContainerStatusResponse; the pid is in its `info`. */
+/** Decodes the start time, PID and log path from a ContainerStatusResponse. */
 export function readStarted(bytes: Uint8Array): Started {
   const reply = decodeMessage(bytes);
   const { pid } = JSON.parse(entriesIn(reply, 2)["info"] ?? "{}") as { readonly pid?: number };

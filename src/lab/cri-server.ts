@@ -1,14 +1,14 @@
-// A gRPC server on a unix socket, just enough for one call in and one message out (grpc/grpc, doc/PROTOCOL-HTTP2.md).
+// A minimal gRPC server for unary calls on a unix socket (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { rmSync } from "node:fs";
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import { encodeFrame } from "../drivers/shared/network/grpc-frames.ts";
 import { grpcStatus } from "../drivers/shared/network/grpc-status.ts";
 import { messageOf } from "../core/model/errors.ts";
 
-/** Undefined for a method that is not known. An Error's message is what the caller reads. */
+/** Handles one call. Returns undefined for an unknown method. The message of a rejection is sent to the client. */
 export type Answer = (method: string, request: Uint8Array) => Promise<Uint8Array> | undefined;
 
-/** Resolves when it listens. */
+/** Starts the server, and resolves when it is listening. */
 export async function serveGrpc(socket: string, answer: Answer): Promise<void> {
   rmSync(socket, { force: true });
   const server = createServer();

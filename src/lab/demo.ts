@@ -1,14 +1,14 @@
-// A throw-away expired control plane in a folder, for `npm start`.
+// Generates a disposable, expired control plane in a directory, for `npm start`.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { makeControlPlane } from "./control-plane.ts";
 
 const dayMs = 86_400_000;
 
-/** Leafs that ended ten days ago, authorities with years to go: the cluster on the morning after its anniversary. */
+/** Writes a control plane whose leaf certificates expired ten days ago, and whose CAs are valid for years. */
 export async function makeExpiredControlPlane(directory: string, now: number): Promise<void> {
   const issuedAt = Math.floor((now - 375 * dayMs) / 1000) * 1000;
-  // As on every node, so that the tool adds nothing but its own folder.
+  // Every real node has this directory, so the tool then creates only its own.
   mkdirSync(join(directory, "var/lib"), { recursive: true });
   await makeControlPlane({ directory, issuedAt, kubelet: "embedded" });
 }

@@ -1,14 +1,14 @@
-// `lab down`: ends what runs of a lab, and takes its directory away.
+// `lab down`: stops a lab's processes and removes its files.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { type Lab, binOf, labFile, rootOf } from "./places.ts";
 import { endProcesses } from "./processes.ts";
 
-/** How many processes were ended. Files that are not the lab's stay. */
+/** Stops and removes a lab, and returns the number of processes stopped. Unrelated files in its directory are kept. */
 export async function labDown(lab: Lab): Promise<number> {
   const count = await endProcesses(lab, () => true);
   for (const host of lab.hosts) {
-    // Links into the machine's own /proc go as links.
+    // Symlinks into the machine's /proc are removed, not followed.
     rmSync(join(rootOf(lab, host)), { recursive: true, force: true });
   }
   rmSync(binOf(lab), { recursive: true, force: true });

@@ -1,5 +1,5 @@
-// The API server's way to etcd: its client files read again at every new connection, the authority's only once
-// (k8s.io/apiserver/pkg/storage/storagebackend/factory/etcd3.go, etcd's pkg/transport).
+// The fake API server's etcd client. Like the real one, it rereads its client certificate for every new connection, but reads the
+// CA only once (k8s.io/apiserver/pkg/storage/storagebackend/factory/etcd3.go, etcd's pkg/transport).
 import { readFileSync } from "node:fs";
 import { isAppError } from "../core/model/errors.ts";
 import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/shared/network/protobuf.ts";
@@ -9,17 +9,17 @@ import { type Flags, needed } from "./flags.ts";
 export interface EtcdStore {
   get(key: string): Promise<string | null>;
   put(key: string, value: string): Promise<void>;
-  /** False when there was none. */
+  /** Deletes a key. Returns false if it did not exist. */
   delete(key: string): Promise<boolean>;
-  /** A read that needs the quorum. */
+  /** Performs a read that requires a quorum. */
   ping(): Promise<void>;
-  /** Values of all keys below a folder. */
+  /** Returns the values of all keys below `prefix/`. */
   list(prefix: string): Promise<readonly string[]>;
 }
 
 const deadlineMs = 5000;
 
-/** Server certificate, chain, name and dates are checked, as Go does. */
+/** Opens an etcd client that verifies the server's chain, name and dates, as Go does. */
 export function openStore(flags: Flags): EtcdStore {
   const { hostname, port } = new URL(needed(flags, "etcd-servers").split(",")[0] ?? "");
   const host = hostname.replace(/^\[|\]$/g, "");
@@ -68,7 +68,7 @@ export function openStore(flags: Flags): EtcdStore {
     },
     // DeleteRangeResponse: deleted 2.
     delete: async (key) => decodeMessage(await call("DeleteRange", [[1, "bytes", key]])).int(2) > 0n,
-    // `/` is followed by `0`: the end of all keys below a folder.
+    // `0` is the character after `/`, so this range covers all keys below the prefix.
     list: async (prefix) => {
       const reply = await call("Range", [
         [1, "bytes", `${prefix}/`],

@@ -1,5 +1,5 @@
-// `lab expire`: every certificate issued again with the same key and names, but dates that are over; then everything is restarted,
-// so that no process keeps what was loaded before. First the pods, while the kubelet still can; the kubelet last, which then cannot.
+// `lab expire`: reissues every certificate with the same key and names but past dates, then restarts everything so that no
+// process keeps an old one. Pods are restarted first, because the kubelet cannot start again once its certificate has expired.
 // INPUTS, OUTPUTS: the certificates and kubeconfigs below each host's root; its containers and its kubelet
 import { existsSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,9 +19,9 @@ import { endProcesses, startPart } from "./processes.ts";
 import { statusOf } from "./status.ts";
 
 export interface ExpireOptions {
-  /** When the certificates end, ms since the epoch. */
+  /** The new expiry date, in ms since the epoch. */
   readonly at: number;
-  /** Authorities too: all of them, or the one with this name, alone with what it signed. */
+  /** `true` also expires all CAs. A name expires only that CA and the certificates that it signed. */
   readonly authorities: boolean | string;
 }
 
@@ -29,7 +29,7 @@ const yearMs = 365 * 86_400_000;
 const graceSeconds = 10;
 const restartMs = 30_000;
 
-/** Resolves when the processes run, or have given up, with what is on disk now. */
+/** Expires a lab's certificates, and resolves when its processes have restarted, or failed, with the new files. */
 export async function labExpire(lab: Lab, options: ExpireOptions): Promise<void> {
   for (const host of lab.hosts) {
     expireFiles([rootOf(lab, host)], options);
@@ -44,7 +44,7 @@ interface Authority {
   readonly key: PrivateKey;
 }
 
-/** Files of all hosts together: who has no authority's key has certificates of one that another has. */
+/** Expires the certificates below all `roots`. Hosts are processed together, because a CA's key may be on another host. */
 export function expireFiles(roots: readonly string[], options: ExpireOptions): void {
   const files = roots.flatMap((root) =>
     filesOf(root, ["etc/kubernetes", "var/lib/kubelet/pki", "root/.kube"]),
@@ -65,7 +65,7 @@ export function expireFiles(roots: readonly string[], options: ExpireOptions): v
   for (const path of files) replaceIn(path, successors);
 }
 
-/** What a CA of the cluster has signed would keep its dates without that CA's key. @throws AppError `lab-keys-missing` */
+/** Fails if a cluster CA's key is missing, as its certificates could not be reissued. @throws AppError `lab-keys-missing` */
 function refuseWithoutKeys(files: readonly string[], authorities: readonly Authority[]): void {
   const isKnown = ({ subjectDer }: Certificate): boolean =>
     authorities.some(({ certificate }) => hexOf(certificate.subjectDer) === hexOf(subjectDer));
@@ -77,7 +77,7 @@ function refuseWithoutKeys(files: readonly string[], authorities: readonly Autho
   if (names.length > 0) throw new AppError("lab-keys-missing", { authorities: [...new Set(names)] });
 }
 
-/** null for an authority that stays, and for a certificate whose authority's key is not here. */
+/** Returns an expired copy of a certificate, or null if it is not selected or its CA's key is unavailable. */
 function expired(
   old: Certificate,
   authorities: readonly Authority[],
@@ -102,13 +102,13 @@ function expired(
   });
 }
 
-/** kubeadm calls the one that signs for its API `kubernetes`, and the others as their files. */
+/** Checks whether a CA is selected. kubeadm names the cluster CA `kubernetes`, and the others after their files. */
 function isMeant({ subjectDer }: Certificate, { authorities }: ExpireOptions): boolean {
   if (typeof authorities === "boolean") return true;
   return commonName(parseName(subjectDer)) === (authorities === "ca" ? "kubernetes" : authorities);
 }
 
-/** In place: the very bytes of the certificates, in PEM blocks and in a kubeconfig's base64. */
+/** Replaces certificates in a file, both in PEM blocks and in a kubeconfig's base64. Other bytes are preserved. */
 function replaceIn(path: string, successors: ReadonlyMap<string, Uint8Array>): void {
   const bytes = readFileSync(path);
   const { mode } = statSync(path);
@@ -137,7 +137,7 @@ function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("hex");
 }
 
-/** Regular files; links lead to one of them. */
+/** Lists regular files only. Symlinks point to one of them. */
 function filesOf(root: string, folders: readonly string[]): readonly string[] {
   const present = folders.filter((folder) => existsSync(join(root, folder)));
   return present.flatMap((folder) =>
@@ -168,7 +168,7 @@ function keysIn(bytes: Uint8Array): readonly PrivateKey[] {
     .map(({ label, der }) => readPrivateKey(encodePem(label, der)));
 }
 
-/** `isAlone`: the only member of its etcd. Pods are stopped and removed; the kubelet, which still lives, makes them again. */
+/** Removes a host's pods and waits until its kubelet has recreated them. With `isAlone` (single etcd), also waits for etcd. */
 export async function restartPods(
   lab: Lab,
   host: LabHost,
@@ -187,7 +187,7 @@ export async function restartPods(
   const end = performance.now() + restartMs;
   while (performance.now() < end) {
     const fresh = (await cri.containers()).filter(({ sandboxId }) => !before.has(sandboxId));
-    // One member of several never gets well again: the others refuse it.
+    // A member of a multi-node etcd does not recover, because its peers reject it.
     if (fresh.length >= before.size && (!isAlone || (await isEtcdWell(lab, host)))) break;
     await sleep(100);
   }

@@ -1,4 +1,4 @@
-// The words of a command line as Kubernetes' own programs take them: `--name=value`, `--name` alone is true.
+// Parses flags as Kubernetes programs do: `--name=value`, or `--name` for true.
 
 export type Flags = ReadonlyMap<string, string>;
 
@@ -11,7 +11,7 @@ export function readFlags(words: readonly string[]): Flags {
   );
 }
 
-/** @throws Error in the words of the program that misses it */
+/** Returns a required flag's value. @throws Error with the real program's message if it is missing */
 export function needed(flags: Flags, name: string): string {
   const value = flags.get(name);
   if (value === undefined) throw new Error(`--${name} must be specified`);

@@ -1,9 +1,9 @@
-// Ports of 127.0.0.1 that were free a moment ago.
+// Finds free ports on 127.0.0.1.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import type { LabPorts } from "./lab-node.ts";
 
-/** All different. */
+/** Returns distinct ports that were free at the time of the call. */
 export async function freePorts(): Promise<LabPorts> {
   const servers = Array.from({ length: 8 }, () => createServer().listen(0, "127.0.0.1"));
   await Promise.all(servers.map((server) => once(server, "listening")));

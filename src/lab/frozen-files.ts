@@ -1,15 +1,17 @@
-// An etcd that reads its certificates once, as those before 3.2 did (etcd CHANGELOG-3.2, #7829): a newer one on copies of its own.
-// Emulated: its answers are those of the newer one.
+// Emulates an etcd older than 3.2, which reads its certificates only once (etcd CHANGELOG-3.2, #7829). A newer etcd is run on
+// copies of the files, so its responses are still those of the newer version.
 // INPUTS: the files etcd's flags name. OUTPUTS: copies below the host's run/lab-etcd
 import { copyFileSync, mkdirSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 
-/** By the tag of its image. */
+/** Checks whether an image is an etcd older than 3.2, which does not reload its certificates. */
 export function readsOnce(image: string): boolean {
   return /\/etcd:(2\.|3\.[01]\.)/.test(image);
 }
 
-/** The same words with the copies' paths. @throws the system's error for a file that is not there */
+/**
+ * Copies etcd's certificate files, and returns the arguments with the copies' paths. @throws a system error for a missing file
+ */
 export function withFrozenFiles(words: readonly string[], root: string): readonly string[] {
   const folder = join(root, "run/lab-etcd");
   rmSync(folder, { recursive: true, force: true });

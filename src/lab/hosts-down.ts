@@ -1,4 +1,4 @@
-// `lab down` of several hosts: their processes, with them their namespaces; the link by its name; the files last.
+// `lab down` for a multi-host lab: kills its processes, which ends their namespaces, then removes its network link and its files.
 import { spawnSync } from "node:child_process";
 import { readFileSync, realpathSync, rmSync } from "node:fs";
 import { networkInterfaces } from "node:os";
@@ -11,7 +11,10 @@ import { type LabProcess, processesOf, send } from "./processes.ts";
 
 const patienceMs = 10_000;
 
-/** How many processes were ended. @throws AppError `input-unreadable` when something of this machine is mounted below the lab */
+/**
+ * Stops and removes a multi-host lab, and returns the number of processes killed.
+ * @throws AppError `input-unreadable` if something is mounted below the lab's directory
+ */
 export async function hostsDown(lab: Lab, { link }: LabNetwork): Promise<number> {
   const count = await killAll(lab);
   if (link !== null) await removeLink(link);
@@ -24,11 +27,11 @@ export async function hostsDown(lab: Lab, { link }: LabNetwork): Promise<number>
   return count;
 }
 
-/** SIGKILL until nothing is there any more: what the first took with it, the second need not look for. */
+/** Sends SIGKILL to the lab's processes until none is left, and returns their number. */
 async function killAll(lab: Lab): Promise<number> {
   const ended = new Set<string>();
   const end = performance.now() + patienceMs;
-  // Twice: a child that is just born does not carry the lab's id yet.
+  // Require two empty scans, because a just-forked child does not have the lab's id yet.
   for (let empty = 0; empty < 2 && performance.now() < end;) {
     const found = processesOf(lab);
     empty = found.length === 0 ? empty + 1 : 0;
@@ -45,14 +48,16 @@ function keyOf({ pid, start }: LabProcess): string {
   return `${pid}/${start}`;
 }
 
-/** It goes with the namespace of its other end, a moment after the last process in there. */
+/** Removes the link, unless it disappears by itself, as it does shortly after the last process in its peer's namespace exits. */
 async function removeLink(link: string): Promise<void> {
   const end = performance.now() + 2000;
   while (link in networkInterfaces() && performance.now() < end) await sleep(50);
   if (link in networkInterfaces()) spawnSync("ip", ["link", "del", link]);
 }
 
-/** A host's mounts are its own namespace's; should one ever be seen here, nothing below it may be removed. */
+/**
+ * Fails if anything is mounted below the lab, so that it is not deleted. A host's mounts should be visible only in its namespace.
+ */
 function refuseMounts(directory: string): void {
   const real = realpathSync(directory);
   const below = readFileSync("/proc/self/mountinfo", "utf8")

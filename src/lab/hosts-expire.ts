@@ -1,4 +1,4 @@
-// `lab expire` of several hosts: files everywhere first, then every pod, then every kubelet: as if all had been restarted in one night.
+// `lab expire` for a multi-host lab: expires the files of all hosts, then restarts all pods, then all kubelets.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ExpireOptions, expireFiles, restartPods } from "./expire.ts";
 import { hostsStatus } from "./hosts-status.ts";
@@ -7,10 +7,10 @@ import { type LabProcess, processesOf, send, startPart } from "./processes.ts";
 
 /** An API server waits for etcd for twenty seconds. */
 const giveUpMs = 25_000;
-/** For processes to start and to end on a busy machine. */
+/** Extra time for processes to start and stop on a busy machine. */
 const slackMs = 10_000;
 
-/** Resolves when the API servers have given up, or have been given the time to. */
+/** Expires a multi-host lab, and resolves when the API servers have exited or the wait for that times out. */
 export async function hostsExpire(lab: Lab, network: LabNetwork, options: ExpireOptions): Promise<void> {
   const masters = lab.hosts.filter(({ role }) => role !== "worker");
   expireFiles(
@@ -34,7 +34,7 @@ async function untilApiServersEnd(lab: Lab, network: LabNetwork): Promise<void> 
   }
 }
 
-/** In a room process 1 starts it again. */
+/** Restarts a host's kubelet. On a host with namespaces, PID 1 starts it again. */
 export async function restartKubelet(lab: Lab, host: LabHost): Promise<void> {
   const old = kubeletsOf(lab, host);
   for (const one of old) send(one, "SIGTERM");

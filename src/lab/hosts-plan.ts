@@ -1,4 +1,4 @@
-// Names and addresses of a lab with several hosts, taken from its directory, so that two labs stand side by side.
+// Derives the names and addresses of a multi-host lab from its directory, so that several labs can run at once.
 import { createHash, randomUUID } from "node:crypto";
 import { networkInterfaces } from "node:os";
 import { freePorts } from "./free-ports.ts";
@@ -15,7 +15,7 @@ export interface HostsWish {
   readonly family: LabNetwork["family"];
 }
 
-/** Last numbers of addresses in the lab's network. */
+/** The host parts of addresses in the lab's network. */
 const gatewayNumber = 1;
 const endpointNumber = 10;
 const firstMaster = 11;
@@ -43,7 +43,7 @@ export async function planHosts(wish: HostsWish): Promise<Lab> {
     directory: wish.directory,
     id: randomUUID(),
     pace: wish.pace,
-    // Stand-ins behind a CRI socket: the real programs keep a pace of their own, too slow for so many.
+    // Use simulated components, because the real ones cannot be sped up and are too slow for this many hosts.
     runtime: "cri",
     assets: null,
     hosts: await Promise.all([...masters, ...workers]),
@@ -60,8 +60,8 @@ export async function planHosts(wish: HostsWish): Promise<Lab> {
 }
 
 /**
- * 198.18.0.0/15 is for tests between networks (RFC 2544), fd00::/8 for networks of one's own (RFC 4193); of both a part that no
- * interface of this machine is in.
+ * Returns a function that gives the lab's address for a host number. With namespaces, it picks a subnet that this machine does
+ * not use, from 198.18.0.0/15 (benchmarking, RFC 2544) or fd00::/8 (unique local, RFC 4193).
  */
 export function labAddresses(
   { kind, family }: Pick<HostsWish, "kind" | "family">,

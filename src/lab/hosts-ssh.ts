@@ -1,4 +1,4 @@
-// The ways into a lab's hosts: keys of its own, and a configuration that is given with `ssh -F`; nothing of ~/.ssh is read or written.
+// SSH access to a lab's hosts, with dedicated keys and a configuration for `ssh -F`. ~/.ssh is never read or written.
 // OUTPUTS: DIR/ssh, DIR/cluster.yaml; etc/ssh and root/.ssh below every host's root
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -26,7 +26,7 @@ function sshFolder({ directory }: Lab): string {
   return join(directory, "ssh");
 }
 
-/** @throws the system's error without ssh-keygen */
+/** Writes the SSH keys and configuration of a lab and its hosts. @throws a system error if ssh-keygen is missing */
 export function writeSsh(lab: Lab): void {
   const folder = sshFolder(lab);
   mkdirSync(folder, { mode: 0o700 });
@@ -44,7 +44,7 @@ export function writeSsh(lab: Lab): void {
   });
   writeFileSync(join(folder, "known_hosts"), known.join(""));
   writeFileSync(join(folder, "config"), configText(lab, folder));
-  // A master may be the operator's place: it gets into the others as they do from here.
+  // The operator may work on a control-plane node, so it gets the same SSH access to the other hosts.
   for (const host of lab.hosts.filter(({ role }) => role !== "worker")) writeOwnSsh(lab, host, folder);
 }
 
@@ -52,7 +52,7 @@ function makeKey(path: string, comment: string): void {
   execFileSync("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-C", comment, "-f", path]);
 }
 
-/** Not a collected address: from here that is the real node's. */
+/** Returns a host's SSH address. A collected address is never used, because from this machine it leads to the real node. */
 function wayTo({ address = "", rehearsed }: LabHost): string {
   return rehearsed?.way ?? address;
 }
@@ -85,13 +85,13 @@ function writeOwnSsh(lab: Lab, host: LabHost, folder: string): void {
   writeFileSync(join(own, "config"), configText(lab, "/root/.ssh"), { mode: 0o600 });
 }
 
-/** A directory may be called anything, a cluster may not. */
+/** Derives a valid cluster name from a directory name. */
 function clusterName(directory: string): string {
   const name = basename(directory).replaceAll(/[^A-Za-z0-9._-]/g, "-");
   return /^[A-Za-z0-9]/.test(name) ? name : `lab${name}`;
 }
 
-/** The cluster as an operator would describe it, `DIR/cluster.yaml`. */
+/** Writes `DIR/cluster.yaml`, which describes the lab as an operator would. */
 export function writeClusterFile(lab: Lab): void {
   const { network, directory } = lab;
   const isRoom = network?.kind === "rooms";

@@ -1,4 +1,4 @@
-// `lab status` of several hosts: each looked at where it can be seen, and what they are together.
+// `lab status` for a multi-host lab: queries each host and summarises the cluster.
 import { roomStatus, askRoom, type RoomStatus } from "./room-status.ts";
 import { type Lab, type LabHost, type LabNetwork, rootOf } from "./places.ts";
 import type { PartStatus } from "./status.ts";
@@ -10,14 +10,14 @@ export interface HostView {
   readonly root: string;
   /** Empty for a host that does not answer. */
   readonly parts: readonly PartStatus[];
-  /** Condition Ready of its Node; null when no API server says it. */
+  /** The Ready condition of its Node; null if no API server reports it. */
   readonly ready: string | null;
 }
 
 export interface HostsStatus {
   readonly kind: LabNetwork["kind"];
   readonly endpoint: string;
-  /** `healthy` members say that they can read with a quorum. */
+  /** A member counts as `healthy` if it reports a successful quorum read. */
   readonly etcd: { readonly members: number; readonly healthy: number; readonly hasQuorum: boolean };
   readonly apiServers: { readonly count: number; readonly healthy: number };
   /** `ready` is null when no API server answers. */
@@ -42,7 +42,7 @@ export async function hostsStatus(lab: Lab, network: LabNetwork): Promise<HostsS
   return {
     kind: network.kind,
     endpoint: network.endpoint,
-    // A member that is well has just read with a quorum.
+    // A healthy member has just completed a quorum read.
     etcd: { members: masters.length, healthy: etcd, hasQuorum: etcd > 0 },
     apiServers: {
       count: masters.length,
@@ -61,7 +61,7 @@ function look(lab: Lab, host: LabHost): Promise<RoomStatus | null> {
     case "rooms":
       return askRoom(lab, host);
     case "files":
-      // Its addresses are, from here, those of the real nodes.
+      // Do not connect: from this machine, these addresses lead to the real nodes.
       return Promise.resolve(null);
     case "loopback":
     case undefined:
@@ -73,7 +73,7 @@ function isWell({ parts }: HostView, name: string): boolean {
   return parts.some((part) => part.name === name && part.ailment === null);
 }
 
-/** Everything runs and every node is Ready. */
+/** Checks whether all components are healthy and every node is Ready. */
 export function isAllWell({ hosts }: HostsStatus): boolean {
   return hosts.every(
     ({ parts, ready }) =>

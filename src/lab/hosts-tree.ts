@@ -1,4 +1,4 @@
-// The file systems of a lab's hosts: kubeadm's files, and with namespaces the few others that make a folder a root.
+// Writes the file systems of a lab's hosts: kubeadm's files and, with namespaces, the few others that a root directory needs.
 // OUTPUTS: DIR/HOST
 import {
   chmodSync,
@@ -24,7 +24,9 @@ export interface TreeOptions {
 
 const dayMs = 86_400_000;
 
-/** Leafs of this day; authorities old enough for leafs that ended a year ago. */
+/**
+ * Writes the files of all hosts. Leaf certificates are issued now; CAs are backdated so that `lab expire` can backdate leaves.
+ */
 export async function makeHosts(lab: Lab, network: LabNetwork, options: TreeOptions): Promise<void> {
   const now = Math.floor(Date.now() / 1000) * 1000;
   const { keySpec, etcdVersion } = options;
@@ -64,14 +66,14 @@ function folders(root: string, modes: Readonly<Record<string, number>>): void {
 function furnishLoopback(root: string, { role }: LabHost): void {
   folders(root, { "etc/kubernetes/manifests": 0o755, "var/log/pods": 0o755, proc: 0o755 });
   if (role !== "worker") folders(root, { "var/lib/etcd": 0o700 });
-  // When this machine came up; the host's processes are beside it, and none of the others.
+  // Expose this machine's boot time. The directory otherwise lists only the host's own processes.
   symlinkSync("/proc/stat", join(root, "proc/stat"));
 }
 
-/** What of this machine's /etc programs cannot do without. */
+/** The files in this machine's /etc that programs need. */
 const sharedFiles = ["ld.so.cache", "ld.so.conf", "alternatives", "ssl/openssl.cnf", "protocols", "services"];
 
-/** Makes a folder of files a root: what programs, sshd and the lab's own parts need. */
+/** Makes a host's directory usable as a root file system for ordinary programs, sshd and the lab's components. */
 export function furnish(lab: Lab, host: LabHost): void {
   const root = rootOf(lab, host);
   const { role } = host;
@@ -105,18 +107,18 @@ export function furnish(lab: Lab, host: LabHost): void {
   for (const name of ["runtime", "kubelet"]) symlinkSync("node", join(root, "lab/bin", name));
   writeUsers(root);
   writeFileSync(join(root, "lab/init"), initScript);
-  // The tool as an operator has it who works on a master.
+  // Install `perennial` for an operator who works on a control-plane node.
   const own = `#!/bin/sh\nexec /lab/bin/node /lab/program/${basename(ownScript())} "$@"\n`;
   writeFileSync(join(root, "lab/sbin/perennial"), own, { mode: 0o755 });
   writeFileSync(join(root, "lab/sbin/systemctl"), systemctlText, { mode: 0o755 });
   const hasConfig = existsSync(join(root, "var/lib/kubelet/config.yaml"));
   writeFileSync(join(root, "etc/systemd/system/kubelet.service"), kubeletUnit(hasConfig));
   writeFileSync(join(root, "etc/hosts"), hostsText(lab));
-  // What the parts inside read: for them the host's root is theirs.
+  // The lab file for the components inside the host, whose root is `/`.
   writeLab({ ...lab, directory: join(root, "lab"), hosts: [{ ...host, root: "/" }] });
 }
 
-/** As Kubernetes' packages bring it; its flags are in kubeadm-flags.env. A rehearsed node may have no configuration. */
+/** Returns the kubelet unit of the Kubernetes packages. A rehearsed node may have no configuration file. */
 const kubeletUnit = (hasConfig: boolean): string => `[Unit]
 Description=kubelet: The Kubernetes Node Agent
 
@@ -133,7 +135,7 @@ RestartSec=10
 WantedBy=multi-user.target
 `;
 
-/** Where /bin is a link to usr/bin it is one there too. */
+/** Creates a top-level directory, or the same symlink as this machine has, such as /bin to usr/bin. */
 function linkOrFolder(root: string, name: string): void {
   if (!existsSync(`/${name}`)) return;
   if (lstatSync(`/${name}`).isSymbolicLink()) symlinkSync(readlinkSync(`/${name}`), join(root, name));

@@ -1,5 +1,6 @@
-// `lab up --hosts N`: control planes with one etcd and workers; with namespaces each in a room of its own, else on 127.0.0.0/8.
-// OUTPUTS: DIR (made, or empty); processes; with namespaces one link of this machine
+// `lab up --hosts N`: starts control-plane nodes that share one etcd cluster, and workers. Each host gets its own namespaces if
+// possible, or else an address in 127.0.0.0/8.
+// OUTPUTS: DIR (created, or empty); processes; with namespaces, one network link on this machine
 import { AppError } from "../core/model/errors.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
 import { planHosts } from "./hosts-plan.ts";
@@ -20,18 +21,21 @@ export interface HostsUpOptions {
   readonly hosts: number;
   readonly workers: number;
   readonly family: LabNetwork["family"];
-  /** An etcd that reads its certificates once. */
+  /** Emulates an etcd that reads its certificates only once. */
   readonly hasOldEtcd: boolean;
-  /** No namespaces even where they can be had. */
+  /** Uses loopback addresses even if namespaces are available. */
   readonly isLoopback: boolean;
 }
 
-/** Against hanging: on a busy machine twenty processes take their time. */
+/** A generous timeout, because twenty processes start slowly on a busy machine. */
 const startMs = 300_000;
-/** Each look is some handshakes with every host, which take their time from what is starting. */
+/** Each poll costs several handshakes per host, which slows the start-up. */
 const pollMs = 700;
 
-/** Resolves when everything is well. @throws AppError `value-invalid` when the directory is not empty or too deep, `bounce-failed` */
+/**
+ * Creates and starts a multi-host lab, and resolves when it is healthy.
+ * @throws AppError `value-invalid` if the directory is not empty or its path is too long, `bounce-failed`
+ */
 export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
   const kind = !options.isLoopback && canHaveRooms() ? "rooms" : "loopback";
   if (kind === "loopback" && options.family === "ipv6") {
@@ -56,7 +60,9 @@ export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
   return lab;
 }
 
-/** @throws AppError `bounce-failed` when the network cannot be made */
+/**
+ * Starts the lab's network and every host in its namespaces. @throws AppError `bounce-failed` if the network cannot be created
+ */
 export async function startRooms(lab: Lab, network: LabNetwork): Promise<void> {
   const switchPid = await startSwitch(lab, network);
   await Promise.all(lab.hosts.map((host) => startRoom(lab, host, { network, switchPid })));

@@ -1,4 +1,4 @@
-// Lines as Kubernetes' own processes write them (k8s.io/klog, "header"), and waiting as they wait.
+// Writes log lines in the format of Kubernetes components (k8s.io/klog, "header").
 import { appendFileSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 
@@ -6,7 +6,7 @@ export type Severity = "I" | "W" | "E" | "F";
 
 export type Log = (severity: Severity, source: string, message: string) => void;
 
-/** `E1122 15:35:37.123456    4711 controller.go:144] message` on standard error. */
+/** Writes a line such as `E1122 15:35:37.123456    4711 controller.go:144] message` to standard error. */
 export const klog: Log = (severity, source, message) => {
   process.stderr.write(`${klogLine(severity, source, message)}\n`);
 };
@@ -18,7 +18,7 @@ function klogLine(severity: Severity, source: string, message: string): string {
   return `${severity}${day} ${time} ${String(process.pid).padStart(7)} ${source}] ${message}`;
 }
 
-/** Into the system's log, as journald passes it on: `Nov 22 15:35:37 m1 kubelet[4711]: E1122 ...`. */
+/** Returns a logger that appends to a syslog file as journald does: `Nov 22 15:35:37 m1 kubelet[4711]: E1122 ...`. */
 export function systemLog(file: string, host: string, program: string): Log {
   mkdirSync(dirname(file), { recursive: true });
   return (severity, source, message) => {

@@ -1,4 +1,4 @@
-// A kubeconfig in kubeadm's words (cmd/kubeadm/app/util/kubeconfig).
+// Generates a kubeconfig in kubeadm's format (cmd/kubeadm/app/util/kubeconfig).
 
 export interface KubeconfigParts {
   readonly user: string;

@@ -1,7 +1,7 @@
-// The kubelet of a host, and systemd around it: one process that stays, and the kubelet in it that dies and is tried again.
+// A fake kubelet, together with systemd's restart loop: the process stays, and the kubelet in it is retried after a failure.
 //
 //   load (configuration, client certificate) ──fails──▶ dead ──RestartSec──▶ load
-//     └─▶ listens on 10250 and 10248, runs the manifests, tells the API server that it lives
+//     └─▶ listens on 10250 and 10248, runs the manifests, sends heartbeats to the API server
 // INPUTS  below the host's root: etc/kubernetes/kubelet.conf, var/lib/kubelet, the manifests
 // OUTPUTS below the host's root: var/lib/kubelet/pki/kubelet.{crt,key}, var/log/messages, proc; containers through the CRI
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -35,9 +35,9 @@ const longestRetryMs = 7000;
 /** As in Kubernetes, a Node that has not changed is written less often than its lease. */
 const leasesPerStatus = 5;
 const syncMs = 1000;
-/** However hurried the lab is: a kubelet that looks five times a second takes a small machine more than what it waits for. */
+/** The minimum at any pace. Syncing five times a second would slow a small machine more than it saves. */
 const shortestSyncMs = 400;
-/** Below the host's root. */
+/** The marker file, below the host's root, that lets a rehearsed kubelet start once without a valid certificate. */
 export const firstLifeMark = "lab/first-life";
 
 export async function runKubelet(lab: Lab, host: LabHost): Promise<void> {
@@ -49,17 +49,17 @@ export async function runKubelet(lab: Lab, host: LabHost): Promise<void> {
       return await live(lab, host, log);
     } catch (error) {
       log("F", "server.go:269", `failed to run Kubelet: ${messageOf(error)}`);
-      // Where there is a process 1, it does what systemd would.
+      // A host with namespaces has a PID 1, which restarts the kubelet as systemd would.
       if (root === "/") process.exit(1);
       await sleep(restartMs * lab.pace);
     }
   }
 }
 
-/** The process space of the host holds its kubelet: that is what is looked at below a root, not this machine's own. */
+/** Links this process into the host's `proc` directory, which Perennial reads instead of /proc when it works below a root. */
 function showInProc(root: string): void {
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => process.exit(0));
-  // A host with a process space of its own has it there already.
+  // A host with its own PID namespace already lists it.
   if (root === "/") return;
   const proc = join(root, "proc");
   const own = join(proc, String(process.pid));
@@ -69,7 +69,7 @@ function showInProc(root: string): void {
   process.once("exit", () => rmSync(own, { force: true }));
 }
 
-/** Rejects when the kubelet cannot start; once it lives it goes on for as long as its process. */
+/** Starts the kubelet, or rejects if it cannot start. Once started, it runs until the process exits. */
 async function live(lab: Lab, host: LabHost, log: Log): Promise<void> {
   const root = rootOf(lab, host);
   const { config, socket } = readSettings(root, host);
@@ -94,7 +94,7 @@ interface Settings {
   readonly socket: string;
 }
 
-/** Of a collected node's files none has to be there: then it is the kubelet's defaults. */
+/** Reads the kubelet's settings. On a rehearsed node the files may be missing, and the defaults then apply. */
 function readSettings(root: string, { rehearsed }: LabHost): Settings {
   const path = join(root, "var/lib/kubelet/config.yaml");
   if (rehearsed) {
@@ -107,8 +107,8 @@ function readSettings(root: string, { rehearsed }: LabHost): Settings {
 }
 
 /**
- * The kubelet of a collected node started its pods when its certificate was still valid; so does this one, once, whatever its
- * certificate is. `lab up` takes the mark away and starts it again.
+ * Checks whether a rehearsed kubelet may start without a valid certificate. The real one started its pods while its certificate
+ * was valid, so this one does too, once. `lab up` then removes the marker and restarts it.
  */
 function isFirstLife(root: string, { rehearsed }: LabHost): boolean {
   return rehearsed !== undefined && existsSync(join(root, firstLifeMark));
@@ -148,8 +148,9 @@ async function forever(
 }
 
 /**
- * The kubeconfig's pair must be valid, or there is nothing to start with but a bootstrap kubeconfig, which kubeadm removes
- * (pkg/kubelet/certificate/bootstrap, LoadClientConfig); a valid rotated pair is preferred to it.
+ * Loads the kubelet's client credentials, preferring a valid rotated pair. Throws if the kubeconfig's certificate is invalid,
+ * because the real kubelet then needs the bootstrap kubeconfig, which kubeadm removes (pkg/kubelet/certificate/bootstrap,
+ * LoadClientConfig).
  */
 function clientCredentials(root: string): () => Credentials {
   const path = join(root, "etc/kubernetes/kubelet.conf");
@@ -193,7 +194,7 @@ async function listen(root: string, host: LabHost, config: KubeletConfig): Promi
   await listening(health, config.healthzBindAddress, config.healthzPort ?? String(usualPorts.kubeletHealth));
 }
 
-/** Made once, and never again while the files are there, expired or not. */
+/** Returns the serving certificate and key. They are generated only if the files are missing, even if they have expired. */
 async function servingPair(
   root: string,
   host: LabHost,
@@ -209,7 +210,7 @@ async function servingPair(
   const [cert, key] = [readOrNull(certificate), readOrNull(keyFile)];
   if (cert !== null && key !== null) return { cert, key };
   const made = await makeSelfSigned(host.name, [host.name]);
-  // A collected node has the files that it had.
+  // A rehearsed node keeps exactly the files that were collected.
   if (host.rehearsed) return made;
   writeFileSync(keyFile, made.key, { mode: 0o600 });
   writeFileSync(certificate, made.cert, { mode: 0o644 });

@@ -1,4 +1,4 @@
-// Keys and certificates as kubeadm makes them (cmd/kubeadm/app/util/pkiutil), for trees that are thrown away.
+// Generates keys and certificates as kubeadm does (cmd/kubeadm/app/util/pkiutil), for disposable labs.
 import { generateKeyPair, randomBytes } from "node:crypto";
 import { promisify } from "node:util";
 import { parseCertificate } from "../core/pki/certificate.ts";
@@ -44,17 +44,17 @@ export interface LeafRequest extends Validity {
   readonly organizations?: readonly string[];
   readonly usages: readonly string[];
   readonly sans?: readonly SanInput[];
-  /** Whole extensions behind kubeadm's own. */
+  /** Complete DER extensions to append to kubeadm's. */
   readonly moreExtensions?: readonly Uint8Array[];
 }
 
-/** `keySpec` as kubeadm spells it: `RSA-2048`, `ECDSA-P256`. */
+/** Generates a private key. `keySpec` uses kubeadm's spelling: `RSA-2048`, `ECDSA-P256`. */
 export async function makeKey(keySpec: string): Promise<PrivateKey> {
   const spec = parseKeySpec(keySpec);
   return asPrivateKey(await generateFor(spec), formatFor(spec, "pkcs1"));
 }
 
-/** A key of this kind and size, in memory only. */
+/** Generates a key of this type and size, in memory. */
 export async function generateFor(spec: KeySpec): Promise<PrivateKey["keyObject"]> {
   switch (spec.kind) {
     case "rsa":
@@ -66,7 +66,7 @@ export async function generateFor(spec: KeySpec): Promise<PrivateKey["keyObject"
   }
 }
 
-/** A self-signed authority with kubeadm's key usages (no cRLSign). */
+/** Generates a key and a self-signed CA certificate with kubeadm's key usages (no cRLSign). */
 export async function makeAuthority(
   commonName: string,
   keySpec: string,
@@ -75,7 +75,7 @@ export async function makeAuthority(
   return selfSigned(commonName, await makeKey(keySpec), validity);
 }
 
-/** An authority's certificate for a key that is there. */
+/** Issues a self-signed CA certificate for an existing key. */
 export function selfSigned(commonName: string, key: PrivateKey, validity: Validity): LabPair {
   const nameDer = encodeName([{ type: "CN", value: commonName }]);
   const certificateDer = issueCertificate({
@@ -94,13 +94,13 @@ export function selfSigned(commonName: string, key: PrivateKey, validity: Validi
   return { certificateDer, key };
 }
 
-/** A leaf for a key of its own. */
+/** Generates a key and issues a leaf certificate for it. */
 export async function makeLeaf(authority: LabPair, keySpec: string, request: LeafRequest): Promise<LabPair> {
   const key = await makeKey(keySpec);
   return { certificateDer: signLeaf(authority, key, request), key };
 }
 
-/** A leaf for a given key. @returns DER */
+/** Issues a leaf certificate for an existing key. @returns DER */
 export function signLeaf(authority: LabPair, key: PrivateKey, request: LeafRequest): Uint8Array {
   const issuer = parseCertificate(authority.certificateDer);
   const { commonName, organizations = [], usages, sans = [], moreExtensions = [] } = request;
@@ -133,7 +133,7 @@ export function keyPem({ key }: Pick<LabPair, "key">): Uint8Array {
   return encodePrivateKey(key.keyObject, key.format);
 }
 
-/** 63 random bits, never zero, as kubeadm takes them. */
+/** Returns a random, non-zero 63-bit serial, like kubeadm's. */
 export function newSerial(): Uint8Array {
   const serial = Uint8Array.from(randomBytes(8));
   serial[0] = ((serial[0] ?? 0) & 0x3f) | 0x40;

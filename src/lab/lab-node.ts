@@ -1,4 +1,4 @@
-// A node of the lab: its names and addresses, where everything on it listens, what runs its containers.
+// A lab node's names, addresses, ports and container runtime.
 import { isIPv6 } from "node:net";
 
 export interface LabNode {
@@ -14,7 +14,7 @@ export interface LabNode {
   readonly ports: LabPorts;
   /** Tag of etcd's image: `3.4.13-0`. */
   readonly etcdVersion: string;
-  /** Every member of etcd; with the node itself. */
+  /** All etcd members, including this node. */
   readonly members: readonly LabMember[];
 }
 
@@ -24,7 +24,7 @@ export interface LabMember {
   readonly peerPort: number;
 }
 
-/** Where everything on a node listens. */
+/** The ports of a node's components. */
 export interface LabPorts {
   readonly etcd: number;
   readonly etcdPeer: number;
@@ -36,7 +36,7 @@ export interface LabPorts {
   readonly kubeletHealth: number;
 }
 
-/** Those of kubeadm (cmd/kubeadm/app/constants). */
+/** kubeadm's default ports (cmd/kubeadm/app/constants). */
 export const usualPorts: LabPorts = {
   etcd: 2379,
   etcdPeer: 2380,
@@ -48,17 +48,17 @@ export const usualPorts: LabPorts = {
   kubeletHealth: 10248,
 };
 
-/** As it stands in a URL. */
+/** Formats an address as a URL host, with brackets for IPv6. */
 export function inUrl(address: string): string {
   return isIPv6(address) ? `[${address}]` : address;
 }
 
-/** The loopback address of the same family, as kubeadm takes it for etcd and the kubelet. */
+/** Returns the loopback address of the same IP family, which kubeadm uses for etcd and the kubelet. */
 export function nearOf(address: string): string {
   return isIPv6(address) ? "::1" : "127.0.0.1";
 }
 
-/** What runs the containers: `docker` as a kubelet before 1.24 had it, with the CRI in front of it. */
+/** The simulated container runtime. `docker` is Docker behind dockershim, as used by kubelets before 1.24. */
 export type LabRuntime = "cri" | "docker";
 
 /** The kubelet's socket of its container runtime, on the node; dockershim's is the kubelet's default. */
@@ -67,5 +67,5 @@ export const runtimeSockets = {
   docker: "/var/run/dockershim.sock",
 } as const satisfies Record<LabRuntime, string>;
 
-/** docker's own. */
+/** The socket of the Docker daemon. */
 export const dockerSocket = "/var/run/docker.sock";

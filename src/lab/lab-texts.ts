@@ -1,7 +1,7 @@
-// Manifests and the kubelet's files in kubeadm's words (cmd/kubeadm/app/phases/controlplane, phases/kubelet).
+// Generates manifests and kubelet files in kubeadm's format (cmd/kubeadm/app/phases/controlplane, phases/kubelet).
 import { type LabNode, type LabRuntime, inUrl, nearOf, runtimeSockets, usualPorts } from "./lab-node.ts";
 
-/** Texts of the four static pods by file name. */
+/** Returns the four static pod manifests by file name. */
 export function manifestTexts(lab: LabNode): Readonly<Record<string, string>> {
   const { address, ports, pkiDir } = lab;
   const near = nearOf(address);
@@ -40,7 +40,7 @@ export function manifestTexts(lab: LabNode): Readonly<Record<string, string>> {
   };
 }
 
-/** `/var/lib/kubelet/config.yaml` as kubeadm writes it, with what differs from the kubelet's defaults on a node of the lab. */
+/** Returns `/var/lib/kubelet/config.yaml` in kubeadm's format, with the settings that differ from the kubelet's defaults. */
 export function kubeletConfigText({ pkiDir, ports, address }: LabNode): string {
   return `address: ${address}
 apiVersion: kubelet.config.k8s.io/v1beta1
@@ -60,7 +60,7 @@ staticPodPath: /etc/kubernetes/manifests
 `;
 }
 
-/** `/var/lib/kubelet/kubeadm-flags.env`. */
+/** Returns the content of `/var/lib/kubelet/kubeadm-flags.env`. */
 export function kubeletFlagsText(runtime: LabRuntime): string {
   const words =
     runtime === "docker"
@@ -191,7 +191,7 @@ function apiserverFlags({ address, pkiDir, ports }: LabNode): readonly string[] 
   ];
 }
 
-/** A node of the lab must not be reachable from elsewhere; kubeadm's own listens everywhere. */
+/** A loopback node binds only its own address, so that other machines cannot reach it. kubeadm would bind all addresses. */
 function isLoopback(address: string): boolean {
   return address.startsWith("127.");
 }
@@ -221,7 +221,7 @@ function schedulerFlags({ ports, kubernetesVersion }: LabNode): readonly string[
   ];
 }
 
-/** The listener without TLS, which was there up to 1.23 and is shut by kubeadm. */
+/** Disables the insecure port, as kubeadm does. The port existed up to 1.23. */
 function plainPort(version: string): readonly string[] {
   return Number(version.split(".")[1]) < 24 ? ["port=0"] : [];
 }

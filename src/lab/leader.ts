@@ -1,4 +1,4 @@
-// kube-controller-manager and kube-scheduler as far as certificates are concerned: a kubeconfig read once, a lease renewed or lost.
+// A fake kube-controller-manager or kube-scheduler: it reads its kubeconfig once, and renews or loses a leader lease.
 // INPUTS: the files its flags name. OUTPUTS: a listener; a lease at the API server
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
@@ -22,7 +22,7 @@ const retryMs = 2000;
 const renewDeadlineMs = 10_000;
 /** Node lifecycle controller: NodeMonitorPeriod. */
 const nodeMonitorMs = 5000;
-/** However hurried the lab is: each question is a handshake, and six processes that ask without a pause take a small machine a core. */
+/** The minimum at any pace. Six processes that send requests without a pause would use a whole core of a small machine. */
 const shortestRetryMs = 1000;
 
 export async function runLeader(lab: Lab, host: LabHost, { name, words }: LeaderOptions): Promise<void> {
@@ -40,7 +40,7 @@ export async function runLeader(lab: Lab, host: LabHost, { name, words }: Leader
   await lead(name, host, { credentials, pace: lab.pace });
 }
 
-/** Who held the lease and cannot renew it ends, and starts again as a follower. */
+/** Runs the leader election. A leader that cannot renew its lease exits, and is restarted as a follower. */
 async function lead(
   name: string,
   host: LabHost,
@@ -77,7 +77,7 @@ async function lead(
         process.exit(255);
       }
     }
-    // Only a new leader is waited for; one that has led for a while renews at the pace of a real one.
+    // Only the election needs to be fast. An established leader renews at the real interval.
     renewals = failure === null ? renewals + 1 : 0;
     await sleep(renewals > 3 ? Math.max(waitMs, retryMs) : waitMs);
   }
@@ -87,7 +87,7 @@ function complain(error: unknown): void {
   klog("E", "node_lifecycle_controller.go:1014", messageOf(error));
 }
 
-/** null when the lease is ours. */
+/** Renews the lease. Returns null on success, or else the error message. */
 async function renew(name: string, holder: object, credentials: Credentials): Promise<string | null> {
   const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
   const body = {

@@ -1,4 +1,4 @@
-// A server that listens, or says why not.
+// Starts a server listening, as a promise that rejects if it cannot.
 import type { Server } from "node:net";
 
 export function listening(server: Server, address = "127.0.0.1", port = "0"): Promise<void> {

@@ -1,4 +1,4 @@
-// What the API server knows of nodes: a lease and a Node that the kubelet renews, and who is silent is not Ready.
+// Node heartbeats in the lab: the kubelet renews a Lease and a Node, and a node that stops doing so is marked as not Ready.
 // Source: kubernetes/pkg/kubelet (tryUpdateNodeStatus), pkg/controller/nodelifecycle (monitorNodeHealth).
 import { type Credentials, askApi } from "./credentials.ts";
 import type { LabHost } from "./places.ts";
@@ -24,7 +24,7 @@ const graceMs = 40_000;
 const nodesPath = "/api/v1/nodes";
 const leasesPath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 
-/** The kubelet's lease, and its Node if asked for. @throws Error in client-go's words */
+/** Renews a kubelet's Lease, and also updates its Node if `withNode` is set. @throws Error with client-go's message */
 export async function tellApi(host: LabHost, credentials: Credentials, withNode: boolean): Promise<void> {
   const { name } = host;
   await put(credentials, `${leasesPath}/${name}`, {
@@ -64,8 +64,9 @@ function nodeObject({ name, address, role }: LabHost, ready: string, reason: str
 }
 
 /**
- * One look at all nodes: whose lease was not renewed for the grace period becomes `Unknown`. Only what was seen counts: who has
- * just been started waits, whatever the leases' dates are. Rejects with an Error in client-go's words.
+ * Returns a function that checks all nodes once, and marks as `Unknown` those whose lease was not renewed within the grace
+ * period. The period counts from the monitor's own observations, not from the leases' dates, so a new monitor waits first. The
+ * function rejects with client-go's message.
  */
 export function openNodeMonitor(credentials: Credentials, pace: number): () => Promise<void> {
   const seen = new Map<string, { readonly renewTime: string; readonly at: number }>();
@@ -104,7 +105,7 @@ function readyOf({ status }: NodeObject): string {
   return status.conditions.find(({ type }) => type === "Ready")?.status ?? "Unknown";
 }
 
-/** @throws Error in client-go's words */
+/** Returns the readiness of all nodes. @throws Error with client-go's message */
 export async function readNodes(credentials: Credentials): Promise<readonly NodeReadiness[]> {
   const nodes = await list<NodeObject>(credentials, nodesPath);
   return nodes.map((node) => ({ name: node.metadata.name, ready: readyOf(node) }));
@@ -125,7 +126,7 @@ function refusal(status: number): Error {
   return new Error(status === 401 ? "Unauthorized" : `the server answered with ${status}`);
 }
 
-/** meta/v1 MicroTime: six digits, no fewer. */
+/** Returns the current time as a meta/v1 MicroTime, which needs exactly six fractional digits. */
 function microTime(): string {
   return new Date().toISOString().replace("Z", "000Z");
 }

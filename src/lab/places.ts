@@ -1,4 +1,4 @@
-// What a lab is made of: its file, its hosts, and where everything of a host lies.
+// The description of a lab: its file, its hosts, and the paths of each host.
 // INPUTS, OUTPUTS: DIR/lab.json
 import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative, sep } from "node:path";
@@ -9,17 +9,17 @@ import { type LabPorts, type LabRuntime, runtimeSockets } from "./lab-node.ts";
 export interface LabHost {
   readonly name: string;
   readonly ports: LabPorts;
-  /** Absent for a host of 127.0.0.1. */
+  /** Absent for a host on 127.0.0.1. */
   readonly address?: string;
-  /** Absent: control plane. */
+  /** The default is `control-plane`. */
   readonly role?: "control-plane" | "worker";
-  /** `/` for those who live in the host's own namespaces; absent: the folder of its name. */
+  /** `/` for processes inside the host's namespaces. The default is the lab's subdirectory with the host's name. */
   readonly root?: string;
-  /** Absent for a node of the lab's own making. */
+  /** Set for a host that is rebuilt from collected facts. */
   readonly rehearsed?: RehearsedHost;
 }
 
-/** What a node that was collected elsewhere brings along, beside its files. */
+/** The additional properties of a host that is rebuilt from collected facts. */
 export interface RehearsedHost {
   /** Its address in the lab's network, for SSH; `address` is the collected one, which only the lab's hosts can reach. */
   readonly way: string;
@@ -27,28 +27,31 @@ export interface RehearsedHost {
   readonly addresses: readonly string[];
   /** The container runtime's socket, on the node. */
   readonly socket: string;
-  /** The static pods that it has, by program. */
+  /** The programs of its static pods. */
   readonly programs: readonly string[];
 }
 
-/** What several hosts share. */
+/** The network of a multi-host lab. */
 export interface LabNetwork {
-  /** `rooms`: namespaces and sshd for each host; `loopback`: addresses of 127.0.0.0/8, no sshd; `files`: nothing runs, nothing is dialled. */
+  /**
+   * `rooms`: each host has namespaces and sshd. `loopback`: addresses in 127.0.0.0/8, without sshd. `files`: nothing runs, and no
+   * connections are made.
+   */
   readonly kind: "rooms" | "loopback" | "files";
   readonly family: "ipv4" | "ipv6";
-  /** This machine's end of the lab's network; with `loopback` there is none. */
+  /** The name of this machine's interface to the lab's network; null without namespaces. */
   readonly link: string | null;
-  /** This machine's address in it. */
+  /** This machine's address in the lab's network. */
   readonly gateway: string;
   readonly prefixLength: number;
-  /** Address of the balancer before all API servers. */
+  /** The address of the load balancer in front of the API servers. */
   readonly endpoint: string;
   readonly port: number;
-  /** Of a rehearsal: where the cluster's own load balancers stood. */
+  /** In a rehearsal, the addresses of the real cluster's load balancers. */
   readonly fronts?: readonly LabFront[];
 }
 
-/** The balancer in the place of another. */
+/** An address of a real load balancer, which the lab's balancer takes over. */
 export interface LabFront {
   readonly address: string;
   readonly port: number;
@@ -59,13 +62,13 @@ export interface LabFront {
 export interface Lab {
   /** Absolute. */
   readonly directory: string;
-  /** Every process of this lab carries it in its environment: that is how it is known to be ours. */
+  /** Identifies the lab's processes, which all have it in their environment. */
   readonly id: string;
-  /** Every waiting time is multiplied by it; 1 is Kubernetes' own pace. */
+  /** The factor by which all waiting times are multiplied; 1 gives Kubernetes' own timing. */
   readonly pace: number;
-  /** What the kubelets talk to. */
+  /** The container runtime that the kubelets use. */
   readonly runtime: LabRuntime;
-  /** Folder of the real kube-apiserver, kube-controller-manager and kube-scheduler; null, or not there: stand-ins. */
+  /** The directory of the real kube-apiserver, kube-controller-manager and kube-scheduler. Missing programs are simulated. */
   readonly assets: string | null;
   readonly hosts: readonly LabHost[];
   /** Absent for a lab of one host. */
@@ -79,7 +82,7 @@ export function labFile(directory: string): string {
   return join(directory, "lab.json");
 }
 
-/** @throws AppError `input-unreadable` when the directory holds no lab */
+/** Reads a lab's `lab.json`. @throws AppError `input-unreadable` if the directory holds no lab */
 export function readLab(directory: string): Lab {
   const path = labFile(directory);
   try {
@@ -91,8 +94,8 @@ export function readLab(directory: string): Lab {
 }
 
 /**
- * The lab as seen from outside of its hosts. Inside, a host reads that its root is `/`, and so it is there; a lab that was expired or removed from outside by that
- * root would be this machine.
+ * Reads a lab for a command that runs outside its hosts, and checks that every host's root is below the lab's directory. The lab
+ * file inside a host gives `/` as the root, so expiring or removing that lab from outside would act on this machine.
  * @throws AppError `input-unreadable` when a host's root is not below the lab's directory
  */
 export function readLabFromOutside(directory: string): Lab {
@@ -107,7 +110,7 @@ export function readLabFromOutside(directory: string): Lab {
 }
 
 function isBelow(path: string, directory: string): boolean {
-  // A link would lead writes below it somewhere else.
+  // Resolve symlinks, which could redirect writes out of the directory.
   const way = relative(realOf(directory), realOf(path));
   return way !== "" && way !== ".." && !way.startsWith(`..${sep}`) && !isAbsolute(way);
 }
@@ -117,23 +120,23 @@ function realOf(path: string): string {
 }
 
 export function writeLab({ directory, ...rest }: Lab): void {
-  // `lab status` reads the old one or the new one meanwhile.
+  // Replace the file atomically, because `lab status` may be reading it.
   const file = labFile(directory);
   writeFileSync(`${file}.new`, `${JSON.stringify(rest, null, 2)}\n`, { mode: 0o600 });
   renameSync(`${file}.new`, file);
 }
 
-/** The directory that is `/` for the host. */
+/** Returns the host's root directory. */
 export function rootOf(lab: Lab, host: LabHost): string {
   return host.root ?? join(lab.directory, host.name);
 }
 
-/** Command lines to the runtimes of the lab, for a PATH. */
+/** Returns the directory of the lab's fake `crictl` and `docker`, for use in PATH. */
 export function binOf(lab: Lab): string {
   return join(lab.directory, "bin");
 }
 
-/** @throws AppError `value-invalid` */
+/** Returns the host with this name. @throws AppError `name-unknown` */
 export function hostNamed(lab: Lab, name: string): LabHost {
   const host = lab.hosts.find((each) => each.name === name);
   if (host) return host;

@@ -1,5 +1,5 @@
-// The processes of a lab: started, found again by the lab's id in their environment, ended by their process ids.
-// INPUTS: /proc. OUTPUTS: processes of our own, signals to them.
+// Starts a lab's processes, finds them by the lab's id in their environment, and stops them by PID.
+// INPUTS: /proc. OUTPUTS: the lab's processes, and signals to them.
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
@@ -9,7 +9,7 @@ import { type Lab, type LabHost, labVariable, rootOf } from "./places.ts";
 
 export interface LabProcess {
   readonly pid: number;
-  /** Clock ticks since boot: with the pid, who it is. */
+  /** The start time in clock ticks since boot. Together with the PID, it identifies the process. */
   readonly start: string;
   /** argv[0]. */
   readonly name: string;
@@ -28,18 +28,18 @@ export function environmentOf(lab: Lab, host: LabHost): Readonly<Record<string, 
   };
 }
 
-/** The file that Node.js runs at this moment, links followed. */
+/** Returns the real path of the script that Node.js is running. */
 export function ownScript(): string {
   return realpathSync(process.argv[1] ?? "");
 }
 
-/** Words behind Node's own that run a part of the lab: this very program, so that nothing else is needed. */
+/** Returns the Node.js arguments that run a lab component. They start this same program, so nothing else has to be installed. */
 export function wordsFor(lab: Lab, host: LabHost, role: string): readonly string[] {
   const [, script = ""] = process.argv;
   return [script, "lab", "run", role, "--dir", lab.directory, "--host", host.name];
 }
 
-/** Starts a part that outlives us; what it says goes to a file below the host's root. */
+/** Starts a lab component as a detached process. Its output goes to a file below the host's root. */
 export async function startPart(lab: Lab, host: LabHost, role: string): Promise<void> {
   const log = join(rootOf(lab, host), `var/log/${role}.out`);
   mkdirSync(dirname(log), { recursive: true });
@@ -59,7 +59,7 @@ export async function startPart(lab: Lab, host: LabHost, role: string): Promise<
   }
 }
 
-/** A kubelet names its node's files: that tells the kubelets of several nodes on one machine apart. */
+/** Returns the kubelet's `--kubeconfig` argument, which distinguishes the kubelets of several nodes on one machine. */
 function ownFiles(lab: Lab, host: LabHost, role: string): readonly string[] {
   return role === "kubelet" ? ["--", `--kubeconfig=${rootOf(lab, host)}/etc/kubernetes/kubelet.conf`] : [];
 }
@@ -71,7 +71,7 @@ export function spawned(child: ChildProcess): Promise<void> {
   });
 }
 
-/** Every process of this lab, whether its parent lives or not. */
+/** Returns every process of this lab except the calling one, including orphans. */
 export function processesOf(lab: Lab): readonly LabProcess[] {
   return readdirSync("/proc")
     .filter((entry) => /^\d+$/.test(entry))
@@ -90,7 +90,7 @@ export function processesOf(lab: Lab): readonly LabProcess[] {
     .filter(({ pid }) => pid !== process.pid);
 }
 
-/** SIGTERM, then SIGKILL for what is left; twice, for a child that was being born. */
+/** Stops the matching processes with SIGTERM, then SIGKILL twice to catch newly forked children. Returns their number. */
 export async function endProcesses(lab: Lab, isMeant: (one: LabProcess) => boolean): Promise<number> {
   const ended = new Set<number>();
   for (const { signal, patienceMs } of rounds) {
@@ -115,7 +115,7 @@ async function untilGone(lab: Lab, isMeant: (one: LabProcess) => boolean, patien
   while (processesOf(lab).some(isMeant) && performance.now() < end) await sleep(50);
 }
 
-/** Only to the very process that was found. */
+/** Sends a signal to a process, unless it has exited or its PID has been reused. */
 export function send({ pid, start }: LabProcess, signal: NodeJS.Signals): void {
   if (parseStat(readOrEmpty(`/proc/${pid}/stat`))?.start !== start) return;
   sendTo(pid, signal);

@@ -1,11 +1,11 @@
-// Shell scripts that make a room and live in it. What differs between hosts is in their environment.
+// The shell scripts that create a host's namespaces and run inside them. Per-host values are passed in the environment.
 
 export const sshdPath = "/usr/sbin/sshd";
 
-/** Programs are this machine's, read-only, through mounts that only the host sees. */
+/** The program directories of this machine, which are mounted read-only in each host's namespace. */
 export const sharedFolders = ["usr", "bin", "sbin", "lib", "lib32", "lib64", "libx32"] as const;
 
-/** The network's middle: a bridge, the way to this machine, and the balancer, in whose room they are. */
+/** Creates the lab's bridge and its link to this machine, then runs the balancer in the same network namespace. */
 export const switchScript = `
 ip link set lo up
 ip link add br0 type bridge mcast_snooping 0
@@ -22,7 +22,7 @@ echo ready
 exec "$@"
 `;
 
-/** A host's way into the network and its file system; what needs its process space is done by `insideScript`. */
+/** Sets up a host's network and mounts. `insideScript` does the steps that need its PID namespace. */
 export const roomScript = `
 ip link add eth0 type veth peer name "$PORT" netns "$SWITCH"
 nsenter --target "$SWITCH" --net ip link set "$PORT" master br0 up
@@ -67,8 +67,8 @@ exec chroot . /bin/sh -eu /lab/init
 `;
 
 /**
- * Process 1 of a host: the little of systemd that is needed. It reaps what is orphaned while it waits; what ends is started
- * again, unless `systemctl stop` has left its mark.
+ * PID 1 of a host, a minimal replacement for systemd. It reaps orphans and restarts services that exit, unless `systemctl stop`
+ * has left a marker.
  */
 export const initScript = `# Process 1 of this host.
 umount -l /lab/old
@@ -102,7 +102,7 @@ while :; do
 done
 `;
 
-/** `systemctl` for the kubelet, in the words that a renewal and an operator use. */
+/** A fake `systemctl` for the kubelet, with the commands that a renewal or an operator uses. */
 export const systemctlText = `#!/bin/sh
 # A stand-in for systemctl: show, is-active, start, stop, restart, reset-failed of kubelet.service.
 verb= unit= quiet=

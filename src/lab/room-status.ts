@@ -1,5 +1,5 @@
-// A host with namespaces of its own is looked at from within: its loopback listeners cannot be reached from this machine, a
-// unix socket in its tree can.
+// Reports the status of a host that has its own namespaces. Its loopback listeners are unreachable from this machine, so the host
+// checks itself and serves the result on a unix socket.
 // OUTPUTS: run/lab-status.sock below the host's root
 import { mkdirSync, rmSync } from "node:fs";
 import { createServer, get } from "node:http";
@@ -10,11 +10,11 @@ import { type Lab, type LabHost, rootOf } from "./places.ts";
 import { type HostStatus, statusOf } from "./status.ts";
 
 export interface RoomStatus extends HostStatus {
-  /** As the host's own API server lists them to admin.conf; null for a worker, and where it does not. */
+  /** The nodes that the host's own API server lists for admin.conf; null for a worker, or if the query fails. */
   readonly nodes: readonly NodeReadiness[] | null;
 }
 
-/** Resolves when it listens. */
+/** Serves the host's status on its unix socket, and resolves when it is listening. */
 export async function serveStatus(lab: Lab, host: LabHost): Promise<void> {
   const socket = statusSocket(lab, host);
   mkdirSync(join(rootOf(lab, host), "run"), { recursive: true });
@@ -42,18 +42,18 @@ async function nodesOf(lab: Lab, host: LabHost): Promise<RoomStatus["nodes"]> {
   const root = rootOf(lab, host);
   try {
     const admin = readCredentials(root, join(root, "etc/kubernetes/admin.conf"));
-    // The host's own API server, whatever the balancer does.
+    // Query the host's own API server, bypassing the balancer.
     const server = new URL(
       readCredentials(root, join(root, "etc/kubernetes/controller-manager.conf")).server,
     );
     return await readNodes({ ...admin, server });
   } catch {
-    // The state of a broken cluster is an answer, too.
+    // A broken cluster is an expected state, not an error.
     return null;
   }
 }
 
-/** null without an answer. */
+/** Requests a host's status through its unix socket. Returns null if it does not respond. */
 export function askRoom(lab: Lab, host: LabHost): Promise<RoomStatus | null> {
   return new Promise((resolve) => {
     const ask = get(

@@ -1,10 +1,10 @@
-// A room is a host with a file system, processes, addresses and a name of its own: namespaces that end with their processes, so
-// that nothing is left when those are ended.
+// Starts "rooms": simulated hosts with their own mount, PID, network and UTS namespaces. The namespaces end with their
+// processes, so stopping those leaves nothing behind.
 //
 //   this machine ──LINK──up0┐
 //                    br0 in the balancer's room ──m1──eth0 of m1
 //                           └──────────────────────m2──eth0 of m2
-// OUTPUTS: processes, namespaces, one link of this machine
+// OUTPUTS: processes, namespaces, one network link on this machine
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { closeSync, existsSync, openSync, realpathSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
@@ -15,7 +15,7 @@ import { environmentOf, ownScript, spawned, wordsFor } from "./processes.ts";
 import { collectedWays, frontsNotIn } from "./collected-ways.ts";
 import { insideScript, roomScript, sshdPath, switchScript } from "./room-scripts.ts";
 
-/** Whether this machine and this user can have rooms. */
+/** Checks whether this user can create hosts with namespaces on this machine. */
 export function canHaveRooms(): boolean {
   if (process.getuid?.() !== 0) return false;
   if (["ip", "nsenter", "pivot_root", "ssh-keygen"].some((name) => inPath(name) === null)) return false;
@@ -27,7 +27,7 @@ export function canHaveRooms(): boolean {
 
 /** RestartSec of kubeadm's unit. */
 const restartSeconds = 10;
-/** However hurried the lab is: a kubelet that cannot start takes a small machine as much as one that can. */
+/** The minimum at any pace. A kubelet that fails to start costs as much CPU as one that starts. */
 const shortestRestartSeconds = 3;
 const roomWords = ["--mount", "--net", "--uts", "--ipc"] as const;
 
@@ -40,7 +40,7 @@ function common({ family, prefixLength }: LabNetwork, address: string): Readonly
   return { ADDRESS: `${address}/${prefixLength}`, NODAD: family === "ipv6" ? "nodad" : "" };
 }
 
-/** The balancer's process id, whose network namespace is the middle of all. @throws AppError `bounce-failed` */
+/** Starts the bridge and the balancer, and returns the PID that owns their network namespace. @throws AppError `bounce-failed` */
 export async function startSwitch(lab: Lab, network: LabNetwork): Promise<number> {
   const balancer: LabHost = { name: "lb", ports: lab.hosts[0]?.ports ?? noPorts };
   const words = wordsFor(lab, balancer, "balancer");
@@ -100,7 +100,7 @@ function pathWithSystem(): string {
   return `${process.env["PATH"] ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`;
 }
 
-/** Starts a host; what its first process says goes to var/log/host.out below its root. */
+/** Starts a host in its namespaces. The output of its first process goes to var/log/host.out below its root. */
 export async function startRoom(
   lab: Lab,
   host: LabHost,

@@ -1,4 +1,4 @@
-// One process of a lab, started by another: `perennial lab run ROLE`.
+// `perennial lab run ROLE`: runs one component of a lab. Other lab processes start it.
 import { AppError, messageOf } from "../core/model/errors.ts";
 import { runApiServer } from "./api-server.ts";
 import { runBalancer } from "./balancer.ts";
@@ -13,11 +13,11 @@ export interface PartOptions {
   /** Absolute. */
   readonly directory: string;
   readonly host: string;
-  /** The container's own words. */
+  /** The component's own arguments. */
   readonly words: readonly string[];
 }
 
-/** The exit code; the process of a part lives on for its servers. */
+/** Runs a component and returns the exit code. A server keeps the process alive afterwards. */
 export async function runPart(role: string, options: PartOptions): Promise<number> {
   if (role === "founder") return found(options.words);
   if (role === "crictl" || role === "docker") {
@@ -29,7 +29,7 @@ export async function runPart(role: string, options: PartOptions): Promise<numbe
   return 0;
 }
 
-/** @returns 1 with etcd's last words on standard error when its members do not find each other */
+/** Bootstraps etcd. Returns 1, with etcd's last log line on standard error, if the members do not form a cluster. */
 async function found([members = "[]"]: readonly string[]): Promise<number> {
   try {
     await runFounder(JSON.parse(members) as readonly Member[]);

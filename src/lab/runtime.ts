@@ -1,4 +1,4 @@
-// The container runtime of a host: CRI over a unix socket, a process of this machine for each container.
+// A fake container runtime. It serves the CRI on a unix socket, and runs each container as a local process.
 //
 //   created ──StartContainer──▶ running ──exit, StopContainer──▶ exited ──RemoveContainer──▶ gone
 import { type ChildProcess } from "node:child_process";
@@ -35,7 +35,7 @@ type Method = (request: ProtoMessage) => Promise<Uint8Array>;
 
 const nothing = new Uint8Array();
 
-/** Resolves when it listens; the process then lives for its server. */
+/** Starts the runtime, and resolves when it is listening. Its server keeps the process alive. */
 export async function runRuntime(lab: Lab, host: LabHost): Promise<void> {
   const socket = socketOf(lab, host);
   const state: State = {
@@ -51,7 +51,7 @@ export async function runRuntime(lab: Lab, host: LabHost): Promise<void> {
     const reply = new Map<string, Method>(Object.entries(methods)).get(name)?.(decodeMessage(request));
     return /^(?:Run|Create|Start|Stop|Remove)/.test(name) ? reply?.finally(state.changed) : reply;
   };
-  // Our docker speaks the CRI there; docker's own interface is asked through its command line.
+  // The fake `docker` command also uses the CRI on Docker's socket. Docker's own API is not served.
   const sockets = [socket, ...(lab.runtime === "docker" ? [join(rootOf(lab, host), dockerSocket)] : [])];
   for (const path of sockets) {
     mkdirSync(dirname(path), { recursive: true });
@@ -59,7 +59,7 @@ export async function runRuntime(lab: Lab, host: LabHost): Promise<void> {
   }
 }
 
-/** The socket's time counts the changes: a look at it costs the kubelet far less than two lists. */
+/** Returns a function that counts changes in the socket's timestamp, which is cheaper for the kubelet to poll than two lists. */
 function counterOn(socket: string): () => void {
   let count = 0;
   return () => {
@@ -68,7 +68,7 @@ function counterOn(socket: string): () => void {
   };
 }
 
-/** Containers of a runtime that was killed hold the ports of their successors. */
+/** Stops the containers of a killed runtime, which would hold the ports of new ones, and starts the status server. */
 async function startRoom(lab: Lab, host: LabHost): Promise<void> {
   await endProcesses(lab, ({ name }) => /^(etcd|kube-.*)$/.test(name));
   await serveStatus(lab, host);
@@ -204,7 +204,7 @@ function known({ containers }: State, id: string): Container {
   throw new Error(`container ${id}: not found`);
 }
 
-/** Below the host's root. */
+/** Returns a container's log path, below the host's root. */
 function logOf({ sandboxes }: State, { sandboxId, logPath }: Container): string {
   return join(sandboxes.get(sandboxId)?.logDirectory ?? "", logPath);
 }
@@ -231,7 +231,7 @@ function start(state: State, lab: Lab, host: LabHost, id: string): void {
   containers.set(id, { ...one, state: "running", startedAt: Date.now(), pid: child.pid ?? 0 });
 }
 
-/** What is not there, or not running, is stopped. */
+/** Stops a container. It succeeds if the container does not exist or is not running. */
 async function stopContainer({ children }: State, id: string, graceSeconds: number): Promise<void> {
   const child = children.get(id);
   if (!child) return;

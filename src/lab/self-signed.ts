@@ -1,4 +1,4 @@
-// The certificates that Kubernetes' processes make for themselves (k8s.io/client-go/util/cert, GenerateSelfSignedCertKey).
+// Generates self-signed certificates as Kubernetes components do (k8s.io/client-go/util/cert, GenerateSelfSignedCertKey).
 import { isIP } from "node:net";
 import { certificatePem, keyPem, makeAuthority, makeLeaf } from "./lab-issuer.ts";
 
@@ -7,11 +7,11 @@ export interface ServingPair {
   readonly key: string;
 }
 
-/** RSA there; no client checks it, and each takes seconds on a busy machine. */
+/** Kubernetes uses RSA, but no client checks that, and RSA keys take seconds to generate on a busy machine. */
 const algorithm = "ECDSA-P256";
 const yearMs = 365 * 86_400_000;
 
-/** A leaf and its authority, whose key is dropped, both valid for a year; the file holds both. */
+/** Generates a leaf certificate and its CA, both valid for a year. `cert` holds both, and the CA's key is discarded. */
 export async function makeSelfSigned(name: string, names: readonly string[]): Promise<ServingPair> {
   const now = Math.floor(Date.now() / 1000) * 1000;
   const validity = { notBefore: now - 3_600_000, notAfter: now + yearMs };

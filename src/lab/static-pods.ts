@@ -1,4 +1,4 @@
-// What the kubelet makes of its manifests: each pod is looked at by itself, and brought nearer to what it has to be.
+// The fake kubelet's static pod sync loop. Each pod is reconciled with its manifest independently.
 //
 //   no sandbox ──▶ sandbox, container ──▶ running ──exit──▶ exited ──back-off over──▶ next attempt
 //   manifest gone or changed: SIGTERM, grace, removed
@@ -11,7 +11,7 @@ import type { CriClient, PodWish } from "./cri-client.ts";
 import type { Log } from "./klog.ts";
 
 export interface PodsOptions {
-  /** Folder of manifests on this machine. */
+  /** The manifest directory, as a path on this machine. */
   readonly folder: string;
   readonly node: string;
   readonly cri: CriClient;
@@ -26,7 +26,7 @@ interface Wanted {
   readonly pod: StaticPod;
 }
 
-/** One answer of the runtime for all pods: each of them by itself would ask for the same lists again. */
+/** A pod with the runtime's lists, which are fetched once per sync for all pods. */
 interface Look extends Wanted {
   readonly sandboxes: Awaited<ReturnType<CriClient["sandboxes"]>>;
   readonly containers: Awaited<ReturnType<CriClient["containers"]>>;
@@ -37,11 +37,11 @@ interface BackOff {
   readonly since: number;
 }
 
-/** Kept between two looks. */
+/** The state that is kept between syncs. */
 interface Memory {
   readonly busy: Set<string>;
   readonly backOffs: Map<string, BackOff>;
-  /** Manifests by the uid that their bytes give them: they are read at every look, and parsed once. */
+  /** Parsed manifests by content-derived UID. They are read on every sync, but parsed only once. */
   readonly pods: Map<string, StaticPod>;
 }
 
@@ -49,7 +49,7 @@ const graceSeconds = 30;
 const firstBackOffMs = 10_000;
 const longestBackOffMs = 300_000;
 
-/** One look; what takes long goes on by itself, and is not begun twice. */
+/** Returns a function that syncs all static pods once. Slow work continues in the background, one task per pod at a time. */
 export function openPods(options: PodsOptions): () => Promise<void> {
   const memory: Memory = { busy: new Set(), backOffs: new Map(), pods: new Map() };
   return async () => {
@@ -73,7 +73,7 @@ function alone({ busy }: Memory, uid: string, log: Log, work: () => Promise<void
     .finally(() => busy.delete(uid));
 }
 
-/** Not those with a dot in front; a file that is no pod is said and passed over. */
+/** Reads the manifests, ignoring dot files. An invalid file is logged and skipped. */
 function readManifests({ folder, node, log }: PodsOptions, { pods }: Memory): readonly Wanted[] {
   const names = listOrNone(folder).filter((name) => !name.startsWith("."));
   return names.flatMap((name): readonly Wanted[] => {
@@ -125,7 +125,7 @@ async function sync(options: PodsOptions, memory: Memory, look: Look): Promise<v
   }
 }
 
-/** Containers of the lab see the node's files, not mounts of them: a path of theirs is the path of what is mounted there. */
+/** Maps the paths in a container's command to node paths, because lab containers have no mounts. */
 function onHost(pod: StaticPod, container: Container): Container {
   const command = container.command.map((word) =>
     word.replace(/^(--[\w-]+=)?(\/.*)$/, (_, flag: string | undefined, path: string) => {
@@ -164,7 +164,7 @@ async function syncContainer(options: PodsOptions, memory: Memory, place: Place)
   await cri.startContainer(sandbox, pod, { name, image, command, attempt });
 }
 
-/** Asked only when a container that has exited is listed: who removes it has it back at once. */
+/** Checks whether a restart is in back-off. It applies only while the exited container exists, so removing that ends it. */
 async function mustWait(
   { cri, pace, log }: PodsOptions,
   { backOffs }: Memory,

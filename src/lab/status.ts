@@ -1,4 +1,4 @@
-// `lab status`: what runs of a lab, and whether it says that it is well.
+// `lab status`: reports which components of a lab are running and healthy.
 // INPUTS: /proc, the listeners of the lab
 import { get as getPlain } from "node:http";
 import { get as getTls } from "node:https";
@@ -9,11 +9,11 @@ import type { ReasonOrText } from "../core/model/reason.ts";
 
 export interface PartStatus {
   readonly name: string;
-  /** Where it listens. */
+  /** The URL of its health endpoint. */
   readonly url: string;
-  /** null for a part that does not run. */
+  /** null if the component is not running. */
   readonly pid: number | null;
-  /** null for one that is well, else what it answers. */
+  /** Why it is unhealthy; null if it is healthy. */
   readonly ailment: ReasonOrText | null;
 }
 
@@ -45,7 +45,7 @@ export async function statusOf(lab: Lab, host: LabHost): Promise<HostStatus> {
   return { name: host.name, root: rootOf(lab, host), parts: parts.filter(isThere) };
 }
 
-/** Port 0: it has no listener that tells its health without a certificate. */
+/** Returns a component's status. Port 0 means that it has no unauthenticated health endpoint, so running counts as healthy. */
 async function part(running: readonly LabProcess[], name: string, url: string): Promise<PartStatus> {
   const pid = running.find((one) => one.name === name)?.pid ?? null;
   if (pid !== null && new URL(url).port === "0") return { name, url, pid, ailment: null };

@@ -3,9 +3,9 @@ import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 export interface TreeWriter {
-  /** 0644. */
+  /** Writes a file with mode 0644. */
   open(path: string, content: Uint8Array | string): void;
-  /** 0600 before the first byte. */
+  /** Writes a file that has mode 0600 from its creation. */
   secret(path: string, content: Uint8Array | string): void;
   link(path: string, target: string): void;
 }

@@ -1,5 +1,5 @@
-// `lab up`: a control plane that really runs, in one directory of this machine, on free ports of 127.0.0.1.
-// OUTPUTS: DIR (made, or empty); the processes of its hosts
+// `lab up`: starts a working control plane in one local directory, on free ports of 127.0.0.1.
+// OUTPUTS: DIR (created, or empty); the processes of its hosts
 import { randomUUID } from "node:crypto";
 import { mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
@@ -22,18 +22,21 @@ export interface UpOptions {
   readonly keySpec?: string;
   /** Default `cri`. */
   readonly runtime?: LabRuntime;
-  /** Folder of the real programs; default null: stand-ins. */
+  /** The directory of the real Kubernetes binaries. By default, the components are simulated. */
   readonly assets?: string | null;
 }
 
 const dayMs = 86_400_000;
-/** Against hanging: on a busy machine six processes take their time. */
+/** A generous timeout, because six processes start slowly on a busy machine. */
 const startMs = 300_000;
 /** sun_path of unix(7) holds 108 bytes, the last one zero. */
 const longestSocket = 107;
 const tooDeep = "a shorter path: a socket below it has at most 107 bytes";
 
-/** Resolves when everything is well. @throws AppError `value-invalid` when the directory is not empty or too deep, `bounce-failed` */
+/**
+ * Creates and starts a single-host lab, and resolves when it is healthy.
+ * @throws AppError `value-invalid` if the directory is not empty or its path is too long, `bounce-failed`
+ */
 export async function labUp({
   directory,
   pace = 1,
@@ -51,7 +54,10 @@ export async function labUp({
   return lab;
 }
 
-/** Makes the lab's directory. `host` has the longest name. @throws AppError `value-invalid` */
+/**
+ * Creates the lab's directory, which must be empty. `host` is the one with the longest socket path. @throws AppError
+ * `value-invalid`
+ */
 export function makeEmpty(lab: Lab, host: LabHost): void {
   const { directory } = lab;
   const refuse = (expected: "a new or empty directory" | typeof tooDeep): never => {
@@ -62,7 +68,7 @@ export function makeEmpty(lab: Lab, host: LabHost): void {
   if (readdirSync(directory).length > 0) refuse("a new or empty directory");
 }
 
-/** Leafs of this day; authorities old enough for leafs that ended a year ago. */
+/** Writes the host's files. Leaf certificates are issued now; CAs are backdated so that `lab expire` can backdate leaves. */
 async function makeHost(lab: Lab, host: LabHost, keySpec: string): Promise<void> {
   const root = rootOf(lab, host);
   const now = Math.floor(Date.now() / 1000) * 1000;
@@ -80,7 +86,7 @@ async function makeHost(lab: Lab, host: LabHost, keySpec: string): Promise<void>
   for (const folder of ["var/lib/etcd", "var/log/pods", "proc"]) {
     mkdirSync(join(root, folder), { recursive: true, mode: folder === "var/lib/etcd" ? 0o700 : 0o755 });
   }
-  // When this machine came up; the host's processes are beside it, and none of the others.
+  // Expose this machine's boot time. The directory otherwise lists only the host's own processes.
   symlinkSync("/proc/stat", join(root, "proc/stat"));
 }
 
@@ -90,7 +96,7 @@ async function startHost(lab: Lab, host: LabHost): Promise<void> {
   await untilWell(() => statusOf(lab, host));
 }
 
-/** @throws AppError `bounce-failed` after a minute */
+/** Waits until all components are healthy. @throws AppError `bounce-failed` after `startMs` */
 async function untilWell(look: () => Promise<HostStatus>): Promise<void> {
   const end = performance.now() + startMs;
   for (;;) {

@@ -1,11 +1,11 @@
-// Where a collected node's processes listen, and where its kubeconfigs lead: what the lab's network must have for nothing to be changed.
+// Finds the addresses that a collected node listens on or connects to. The lab provides them, so that no file has to change.
 import { posix } from "node:path";
 import { isIP } from "node:net";
 import type { StaticContainer, StaticPod } from "../../core/kubeconfig/manifest.ts";
 import { nearOf, usualPorts, type LabPorts } from "../lab-node.ts";
 import type { CollectedHost } from "./read-facts.ts";
 
-/** By the program that it runs, whatever it is called. */
+/** Returns the static pod container that runs `program`, whatever the container's name, or null. */
 export function containerOf({ pods }: Pick<CollectedHost, "pods">, program: string): StaticContainer | null {
   return podOf({ pods }, program)?.containers.find((one) => programOf(one) === program) ?? null;
 }
@@ -31,7 +31,7 @@ const urlFlags = [
   "listen-client-urls",
 ] as const;
 
-/** IP addresses that are the node's own, its first one first; empty for a node that says none (a worker). */
+/** Returns a node's own IP addresses, the primary one first. It is empty if none is configured, as on a worker. */
 export function addressesOf(host: CollectedHost): readonly string[] {
   const apiServer = containerOf(host, "kube-apiserver");
   const etcd = containerOf(host, "etcd");
@@ -46,7 +46,7 @@ export function addressesOf(host: CollectedHost): readonly string[] {
   return [...new Set(found.filter((one): one is string => one !== null && isOwn(one)))];
 }
 
-/** Not loopback, not every address there is. */
+/** Checks whether an address is an IP that is neither loopback nor a wildcard. */
 function isOwn(address: string): boolean {
   return isIP(address) > 0 && !/^(127\.|0\.0\.0\.0$|::1?$)/.test(address);
 }
@@ -64,7 +64,7 @@ function hostOf(url: URL): string {
   return url.hostname.replace(/^\[|\]$/g, "");
 }
 
-/** 0 for what does not listen on a port of its own. */
+/** Returns the ports of a collected node. `etcdMetrics` is 0 if etcd has no metrics listener on loopback. */
 export function portsOf(host: CollectedHost): LabPorts {
   const etcd = containerOf(host, "etcd");
   const port = (program: string, usual: number): number =>
@@ -86,12 +86,12 @@ export function portsOf(host: CollectedHost): LabPorts {
 }
 
 export interface Front {
-  /** A name, or an address that is no node's. */
+  /** A host name, or an IP address that belongs to no node. */
   readonly host: string;
   readonly port: number;
 }
 
-/** Where kubeconfigs lead that is none of the nodes: load balancers, by name or by address. */
+/** Returns the load balancers: the servers in kubeconfigs that are not one of the nodes. */
 export function frontsOf(hosts: readonly CollectedHost[]): readonly Front[] {
   const own = new Set(hosts.flatMap((host) => [host.name, ...addressesOf(host)]));
   const servers = hosts.flatMap(({ kubeconfigs }) =>

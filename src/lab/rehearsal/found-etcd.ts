@@ -1,7 +1,7 @@
-// An etcd begins with its members seeing each other. Collected certificates may have ended, and manifests of members that joined later
-// name a cluster that is there: so the members are founded by us, with the names and URLs of theirs and certificates of their own, in a
-// network of their own; what starts afterwards finds its data and looks at nothing but that.
-// OUTPUTS: each member's data directory; processes that are gone when it resolves
+// Bootstraps the etcd cluster of a rehearsal. The collected configuration cannot: its certificates may have expired, and members
+// that joined later expect an existing cluster. So the members are first started with their real names and URLs, but with
+// temporary certificates and in a separate network namespace. Later starts use the resulting data and ignore the bootstrap flags.
+// OUTPUTS: each member's data directory; temporary processes
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, rmSync } from "node:fs";
@@ -18,7 +18,7 @@ import type { CollectedHost } from "./read-facts.ts";
 export interface Member {
   readonly host: string;
   readonly name: string;
-  /** On this machine. */
+  /** The data directory as a path on this machine. */
   readonly dataDirectory: string;
   readonly peerUrl: string;
   readonly clientUrl: string;
@@ -62,7 +62,7 @@ export async function foundEtcd(lab: Lab, members: readonly Member[]): Promise<v
   throw new AppError("bounce-failed", { consumer: "etcd", stage: "health", where: "etcd", reason });
 }
 
-/** Resolves when every member has been heard and is gone. @throws Error with etcd's last words */
+/** Starts the members, waits until all are serving, and stops them. @throws Error with etcd's last log line */
 export async function runFounder(members: readonly Member[]): Promise<void> {
   const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
   const children = members.map((member, index) =>
@@ -74,7 +74,7 @@ export async function runFounder(members: readonly Member[]): Promise<void> {
     await Promise.all(children.map(end));
   }
   for (const { dataDirectory } of members) {
-    // What --peer-auto-tls has left.
+    // Remove the certificates that --peer-auto-tls generated.
     rmSync(join(dataDirectory, "fixtures"), { recursive: true, force: true });
     if (!existsSync(join(dataDirectory, "member"))) throw new Error(`no data in ${dataDirectory}`);
   }

@@ -1,4 +1,4 @@
-// Throw-away keys and certificates for all nodes of a cluster together: who shares a key there, or a CA, shares it here.
+// Generates disposable keys and certificates for all nodes at once, so that keys and CAs that nodes share stay shared.
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
@@ -9,7 +9,7 @@ import { openReissuer } from "./reissue-alike.ts";
 import type { Materials } from "./substitute.ts";
 import { makeThrowAwayKeys } from "./throw-away-keys.ts";
 
-/** One for each kind of signature. */
+/** One key type for each kind of signature. */
 const kinds = ["ECDSA-P256", "RSA-2048", "Ed25519"] as const;
 
 export async function makeMaterials(hosts: readonly CollectedHost[]): Promise<Materials> {

@@ -1,4 +1,4 @@
-// The PEM that is in a collected file: its own blocks, and those in the base64 of a kubeconfig's fields.
+// Finds and edits the PEM in a collected file: its own blocks, and those in a kubeconfig's base64 fields.
 import { parsePem, type PemBlock } from "../../core/pki/pem.ts";
 import { parseCertificate, type Certificate } from "../../core/pki/certificate.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -6,7 +6,7 @@ import { createPublicKey } from "node:crypto";
 
 const field = /(-data:[ \t]+)([A-Za-z0-9+/]+={0,2})/g;
 
-/** The same bytes with every piece of PEM, the whole first, given to `change`. */
+/** Applies `change` to the whole file, and then to each PEM text that it embeds as base64. */
 export function changePieces(bytes: Uint8Array, change: (piece: Uint8Array) => Uint8Array): Uint8Array {
   const text = Buffer.from(change(bytes)).toString("latin1");
   const next = text.replaceAll(field, (whole, head: string, data: string) => {
@@ -25,7 +25,7 @@ export function blocksOf(bytes: Uint8Array): readonly PemBlock[] {
   return blocks;
 }
 
-/** null for a block that is none, or none that can be read. */
+/** Returns a block's certificate, or null if the block is not a valid certificate. */
 export function certificateOf({ label, der }: PemBlock): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   try {
@@ -36,7 +36,7 @@ export function certificateOf({ label, der }: PemBlock): Certificate | null {
   }
 }
 
-/** The public key that a block holds or stands for, as SPKI. */
+/** Returns the SubjectPublicKeyInfo of a certificate, public key or collected key block; otherwise null. */
 export function publicKeyOf(block: PemBlock): Uint8Array | null {
   switch (block.label) {
     case "PUBLIC KEY":
@@ -54,7 +54,7 @@ function spkiOfPkcs1(der: Uint8Array): Uint8Array | null {
     const key = createPublicKey({ key: Buffer.from(der), format: "der", type: "pkcs1" });
     return new Uint8Array(key.export({ type: "spki", format: "der" }));
   } catch {
-    // Broken there, broken here: the block stays as it is.
+    // A block that is damaged on the node is left unchanged.
     return null;
   }
 }

@@ -1,11 +1,11 @@
-// Where a collected node's files may lie below its root. The text comes from elsewhere: it must not lead a writer out of the tree, nor
-// into what the lab and this machine have there.
+// Decides where a collected node's files may be written below its root. The facts are untrusted: a path must not leave the tree,
+// or overwrite files of the lab or this machine.
 import { posix } from "node:path";
 
 const ours: ReadonlySet<string> = new Set(
   "bin dev lab lib lib32 lib64 libx32 proc run sbin sys tmp".split(" "),
 );
-/** Files of the room, and folders that somebody writes into through this machine's file system. */
+/** The simulated host's own files, and directories that are written to from outside its namespaces. */
 const alsoOurs = [
   "/etc/ssh",
   "/root/.ssh",
@@ -15,7 +15,7 @@ const alsoOurs = [
   "/usr/bin",
   "/usr/sbin",
 ];
-/** Folders that are too high to be links: what is below them is written from outside. */
+/** Directories that must never be symlinks, because paths below them are written from outside the host. */
 const neverLinks: ReadonlySet<string> = new Set([
   "/etc",
   "/etc/systemd",
@@ -27,7 +27,7 @@ const neverLinks: ReadonlySet<string> = new Set([
   "/var/lib",
 ]);
 
-/** The path as it is written, without `.` and `..`; null where nothing of a node's may be. */
+/** Normalises a collected path. Returns null if the path is reserved and must not be written. */
 export function placeOf(path: string): string | null {
   const place = posix.normalize(`/${path}`);
   const [, first = ""] = place.split("/");
@@ -36,21 +36,21 @@ export function placeOf(path: string): string | null {
 }
 
 export interface Link {
-  /** Where it is. */
+  /** The path of the symlink. */
   readonly path: string;
-  /** What it says. */
+  /** The content of the symlink. */
   readonly target: string;
 }
 
 export interface LinkedFile {
   readonly path: string;
-  /** Free of links; null for a file that no link leads to. */
+  /** The resolved path; null if no symlink is involved. */
   readonly real: string | null;
 }
 
 /**
- * The links that lead where the files say. Which part of a path is the link was not collected: it is the folder when two files or more
- * below it, and all of them, say the same; else the file.
+ * Infers the symlinks that explain the files' resolved paths. The facts do not record which path component is the link. It is
+ * taken to be a directory if at least two files are below it and all agree, and otherwise the file itself.
  */
 export function linksOf(files: readonly LinkedFile[]): readonly Link[] {
   const links = new Map<string, string>();
@@ -79,7 +79,7 @@ function folderLink(
   return found;
 }
 
-/** As the kubelet spells the link to its newest certificate where both lie in one folder, absolute elsewhere. */
+/** Returns a link target: relative within one directory, as for the kubelet's current certificate, and otherwise absolute. */
 function spelled(path: string, to: string): string {
   return posix.dirname(path) === posix.dirname(to) ? posix.basename(to) : to;
 }

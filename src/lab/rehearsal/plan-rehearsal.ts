@@ -1,4 +1,4 @@
-// The lab that has a collected cluster's names, addresses and ports: what `planHosts` takes from a directory's name is here the nodes' own.
+// Plans a lab with the names, addresses and ports of a collected cluster, which `planHosts` would derive from the directory.
 import { createHash, randomUUID } from "node:crypto";
 import { isIP } from "node:net";
 import { imageVersion } from "../../core/kubeconfig/manifest.ts";
@@ -14,12 +14,12 @@ export interface RehearsalWish {
   readonly pace: number;
 }
 
-/** Last numbers of addresses in the lab's network. */
+/** The host parts of addresses in the lab's network. */
 const gatewayNumber = 1;
 const endpointNumber = 10;
 const firstHost = 11;
 const programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
-/** The kubelet before talks to docker when it is not told otherwise (dockershim, removed in 1.24). */
+/** Kubelets before 1.24 use Docker through dockershim by default. */
 const firstWithoutDockershim = 24;
 const usualSocket = "/run/containerd/containerd.sock";
 

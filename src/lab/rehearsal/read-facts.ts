@@ -1,4 +1,4 @@
-// FACTS of `lab up --like`: one text of `perennial collect` for each node, or folders of them, and what each says of its node.
+// Reads the FACTS of `lab up --like`: one `perennial collect` output per node, or directories of them.
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { collectedNode, readFacts, unpackedFacts } from "../../app/session/collected-node.ts";
@@ -17,18 +17,18 @@ export interface CollectedHost {
   readonly name: string;
   readonly profile: string;
   readonly collected: Collected;
-  /** By path, of the folder that the kubelet reads. */
+  /** The static pods in the kubelet's manifest directory, by path. */
   readonly pods: ReadonlyMap<string, StaticPod>;
   readonly kubeconfigs: ReadonlyMap<string, Kubeconfig>;
   readonly kubelet: { readonly config: KubeletConfig | null; readonly flags: ReadonlyMap<string, string> };
 }
 
-/** Becomes a folder, a host name and the name of a certificate: what a Kubernetes node may be called. */
+/** A valid node name. It is used as a directory name, a host name and a certificate name. */
 const nodeName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
-/** What the lab itself has in its directory. */
+/** Names that the lab uses in its own directory. */
 const taken: ReadonlySet<string> = new Set(["bin", "ssh", "lb", "lab.json", "cluster.yaml", "balancer.log"]);
 
-/** In the order of their names. @throws AppError `input-unreadable`, `facts-damaged`, `not-a-node`, `value-invalid` */
+/** Reads the nodes, sorted by name. @throws AppError `input-unreadable`, `facts-damaged`, `not-a-node`, `value-invalid` */
 export async function readCollectedHosts(
   paths: readonly string[],
   at: number,
@@ -58,7 +58,7 @@ function isFolder(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch (cause) {
-    // `facts.txt/` is a file with too much behind it.
+    // For example, `facts.txt/` is a file with a trailing slash.
     const reason = cause instanceof Error && "code" in cause ? String(cause.code) : "unreadable";
     throw new AppError("input-unreadable", { path, reason }, { cause });
   }
@@ -105,7 +105,7 @@ function kubeletOf(collected: Collected): CollectedHost["kubelet"] {
   return { config, flags: new Map(flags) };
 }
 
-/** What cannot be read has its finding; here it only says nothing. */
+/** Parses the matching files. Invalid ones are skipped here, because `check` reports them. */
 function readable<T>(
   { files }: Collected,
   isMeant: (path: string) => boolean,

@@ -1,5 +1,5 @@
-// `lab up --like FACTS`: a collected cluster stands up again, with its own names, addresses, paths and dates, and new keys.
-// INPUTS: FACTS. OUTPUTS: DIR (made, or empty); processes, namespaces and one link of this machine unless only files are wanted
+// `lab up --like FACTS`: rebuilds a collected cluster with its own names, addresses, paths and dates, but with new keys.
+// INPUTS: FACTS. OUTPUTS: DIR (created, or empty); unless only files are wanted, also processes, namespaces and one network link
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,10 +24,10 @@ import { type TreeReport, writeLinks, writeTree } from "./write-tree.ts";
 export interface RehearseOptions {
   /** Absolute. */
   readonly directory: string;
-  /** Texts of `perennial collect`, and folders of them. */
+  /** Paths of `perennial collect` output files, or of directories of them. */
   readonly facts: readonly string[];
   readonly pace: number;
-  /** Nothing is started; then it needs neither root nor etcd. */
+  /** Only writes the files, which needs neither root nor etcd. */
   readonly isFilesOnly: boolean;
   /** ms since the epoch. */
   readonly now: number;
@@ -41,7 +41,10 @@ export interface Rehearsal {
 const settleMs = 30_000;
 const pollMs = 700;
 
-/** @throws AppError `facts-damaged`, `input-unreadable`, `not-a-node`, `value-invalid`, `bounce-failed` */
+/**
+ * Builds a lab from collected facts, and starts it unless `isFilesOnly` is set.
+ * @throws AppError `facts-damaged`, `input-unreadable`, `not-a-node`, `value-invalid`, `bounce-failed`
+ */
 export async function rehearseUp(options: RehearseOptions): Promise<Rehearsal> {
   const { facts, isFilesOnly, now } = options;
   if (!isFilesOnly && !canHaveRooms()) {
@@ -61,7 +64,7 @@ export async function rehearseUp(options: RehearseOptions): Promise<Rehearsal> {
   return { lab, madeUp: [...trees.values()].flatMap(({ madeUp }) => madeUp) };
 }
 
-/** Folders of this machine: `cluster.yaml` names them, nothing runs. */
+/** Returns the lab as plain directories that `cluster.yaml` refers to, with nothing running. */
 function withoutRooms(lab: Lab): Lab {
   return lab.network ? { ...lab, network: { ...lab.network, kind: "files", link: null } } : lab;
 }
@@ -109,7 +112,7 @@ function furnishRehearsed(lab: Lab, host: LabHost): void {
   mkdirSync(join(root, "var/lib/kubelet"), { recursive: true });
 }
 
-/** Every static pod has been started once, whatever became of it. */
+/** Waits until every static pod has been started once, whether or not it kept running. */
 async function untilStarted(lab: Lab): Promise<void> {
   const end = performance.now() + settleMs;
   for (const host of lab.hosts) {
@@ -130,7 +133,7 @@ async function containersOf(lab: Lab, host: LabHost): Promise<number> {
   }
 }
 
-/** All is well, or what cannot be has been given the time to say so: an API server waits for etcd for twenty seconds. */
+/** Waits until the lab is healthy, or long enough for failures to show. An API server waits twenty seconds for etcd. */
 async function untilSettled(lab: Lab, network: LabNetwork): Promise<void> {
   const end = performance.now() + 5000 + 25_000 * lab.pace;
   while (performance.now() < end && !isAllWell(await hostsStatus(lab, network))) await sleep(pollMs);

@@ -1,5 +1,5 @@
-// A certificate with every byte of another one, but for the key, the key identifiers and the signature: names, serial, dates, usages,
-// extensions and their order, oddities of the encoding stay. The authority that signed the one signs the other.
+// Reissues a certificate byte for byte, except for its key, key identifiers and signature. Names, serial, dates, extensions and
+// encoding quirks are preserved. The substitute for the original CA signs it.
 import { createHash } from "node:crypto";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import {
@@ -19,7 +19,7 @@ import { isSignedByKey, signAs } from "../../core/pki/signatures.ts";
 import type { ThrowAwayKeys } from "./throw-away-keys.ts";
 
 export interface Reissuer {
-  /** @returns DER; the same for the same bytes. null where no key stands for the certificate's own or its signer's. */
+  /** Returns the reissued DER, the same for equal input; null if the certificate's key or its signer's has no substitute. */
   successorOf(der: Uint8Array): Uint8Array | null;
 }
 
@@ -27,7 +27,7 @@ export interface ReissuerOptions {
   /** Every certificate of every node, each at least once. */
   readonly certificates: readonly Certificate[];
   readonly keys: ThrowAwayKeys;
-  /** One of each kind, for signatures of authorities that are not here. */
+  /** One key of each type, to sign for CAs that were not collected. */
   readonly strangers: readonly PrivateKey[];
 }
 
@@ -47,7 +47,7 @@ export function openReissuer(options: ReissuerOptions): Reissuer {
   };
 }
 
-/** An identifier is where the key was hashed as RFC 5280 says it a hash of the new key; any other one becomes another of its length. */
+/** Maps old key identifiers to new ones. An RFC 5280 key hash becomes the new key's hash; others get a digest of equal length. */
 function openKeyIds(
   certificates: readonly Certificate[],
   keys: ThrowAwayKeys,
@@ -85,7 +85,7 @@ function reissue(
   return null;
 }
 
-/** Names and identifiers may be the same and the key another one: only the signature says who it was. */
+/** Finds the issuer by signature, because different keys may share names and identifiers. */
 function signerOf(old: Certificate, certificates: readonly Certificate[]): Certificate | null {
   const named = certificates.filter(({ subjectDer }) => equalBytes(subjectDer, old.issuerDer));
   return named.find(({ publicKey }) => isSignedByKey(old, publicKey)) ?? null;
@@ -121,7 +121,7 @@ function extensionsWith(
   });
 }
 
-/** Of the same length, so that nothing around it moves. */
+/** Replaces bytes with others of the same length, so that no DER length changes. */
 function replaced(der: Uint8Array, old: Uint8Array, next: Uint8Array): Uint8Array {
   const at = old.length === 0 ? -1 : Buffer.from(der).lastIndexOf(Buffer.from(old));
   const copy = Uint8Array.from(der);

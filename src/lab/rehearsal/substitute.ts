@@ -1,5 +1,5 @@
-// A collected file with throw-away material: certificates reissued alike, public halves of keys made whole keys again. Two files that
-// were the same are the same.
+// Substitutes disposable material in a collected file: certificates are reissued, and private keys, of which only the public key
+// was collected, are generated. Identical files stay identical.
 import { createPublicKey } from "node:crypto";
 import { collectedKeyOf } from "../../core/policy/collected-key.ts";
 import { encodePrivateKey, type PrivateKey } from "../../core/pki/keys.ts";
@@ -11,20 +11,23 @@ import type { ThrowAwayKeys } from "./throw-away-keys.ts";
 export interface Materials {
   readonly reissuer: Reissuer;
   readonly keys: ThrowAwayKeys;
-  /** For a key of which nothing was collected and beside which no certificate lies. */
+  /** The substitute for a key of which nothing was collected and that has no certificate next to it. */
   readonly stranger: PrivateKey;
 }
 
-/** Its value does not matter: what cannot be read on the node cannot be read here. */
+/** The value is irrelevant. A key that is encrypted on the node only has to be unreadable here too. */
 const passphrase = "rehearsal";
 
-/** `besides`: the public key of the certificate that lies beside it, for keys of which the node said nothing. */
+/**
+ * Returns a collected file with substitute keys and certificates. `besides` is the public key of the certificate next to the
+ * file, which is used if nothing of a key was collected.
+ */
 export function substitute(
   bytes: Uint8Array,
   materials: Materials,
   besides: Uint8Array | null = null,
 ): Uint8Array {
-  // In a kubeconfig the certificate comes first, in a PEM file as well, but for some.
+  // The certificate precedes its key in a kubeconfig, and usually in a PEM file too.
   let nearest = besides;
   return changePieces(bytes, (piece) => {
     const { blocks } = parsePem(piece);
@@ -37,7 +40,7 @@ export function substitute(
   });
 }
 
-/** PEM; null for what stays. */
+/** Returns the substitute PEM for a block, or null to keep it. */
 function successor(block: PemBlock, materials: Materials, nearest: Uint8Array | null): Uint8Array | null {
   const { reissuer, keys } = materials;
   switch (block.label) {
@@ -64,7 +67,7 @@ function publicPem(key: PrivateKey, label: "PUBLIC KEY" | "RSA PUBLIC KEY"): Uin
   return encodePem(label, new Uint8Array(der));
 }
 
-/** The fault that the node's key has, on a key of ours. */
+/** Returns a substitute key with the same defect, if any, as the node's key. */
 function keyPem(block: PemBlock, keys: ThrowAwayKeys, own: PrivateKey): Uint8Array | null {
   const collected = collectedKeyOf(encodePem(block.label, block.der));
   if (collected === null) return null;

@@ -1,4 +1,4 @@
-// For every public key that was collected a private key of the same kind and size, made here and worth nothing elsewhere.
+// Generates a disposable private key of the same type and size for every collected public key.
 import { createPublicKey } from "node:crypto";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { asPrivateKey, keySpecOfSpki, type KeySpec, type PrivateKey } from "../../core/pki/keys.ts";
@@ -6,14 +6,14 @@ import { isAppError } from "../../core/model/errors.ts";
 import { generateFor } from "../lab-issuer.ts";
 
 export interface ThrowAwayKeys {
-  /** The key that stands for this public key; null for a kind that nothing here can make (DSA, other curves). */
+  /** Returns the substitute for a public key; null for a type that cannot be generated (DSA, other curves). */
   of(spkiDer: Uint8Array): PrivateKey | null;
 }
 
-/** OpenSSL makes none below. */
+/** The smallest RSA key that OpenSSL generates. */
 const leastBits = 512;
 
-/** All of them at once: the thread pool makes keys side by side. Two encodings of one key are one key. */
+/** Generates all substitute keys in parallel on the thread pool. Different encodings of one key get the same substitute. */
 export async function makeThrowAwayKeys(spkis: readonly Uint8Array[]): Promise<ThrowAwayKeys> {
   const wanted = new Map(spkis.map((spki) => [nameOf(spki), spki]));
   const made = await Promise.all(
@@ -23,7 +23,7 @@ export async function makeThrowAwayKeys(spkis: readonly Uint8Array[]): Promise<T
   return { of: (spki) => keys.get(nameOf(spki)) ?? null };
 }
 
-/** kubeadm's form: PKCS#1 for RSA, SEC1 for EC. The form of the original is not collected. */
+/** Generates a key in kubeadm's format (PKCS#1 for RSA, SEC1 for EC), because the original's format is not collected. */
 async function makeLike(spki: Uint8Array): Promise<PrivateKey | null> {
   const spec = specOrNull(spki);
   if (spec === null || (spec.kind === "rsa" && spec.bits < leastBits)) return null;

@@ -1,6 +1,6 @@
-// A collected node's files below a folder: contents with throw-away keys, modes, owners, times. Links come last, by `writeLinks`: until
-// then nothing that is written can go through one.
-// OUTPUTS: files below the folder
+// Writes a collected node's files below a directory, with substitute keys and the original modes, owners and times. `writeLinks`
+// creates the symlinks last, so that no write can follow one.
+// OUTPUTS: files below the directory
 import { spawnSync } from "node:child_process";
 import {
   chmodSync,
@@ -26,11 +26,11 @@ type Found = Extract<CollectedFile, { readonly state: "found" }>;
 
 export interface TreeReport {
   readonly madeUp: readonly MadeUp[];
-  /** To be written when everything else is. */
+  /** The symlinks to create after all other files. */
   readonly links: readonly Link[];
 }
 
-/** `root` is made; nothing of the node's may be in it. */
+/** Writes a node's files, except symlinks. `root` is created, and must not contain any of them yet. */
 export function writeTree(root: string, host: CollectedHost, materials: Materials): TreeReport {
   const { collected, name: node } = host;
   const madeUp: MadeUp[] = [];
@@ -50,7 +50,7 @@ export function writeTree(root: string, host: CollectedHost, materials: Material
   return { madeUp, links: linksOf(linked) };
 }
 
-/** Where links on the way lead, or would lead. */
+/** Returns a file's resolved path or dangling target, or null if no symlink is involved. */
 function linkOf(file: CollectedFile): string | null {
   if (file.state === "found") return file.link;
   return file.state === "absent" ? file.danglingLink : null;
@@ -74,14 +74,14 @@ function writeFound(root: string, file: Found, { host, materials, say }: Writing
   for (const what of whatIsMadeUp(file, materials)) say(file.path, what);
 }
 
-/** Of a kubeconfig in JSON nothing is collected. */
+/** The substitute for a JSON kubeconfig, whose content is not collected. */
 const emptyKubeconfig = Buffer.from(
   '{"apiVersion":"v1","kind":"Config","clusters":[],"contexts":[],"users":[]}\n',
 );
 
 function dress(at: string, { mode, uid, gid, mtimeMs }: Found): void {
   if (process.getuid?.() === 0) lchownSync(at, uid, gid);
-  // No file of a text from elsewhere becomes a program of somebody else's.
+  // Drop the setuid, setgid and sticky bits, because the facts are untrusted.
   chmodSync(at, mode & 0o777);
   utimesSync(at, mtimeMs / 1000, mtimeMs / 1000);
 }
@@ -101,7 +101,7 @@ function whatIsMadeUp({ bytes, size, hasContent }: Found, { keys }: Materials): 
   ];
 }
 
-/** `NAME.crt` or `NAME.pem` beside `NAME.key`. */
+/** Returns the public key of `NAME.crt`, `NAME.pem` or `NAME.cert` next to `NAME.key`. */
 function besides(path: string, { collected }: CollectedHost): Uint8Array | null {
   const stem = path.replace(/\.key$/, "");
   const neighbours = [".crt", ".pem", ".cert"].map((ending) => collected.files.get(`${stem}${ending}`));
@@ -111,7 +111,7 @@ function besides(path: string, { collected }: CollectedHost): Uint8Array | null 
   return keys.find((spki) => spki !== null) ?? null;
 }
 
-/** What is there and is no file with a content. */
+/** Recreates a path that is not a readable regular file, such as a directory, a FIFO or an oversized file. */
 function writeOdd(
   root: string,
   file: Exclude<CollectedFile, Found>,
@@ -144,7 +144,10 @@ function writeSparse(at: string, size: number): void {
   }
 }
 
-/** Of names that came without a file it is not known what they are: a name without an ending becomes a folder. */
+/**
+ * Creates the directories and their uncollected entries. The type of those is unknown, so one without an extension is a
+ * directory.
+ */
 function writeFolders(
   root: string,
   { collected }: CollectedHost,
@@ -166,14 +169,14 @@ function writeFolders(
   }
 }
 
-/** Its files lie elsewhere, and a link will stand here. */
+/** Checks whether a directory's files resolve elsewhere, so that it will become a symlink. */
 function isBehindLink(folder: string, { files }: CollectedHost["collected"]): boolean {
   const below = [...files.values()].filter(({ path }) => posix.dirname(path) === folder);
   const found = below.filter(({ state }) => state === "found");
   return found.length > 1 && found.every((file) => linkOf(file) !== null && linkOf(file) !== file.path);
 }
 
-/** A link whose place is taken is not written. */
+/** Creates the symlinks, skipping paths that already exist. */
 export function writeLinks(root: string, links: readonly Link[]): void {
   for (const { path, target } of links) {
     const at = join(root, path);
