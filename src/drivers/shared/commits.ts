@@ -1,9 +1,9 @@
-// What a store with one way to commit offers: many at once, and one alone.
+// Derives a store's `commit` and `commitAll` from one function that commits a batch.
 import type { Staged } from "../../core/model/run.ts";
 import type { CommitAllOptions, CommitReport, WritableStore } from "../../engine/ports/store.ts";
 
 export interface Committed extends CommitReport {
-  /** Those that were not live before. */
+  /** The committed objects that were not live already. */
   readonly written: readonly Staged[];
 }
 

@@ -1,6 +1,9 @@
-// Many calls of one turn as one: what a caller asks for side by side goes over the wire together.
+// Batches the calls made in one turn of the event loop, so that parallel calls share one round trip.
 
-/** `run` gets what was asked for since the last turn, and answers in the same order. Its error is that of every one of them. */
+/**
+ * Returns a function whose calls are batched per turn of the event loop. `run` receives their arguments and must return results
+ * in the same order. If it fails, every call in the batch fails.
+ */
 export function gatherCalls<T, R>(
   run: (asked: readonly T[]) => Promise<readonly R[]>,
 ): (one: T) => Promise<R> {

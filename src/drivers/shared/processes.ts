@@ -1,11 +1,11 @@
-// Who we are, and whether another process still runs. INPUTS: /proc, the environment. OUTPUTS: none; signal 0 only asks.
+// Identifies the current process and checks whether others are running, using /proc, the environment and signal 0.
 import { readFileSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
 import type { Actor } from "../../core/model/run.ts";
 import type { Life, Processes } from "../../engine/ports/state.ts";
 import { errnoOf } from "./files/directory-handles.ts";
 
-/** The processes of this machine. */
+/** Returns the `Processes` port for this machine. */
 export function systemProcesses(
   env: NodeJS.ProcessEnv = process.env,
 ): Processes & { isAlive(actor: Actor): Life } {
@@ -31,10 +31,10 @@ function isAlive(actor: Actor, bootId: string): Life {
   });
 }
 
-/** Whether a process still runs; `unknown` when it is on a machine that was not asked. */
+/** Checks whether a process is running. Returns `unknown` if it is on a machine that was not queried. */
 export type LifeOf = (actor: Actor) => Promise<Life>;
 
-/** Judged by what the machine says of the process: `stat` is the text of proc_pid_stat(5), empty without an entry. */
+/** Determines whether a process is running on a given host and boot. `stat` returns its proc_pid_stat(5) text, or "" if none. */
 export function lifeOn(
   { host, bootId }: Pick<Actor, "host" | "bootId">,
   actor: Actor,
@@ -43,12 +43,14 @@ export function lifeOn(
   if (actor.host !== host || actor.bootId === "" || bootId === "") return "unknown";
   if (actor.bootId !== bootId) return "dead";
   const found = parseStat(stat());
-  // With hidepid a process of others has no entry, though it runs.
+  // With hidepid, another user's process has no entry even while it runs.
   if (!found) return isGoneThere() ? "dead" : "unknown";
   return found.isZombie || found.start !== actor.processStart ? "dead" : "alive";
 }
 
-/** proc_pid_stat(5): fields after the command, which stands in parentheses and may hold spaces and parentheses itself. */
+/**
+ * Parses proc_pid_stat(5). Reads the fields after the last parenthesis, because the command may contain spaces and parentheses.
+ */
 export function parseStat(
   text: string,
 ): { readonly start: string; readonly parent: number; readonly isZombie: boolean } | null {
@@ -71,7 +73,7 @@ export function isGone(pid: number): boolean {
   }
 }
 
-/** For one that has gone already there is nothing to do; a negative pid is a group. */
+/** Sends a signal, ignoring a process that has already exited. A negative pid is a process group. */
 export function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
@@ -80,7 +82,7 @@ export function send(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** A uid without an entry in the user database has a number for a name. */
+/** Returns the user's name. For a uid that is not in the user database, returns $USER or the number. */
 function userName(env: NodeJS.ProcessEnv): string {
   try {
     return userInfo().username;
@@ -89,7 +91,7 @@ function userName(env: NodeJS.ProcessEnv): string {
   }
 }
 
-/** "" when there is none, or it may not be seen. */
+/** Reads a text file. Returns "" if it is absent or unreadable. */
 export function readOrEmpty(path: string): string {
   try {
     return readFileSync(path, "utf8");

@@ -1,4 +1,4 @@
-// Clock, randomness, key generation and failpoints of the real world.
+// The production implementations of the clock, randomness, key generation and failpoints.
 import { generateKeyPair, randomBytes, type KeyObject } from "node:crypto";
 import { existsSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -19,8 +19,8 @@ interface Pair {
 }
 
 /**
- * Keys made in libuv's thread pool, several at once while everything else goes on: the pool has four threads, and files are read and written
- * by the same ones, so that one is always left to them.
+ * Returns a key generator that works in libuv's thread pool, `atOnce` keys in parallel. The pool has four threads and also does
+ * file I/O, so the default always leaves one free.
  */
 export function threadPoolKeyGenerator(atOnce = Math.min(3, availableParallelism())): KeyGenerator {
   const waiting: (() => void)[] = [];
@@ -62,15 +62,17 @@ function generatePair(spec: KeySpec): Promise<Pair> {
   }
 }
 
-/** As kubeadm writes them (client-go util/keyutil, MarshalPrivateKeyToPEM). */
+/** Returns the format in which kubeadm writes such a key (client-go util/keyutil, MarshalPrivateKeyToPEM). */
 function formatOf(spec: KeySpec): PrivateKey["format"] {
   if (spec.kind === "rsa") return "pkcs1";
   return spec.kind === "ecdsa" ? "sec1" : "pkcs8";
 }
 
 /**
- * `PERENNIAL_FAILPOINT=NAME[:COUNT][:throw|:hold=FILE]`: at the COUNT-th hit (default 1) kill this process, throw an Error, or make
- * FILE and wait until it is removed. Without the variable nothing happens. Throws `value-invalid` for an unknown name.
+ * Configures failpoints from `PERENNIAL_FAILPOINT=NAME[:COUNT][:throw|:hold=FILE]`. At the COUNT-th hit (default 1), the
+ * failpoint kills this process, throws an Error, or creates FILE and waits until it is removed. Without the variable they do
+ * nothing.
+ * @throws AppError `value-invalid` for an unknown name
  */
 export function failpointsFromEnvironment(env: NodeJS.ProcessEnv): Failpoints {
   const text = env["PERENNIAL_FAILPOINT"];
@@ -108,7 +110,7 @@ function act(point: Failpoint, action: string): void | Promise<void> {
   if (action === "throw") throw new Error(`failpoint ${point}`);
   if (action.startsWith("hold=")) return hold(action.slice("hold=".length));
   process.kill(process.pid, "SIGKILL");
-  // The signal takes effect at the latest here: not one more instruction of ours is run.
+  // Block until the signal takes effect, so that no further code runs.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 

@@ -1,4 +1,5 @@
-// Reads buckets of a bbolt file without locking it, so that it works next to a running etcd (etcd-io/bbolt, page.go and bucket.go).
+// Reads buckets of a bbolt file without locking it, so that it works next to a running etcd (etcd-io/bbolt, page.go and
+// bucket.go).
 import { boltHeadBytes, readBoltMeta } from "./bolt-meta.ts";
 
 /** Reads part of a file. The result is shorter at the end of the file, and null if the file is absent or unreadable. */
@@ -11,8 +12,8 @@ export interface BoltEntry {
 
 export interface BoltFile {
   /**
-   * Yields the entries of a top-level bucket, last key first; nothing if there is no such bucket. etcd appends at the end of a bucket, so
-   * this order reads the pages that it may reuse before all others.
+   * Yields the entries of a top-level bucket, last key first; nothing if there is no such bucket. etcd appends at the end of a
+   * bucket, so this order reads the pages that it may reuse before all others.
    * @throws BoltDamage
    */
   entries(bucket: string): AsyncGenerator<BoltEntry>;
@@ -33,7 +34,7 @@ const maxPageBytes = 64 * 2 ** 20;
 /** Covers both meta pages for every page size. */
 const headBytes = 65_536 + boltHeadBytes;
 
-/** Returns null if the file is absent, unreadable or not a little-endian bbolt file. @throws BoltDamage */
+/** Opens a bbolt file. Returns null if it is absent, unreadable or not a little-endian bbolt file. @throws BoltDamage */
 export async function openBolt(read: ReadRange): Promise<BoltFile | null> {
   const meta = newestMeta(asBuffer(await read(0, headBytes)));
   if (meta === null) return null;

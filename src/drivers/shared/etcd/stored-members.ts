@@ -1,4 +1,5 @@
-// etcd's membership as its database records it. Unlike `--initial-cluster`, it includes members that joined later, and it needs no quorum.
+// Reads etcd's membership from its database. Unlike `--initial-cluster`, it includes members that joined later. Reading it needs
+// no quorum.
 import { arrayOf, jsonIn, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { StoredMember } from "../../../core/model/quorum.ts";
 import { queryBolt, type ReadRange } from "./bolt-reader.ts";

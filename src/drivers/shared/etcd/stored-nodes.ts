@@ -1,4 +1,4 @@
-// Kubernetes Node objects as etcd's database stores them: the list of nodes while the API is down.
+// Reads Kubernetes Node objects from etcd's database, to list the nodes while the API is down.
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { jsonIn, objectOf } from "../../../core/model/foreign-json.ts";
 import {

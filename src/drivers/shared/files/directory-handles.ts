@@ -1,5 +1,5 @@
-// Paths below an opened directory. Node has no openat(2); `/proc/self/fd/N/child` is the same: the kernel starts
-// at the directory that was checked, wherever it has been moved or whatever has taken its name since.
+// File operations relative to an open directory. Node.js has no openat(2), but `/proc/self/fd/N/child` is equivalent: the kernel
+// starts at the directory that was checked, even if it has since been moved or replaced.
 import { closeSync, constants, fsyncSync, openSync, readSync, type Stats } from "node:fs";
 import { AppError } from "../../../core/model/errors.ts";
 
@@ -7,27 +7,27 @@ import { AppError } from "../../../core/model/errors.ts";
 const O_PATH = 0o10000000;
 const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
 
-/** The path of a child of an opened directory. `name` must be one component. */
+/** Returns the path of a child of an open directory. `name` must be a single component. */
 export function childPath(directory: number, name: string): string {
   return `/proc/self/fd/${directory}/${name}`;
 }
 
-/** Opens a directory that must not be a link; search permission is enough (O_PATH). */
+/** Opens a directory that must not be a symlink. Needs only search permission (O_PATH). */
 export function openDirectory(path: string): number {
   return openSync(path, O_PATH | O_DIRECTORY | O_NOFOLLOW);
 }
 
-/** Opens a directory that the operator named: here links may lead. */
+/** Opens a directory that the operator specified, following symlinks. */
 export function openNamedDirectory(path: string): number {
   return openSync(path, O_PATH | O_DIRECTORY);
 }
 
-/** Opens for reading without following a link and without ever waiting for a FIFO's other end. */
+/** Opens a file for reading, without following a symlink or blocking on a FIFO. */
 export function openForReading(path: string): number {
   return openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 
-/** Makes names durable. An O_PATH handle cannot be synced, so the same directory is opened again through it. */
+/** Syncs a directory, making its entries durable. Reopens it, because an O_PATH descriptor cannot be synced. */
 export function syncDirectory(directory: number, sync: (fd: number) => void = fsyncSync): void {
   const fd = openSync(childPath(directory, "."), O_RDONLY | O_DIRECTORY);
   try {
@@ -37,14 +37,14 @@ export function syncDirectory(directory: number, sync: (fd: number) => void = fs
   }
 }
 
-/** Reads to the end, but never more than `limitBytes + 1` bytes: one too many says "too large". */
+/** Reads a file to its end, but at most `limitBytes + 1` bytes. The extra byte shows that the file is too large. */
 export function readUpTo(fd: number, sizeBytes: number, limitBytes: number): Uint8Array {
   let buffer = new Uint8Array(Math.min(sizeBytes, limitBytes) + 1);
   let length = 0;
   for (;;) {
     const count = readSync(fd, buffer, length, buffer.length - length, null);
     length += count;
-    // Files of /proc say 0 and hold more; elsewhere the size saves a last read.
+    // Files in /proc report size 0 but have content. For other files, the size saves a final read.
     if (count === 0 || length > limitBytes || (length === sizeBytes && sizeBytes > 0))
       return buffer.subarray(0, length);
     if (length === buffer.length) {
@@ -74,13 +74,13 @@ export function fileType(stats: Stats): FileType {
   return "link";
 }
 
-/** The system's error code (`EACCES`), or null when `error` did not come from a system call. */
+/** Returns the errno code, such as `EACCES`; null if `error` did not come from a system call. */
 export function errnoOf(error: unknown): string | null {
   if (!(error instanceof Error) || !("code" in error) || !("syscall" in error)) return null;
   return typeof error.code === "string" ? error.code : null;
 }
 
-/** null where the system says no. */
+/** Runs a function and returns its result, or null if a system call fails. */
 export function orNull<T>(look: () => T): T | null {
   try {
     return look();
@@ -90,12 +90,12 @@ export function orNull<T>(look: () => T): T | null {
   }
 }
 
-/** An error like the kernel's, for what is found out without asking it. */
+/** Creates an error shaped like that of a system call, for a condition that was detected without one. */
 export function errnoError(code: string, syscall: string): Error {
   return Object.assign(new Error(`${code}: ${syscall}`), { code, syscall });
 }
 
-/** A write that the system refused, as `store-write-failed`; every other error as it is. */
+/** Converts a system error to `store-write-failed`. Returns any other error unchanged. */
 export function writeFailed(address: string, operation: string, error: unknown): unknown {
   const cause = errnoOf(error);
   if (cause === null) return error;

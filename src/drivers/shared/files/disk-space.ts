@@ -1,27 +1,27 @@
-// The room that a file system has. INPUTS: statfs(2) of a path or its nearest parent that exists. OUTPUTS: none.
+// Reads the free space of a file system with statfs(2).
 import { statSync, statfsSync } from "node:fs";
 import { posix } from "node:path";
 import { errnoOf } from "./directory-handles.ts";
 import { explainReading } from "./explain-reading.ts";
 
 export interface DiskSpace {
-  /** The path asked for, or its nearest parent that exists: what `df` can be asked about. */
+  /** The requested path, or its nearest existing parent. It can be passed to `df`. */
   readonly path: string;
-  /** Tells file systems apart. */
+  /** The device number, which identifies the file system. */
   readonly device: number;
-  /** What one more byte takes. */
+  /** The allocation unit in bytes. */
   readonly blockBytes: number;
-  /** For this user; null where the file system does not say. */
+  /** Bytes available to this user; null if the file system does not report them. */
   readonly freeBytes: number | null;
-  /** Inodes; null where the file system does not count them. */
+  /** Free inodes; null if the file system does not count them. */
   readonly freeFiles: number | null;
 }
 
-/** Network file systems give the size of a transfer as their block. */
+/** Caps the block size, because network file systems report their transfer size instead. */
 const largestBlockBytes = 64 * 1024;
 const smallestBlockBytes = 4 * 1024;
 
-/** Links on the way are followed. Throws `store-unreadable`. */
+/** Returns the free space at a path or its nearest existing parent, following symlinks. Throws `store-unreadable`. */
 export function diskSpaceAt(path: string): DiskSpace {
   const found = nearestExisting(posix.normalize(path));
   return explainReading(found, () => {
@@ -38,7 +38,7 @@ export function diskSpaceAt(path: string): DiskSpace {
 }
 
 function nearestExisting(path: string): string {
-  // Node.js 24 gives no stats where a file is in the way of the path; the error says so in every version.
+  // Use the error code: with `throwIfNoEntry`, Node.js 24 also returns no stats if a path component is a regular file.
   const isThere = explainReading(path, () => {
     try {
       return statSync(path) !== undefined;

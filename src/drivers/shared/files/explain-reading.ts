@@ -1,4 +1,4 @@
-// System errors of looking, as the one error that says what could not be looked at.
+// Converts the system errors of read operations to `store-unreadable`.
 import { AppError } from "../../../core/model/errors.ts";
 import { errnoOf } from "./directory-handles.ts";
 

@@ -1,4 +1,4 @@
-// One regular file at a checked place: its bytes and attributes, read at once and never more than a limit.
+// Reads the bytes and attributes of one regular file at a checked location, up to a size limit.
 import { closeSync, fstatSync, readdirSync, type Stats } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
@@ -10,14 +10,14 @@ import type { Attributes, HardLinks } from "../../../core/model/file-record.ts";
 
 const defaultLimitBytes = 1024 * 1024;
 
-/** What a file held at one moment. */
+/** The content of a file when it was read. */
 export interface FileContent {
   readonly bytes: Uint8Array;
   readonly sha256: string;
   readonly stats: Stats;
 }
 
-/** Throws `store-not-regular`, `store-too-large` and system errors. */
+/** Reads the regular file at `place`. Throws `store-not-regular`, `store-too-large` and system errors. */
 export function readAt(
   place: Place,
   stats: Stats,
@@ -25,7 +25,7 @@ export function readAt(
   limitBytes = defaultLimitBytes,
   labels?: RememberingLabels,
 ): FileContent & { readonly attributes: Attributes; readonly hardLinks: HardLinks | null } {
-  // The type is looked at before opening: opening a device may do something, a watchdog for instance starts.
+  // Check the type first, because opening a device can have side effects, such as starting a watchdog.
   refuseIrregular(stats, object);
   const file = openForReading(childPath(place.directory, place.name));
   try {
@@ -43,12 +43,12 @@ export function readAt(
   }
 }
 
-/** A writer of one file of a folder usually writes its neighbours next, and those below it (`pki/etcd`). */
+/** Limits for prefetching labels. After one file, a run usually writes its siblings and subdirectories (`pki/etcd`). */
 const mostNeighbours = 64;
 const mostLookedAt = 512;
 const levelsDown = 2;
 
-/** Regular files beside the place and below, the nearest first, opened for reading; what cannot be opened is not missed here. */
+/** Opens the regular files in the same directory and below it, nearest first. Skips those that cannot be opened. */
 function openNeighbours(place: Place): readonly number[] {
   const opened: number[] = [];
   const folders = [{ path: childPath(place.directory, "."), level: 0 }];
@@ -75,7 +75,7 @@ function refuseLarge(bytes: number, limitBytes: number, object: string): void {
   if (bytes > limitBytes) throw new AppError("store-too-large", { address: object, bytes, limitBytes });
 }
 
-/** Times to the microsecond, cut off: that is what every Node.js can set again. */
+/** Converts stats to attributes. The time is truncated to microseconds, which every Node.js version can restore. */
 export function attributesOf(stats: Stats, xattrs: Readonly<Record<string, string>> = {}): Attributes {
   return {
     mode: stats.mode & 0o7777,

@@ -1,27 +1,31 @@
-// Extended attributes: SELinux labels, POSIX ACLs, user.*. Node cannot read them, so the usual binaries do, when they are
-// there. INPUTS: getfattr or stat. OUTPUTS: setfattr, or chcon and cp. Nothing is started on a machine without SELinux and
-// without getfattr; there no labels are read and none are kept.
+// Reads and writes extended attributes ("labels"): SELinux contexts, POSIX ACLs and user.*. Node.js has no API for them, so this
+// runs getfattr and setfattr, or else stat, chcon and cp. Without getfattr and SELinux, labels are neither read nor preserved.
 import { accessSync, closeSync, constants, existsSync, fstatSync } from "node:fs";
 import { basename, delimiter, join } from "node:path";
 
-/** Files are given as open handles: the binaries see them as their descriptors 3 and 4, and cannot be led astray by a name. */
+/**
+ * Access to extended attributes. Files are passed to the programs as open descriptors, so a changed path cannot redirect them.
+ */
 export interface Labels {
-  /** Names and base64 values. */
+  /** Returns the file's attributes by name, with base64 values. */
   read(file: number): Readonly<Record<string, string>>;
   copy(from: number, to: number): void;
   write(file: number, xattrs: Readonly<Record<string, string>>): void;
-  /** Several files with one process; absent where the binary cannot. In the order given. */
+  /** Reads the attributes of several files with one process, in the given order. Absent if the program cannot do that. */
   readMany?(files: readonly number[]): readonly Readonly<Record<string, string>>[];
 }
 
-/** For machines without labels, and for tests. */
+/** An implementation that does nothing, for machines without labels and for tests. */
 export const noLabels: Labels = {
   read: () => ({}),
   copy: () => undefined,
   write: () => undefined,
 };
 
-/** Looks for SELinux and for the binaries, once, when first needed: most commands never need labels. `path` is a PATH; only absolute folders count. */
+/**
+ * Returns this machine's `Labels`. Detects SELinux and the programs on first use, because most commands never need labels. `path`
+ * is a PATH value, of which only absolute directories are searched.
+ */
 export function systemLabels(path: string = process.env["PATH"] ?? ""): Labels {
   let found: Labels | null = null;
   const labels = (): Labels => (found ??= findLabels(path));
@@ -38,8 +42,8 @@ export interface RememberingLabels extends Labels {
 }
 
 /**
- * Labels with a memory: a process per file is most of what a renewal costs. Labels are remembered by inode and change time (a
- * change of labels changes that), and `openOthers` names files that will be asked for next: their labels come in the same process.
+ * Adds a cache to `labels`, because one process per file would dominate the time of a renewal. The key is the inode and its
+ * change time, which changes with the labels. `openOthers` opens files whose labels are prefetched by the same process.
  */
 export function rememberingLabels(labels: Labels): RememberingLabels {
   const known = new Map<string, Readonly<Record<string, string>>>();
@@ -60,7 +64,7 @@ export function rememberingLabels(labels: Labels): RememberingLabels {
   return {
     ...labels,
     read,
-    // Known to have none: nothing to copy and no process to start.
+    // Skip the process if the source is known to have no labels.
     copy: (from, to) => {
       if (Object.keys(known.get(identityOf(from)) ?? { unknown: "" }).length > 0) labels.copy(from, to);
     },
@@ -101,7 +105,7 @@ function attrLabels(getfattr: string, setfattr: string): Labels {
   return { read, write, readMany, copy: (from, to) => write(to, read(from)) };
 }
 
-/** SELinux without the attr package, as on minimal installations: the context is what matters there. */
+/** Handles only SELinux contexts, using coreutils. Minimal installations lack the attr package. */
 function coreutilsLabels(binaries: {
   readonly stat: string;
   readonly chcon: string;
@@ -134,7 +138,7 @@ function coreutilsLabels(binaries: {
   };
 }
 
-/** Lines `name=0sBASE64`; names may hold octal escapes (`\075`), values are base64 because we asked for it. */
+/** Parses the `name=0sBASE64` lines of `getfattr -e base64`. Names may contain octal escapes (`\075`). */
 export function parseGetfattr(text: string): Readonly<Record<string, string>> {
   const pairs = text.split("\n").flatMap((line) => {
     const match = /^([^#=][^=]*)=0s([A-Za-z0-9+/=]*)$/.exec(line);
@@ -144,7 +148,7 @@ export function parseGetfattr(text: string): Readonly<Record<string, string>> {
 }
 
 function start(command: string, args: readonly string[], files: readonly number[], input = ""): string {
-  // Loaded here: it brings node's network code with it, and most commands start no process.
+  // Loaded lazily: it pulls in Node.js's network code, and most commands start no process.
   const { spawnSync } = process.getBuiltinModule("node:child_process");
   const result = spawnSync(command, args, {
     stdio: ["pipe", "pipe", "pipe", ...files],

@@ -1,4 +1,4 @@
-// A file that becomes a link to itself under another name in its folder, and the way back.
+// Renames a file within its directory and puts a symlink in its place, or reverses that.
 import { posix } from "node:path";
 import { linkSync, lstatSync, renameSync, symlinkSync } from "node:fs";
 import type { StoredAddress } from "../../../core/model/address.ts";
@@ -9,7 +9,7 @@ import { failForMissingDirectory, type Replacing, unlinkIfThere } from "./file-r
 import { statsOf, type Target, withTarget } from "./file-target.ts";
 import { attempt } from "./temporary-file.ts";
 
-/** See WritableStore.link. */
+/** Implements `WritableStore.link` for a local file. */
 export async function linkFile(
   store: Replacing,
   address: StoredAddress,
@@ -40,7 +40,7 @@ function putBack(
   );
 }
 
-/** A crash may have left the other name, and the link under its temporary one. */
+/** Creates the symlink. A crash may have left the new name and the temporary symlink behind. */
 function putLink({ object, place }: Target, file: string): void {
   const at = (name: string): string => childPath(place.directory, name);
   const temporary = `.${place.name}.link`;

@@ -1,5 +1,5 @@
-// Whether a file could be replaced, found out without changing anything. OUTPUTS: none; a file that exists is opened for
-// writing and closed again, because that is what an immutable file refuses.
+// Checks whether a file could be replaced, without changing it. An existing file is opened for writing and closed again, which
+// detects an immutable file.
 import {
   accessSync,
   closeSync,
@@ -17,10 +17,10 @@ import { attempt } from "./temporary-file.ts";
 
 const { O_NOFOLLOW, O_NONBLOCK, O_WRONLY, W_OK, X_OK } = constants;
 
-/** Space that must remain beside the new file: directory blocks, the journal's next lines. */
+/** Free space required in addition to the new file, for directory blocks and the next journal entries. */
 const marginBytes = 16 * 1024;
 
-/** Throws the `store-write-failed` that a write would end with, if that can be foreseen. `bytes` is the size of the new file. */
+/** Throws the `store-write-failed` that a write would fail with, if it is predictable. `bytes` is the size of the new file. */
 export function preflightFile(target: Target, bytes: number): void {
   const { object, place } = target;
   attempt(object, "create", () => accessSync(childPath(place.directory, "."), W_OK | X_OK));
@@ -36,13 +36,13 @@ function failWith(object: string, operation: string, cause: string): never {
   throw new AppError("store-write-failed", { address: object, operation, cause });
 }
 
-/** `chattr +i` and `+a` cannot be asked for without an ioctl, but refuse an open for writing with EPERM. */
+/** Detects `chattr +i` and `+a`. Querying them needs an ioctl, but they make an open for writing fail with EPERM. */
 function refuseImmutable({ object, place }: Target): void {
   try {
     closeSync(openSync(childPath(place.directory, place.name), O_WRONLY | O_NOFOLLOW | O_NONBLOCK));
   } catch (error) {
     const code = errnoOf(error);
-    // EACCES is no hindrance: a rename needs the directory only.
+    // EACCES does not matter, because a rename only needs permission on the directory.
     if (code === "EACCES") return;
     attempt(object, "rename", () => {
       throw error;
@@ -50,14 +50,14 @@ function refuseImmutable({ object, place }: Target): void {
   }
 }
 
-/** A bind-mounted single file: rename(2) would say EBUSY. */
+/** Detects a bind-mounted file, for which rename(2) would fail with EBUSY. */
 function refuseMountPoint({ object, place, content }: Target): void {
   if (content && content.stats.dev !== fstatSync(place.directory).dev) failWith(object, "rename", "EBUSY");
   const path = `${readlinkSync(`/proc/self/fd/${place.directory}`)}/${place.name}`.replace(/^\/\//, "/");
   if (mountPoints().includes(path)) failWith(object, "rename", "EBUSY");
 }
 
-/** Fifth field of proc_pid_mountinfo(5); space, tab, newline and backslash are octal there. */
+/** Returns the mount points: field 5 of proc_pid_mountinfo(5), where space, tab, newline and backslash are octal escapes. */
 function mountPoints(): readonly string[] {
   const lines = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
   return lines.map((line) =>
@@ -67,7 +67,7 @@ function mountPoints(): readonly string[] {
   );
 }
 
-/** Only root gives files away. */
+/** Rejects a file of another user or group, because only root could give that owner to its replacement. */
 function refuseForeign({ object, content }: Target): void {
   const uid = process.geteuid?.();
   if (!content || uid === undefined || uid === 0) return;

@@ -1,4 +1,4 @@
-// What every step of replacing a file works with, and what several of them do.
+// Dependencies and helpers shared by the steps that replace a local file.
 import { unlinkSync } from "node:fs";
 import { AppError } from "../../../core/model/errors.ts";
 import type { Failpoints } from "../../../engine/ports/world.ts";
@@ -15,7 +15,7 @@ export interface Replacing {
   readonly sync: (file: number) => void;
 }
 
-/** This store makes files, and no directories but that of withMissingFolder. */
+/** Throws `store-write-failed` for a missing directory. The store creates directories only through `withMissingFolder`. */
 export function failForMissingDirectory(object: string): never {
   throw new AppError("store-write-failed", { address: object, operation: "open-directory", cause: "ENOENT" });
 }

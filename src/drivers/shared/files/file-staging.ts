@@ -1,5 +1,4 @@
-// New bytes beside the file they will replace: complete, synced, with the attributes they shall have.
-// OUTPUTS: `.perennial-RUN-TOKEN-NAME` beside the target.
+// Stages a local file: writes its new bytes and attributes to `.perennial-RUN-TOKEN-NAME` next to it, and syncs them.
 import { closeSync } from "node:fs";
 import type { StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
@@ -16,7 +15,7 @@ import { joinNodePath } from "./node-walk.ts";
 import { temporaryName, writeTemporary } from "./temporary-file.ts";
 import { isAsWanted, ownerOnly } from "../../../core/model/file-record.ts";
 
-/** See WritableStore.stage. */
+/** Implements `WritableStore.stage` for a local file. */
 export async function stageFile(
   store: Replacing,
   address: StoredAddress,
@@ -56,7 +55,7 @@ async function writeBeside(
   await writeTemporary(file, { object: target.object, failpoints: store.failpoints, sync: store.sync });
 }
 
-/** Labels asked for, or the live file's. Without a request the live ones are kept. */
+/** Sets the requested labels, or copies those of the live file if none are requested. */
 function giveLabels(
   labels: Labels,
   target: Target,

@@ -1,4 +1,4 @@
-// The object a write is about to replace, seen once and held against what was expected until the moment of the rename.
+// Opens the file that a write will replace, and checks it against the expected revision up to the moment of the rename.
 import { closeSync, linkSync, lstatSync, renameSync, unlinkSync, type Stats } from "node:fs";
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
@@ -11,20 +11,20 @@ import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type Place } from "./node-walk.ts";
 import { attempt, removeQuietly, tokenOfTemporary } from "./temporary-file.ts";
 
-/** Larger than anything we stage; only against a temporary file that somebody else has blown up. */
+/** Larger than any staged file. It only guards against a temporary file that another process has enlarged. */
 const temporaryLimitBytes = 64 * 1024 * 1024;
 
 export interface Target {
-  /** formatAddress */
+  /** The file's address, from `formatAddress`. */
   readonly object: string;
   readonly place: Place;
-  /** Null when absent. */
+  /** The live content; null if the file is absent. */
   readonly content: FileContent | null;
 }
 
 /**
- * Looks at an object with the intent to write; closes its directory after `action`. The target is null when the directory
- * it would be in is missing. Throws `store-link-refused` for links that leave the trees or lead nowhere, and what a read throws.
+ * Opens a file that is about to be written, runs `action`, and closes its directory. The target is null if the directory is
+ * missing. Throws `store-link-refused` for a symlink that is broken or leaves the allowed trees, and the errors of a read.
  */
 export async function withTarget<T>(
   files: NodeFiles,
@@ -53,18 +53,18 @@ export async function withTarget<T>(
   }
 }
 
-/** What is live: sha256 or `absent`. */
+/** Returns the SHA-256 of the target's live content, or `absent`. */
 export function revisionOf(target: Target | null): string {
   return target?.content?.sha256 ?? "absent";
 }
 
-/** Throws `store-conflict` when other bytes are live than expected. */
+/** Checks that the live revision is `expected`. Throws `store-conflict` otherwise. */
 export function expectLive(target: Target | null, object: string, expected: string): void {
   const found = revisionOf(target);
   if (found !== expected) throw new AppError("store-conflict", { address: object, expected, found });
 }
 
-/** The same once more, just before the change: what was written meanwhile, without our lock, is not overwritten. */
+/** Rereads the target just before it is changed, so that a write made without the lock is not lost. Throws `store-conflict`. */
 export function expectStill(files: NodeFiles, target: Target): void {
   const { object, place } = target;
   const expected = revisionOf(target);
@@ -78,7 +78,7 @@ function nowAt(files: NodeFiles, target: Target, stats: Stats): string {
   return explainReading(target.object, () => files.readAt(target.place, stats, target.object)).sha256;
 }
 
-/** Throws `store-write-failed` (`verify-temporary`) unless the staged file lies, whole, beside the target. */
+/** Checks that the staged file is intact and next to the target. Throws `store-write-failed` (`verify-temporary`) otherwise. */
 export function verifyTemporary(files: NodeFiles, target: Target, staged: Staged): void {
   const name = nameOfTemporary(staged);
   const fail = (cause: string): never => {
@@ -101,7 +101,7 @@ export function verifyTemporary(files: NodeFiles, target: Target, staged: Staged
   if (content.sha256 !== staged.sha256) return fail("bytes-changed");
 }
 
-/** Gives the temporary file its name. Where nothing was, link(2) instead of rename(2): it fails rather than overwrite. */
+/** Moves the temporary file into place. For a new file it uses link(2), which fails where rename(2) would overwrite. */
 export function makeLive(target: Target, staged: Staged): void {
   const { object, place } = target;
   const temporary = childPath(place.directory, nameOfTemporary(staged));
@@ -136,7 +136,7 @@ function linkAnew(temporary: string, live: string, object: string): void {
   }
 }
 
-/** The name of a staged file; throws `value-invalid` for one that this store cannot have made. */
+/** Returns the base name of a staged file. Throws `value-invalid` if this store cannot have created it. */
 export function nameOfTemporary(staged: Staged): string {
   const name = posix.basename(staged.temporary);
   if (tokenOfTemporary(name) === null) {
@@ -149,7 +149,7 @@ export function nameOfTemporary(staged: Staged): string {
   return name;
 }
 
-/** Stats without following a link; null when absent. */
+/** Returns a path's stats without following a symlink; null if it is absent. */
 export function statsOf(path: string): Stats | null {
   return lstatSync(path, { throwIfNoEntry: false }) ?? null;
 }

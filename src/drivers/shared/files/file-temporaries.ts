@@ -1,4 +1,4 @@
-// Staged files after the fact: handed to the holder of a newer lock, given up, or swept when an older one left them.
+// Manages local staged files: adopts them under a newer lock, discards them, and sweeps those of older locks.
 import { closeSync, readdirSync, renameSync } from "node:fs";
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
@@ -11,7 +11,7 @@ import type { NodeFiles } from "./node-files.ts";
 import { joinNodePath, type Place } from "./node-walk.ts";
 import { attempt, tokenOfTemporary, withToken } from "./temporary-file.ts";
 
-/** Renames the temporary to its name under the newer token; an adoption that a crash cut short is found under a token between. */
+/** Renames a staged file to its name under `token`. After an interrupted adoption, it is found under an intermediate token. */
 export function adoptFile(store: Replacing, staged: Staged, token: number): Staged {
   if (staged.unchanged) return staged;
   const directoryPath = posix.dirname(staged.temporary);
@@ -36,7 +36,7 @@ export function adoptFile(store: Replacing, staged: Staged, token: number): Stag
   }
 }
 
-/** The temporary's name under the highest token that has one, up to `token`; null when there is none. */
+/** Returns the staged file's current name, with the highest token up to `token`; null if there is none. */
 function earlierName(place: Place, staged: Staged, token: number): string | null {
   const given = nameOfTemporary(staged);
   const first = tokenOfTemporary(given) ?? token;
@@ -50,7 +50,7 @@ function earlierName(place: Place, staged: Staged, token: number): string | null
   return newest?.name ?? null;
 }
 
-/** See WritableStore.discard. */
+/** Implements `WritableStore.discard` for a local file. */
 export function discardFile(store: Replacing, staged: Staged): void {
   if (staged.unchanged) return;
   const name = nameOfTemporary(staged);
@@ -65,7 +65,7 @@ export function discardFile(store: Replacing, staged: Staged): void {
   }
 }
 
-/** See WritableStore.sweep. */
+/** Implements `WritableStore.sweep` for local files. */
 export function sweepFiles(
   store: Replacing,
   addresses: readonly StoredAddress[],
@@ -85,7 +85,9 @@ export function sweepFiles(
   return [...swept].sort();
 }
 
-/** The directory that is named, and the one that links lead to if it is ours to write: temporaries lie in the latter. */
+/**
+ * Opens the address's directory and that of its symlink target, where files are staged. Omits those outside the allowed trees.
+ */
 function directoriesOf(files: NodeFiles, address: StoredAddress, object: string): readonly Place[] {
   const named = explainReading(object, () => files.locateDirectory(posix.dirname(address.path), object));
   const located = explainReading(object, () => files.locate(address));

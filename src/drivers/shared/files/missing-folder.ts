@@ -1,5 +1,5 @@
-// The folder of a file that somebody has moved away whole (`mv pki pki.old`): made again, so that what belongs into it can be.
-// OUTPUTS: one directory, below one of the trees, whose parent is there and is reached without a link.
+// Recreates a directory that was moved away (`mv pki pki.old`), so that its files can be recreated. It creates only one level,
+// inside the allowed trees, and only if the parent exists and is reached without a symlink.
 import { chmodSync, closeSync, fstatSync, mkdirSync } from "node:fs";
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
@@ -11,8 +11,8 @@ import type { Place } from "./node-walk.ts";
 import { attempt } from "./temporary-file.ts";
 
 /**
- * Where the missing directory of a file could be made, for `action`; it gets null when the directory is there, when more than
- * one is missing (a file system that is not mounted), behind a link, and outside of the trees.
+ * Calls `action` with the location at which a file's missing directory can be created. Passes null if the directory exists, is
+ * behind a symlink or outside the allowed trees, or if its parent is missing too, which suggests an unmounted file system.
  */
 export function withMissingFolder<T>(
   files: NodeFiles,
@@ -30,7 +30,10 @@ export function withMissingFolder<T>(
   }
 }
 
-/** Throws `store-write-failed` (`make-directory`). As its parent has it, less what lets others write. */
+/**
+ * Creates a file's missing directory with its parent's mode, minus write access for group and others. Throws `store-write-failed`
+ * (`make-directory`).
+ */
 export function makeMissingFolder(store: Replacing, address: StoredAddress): void {
   withMissingFolder(store.files, address, (place) => {
     if (!place) return;

@@ -1,5 +1,4 @@
-// The files of one node below a root directory, read without being led astray by links and without ever waiting.
-// INPUTS: any file of the node that is named. OUTPUTS: none. Linux only (needs /proc).
+// Reads the files of one node below a root directory, resolving symlinks safely and never blocking. Linux only (needs /proc).
 import {
   readdirSync,
   closeSync,
@@ -31,7 +30,7 @@ import {
 } from "./node-walk.ts";
 import type { Permissions } from "../../../core/model/file-record.ts";
 
-/** Where certificates, keys and kubeconfigs live; a link may lead from one of these into another. */
+/** The directory trees that hold certificates, keys and kubeconfigs. Symlinks may lead into any of them. */
 export const defaultTrees: readonly string[] = [
   "/etc/kubernetes",
   "/var/lib/kubelet",
@@ -52,24 +51,24 @@ export interface NodeFilesOptions {
   /** The directory that is `/` for the node; `/` is the live system. */
   readonly root: string;
   readonly node: string;
-  /** More trees, as absolute paths of the node, that links may lead into. */
+  /** Additional trees that symlinks may lead into, as absolute paths on the node. */
   readonly allowLinksTo?: readonly string[];
   readonly labels: RememberingLabels;
 }
 
 export interface NodeFiles {
   readonly root: Root;
-  /** formatAddress, after checking that this node's files are meant and no entry; TypeError otherwise. */
+  /** Returns the formatted address. Throws a TypeError unless it is a whole file of this node. */
   object(address: StoredAddress): string;
   read(address: StoredAddress, options?: ReadOptions): Observation;
-  /** Walks afresh, trusting no handle of before; the place's handle is the caller's to close. System errors are thrown as they are. */
+  /** Resolves an address without cached descriptors. The caller closes the result's directory. Throws system errors unchanged. */
   locate(address: StoredAddress): Located;
   locateDirectory(path: string, object: string): Place | null;
   /** Reads the regular file at a place; throws `store-not-regular`, `store-too-large` and system errors. */
   readAt(place: Place, stats: Stats, object: string, limitBytes?: number): FileContent;
   leavesTree(place: Place): boolean;
   isInTree(path: string): boolean;
-  /** Names in a directory, sorted; null when it is absent or no directory. */
+  /** Returns the sorted names in a directory; null if it is absent or not a directory. */
   list(address: StoredAddress): readonly string[] | null;
   /** Closes the directory handles that reads have kept open. */
   close(): void;
@@ -80,7 +79,7 @@ interface KeptDirectory {
   readonly identity: BigIntStats;
 }
 
-/** Opens the node's root; throws `not-a-node` when it is no directory. */
+/** Opens a node's files. Throws `not-a-node` if the root is not a directory. */
 export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
   const root = openRoot(options.root);
   const kept = new Map<string, KeptDirectory>();
@@ -101,7 +100,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
     return place.isLinked && !isInTree(joinNodePath(place.directoryPath, place.name));
   }
 
-  /** The handle of a directory, kept from an earlier read while its path still leads to that very directory. */
+  /** Opens a directory, reusing a cached descriptor if the path still leads to the same inode. */
   function keptDirectory(path: string, of: string): Place | null {
     const known = kept.get(path);
     if (known && isStill(root, path, known.identity)) return known.place;
@@ -112,7 +111,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
     return place;
   }
 
-  /** As locate, but a file that is no link is found from its kept directory. */
+  /** Resolves an address like `locate`, but uses the cached directory unless the file is a symlink. */
   function locateForReading(
     address: StoredAddress,
     of: string,
@@ -182,7 +181,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
   };
 }
 
-/** Every folder that a path goes through, `/` first; links among them count as what they lead to. */
+/** Returns the permissions of every directory on a path, starting with `/`. A symlink counts as its target. */
 function foldersOf(root: Root, path: string, of: string): readonly Permissions[] {
   const names = splitNodePath(path).slice(0, -1);
   return ["", ...names].flatMap((_, depth) => {
@@ -215,13 +214,13 @@ function listDirectory(place: Place | null): readonly string[] | null {
   }
 }
 
-/** Whether a path still leads to the directory we hold. Following links here is harmless: only that very inode counts. */
+/** Checks whether a path still leads to the cached directory. Following symlinks is safe here, because the inode is compared. */
 function isStill(root: Root, path: string, known: BigIntStats): boolean {
   const below = childPath(root.directory, path === "/" ? "." : path.slice(1));
   try {
     return isSameInode(known, statSync(below, { bigint: true }));
   } catch {
-    // Missing, a loop, no permission: the walk will say which.
+    // The full walk reports whether the cause is a missing path, a loop or a permission.
     return false;
   }
 }

@@ -1,4 +1,4 @@
-// Walks a path below a node's root one component at a time; links are resolved here and not by the kernel.
+// Resolves a path below a node's root one component at a time. Symlinks are resolved here, not by the kernel.
 import {
   closeSync,
   fstatSync,
@@ -11,25 +11,25 @@ import {
 import { AppError } from "../../../core/model/errors.ts";
 import { childPath, errnoError, errnoOf, openDirectory, openNamedDirectory } from "./directory-handles.ts";
 
-/** As Linux (MAXSYMLINKS). */
+/** The same limit as in Linux (MAXSYMLINKS). */
 const maxLinks = 40;
 
 /** The directory that is `/` for the node. */
 export interface Root {
   readonly directory: number;
-  /** As the operator named it. */
+  /** The path as the operator specified it. */
   readonly path: string;
-  /** True when it is the root of this machine: `..` then stops there, as the kernel has it, instead of being refused. */
+  /** True if this is the machine's real root. `..` then stops there, as in the kernel, instead of being rejected. */
   readonly isLive: boolean;
 }
 
-/** A name in an opened directory. The caller closes it. */
+/** A name in an open directory. The caller closes the directory. */
 export interface Place {
   readonly directory: number;
-  /** Path of that directory as seen on the node, free of links. */
+  /** The directory's path on the node, with symlinks resolved. */
   readonly directoryPath: string;
   readonly name: string;
-  /** True when a link was followed on the way. */
+  /** True if a symlink was followed to get here. */
   readonly isLinked: boolean;
 }
 
@@ -42,11 +42,11 @@ export type Located =
       readonly danglingLink: string | null;
     };
 
-/** Throws `not-a-node` when `path` is no directory; never an "absent" for each file below it. */
+/** Opens a node's root directory. Throws `not-a-node` if that fails, so that its files are not all reported as absent. */
 export function openRoot(path: string): Root {
   try {
     const directory = openNamedDirectory(path);
-    // Without /proc every child path would look absent; better to fail here.
+    // Fail early without /proc, because every child path would appear to be absent.
     readlinkSync(`/proc/self/fd/${directory}`);
     return { directory, path, isLive: isSameInode(identityOf(directory), statSync("/", { bigint: true })) };
   } catch (error) {
@@ -67,7 +67,7 @@ export function isSameInode(a: BigIntStats, b: BigIntStats): boolean {
   return a.dev === b.dev && a.ino === b.ino;
 }
 
-/** Components of an absolute path; throws `value-invalid` for anything a node's file cannot be called. */
+/** Splits an absolute path into components. Throws `value-invalid` if it is relative or contains `.`, `..` or NUL. */
 export function splitNodePath(path: string): readonly string[] {
   const names = path.split("/").slice(1);
   const isClean =
@@ -83,8 +83,8 @@ export function splitNodePath(path: string): readonly string[] {
 }
 
 /**
- * Finds the object a path leads to. Throws `store-link-refused` for a link that climbs out of the root, `store-not-regular`
- * when the way ends at a directory as such (`/`, `..`), and the system's own errors (ENOTDIR, ELOOP, EACCES, ...).
+ * Resolves a path below the root. Throws `store-link-refused` if a symlink escapes the root, `store-not-regular` if the path ends
+ * without a name (`/`, `..`), and system errors (ENOTDIR, ELOOP, EACCES, ...).
  */
 export function locate(root: Root, path: string, object: string): Located {
   const trail = openTrail(root);
@@ -96,9 +96,9 @@ export function locate(root: Root, path: string, object: string): Located {
   }
 }
 
-/** Opens the directory a path leads to, following links; null when there is none. The handle is the caller's. */
+/** Opens the directory at a path, following symlinks; returns null if it is absent. The caller closes it. */
 export function locateDirectory(root: Root, path: string, object: string): Place | null {
-  // "." as the last name: all before it must be directories, and the last of them is the place.
+  // Appending "." requires every component to be a directory, and makes the last one the result's directory.
   const trail = openTrail(root);
   try {
     const located = follow(trail, [...splitNodePath(path), "."], object);
@@ -173,15 +173,15 @@ function lstatOrNull(path: string): Stats | null {
   }
 }
 
-/** The handles from the root down to where we are. */
+/** The open directories from the root down to the current position. */
 interface Trail {
   path(): string;
   child(name: string): string;
   down(name: string): void;
-  /** `target` is what the link says that asked for it. */
+  /** Moves to the parent. `target` is the symlink text that contained `..`, for the error message. */
   up(object: string, target: string): void;
   toRoot(): void;
-  /** Hands the last handle over and closes the others. */
+  /** Passes ownership of the last descriptor to the caller, and closes the others. */
   end(name: string, isLinked: boolean): Place;
   close(): void;
 }

@@ -1,6 +1,6 @@
-// The folder that requests are handed out in: the operator's, on this machine, never below a node's root by itself.
+// Writes CSRs into the operator's output directory on this machine. The path is never resolved below a node's root.
 //
-// OUTPUTS  DIR (0755 when made), DIR/NAME.csr (0644), replaced by rename so that a link there is not followed
+// Outputs: DIR (0755 if created) and DIR/NAME.csr (0644). Files are replaced by rename, so a symlink is never followed.
 import {
   closeSync,
   fsyncSync,
@@ -18,10 +18,10 @@ import { isRequestLabel } from "../../../core/plan/parse-pending.ts";
 import { parsePem } from "../../../core/pki/pem.ts";
 import { errnoOf } from "./directory-handles.ts";
 
-/** A file of that name that is larger than this is no request. */
+/** An existing file that is larger than this is not a CSR. */
 const limitBytes = 64 * 1024;
 
-/** Absolute path of the written file; equal bytes are left alone. @throws AppError `store-write-failed` */
+/** Writes a CSR unless it is unchanged, and returns its absolute path. @throws AppError `store-write-failed` */
 export function writeRequest(directory: string, name: string, pem: Uint8Array): string {
   const folder = resolve(directory);
   const path = join(folder, name);
@@ -36,7 +36,7 @@ export function writeRequest(directory: string, name: string, pem: Uint8Array): 
   }
 }
 
-/** Only an earlier request is replaced: whatever else has this name is somebody's. */
+/** Returns true if the file already holds this CSR. Throws if it holds anything but a CSR, which must not be replaced. */
 function isSame(path: string, pem: Uint8Array): boolean {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (!stats) return false;

@@ -1,15 +1,20 @@
-// A password that the operator keeps in a file: taken only from one that others cannot read.
+// Reads a password from a file, provided that other users cannot access the file.
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
 
-/** Without the end of its line. A group is no other where it is this process's own: so Kubernetes gives Secrets to a pod. @throws AppError `input-unreadable`, `secret-open` */
+/**
+ * Returns a secret file's content without its trailing newline. Group access is allowed for this process's own group, because
+ * Kubernetes mounts Secrets that way.
+ * @throws AppError `input-unreadable`, `secret-open`
+ */
 export function readSecretFile(path: string): string {
   try {
     const file = openSync(path, "r");
     try {
       const { mode, gid } = fstatSync(file);
-      // systemd gives a credential of root's to the service's user by an ACL, whose mask stands in the group's bits (acl(5)).
+      // systemd grants a root-owned credential to the service's user through an ACL, whose mask appears in the group bits
+      // (acl(5)).
       const isCredential = gid === 0 && dirname(resolve(path)) === process.env["CREDENTIALS_DIRECTORY"];
       const others = isCredential || gid === process.getgid?.() ? 0o007 : 0o077;
       if ((mode & others) !== 0)

@@ -1,4 +1,4 @@
-// The state directory itself: found safe, or refused, or made. INPUTS and OUTPUTS: the directory, where missing its parents.
+// Opens, checks and creates the state directory itself, including missing parents.
 import {
   chmodSync,
   closeSync,
@@ -19,12 +19,12 @@ import { childPath, errnoOf, openDirectory } from "./directory-handles.ts";
 import { attempt } from "./temporary-file.ts";
 
 export interface StateBase {
-  /** Absolute. */
+  /** Absolute path of the state directory. */
   readonly path: string;
   readonly sync: (file: number) => void;
 }
 
-/** A handle of the directory, checked; null when there is none. Throws `state-unsafe`. */
+/** Opens the state directory and checks that it is safe. Returns null if it is absent. Throws `state-unsafe`. */
 export function openState(state: StateBase): number | null {
   refuseLink(posix.dirname(state.path));
   refuseLink(state.path);
@@ -50,7 +50,7 @@ function refuseLink(path: string): void {
   if (stats && !stats.isDirectory()) throw unsafe(path, "not a directory");
 }
 
-/** A folder on the way that may not be entered keeps even this from being asked. */
+/** Returns the path's stats. Throws `state-unsafe` if that fails, as when a parent directory is inaccessible. */
 function statsOf(path: string): Stats | undefined {
   try {
     return lstatSync(path, { throwIfNoEntry: false });
@@ -83,7 +83,7 @@ function refusal(path: string, fault: StateFault, reason: ReasonOrText): AppErro
   return new AppError("state-unsafe", { path, fault, reason });
 }
 
-/** Makes the directory, durable, and opens it. */
+/** Creates the state directory durably and opens it. */
 export function makeState(state: StateBase): number {
   const parent = posix.dirname(state.path);
   attempt(state.path, "mkdir", () => {
@@ -96,12 +96,12 @@ export function makeState(state: StateBase): number {
   return base;
 }
 
-/** What this tool keeps in its state directory; with what a file system of its own begins with. */
+/** The entries that this tool creates in a state directory, plus `lost+found` for a dedicated file system. */
 const ownEntries = /^(?:runs|lock|clusters|pending|processes|by-hand-.+|lost\+found)$/;
 
 /**
- * An earlier hand may have left it readable; before-images of keys go in. A folder that has anything else in it is somebody's (`/etc`, `/tmp`):
- * closing that would break the machine. Throws `state-unsafe`.
+ * Restricts the state directory to mode 0700, because it holds backups of keys. Throws `state-unsafe` if it contains unrelated
+ * entries: restricting a directory such as `/etc` or `/tmp` would break the machine.
  */
 export function closeToOthers(path: string, base: number): void {
   if ((fstatSync(base).mode & 0o7777) === 0o700) return;
@@ -110,7 +110,7 @@ export function closeToOthers(path: string, base: number): void {
   chmodSync(childPath(base, "."), 0o700);
 }
 
-/** `/var/lib` and above, where they are missing (a root that is no whole system): ordinary directories. */
+/** Creates missing parents such as `/var/lib` with mode 0755. They can be missing if the root is a partial tree. */
 function makeParents(path: string, sync: (file: number) => void): void {
   if (lstatSync(path, { throwIfNoEntry: false })) return;
   makeParents(posix.dirname(path), sync);

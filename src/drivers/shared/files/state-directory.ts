@@ -1,4 +1,4 @@
-// The state directory on disk: lock, journals, before-images. INPUTS and OUTPUTS: everything below one 0700 directory.
+// The local state directory: one 0700 directory that holds the lock, journals and backups.
 import { randomBytes } from "node:crypto";
 import {
   chmodSync,
@@ -35,13 +35,13 @@ import type { Permissions } from "../../../core/model/file-record.ts";
 export interface StateDirectoryOptions {
   readonly failpoints?: Failpoints;
   readonly labels?: Labels;
-  /** Instead of fsync(2) and fdatasync(2), for tests of a failing disk. */
+  /** Replaces fsync(2) and fdatasync(2), to test a failing disk. */
   readonly sync?: (file: number) => void;
 }
 
 /**
- * Opens `path` (absolute); it is made by the first write, so that a `check` leaves nothing behind. Throws `state-unsafe` now and at
- * every later use: the directory or its parent is a link, or the directory is open to writing by others or owned by another.
+ * Opens the state directory at an absolute path. The first write creates it, so `check` leaves nothing behind. Throws
+ * `state-unsafe`, now and on every later use, if it or its parent is a symlink, or if another user owns it or can write to it.
  */
 export function openStateDirectory(path: string, options: StateDirectoryOptions = {}): StateDirectory {
   if (!path.startsWith("/")) throw new TypeError(`not an absolute path: ${path}`);
@@ -85,7 +85,7 @@ async function whenThere<T>(
   }
 }
 
-/** Makes the directory if need be; every operation checks it anew and works through the handle that was checked. */
+/** Runs a write operation, creating the directory if needed. Each operation rechecks it and uses the checked descriptor. */
 async function inside<T>(state: State, action: (base: number) => Promise<T>): Promise<T> {
   const base = openState(state) ?? makeState(state);
   try {
@@ -106,7 +106,7 @@ function removeEntry(state: State, base: number, file: string): void {
   });
 }
 
-/** The whole content appears with the name, or not at all: link(2) neither overwrites nor shows half a file. */
+/** Creates a file atomically with link(2), which neither overwrites a file nor exposes a partial one. */
 async function create(state: State, base: number, file: string, bytes: Uint8Array): Promise<boolean> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
@@ -138,7 +138,7 @@ function linkIfFree(from: string, to: string): boolean {
 
 type NewStateFile = { readonly path: string; readonly bytes: Uint8Array } & Partial<Kept["attributes"]>;
 
-/** Without the failpoints of replaced files: those stand for live ones. */
+/** Writes a new file without hitting the `file.*` failpoints, which are reserved for live files. */
 async function writeNew(state: State, object: string, file: NewStateFile): Promise<void> {
   const { mode = 0o600, uid = null, gid = null, mtimeMs = null, xattrs = {} } = file;
   const hasLabels = Object.keys(xattrs).length > 0;
@@ -159,7 +159,9 @@ async function rename(state: State, base: number, from: string, to: string): Pro
   });
 }
 
-/** Gives the innermost folders of a kept file the mode and owner of the live ones, innermost first: an outer one may lock us out. */
+/**
+ * Gives a backup's innermost directories the mode and owner of the live ones. Works outwards, since an outer one may deny access.
+ */
 function likenFolders(base: number, file: string, folders: readonly Permissions[]): void {
   let folder = posix.dirname(file);
   for (const { mode, uid, gid } of folders.toReversed()) {
@@ -188,7 +190,9 @@ async function keep(state: State, base: number, kept: Kept): Promise<void> {
 
 type Whole = Pick<Kept, "file" | "bytes"> & { readonly attributes: Partial<Kept["attributes"]> };
 
-/** One writer per run's folder, by the lock: the unfinished name is fixed, and a key left in it is overwritten by the next try. */
+/**
+ * Atomically replaces a file. The lock allows one writer, so the temporary name is fixed, and a retry overwrites a leftover key.
+ */
 async function putWhole(state: State, base: number, { file, bytes, attributes }: Whole): Promise<void> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
@@ -202,9 +206,9 @@ async function putWhole(state: State, base: number, { file, bytes, attributes }:
   attempt(object, "sync-directory", () => syncParent(state, base, file));
 }
 
-// Appending to a file of the state directory, durably: how a journal grows.
+// Durable appends to files of the state directory, used for journals.
 
-/** See StateDirectory.append. */
+/** Implements `StateDirectory.append`. */
 export async function append(state: State, base: number, file: string, bytes: Uint8Array): Promise<void> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
@@ -223,7 +227,7 @@ export async function append(state: State, base: number, file: string, bytes: Ui
   await turn();
 }
 
-/** Everything here is synchronous; without a turn of the event loop a signal would be noticed only when the run is over. */
+/** Yields to the event loop. All I/O here is synchronous, so a signal would otherwise be noticed only after the run. */
 function turn(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve);
@@ -231,8 +235,8 @@ function turn(): Promise<void> {
 }
 
 /**
- * What did not fit is not taken back: a woken writer whose lock somebody else has meanwhile would cut off what they appended. No look
- * beforehand can rule that out. Readers know a fragment for what it is.
+ * Appends the bytes. A partial write is not truncated: a writer that has lost its lock could cut off the new holder's entries,
+ * and no prior check can rule that out. Readers recognize partial lines.
  */
 async function appendWhole(
   state: State,

@@ -1,4 +1,4 @@
-// Files and folders inside the state directory: their paths, reading them, the folders they lie in.
+// Resolves, reads and lists paths inside the state directory, and creates their parent directories.
 import { closeSync, fstatSync, lstatSync, readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
@@ -7,10 +7,10 @@ import { childPath, errnoOf, openForReading, readUpTo, syncDirectory } from "./d
 import type { Labels } from "./file-labels.ts";
 import { mkdirOnce, syncPath, type StateBase } from "./state-base.ts";
 
-/** Names of files not yet complete; a crash may leave one, `list` does not show it. */
+/** The name prefix of incomplete files. A crash may leave one behind; `list` hides it. */
 export const unfinished = ".new-";
 
-/** Against a file that somebody has blown up; the longest journal is far smaller. */
+/** Guards against a file that another process has enlarged. The longest journal is far smaller. */
 const limitBytes = 256 * 1024 * 1024;
 
 export interface State extends StateBase {
@@ -19,7 +19,7 @@ export interface State extends StateBase {
   readonly dataSync: (file: number) => void;
 }
 
-/** A relative path inside; `""` is the directory itself. TypeError for anything that could lead out. */
+/** Resolves a relative path inside the state directory; `""` is the directory itself. Throws a TypeError if it could escape. */
 export function entryPath(base: number, file: string): string {
   refuseLeadingOut(file);
   return childPath(base, file === "" ? "." : file);
@@ -32,7 +32,7 @@ export function refuseLeadingOut(file: string): void {
   }
 }
 
-/** null when absent. Throws `store-unreadable`. */
+/** Reads a file of the state directory; returns null if it is absent. Throws `store-unreadable`. */
 export function readFile(state: State, base: number, file: string): Uint8Array | null {
   const path = entryPath(base, file);
   try {
@@ -49,7 +49,7 @@ export function readFile(state: State, base: number, file: string): Uint8Array |
   }
 }
 
-/** Names, sorted; empty when absent. */
+/** Returns the sorted names in a directory; empty if it is absent. */
 export function listDirectory(state: State, base: number, directory: string): readonly string[] {
   try {
     const names = readdirSync(entryPath(base, directory));
@@ -67,14 +67,14 @@ function unreadable(state: State, file: string, error: unknown): unknown {
   return new AppError("store-unreadable", { address, reason: code, cause: code }, { cause: error });
 }
 
-/** Makes the name of a file durable. */
+/** Syncs a file's parent directory, making its name durable. */
 export function syncParent(state: State, base: number, file: string): void {
   const parent = posix.dirname(file);
   if (parent === ".") syncDirectory(base, state.sync);
   else syncPath(entryPath(base, parent), state.sync);
 }
 
-/** Makes the directories a file is to lie in, 0700 each, and makes them durable. */
+/** Durably creates a file's missing parent directories, with mode 0700. */
 export function makeFolders(state: State, base: number, file: string): void {
   const parent = posix.dirname(file);
   if (parent === "." || lstatSync(entryPath(base, parent), { throwIfNoEntry: false })) return;

@@ -1,4 +1,4 @@
-// New bytes in a file of their own, complete and synced: what a rename then makes live.
+// Names and writes the complete, synced temporary files that a rename later makes live.
 import {
   closeSync,
   constants,
@@ -22,11 +22,14 @@ const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
 /** Longest name of most file systems, in bytes. */
 const longestName = 255;
 
-/** Run ids, and plain words for other callers: nothing that could be mistaken for the token. */
+/** Matches a run id, or an alphanumeric word for other callers. Neither can be confused with the token. */
 const runPattern = String.raw`(?:\d{8}T\d{6}Z-[0-9a-f]{6}|[A-Za-z0-9]+)`;
 const namePattern = new RegExp(`^\\.perennial-(${runPattern})-(\\d+)-(.+)$`, "s");
 
-/** `.perennial-RUN-TOKEN-NAME`: the dot keeps the kubelet from running it as a manifest. A long NAME is shortened, with a hash. */
+/**
+ * Returns the name `.perennial-RUN-TOKEN-NAME`. The dot keeps the kubelet from loading it as a manifest. A long NAME is shortened
+ * and gets a hash.
+ */
 export function temporaryName(run: string, token: number, name: string): string {
   if (!new RegExp(`^${runPattern}$`).test(run)) throw new TypeError(`not a run id: ${run}`);
   if (!Number.isSafeInteger(token) || token < 0) throw new TypeError(`not a token: ${token}`);
@@ -36,18 +39,18 @@ export function temporaryName(run: string, token: number, name: string): string 
   return `${prefix}${name.slice(0, 16)}-${digest}`;
 }
 
-/** The token in the name of a temporary file; null for any other name. */
+/** Returns the token in the name of a temporary file; null for any other name. */
 export function tokenOfTemporary(name: string): number | null {
   const match = namePattern.exec(name);
   return match ? Number(match[2]) : null;
 }
 
-/** The run in the name of a temporary file; null for any other name. */
+/** Returns the run id in the name of a temporary file; null for any other name. */
 export function runOfTemporary(name: string): string | null {
   return namePattern.exec(name)?.[1] ?? null;
 }
 
-/** The same temporary name under another token; TypeError for any other name. */
+/** Replaces the token in the name of a temporary file. Throws a TypeError for any other name. */
 export function withToken(name: string, token: number): string {
   const match = namePattern.exec(name);
   if (!match) throw new TypeError(`not a temporary name: ${name}`);
@@ -60,25 +63,25 @@ export interface NewFile {
   readonly path: string;
   readonly bytes: Uint8Array;
   readonly mode: number;
-  /** Null leaves what the system gives: our own, or the directory's group when it is setgid. */
+  /** The owner. For `uid` and `gid`, null keeps the default: this process's, or the group of a setgid directory. */
   readonly uid: number | null;
   readonly gid: number | null;
   readonly mtimeMs: number | null;
-  /** Labels to set; `file` is an open descriptor. */
+  /** Sets the file's labels; `file` is an open descriptor. */
   readonly label: ((file: number) => void) | null;
 }
 
 export interface WritingOptions {
-  /** What errors name. */
+  /** The address to show in errors. */
   readonly object: string;
   readonly failpoints: Failpoints | undefined;
-  /** Instead of fsync(2), for tests of a failing disk. */
+  /** Replaces fsync(2), to test a failing disk. */
   readonly sync?: (file: number) => void;
 }
 
 /**
- * Writes a file that must not exist: 0600 first, bytes, owner, labels, mode, time, fsync, read back. On any failure the file is
- * removed again and the first error thrown: `store-write-failed`, or `store-mismatch` when the disk gives other bytes back.
+ * Creates a file with mode 0600, writes its bytes, sets owner, labels, mode and time, syncs it and reads it back. On failure it
+ * removes the file and throws `store-write-failed`, or `store-mismatch` if different bytes are read back.
  */
 export async function writeTemporary(file: NewFile, options: WritingOptions): Promise<void> {
   const { object, failpoints } = options;
@@ -112,12 +115,12 @@ export function attempt<T>(object: string, operation: string, action: () => T): 
   }
 }
 
-/** Best effort, for clean-up after an error that matters more. */
+/** Removes a file and ignores errors. Used for cleanup after a more important error. */
 export function removeQuietly(path: string): void {
   try {
     unlinkSync(path);
   } catch {
-    // What is left is swept at the next start.
+    // The next run sweeps any leftover.
   }
 }
 
@@ -126,7 +129,7 @@ export async function hit(failpoints: Failpoints | undefined, point: Failpoint):
   if (pending) await pending;
 }
 
-/** Left-overs of the same name are ours, of the same run and token: no other writer has that name. */
+/** Creates the file, replacing a leftover of the same name. The name includes the run and token, so no other writer uses it. */
 function createExclusively(path: string): number {
   const flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW;
   try {
@@ -145,14 +148,14 @@ async function writeInTwo(descriptor: number, bytes: Uint8Array, options: Writin
   attempt(options.object, "write", () => writeFully(descriptor, bytes.subarray(half)));
 }
 
-/** write(2) may take less than it was given. */
+/** Writes all bytes, repeating write(2) after a partial write. */
 export function writeFully(descriptor: number, bytes: Uint8Array): void {
   for (let written = 0; written < bytes.length;) {
     written += writeSync(descriptor, bytes, written);
   }
 }
 
-/** Owner before mode: chown clears setuid bits, and a mode must not open the file to the wrong group. */
+/** Sets the attributes, owner before mode: chown clears setuid bits, and the mode must not grant access to the wrong group. */
 function applyAttributes(descriptor: number, file: NewFile, object: string): void {
   const stats = fstatSync(descriptor);
   const uid = file.uid ?? stats.uid;
@@ -162,7 +165,8 @@ function applyAttributes(descriptor: number, file: NewFile, object: string): voi
   const { label, mtimeMs } = file;
   if (label) attempt(object, "labels", () => label(descriptor));
   attempt(object, "chmod", () => fchmodSync(descriptor, file.mode));
-  // A little more than asked for: Node.js 20 cuts off what is below a microsecond, later ones keep it, and floating point may lose a third of one.
+  // Add 0.4 microseconds, because floating point may lose a third of one. Node.js 20 truncates to microseconds; later versions
+  // keep the fraction.
   if (mtimeMs !== null) {
     const seconds = mtimeMs / 1000 + 0.4e-6;
     attempt(object, "utimes", () => futimesSync(descriptor, seconds, seconds));

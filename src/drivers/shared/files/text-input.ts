@@ -1,4 +1,4 @@
-// Bytes from wherever they come -> text, a piece at a time: encodings told apart, gzip unpacked, everything else named.
+// Decodes a byte stream into text incrementally. Detects the encoding, decompresses gzip, and identifies non-text formats.
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import type { ForeignForm } from "../../../core/model/unread-form.ts";
@@ -11,15 +11,15 @@ import {
 
 export type TextEnd =
   | { readonly state: "read" }
-  /** Nothing of it was given to `onText`. `isPacked`: it lies inside gzip. */
+  /** The input is not text, and `onText` was not called. `isPacked` is true if it was inside gzip. */
   | { readonly state: "foreign"; readonly form: ForeignForm; readonly isPacked: boolean }
-  /** What came before the damage was given. */
+  /** The compressed input is damaged. The text before the damage was passed to `onText`. */
   | { readonly state: "damaged" };
 
-/** gzip in gzip happens when two people pack the same file. */
+/** Nested gzip occurs when a compressed file is compressed again. */
 const mostLayers = 3;
 
-/** Errors of the source pass through as they are. */
+/** Decodes `source` and passes its text to `onText` in pieces. Errors of the source are thrown unchanged. */
 export async function readText(
   source: AsyncIterable<Uint8Array>,
   onText: (text: string) => void,
@@ -34,7 +34,7 @@ export async function readText(
       onText(decoder.write(next.value));
       continue;
     }
-    // A log that was emptied while it was written to begins with zeros.
+    // A log that was truncated while it was being written starts with NUL bytes.
     if (next.done !== true) head = withoutZeros(Buffer.concat([head, next.value]));
     if (next.done !== true && head.length < formHeadBytes) continue;
     const form = textFormOf(head.subarray(0, formHeadBytes));
@@ -53,7 +53,7 @@ export async function readText(
 }
 
 function withoutZeros(bytes: Buffer<ArrayBuffer>): Buffer<ArrayBuffer> {
-  // Fewer zeros belong to a mark or to UTF-16.
+  // Fewer NUL bytes may belong to a byte order mark or to UTF-16.
   const zeros = 4;
   if (bytes.length <= zeros || bytes.subarray(0, zeros).some((byte) => byte !== 0)) return bytes;
   const first = bytes.findIndex((byte) => byte !== 0);
@@ -86,7 +86,7 @@ async function unpacked(
   }
 }
 
-/** A packed file that was cut short is read as far as it goes. */
+/** Yields decompressed chunks up to any damage, so that a truncated file is read as far as possible. */
 async function* untilDamage(
   unzipped: AsyncIterable<Uint8Array>,
   damage: { isThere: boolean },

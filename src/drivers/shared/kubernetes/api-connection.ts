@@ -1,4 +1,4 @@
-// Questions to an API server: deadlines, what is asked again, and refusals as coded errors.
+// Sends requests to an API server, with timeouts and retries, and converts error responses to AppErrors.
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
@@ -18,24 +18,27 @@ export interface ApiAnswer {
   readonly body: Buffer;
 }
 
-/** All reject with `endpoint-unreachable`, `kubeconfig-unusable`, the signal's reason. */
+/**
+ * A connection to an API server. All requests can reject with `endpoint-unreachable`, `kubeconfig-unusable` or the signal's
+ * reason.
+ */
 export interface ApiConnection {
   readonly server: string;
-  /** The whole answer, whatever its status; also @throws `api-answer-too-large` */
+  /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
   ask(asked: ApiRequest, options?: ApiAsking): Promise<ApiAnswer>;
-  /** An answer that has no end; the deadline is for its beginning. Also @throws `api-refused` */
+  /** Opens a streaming response. The timeout applies only until it starts. @throws `api-refused` */
   open(asked: ApiRequest, asking: Asking): Promise<IncomingMessage>;
-  /** Another protocol on the connection. Also @throws `api-refused` */
+  /** Upgrades the connection to another protocol. @throws `api-refused` */
   upgrade(asked: ApiRequest, asking: Asking): Promise<Upgraded>;
   refusal(asked: ApiRequest, answer: ApiAnswer): AppError<"api-refused">;
   close(): void;
 }
 
-/** What a refusal says of who asked. */
+/** Details about the client that are included in an `api-refused` error. */
 export type Asker = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
 
 const usualDeadlineMs = 10_000;
-/** A page of 250 objects of 250 KB each. */
+/** Enough for a page of 250 objects of 250 KB each. */
 const usualLimitBytes = 64 * 2 ** 20;
 const refusalLimitBytes = 2 ** 20;
 
@@ -83,13 +86,13 @@ export function connectApi(way: ApiWay, asker: Asker): ApiConnection {
 interface Attempt {
   readonly papers: Papers;
   readonly signal: AbortSignal;
-  /** By `performance.now()`. */
+  /** The deadline, on the clock of `performance.now()`. */
   readonly endsAt: number;
 }
 
 /**
- * Runs what has to be done by a deadline; the caller's signal stays with an answer that goes on after it. A credential plugin has a deadline of
- * its own before that.
+ * Runs `work` with a timeout. The caller's signal still applies to a response that streams afterwards. A credential plugin runs
+ * first, with a separate timeout.
  */
 async function inTime<T>(
   way: ApiWay,
@@ -111,7 +114,7 @@ async function inTime<T>(
   }
 }
 
-/** The first answer that does not ask to come again within the deadline. */
+/** Sends a request, retrying as long as the server's Retry-After fits within the deadline. */
 async function settled(
   way: ApiWay,
   asked: ApiRequest,
@@ -132,7 +135,7 @@ function plain(answer: IncomingMessage | Upgraded): IncomingMessage {
   throw new Error("the server changed the protocol unasked");
 }
 
-/** The system's error as one of ours; a caller's mistake stays what it is. */
+/** Converts a system error to `endpoint-unreachable`. AppErrors and TypeErrors are returned unchanged. */
 function codedFault(target: Parameters<typeof unreachable>[0], error: unknown): unknown {
   if (isAppError(error) || error instanceof TypeError) return error;
   const fault = unreachable(target, error);
@@ -140,7 +143,7 @@ function codedFault(target: Parameters<typeof unreachable>[0], error: unknown): 
   return new AppError(fault.code, { ...fault.params, reason: "not-tls" }, { cause: error });
 }
 
-/** What the promise gives; the signal's reason as soon as that comes first. */
+/** Awaits the promise, but rejects with the signal's reason if it is aborted first. */
 async function untilAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise;
   let stop = (): void => {};

@@ -1,4 +1,4 @@
-// Every object of a collection, page by page.
+// Lists the objects of an API collection, page by page.
 import { isAppError } from "../../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { ApiRequest } from "./api-way.ts";
@@ -6,12 +6,12 @@ import type { Listing, ObjectList } from "./client.ts";
 
 const usualPageSize = 250;
 
-/** The JSON of one answer. */
+/** Sends a request and returns its JSON response. */
 export type AskJson = (asked: ApiRequest, options: Listing) => Promise<Json>;
 
 /**
- * A list that changed too much between two pages (410) is asked for again in one piece, as client-go does (tools/pager); pages that are too large are
- * asked for again with fewer objects.
+ * Lists all objects of a collection. If the continue token expires (410), requests the list without paging, as client-go does
+ * (tools/pager). If a page is too large, retries with a smaller page size.
  */
 export async function listObjects(ask: AskJson, path: string, options: Listing): Promise<ObjectList> {
   let pageSize = options.pageSize ?? usualPageSize;
@@ -26,7 +26,7 @@ export async function listObjects(ask: AskJson, path: string, options: Listing):
   }
 }
 
-/** Like {@link listObjects}, one page at a time. The next page is requested while the caller works on the current one. */
+/** Lists a collection one page at a time. The next page is requested while the caller works on the current one. */
 export async function* listPages(
   ask: AskJson,
   path: string,
@@ -71,7 +71,7 @@ interface Collection {
   readonly options: Listing;
 }
 
-/** `pageSize`: 0 for all at once. */
+/** Fetches all pages. A `pageSize` of 0 turns paging off. */
 async function pages(collection: Collection, pageSize: number): Promise<ObjectList> {
   const items: Json[] = [];
   let next = "";
@@ -84,7 +84,7 @@ async function pages(collection: Collection, pageSize: number): Promise<ObjectLi
   }
 }
 
-/** Built-in kinds leave out in a list what each object is. */
+/** Returns a list's items with `apiVersion` and `kind`, which lists of built-in kinds omit. */
 function itemsOf(list: Json): readonly Json[] {
   const apiVersion = list["apiVersion"];
   const kind = textOf(list["kind"]).replace(/List$/, "");

@@ -1,4 +1,4 @@
-// What changes in a collection, across the ends of connections and restarts of the server.
+// Watches an API collection, continuing across closed connections and server restarts.
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAppError } from "../../../core/model/errors.ts";
@@ -14,10 +14,10 @@ export interface Watching {
   readonly options: Listing & { readonly resourceVersion: string; readonly signal: AbortSignal };
 }
 
-/** The server ends each connection after that time; one that is silent for longer is dead. */
+/** The server closes each watch after this time. A connection that stays open much longer is dead. */
 const connectionSeconds = 240;
 const graceMs = 30_000;
-/** For how long a server that was there before may be away: an API server's restart. */
+/** How long to keep retrying a server that responded before. Long enough for an API server restart. */
 const patienceMs = 120_000;
 const pauseMs = 1000;
 
@@ -42,7 +42,7 @@ export async function* watchObjects(watching: Watching): AsyncGenerator<WatchEve
       heardAt = performance.now();
       if (heardAt - openedAt < pauseMs) await pause(signal);
     } catch (error) {
-      // The signal ends the iteration, whatever it meets.
+      // An abort ends the iteration, whatever the error is.
       if (isAborted(signal)) return;
       if (isAppError(error, "api-refused") && error.params.status === 410) version = null;
       else if (heardAt !== null && isAway(error) && performance.now() - heardAt < patienceMs)
@@ -65,7 +65,7 @@ function openStream({ api, path, options }: Watching, version: string): Promise<
   return api.open({ verb: "watch", path, query }, { ...options, signal });
 }
 
-/** Ends with the connection, however that ends: what was missed comes with the next one. @throws AppError `api-refused` */
+/** Yields events until the connection ends for any reason. The next one delivers missed events. @throws AppError `api-refused` */
 async function* eventsOf(stream: IncomingMessage, { api, path }: Watching): AsyncGenerator<WatchEvent> {
   for await (const line of linesOf(stream)) {
     const event = objectOf(jsonIn(line));
@@ -105,7 +105,7 @@ async function* linesOf(stream: IncomingMessage): AsyncGenerator<Buffer> {
   }
 }
 
-/** Restarting: it does not listen yet, or has not begun to serve. */
+/** Returns true for errors of a restarting server, which is not listening or not serving yet. */
 function isAway(error: unknown): boolean {
   return (
     isAppError(error, "endpoint-unreachable") ||
@@ -113,12 +113,12 @@ function isAway(error: unknown): boolean {
   );
 }
 
-/** Asked by a function, since the compiler takes what it saw before an `await` for lasting. */
+/** A function, because TypeScript would keep its narrowing of `signal.aborted` across an `await`. */
 function isAborted(signal: AbortSignal): boolean {
   return signal.aborted;
 }
 
-/** Ends with the signal, too. */
+/** Sleeps briefly, or until the signal is aborted. */
 async function pause(signal: AbortSignal): Promise<void> {
   await sleep(pauseMs, undefined, { signal }).catch(() => {});
 }

@@ -1,4 +1,4 @@
-// The way to one API server: its address and certificate, who asks, and connections that stay open.
+// The HTTPS transport to one API server: its address, TLS settings, credentials and keep-alive connections.
 import type { IncomingMessage } from "node:http";
 import { Agent, type RequestOptions } from "node:https";
 import { isIP } from "node:net";
@@ -12,10 +12,10 @@ import { readPem } from "./named-bytes.ts";
 import { dialThroughProxy, proxyFor, withoutPassword } from "./proxy.ts";
 
 export interface ApiRequest {
-  /** Kubernetes' word: `get`, `list`, `update`. */
+  /** The Kubernetes API verb, such as `get`, `list` or `update`. */
   readonly verb: string;
   readonly method?: "POST" | "PUT" | "PATCH" | "DELETE";
-  /** May have a query of its own. */
+  /** The request path, which may include a query string. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: unknown;
@@ -23,22 +23,22 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Headers of who does not ask for JSON. */
+/** Headers for a request that accepts any content type. */
 export const anything = { accept: "*/*" } as const;
 
-/** What the server has to show, and what it is shown. */
+/** The TLS settings that verify the server, and the client's credentials. */
 export interface Papers {
   readonly tls: ConnectionOptions;
   readonly identity: Identity;
 }
 
 export interface ApiWay {
-  /** `https://10.0.0.1:6443` */
+  /** The server's URL, such as `https://10.0.0.1:6443`. */
   readonly server: string;
   readonly target: { readonly kind: "tls"; readonly host: string; readonly port: number };
-  /** As the files have them at the moment. @throws AppError `kubeconfig-unusable` */
+  /** Loads the current TLS settings and credentials. @throws AppError `kubeconfig-unusable` */
   papers(): Promise<Papers>;
-  /** Rejects with the system's errors and those of `papers`. */
+  /** Sends a request. Rejects with system errors and those of `papers`. */
   send(asked: ApiRequest, papers: Papers, signal: AbortSignal): Promise<IncomingMessage | Upgraded>;
   close(): void;
 }
@@ -46,11 +46,11 @@ export interface ApiWay {
 export interface WaySettings {
   readonly access: ClusterAccess;
   readonly environment: Environment;
-  /** Default: from this machine, through the proxy that is set. */
+  /** How to connect. Default: from this machine, through the configured proxy. */
   readonly dial?: Dial | undefined;
 }
 
-/** Nothing is dialled yet. @throws AppError `kubeconfig-unusable` */
+/** Creates the transport to an API server, without connecting yet. @throws AppError `kubeconfig-unusable` */
 export function openWay({ access, environment, dial }: WaySettings): ApiWay {
   const url = serverUrl(access);
   const target = { kind: "tls", host: bareHost(url), port: Number(url.port || 443) } as const;
@@ -88,7 +88,7 @@ export function openWay({ access, environment, dial }: WaySettings): ApiWay {
     papers,
     async send(asked, shown, signal) {
       const first = await sendOnce(asked, shown, signal);
-      // Once more with other credentials when the server does not take those that a plugin gave before.
+      // Retry once with fresh credentials if the server rejects the cached ones from a plugin.
       if (isUpgraded(first) || first.statusCode !== 401 || !credentials.refuse()) return first;
       first.resume();
       return sendOnce(asked, await papers(), signal);
@@ -99,7 +99,9 @@ export function openWay({ access, environment, dial }: WaySettings): ApiWay {
   };
 }
 
-/** As client-go reads it: without a scheme it is https, since a certificate or a token belongs to it. @throws AppError `kubeconfig-unusable` */
+/**
+ * Parses the server URL. The scheme defaults to https, as in client-go with credentials. @throws AppError `kubeconfig-unusable`
+ */
 function serverUrl({ cluster: { server, place } }: ClusterAccess): URL {
   const text = server.includes("://") ? server : `https://${server}`;
   const url = URL.canParse(text) ? new URL(text) : null;
@@ -118,7 +120,7 @@ async function tlsOf({ cluster }: ClusterAccess): Promise<ConnectionOptions> {
   return { ...(ca ? { ca } : {}), ...(cluster.serverName === undefined ? {} : named(cluster.serverName)) };
 }
 
-/** RFC 6066 section 3: an address is no server name. */
+/** Returns the TLS options that verify `name`. An IP address must not be sent as SNI (RFC 6066, section 3). */
 function named(name: string): ConnectionOptions {
   return isIP(name) === 0
     ? { servername: name }
@@ -127,10 +129,10 @@ function named(name: string): ConnectionOptions {
 
 const dialDeadlineMs = 15_000;
 
-/** Ways between forget connections that say nothing; a write must not meet such a one. */
+/** Proxies and firewalls drop idle connections. Closing them first keeps a write from using a dead one. */
 const idleMs = 30_000;
 
-/** Keeps connections for what is asked next. */
+/** Creates a keep-alive agent that connects with `dial`, if given. */
 function agentOver(dial: Dial | undefined): Agent {
   const agent = new Agent({ keepAlive: true, timeout: idleMs });
   if (!dial) return agent;

@@ -1,30 +1,30 @@
-// The API of a cluster, as drivers ask it. Objects are JSON of others: who reads a field looks whether it is there.
+// The Kubernetes API client interface that drivers use. Objects are unvalidated JSON, so check each field before using it.
 import type { Duplex } from "node:stream";
 import type { Json } from "../../../core/model/foreign-json.ts";
 
 export interface Asking {
   readonly signal?: AbortSignal;
-  /** For the whole answer, or one page of a list; default 10 s. */
+  /** Timeout for the whole response, or for one page of a list. Default 10 s. */
   readonly deadlineMs?: number;
 }
 
 export interface Listing extends Asking {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
-  /** Objects of one page; default 250. */
+  /** Objects per page. Default 250. */
   readonly pageSize?: number;
   /** The Accept header; default JSON. */
   readonly accept?: string;
 }
 
 export interface Writing extends Asking {
-  /** The server goes through everything but the writing. */
+  /** Makes the server process the request without persisting it. */
   readonly dryRun?: true;
 }
 
 export interface ObjectList {
   readonly items: readonly Json[];
-  /** Where a watch goes on. */
+  /** The version from which a watch continues. */
   readonly resourceVersion: string;
 }
 
@@ -33,66 +33,66 @@ export interface WatchEvent {
   readonly object: Json;
 }
 
-/** An action as SelfSubjectAccessReview takes it. */
+/** An action to authorize with a SelfSubjectAccessReview. */
 export interface Access {
   readonly verb: string;
-  /** Empty for the core group. */
+  /** The API group; empty for the core group. */
   readonly group: string;
-  /** `pods`, `pods/portforward` */
+  /** The resource, with an optional subresource: `pods`, `pods/portforward`. */
   readonly resource: string;
   readonly namespace: string;
   readonly name?: string;
 }
 
 /**
- * Paths are the API's own, with a query where one is wanted: `/api/v1/namespaces/shop/pods/web/log?tailLines=50`. Each call has a deadline; 429 and 503 with Retry-After are asked again
- * within it.
- * @throws AppError `endpoint-unreachable`, `api-refused` for every status that has no value of its own below, `api-answer-too-large`,
- * `kubeconfig-unusable` for credentials that cannot be had; the signal's reason
+ * A Kubernetes API client. Paths are API paths with an optional query: `/api/v1/namespaces/shop/pods/web/log?tailLines=50`. Each
+ * call has a timeout, within which 429 and 503 responses with Retry-After are retried.
+ * @throws AppError `endpoint-unreachable`; `api-refused` for any error status that the method does not map to a value;
+ * `api-answer-too-large`; `kubeconfig-unusable` if credentials cannot be loaded; the signal's reason
  */
 export interface KubeClient {
-  /** `https://10.0.0.1:6443`, for messages. */
+  /** The server's URL, such as `https://10.0.0.1:6443`, for messages. */
   readonly server: string;
-  /** null inside a pod. */
+  /** The kubeconfig context; null when using a pod's service account. */
   readonly context: string | null;
-  /** Of the context or the pod. */
+  /** The namespace of the context or the pod. */
   readonly namespace: string;
-  /** null when it is not there. */
+  /** Returns an object, or null if it does not exist. */
   get(path: string, options?: Asking): Promise<Json | null>;
-  /** Text, as of a log. */
+  /** Returns a plain-text response, such as a log. */
   text(path: string, options?: Asking & { readonly limitBytes?: number }): Promise<string>;
-  /** Every page; what changes meanwhile is listed anew. Each object has its `apiVersion` and `kind`. */
+  /** Returns all pages of a collection, starting over if the list expires. Each object has its `apiVersion` and `kind`. */
   list(path: string, options?: Listing): Promise<ObjectList>;
-  /** One page at a time, so that memory does not grow with the collection. If the list has to start again, objects come twice. */
+  /** Yields one page at a time, so that memory does not grow with the collection. If the list restarts, objects repeat. */
   pages(path: string, options?: Listing): AsyncIterable<readonly Json[]>;
-  /** `path` is the collection. */
+  /** Creates an object in the collection at `path`. */
   create(path: string, object: Json, options?: Writing): Promise<Json>;
   replace(path: string, object: Json, options?: Writing): Promise<Json>;
-  /** A JSON merge patch (RFC 7386), or the operations of a JSON patch (RFC 6902). */
+  /** Applies a JSON merge patch (RFC 7386), or a JSON patch (RFC 6902) if `change` is an array. */
   patch(path: string, change: Json | readonly Json[], options?: Writing): Promise<Json>;
-  /** False when it was not there. */
+  /** Deletes an object. Returns false if it did not exist. */
   remove(
     path: string,
     options?: Asking & { readonly resourceVersion?: string; readonly graceSeconds?: number },
   ): Promise<boolean>;
   /**
-   * Ends with the signal, without an error. A version that is too old (410) is a list anew, told as ADDED. A server that restarts is waited for,
-   * two minutes at most.
+   * Watches a collection until the signal is aborted, which is not an error. If the version is too old (410), lists again and
+   * yields each object as ADDED. Waits up to two minutes for a restarting server.
    */
   watch(
     path: string,
     options: Listing & { readonly resourceVersion: string; readonly signal: AbortSignal },
   ): AsyncIterable<WatchEvent>;
-  /** Whether the caller may do that. */
+  /** Checks whether the client is authorized to perform an action. */
   may(access: Access, options?: Asking): Promise<boolean>;
   /**
-   * A connection to a port inside a pod, its loopback included. Where nothing listens the stream fails after it was given. The other side does not
-   * hear of `end()`, but of `destroy()`.
+   * Connects to a port in a pod, including its loopback interface. If nothing listens, the stream fails after it is returned. The
+   * peer notices `destroy()`, but not `end()`.
    */
   connect(
     pod: { readonly namespace: string; readonly name: string; readonly port: number },
     signal: AbortSignal,
   ): Promise<Duplex>;
-  /** Ends the connections; the next question begins another. */
+  /** Closes the connections. The next request reconnects. */
   close(): void;
 }

@@ -1,5 +1,5 @@
-// Credentials that a program of the kubeconfig gives (client.authentication.k8s.io, ExecCredential). It is never asked to talk with people.
-// INPUTS: the program. OUTPUTS: its own; what it gave is kept in memory until it expires.
+// Runs a kubeconfig's credential plugin (client.authentication.k8s.io, ExecCredential), always non-interactively. Its credentials
+// are cached in memory until they expire.
 import { execFile } from "node:child_process";
 import { dirname, resolve } from "node:path";
 import {
@@ -17,14 +17,14 @@ export interface PluginCredential {
   readonly token?: string;
   readonly certificate?: string;
   readonly key?: string;
-  /** ms; Infinity when the program names no end. */
+  /** Expiry time in ms since the epoch; Infinity if the plugin reports none. */
   readonly expiresAt: number;
 }
 
 export interface PluginCredentials {
-  /** Who asks while the program runs gets the same answer. @throws AppError `kubeconfig-unusable` */
+  /** Returns valid credentials. Concurrent callers share one run of the plugin. @throws AppError `kubeconfig-unusable` */
   current(): Promise<PluginCredential>;
-  /** Forgets what the server refused. False when there was nothing. */
+  /** Discards the cached credentials after the server rejected them. Returns false if there were none. */
   refuse(): boolean;
 }
 
@@ -91,10 +91,10 @@ function jsonOf(text: string): unknown {
   }
 }
 
-/** Standard output. Neither it nor the arguments, which may be secret, are in any error. */
+/** Runs the plugin and returns its standard output. Errors include neither that nor the arguments, which may be secret. */
 async function run({ plugin, place, cluster, environment }: PluginOptions): Promise<string> {
   const { command, args, installHint } = plugin;
-  // A name is looked for in PATH, a path is relative to the kubeconfig's folder.
+  // A bare name is searched in PATH. A path is relative to the kubeconfig's directory.
   const program = command.includes("/") ? resolve(dirname(place.path), command) : command;
   const info = { apiVersion: plugin.apiVersion, kind: "ExecCredential", spec: await specOf(plugin, cluster) };
   const env = { ...environment, ...plugin.env, KUBERNETES_EXEC_INFO: JSON.stringify(info) };

@@ -1,5 +1,5 @@
-// What a request shows of who asks: a client certificate, a token, a password. Files are read at every request, since others rotate them.
-// INPUTS: the files that a kubeconfig names, credential plugins.
+// Loads the credentials for a request: a client certificate, token or password, from a kubeconfig, its files or a plugin. Files
+// are reread for every request, because other programs rotate them.
 import type { ClusterAccess, UserSettings } from "../../../core/kubeconfig/cluster-access.ts";
 import { type PluginCredential, pluginCredentials } from "./credential-plugin.ts";
 import type { Environment } from "./kube-source.ts";
@@ -12,9 +12,9 @@ export interface Identity {
 }
 
 export interface Credentials {
-  /** @throws AppError `kubeconfig-unusable` */
+  /** Returns the current credentials. @throws AppError `kubeconfig-unusable` */
   current(): Promise<Identity>;
-  /** The server refused them. True when others may be had by asking again. */
+  /** Reports that the server rejected the credentials. Returns true if `current` may now return different ones. */
   refuse(): boolean;
 }
 
@@ -29,7 +29,7 @@ export function openCredentials({ cluster, user }: ClusterAccess, environment: E
         tokenOf(user),
       ]);
       const own = { ...(cert && key ? { cert, key } : {}), ...authorizationOf(user, token) };
-      // A header of the user's own wins over the plugin's (client-go, plugin/pkg/client/auth/exec).
+      // The user entry's own credentials override the plugin's (client-go, plugin/pkg/client/auth/exec).
       return plugin ? { ...identityOf(await plugin.current()), ...own } : own;
     },
     refuse: () => plugin?.refuse() ?? false,
@@ -49,7 +49,7 @@ function authorizationOf({ username, password = "" }: UserSettings, token: strin
   return { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString("base64")}` };
 }
 
-/** What the file has wins over a token beside it, which serves while the file cannot be read. */
+/** Returns the token from `tokenFile`, falling back to the inline token if the file cannot be read. */
 async function tokenOf({ token, tokenFile, place }: UserSettings): Promise<string | undefined> {
   if (tokenFile === undefined) return token;
   try {

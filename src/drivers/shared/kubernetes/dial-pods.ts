@@ -1,4 +1,4 @@
-// The way to what listens inside a pod: a target's host is the name of the workload that runs there.
+// Connects to ports inside pods. A target's host is the name of a workload.
 import { workloadResources } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { objectOf, textOf } from "../../../core/model/foreign-json.ts";
@@ -8,7 +8,9 @@ import type { Dial } from "../network/dial.ts";
 import type { KubeClient } from "./client.ts";
 import { isRunning, podsOf } from "./pods.ts";
 
-/** The newest pod answers, also before it is ready: whether it is well is what the caller wants to know. */
+/**
+ * Returns a `Dial` to a workload's newest running pod, or else its newest pod. Readiness is ignored: the caller checks health.
+ */
 export function dialPods(client: KubeClient, namespace: string): Dial {
   return async (target, signal) => {
     if (target.kind !== "tcp") throw new TypeError("a pod has no sockets of files");

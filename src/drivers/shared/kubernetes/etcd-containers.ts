@@ -21,7 +21,10 @@ export interface EtcdContainer {
   readonly lifetime: DataLifetime;
 }
 
-/** `claims` are the names of a StatefulSet's volumeClaimTemplates, which its pod template mounts without listing them as volumes. */
+/**
+ * Returns the etcd containers of a pod spec, with the lifetime of their data. `claims` are the names of a StatefulSet's
+ * volumeClaimTemplates, which its pod template mounts without listing them as volumes.
+ */
 export function findEtcdContainers(podSpec: Json, claims: readonly string[] = []): readonly EtcdContainer[] {
   const sidecars = listed(podSpec, "initContainers").filter(
     ({ restartPolicy }) => restartPolicy === "Always",
@@ -40,8 +43,8 @@ export function findEtcdContainers(podSpec: Json, claims: readonly string[] = []
 }
 
 /**
- * Returns the settings of an etcd whose `--config-file` an init container writes from a here-document, as karmadactl did up to 1.15.
- * The result is empty for every other container.
+ * Returns the settings of an etcd whose `--config-file` an init container writes from a here-document, as karmadactl did up to
+ * 1.15. The result is empty for every other container.
  */
 export function readGeneratedConfiguration(container: Json, podSpec: Json): ReadonlyMap<string, string> {
   const file = runsEtcd(container) ? readFlags(commandLine(container)).get("config-file")?.at(-1) : undefined;

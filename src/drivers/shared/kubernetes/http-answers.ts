@@ -1,10 +1,10 @@
-// One HTTP request to an API server, and what its answer says.
+// Sends one HTTP request to an API server and interprets its response.
 import type { IncomingMessage } from "node:http";
 import { request, type RequestOptions } from "node:https";
 import type { Duplex } from "node:stream";
 import { jsonIn, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 
-/** The server speaks another protocol on the connection from here on. */
+/** A connection that the server has upgraded to another protocol. */
 export interface Upgraded {
   readonly response: IncomingMessage;
   readonly socket: Duplex;
@@ -15,7 +15,10 @@ export function isUpgraded(answer: IncomingMessage | Upgraded): answer is Upgrad
   return "head" in answer;
 }
 
-/** A question that meets the end of an idle connection is asked on another one; what writes is not, since it may have been heard. */
+/**
+ * Sends a request. Retries a GET if a reused connection turns out to be closed. Writes are not retried, because the server may
+ * have received them.
+ */
 export async function answered(options: RequestOptions, body?: string): Promise<IncomingMessage | Upgraded> {
   for (;;) {
     const asked = request(options);
@@ -38,7 +41,7 @@ export async function answered(options: RequestOptions, body?: string): Promise<
 
 const leastPauseMs = 100;
 
-/** ms, when the server wants to be asked again; null when this is its answer. */
+/** Returns the Retry-After delay of a 429 or 503 response in ms; null if the response is final. */
 export function pauseAskedFor({ statusCode, headers }: IncomingMessage): number | null {
   const seconds = headers["retry-after"] ?? "";
   return (statusCode === 429 || statusCode === 503) && /^\d{1,6}$/.test(seconds)
@@ -49,8 +52,8 @@ export function pauseAskedFor({ statusCode, headers }: IncomingMessage): number 
 const messageLimit = 500;
 
 /**
- * Why the server refuses: a `Status` (k8s.io/apimachinery/pkg/apis/meta/v1) or the first line of a text. Old decoders quote what they were sent
- * behind `error found in #` (json-iterator), which may be a Secret.
+ * Extracts the reason of an error response from its `Status` (k8s.io/apimachinery/pkg/apis/meta/v1) or first line. Strips the
+ * text after `error found in #`, where old decoders (json-iterator) quote the request, which may be a Secret.
  */
 export function saidBy(body: Uint8Array): { readonly reason: string; readonly message: string } {
   const status = objectOf(jsonIn(body));

@@ -1,5 +1,5 @@
-// Where the way to a cluster comes from: kubeconfigs or the account of the pod that this runs in.
-// INPUTS: files named by the caller, KUBECONFIG, ~/.kube/config, /var/run/secrets/kubernetes.io/serviceaccount.
+// Finds the settings for connecting to a cluster: a given kubeconfig, KUBECONFIG, ~/.kube/config, or the pod's service account in
+// /var/run/secrets/kubernetes.io/serviceaccount.
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
@@ -13,13 +13,13 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface KubeSourceOptions {
   readonly environment: Environment;
-  /** null: what kubectl would take. */
+  /** The kubeconfig's path; null to search as kubectl does. */
   readonly kubeconfig: string | null;
-  /** The folder of a pod's account; default Kubernetes' own. */
+  /** The directory of the pod's service account. Default: the standard Kubernetes path. */
   readonly accountFolder?: string;
 }
 
-/** `paths` that exist, the first wins; `pod`: its account; `none`: nothing of `tried` is there. */
+/** The source of connection settings: kubeconfig `files` (the first wins), the `pod`'s service account, or `none`. */
 export type KubeSource =
   | { readonly kind: "files"; readonly paths: readonly string[] }
   | { readonly kind: "pod"; readonly folder: string }
@@ -27,7 +27,7 @@ export type KubeSource =
 
 const usualFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/** Which source would be taken; nothing is read. A file that the caller names is taken whether it is there or not. */
+/** Selects the source without reading it. An explicitly given kubeconfig is selected even if it does not exist. */
 export function kubeSource({ environment, kubeconfig, accountFolder }: KubeSourceOptions): KubeSource {
   if (kubeconfig !== null) return { kind: "files", paths: [kubeconfig] };
   const named = (environment["KUBECONFIG"] ?? "").split(delimiter).filter((path) => path !== "");
@@ -39,7 +39,9 @@ export function kubeSource({ environment, kubeconfig, accountFolder }: KubeSourc
   return isPod ? { kind: "pod", folder } : { kind: "none", tried: candidates };
 }
 
-/** @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
+/**
+ * Reads the connection settings from a source. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
+ */
 export async function openKubeSource(
   source: KubeSource,
   { environment, context }: { readonly environment: Environment; readonly context: string | null },
@@ -65,7 +67,7 @@ async function readInput(path: string): Promise<{ readonly path: string; readonl
   }
 }
 
-/** client-go, rest.InClusterConfig */
+/** Builds the in-cluster settings, like client-go's rest.InClusterConfig. */
 async function podAccess(folder: string, environment: Environment): Promise<ClusterAccess> {
   const host = environment["KUBERNETES_SERVICE_HOST"] ?? "";
   const port = environment["KUBERNETES_SERVICE_PORT"] ?? "443";

@@ -1,4 +1,5 @@
-// Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to itself.
+// Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to
+// itself.
 import { attempt, isAppError } from "../../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import { parseCertificate } from "../../../core/pki/certificate.ts";
@@ -12,7 +13,7 @@ const handshakeMs = 5000;
 /** The lifetime in k8s.io/apiserver before 1.33. */
 const lifetimeMs = 365 * 86_400_000;
 
-/** Returns the dates by the UID of each pod. For a pod that cannot be connected to, the date is a year after its start. */
+/** Returns the expiry dates of the loopback certificates, by pod UID. For an unreachable pod, assumes a year after its start. */
 export async function readLoopbacks(
   client: KubeClient,
   namespace: string,

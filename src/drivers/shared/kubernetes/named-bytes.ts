@@ -1,11 +1,11 @@
-// Files that a kubeconfig names. INPUTS: those files.
+// Reads the files that a kubeconfig refers to.
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type EntryPlace, unusable } from "../../../core/kubeconfig/cluster-access.ts";
 import type { KubeconfigSource } from "../../../core/kubeconfig/kubeconfig.ts";
 import { errnoOf } from "../files/directory-handles.ts";
 
-/** @throws AppError `kubeconfig-unusable` for a file that cannot be read */
+/** Returns a kubeconfig's embedded or referenced PEM data. @throws AppError `kubeconfig-unusable` if the file cannot be read */
 export async function readPem(
   source: KubeconfigSource | undefined,
   place: EntryPlace,
@@ -14,7 +14,7 @@ export async function readPem(
   return source.form === "embedded" ? Buffer.from(source.pem) : readNamed(source.path, place);
 }
 
-/** Paths are relative to the folder of the file that names them. @throws AppError `kubeconfig-unusable` */
+/** Reads a file that a kubeconfig refers to, relative to the kubeconfig's directory. @throws AppError `kubeconfig-unusable` */
 export async function readNamed(path: string, place: EntryPlace): Promise<Buffer> {
   const file = resolve(dirname(place.path), path);
   try {

@@ -50,7 +50,7 @@ function withoutValues(message: string): string {
   return message.replace(/(?:-----BEGIN |[A-Za-z\d+/]{40}|\[\]byte\{|(?:\d+,? ){16}).*/s, "...");
 }
 
-/** Returns null for a group that the cluster does not have. */
+/** Returns the preferred version of an API group; null if the cluster does not have the group. */
 export async function preferredVersion(
   client: KubeClient,
   { group }: Pick<Resource, "group">,

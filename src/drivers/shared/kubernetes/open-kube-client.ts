@@ -1,4 +1,4 @@
-// Opens a client of a cluster's API from a kubeconfig or from within a pod.
+// Opens a Kubernetes API client from a kubeconfig or a pod's service account.
 import type { Duplex } from "node:stream";
 import { type Json, jsonIn, isObject, objectOf } from "../../../core/model/foreign-json.ts";
 import type { Dial } from "../network/dial.ts";
@@ -9,13 +9,16 @@ import type { Access, Asking, KubeClient, Listing, ObjectList, Writing } from ".
 import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
 
 export interface KubeClientOptions extends KubeSourceOptions {
-  /** null: the kubeconfig's current one. */
+  /** The kubeconfig context; null for the current one. */
   readonly context: string | null;
-  /** The way to the server; default from this machine. */
+  /** How to connect to the server. Default: from this machine. */
   readonly dial?: Dial;
 }
 
-/** Reads files, dials nothing. @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable` */
+/**
+ * Reads the configuration and creates a client, without connecting yet.
+ * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`
+ */
 export async function openKubeClient(options: KubeClientOptions): Promise<KubeClient> {
   const { environment, kubeconfig, context, dial } = options;
   const access = await openKubeSource(kubeSource(options), options);
@@ -26,7 +29,9 @@ export async function openKubeClient(options: KubeClientOptions): Promise<KubeCl
   return connectKubeClient({ access, environment, dial }, kubectl);
 }
 
-/** Dials nothing. `kubectl` has the options with which advised kubectl commands reach the same API. */
+/**
+ * Creates a client without connecting yet. `kubectl` holds the flags that advised kubectl commands need to reach the same API.
+ */
 export function connectKubeClient(settings: WaySettings, kubectl: readonly string[]): KubeClient {
   const { access } = settings;
   const credentials = access.context === null ? null : access.user.place.path;
@@ -59,7 +64,7 @@ function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClie
     },
     async remove(path, { resourceVersion, graceSeconds, ...asking } = {}) {
       const preconditions = resourceVersion === undefined ? {} : { preconditions: { resourceVersion } };
-      // As kubectl does: some old kinds leave behind what belongs to them otherwise.
+      // Use background propagation, as kubectl does. Some old kinds would otherwise orphan their dependents.
       const body = {
         kind: "DeleteOptions",
         apiVersion: "v1",
@@ -86,7 +91,7 @@ function isDone({ status }: ApiAnswer): boolean {
   return status >= 200 && status <= 299;
 }
 
-/** What is no object, as the page of a portal, is no answer of an API either. */
+/** Parses a successful response. A body that is not a JSON object, such as a portal's page, is an error too. */
 function objectIn(api: ApiConnection, asked: ApiRequest, answer: ApiAnswer): Json {
   const value = isDone(answer) ? jsonIn(answer.body) : null;
   if (!isObject(value)) throw api.refusal(asked, answer);

@@ -13,11 +13,11 @@ export interface ObjectPath {
   readonly namespace: string;
   readonly kind: HolderKind | WorkloadKind;
   readonly name: string;
-  /** null for the object as a whole. */
+  /** The key within the object; null for the whole object. */
   readonly key: string | null;
 }
 
-/** null for a path that no object has. */
+/** Parses the path of a Secret, ConfigMap or workload. Returns null for any other path. */
 export function objectAt(path: string): ObjectPath | null {
   const { object, field: key } = parseObjectPath(path);
   if (object?.namespace == null) return null;
@@ -33,7 +33,7 @@ export function isWorkload(kind: string): kind is WorkloadKind {
   return (workloadResources as readonly string[]).includes(kind);
 }
 
-/** Where the API has all objects of a kind. */
+/** Returns the API path of a kind's collection in a namespace. */
 export function collectionOf({ namespace, kind }: Pick<ObjectPath, "namespace" | "kind">): string {
   return `${isHolder(kind) ? "/api/v1" : "/apis/apps/v1"}/namespaces/${namespace}/${kind}`;
 }

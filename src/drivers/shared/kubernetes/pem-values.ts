@@ -1,4 +1,5 @@
-// Every value in a cluster's API that holds PEM or a kubeconfig: Secrets, ConfigMaps, and the CA bundles of webhooks, aggregated APIs and conversions.
+// Finds every value in a cluster's API that holds PEM or a kubeconfig: Secrets, ConfigMaps, and the CA bundles of webhooks,
+// aggregated APIs and conversion webhooks.
 import { isAppError } from "../../../core/model/errors.ts";
 import { decodeField } from "../../../core/codec/object-field.ts";
 import { type ApiObject, formatObjectName } from "../../../core/model/api-object.ts";
@@ -19,10 +20,10 @@ const collections = [
 ];
 
 export interface PemValue {
-  /** `secrets/NAMESPACE/NAME/data.KEY`, `apiservices/NAME/spec.caBundle`. */
+  /** The value's location: `secrets/NAMESPACE/NAME/data.KEY`, `apiservices/NAME/spec.caBundle`. */
   readonly where: string;
   readonly bytes: Uint8Array;
-  /** Of an object that a controller of Kubernetes keeps up to date: service accounts' tokens, the CA in every namespace. */
+  /** Set if a Kubernetes controller keeps the object up to date, as with service account tokens and each namespace's CA. */
   readonly isKept?: true;
 }
 
@@ -32,7 +33,7 @@ export interface PemValues {
   readonly unread: readonly { readonly kind: string; readonly reason: ReasonOrText }[];
 }
 
-/** A kind that the cluster does not have holds nothing. */
+/** Lists the PEM values of all searched resources. Skips resources that the cluster does not have. */
 export async function pemValues(client: KubeClient): Promise<PemValues> {
   const values: PemValue[] = [];
   const unread: { readonly kind: string; readonly reason: ReasonOrText }[] = [];

@@ -1,4 +1,4 @@
-// The newest log lines of the containers that workloads run; of one that was started again also what its last life said.
+// Reads the latest log lines of workloads' containers, including the previous instance of a restarted container.
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { KubeClient } from "./client.ts";
@@ -6,9 +6,9 @@ import { objectAt } from "./paths.ts";
 import { containersOf, podsOf } from "./pods.ts";
 
 export interface PodLog {
-  /** `pods/NAME CONTAINER`. */
+  /** The log's origin, as `pods/NAME CONTAINER`. */
   readonly source: string;
-  /** The process, by the container's name. */
+  /** The component, derived from the container's name. */
   readonly component: string;
   readonly text: string;
 }
@@ -16,7 +16,9 @@ export interface PodLog {
 const tailLines = 500;
 const limitBytes = 256 * 1024;
 
-/** `paths`: those of workloads. A log that the API refuses is one that is not there yet, or that the caller may not read. */
+/**
+ * Yields the logs of the workloads at `paths`. Skips logs that the API refuses because they do not exist yet or are forbidden.
+ */
 export async function* podLogs(client: KubeClient, paths: readonly string[]): AsyncGenerator<PodLog> {
   for (const workload of [...new Set(paths)].flatMap((path) => objectAt(path) ?? []))
     for (const pod of await podsOf(client, workload)) yield* logsOf(client, workload.namespace, pod);

@@ -1,22 +1,23 @@
-// The pod that a workload starts, as a manifest whose volumes lead to paths of the cluster's tree: what reads manifests of nodes reads this one, too.
+// Converts a workload to a pod manifest whose Secret and ConfigMap volumes are hostPath volumes into the cluster's object tree.
+// The code that reads static pod manifests can then read it too.
 import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import { readGeneratedConfiguration } from "./etcd-containers.ts";
 import { type HolderKind, type ObjectPath, pathOf } from "./paths.ts";
 
-/** The keys of a Secret or ConfigMap; empty when it is not there or cannot be read. */
+/** Returns the keys of a Secret or ConfigMap; empty if it is absent or unreadable. */
 export type KeysOf = (object: {
   readonly kind: HolderKind;
   readonly name: string;
 }) => Promise<readonly string[]>;
 
-/** One file of a volume: its path in there, and where it comes from. */
+/** One file of a volume: its path in the volume, and the object path that it comes from. */
 interface Mounted {
   /** Empty for the volume as a whole. */
   readonly file: string;
   readonly path: string;
 }
 
-/** `path` is that of the workload, which the pod is called after. */
+/** Builds the pod manifest of a workload. `path` is the workload's, and gives the pod its name and namespace. */
 export async function podOfWorkload(workload: Json, path: ObjectPath, keysOf: KeysOf): Promise<Json> {
   const template = objectOf(objectOf(workload["spec"])["template"]);
   const spec = objectOf(template["spec"]);
@@ -58,7 +59,7 @@ export function readClaimNames({ spec }: Json): readonly string[] {
   return claims.map(({ metadata }) => textOf(objectOf(metadata)["name"]));
 }
 
-/** Shows the settings of a configuration file that exists only inside the pod as flags, in place of the flag that names the file. */
+/** Replaces etcd's `--config-file` flag with the file's settings as flags, if that file exists only inside the pod. */
 function withGeneratedFlags(container: Json, podSpec: Json): Json {
   const flags = [...readGeneratedConfiguration(container, podSpec)].map(
     ([name, value]) => `--${name}=${value}`,
@@ -83,7 +84,7 @@ function withMounts(container: Json, mounted: ReadonlyMap<string, readonly Mount
   return { ...container, volumeMounts };
 }
 
-/** null for a volume that no object of the API fills. */
+/** Returns the files of a volume; null if it is not backed by a Secret or ConfigMap. */
 async function filesOf(volume: Json, namespace: string, keysOf: KeysOf): Promise<readonly Mounted[] | null> {
   const sources = "projected" in volume ? arrayOf(objectOf(volume["projected"])["sources"]) : [volume];
   const objects = sources.map(objectOf).flatMap((source) => {
@@ -108,7 +109,7 @@ async function filesOf(volume: Json, namespace: string, keysOf: KeysOf): Promise
           path: pathOf(object, textOf(item["key"])),
         }));
       const keys = await keysOf(object);
-      // The whole as well: a flag may name what is not there.
+      // Mount the whole object too, because a flag may refer to a key that does not exist.
       return [
         { file: "", path: pathOf(object) },
         ...keys.map((key) => ({ file: key, path: pathOf(object, key) })),

@@ -1,9 +1,9 @@
-// The pods of a workload, newest first.
+// Lists the pods of a workload and reads their status.
 import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { Asking, KubeClient } from "./client.ts";
 import { type ObjectPath, resourceOf } from "./paths.ts";
 
-/** Those that its selector takes; empty for a workload that is not there. */
+/** Returns the pods that match a workload's selector, newest first; empty if the workload does not exist. */
 export async function podsOf(
   client: KubeClient,
   workload: ObjectPath,
@@ -21,7 +21,7 @@ function createdAt({ metadata }: Json): number {
   return Date.parse(textOf(objectOf(metadata)["creationTimestamp"]));
 }
 
-/** In the words of a query (apimachinery pkg/labels/selector.go). */
+/** Formats a label selector as a query string (apimachinery pkg/labels/selector.go). */
 export function selectorOf({ matchLabels, matchExpressions }: Json): string {
   return [
     ...Object.entries(objectOf(matchLabels)).map(([name, value]) => `${name}=${textOf(value)}`),
@@ -36,7 +36,7 @@ export function selectorOf({ matchLabels, matchExpressions }: Json): string {
   ].join(",");
 }
 
-/** Whether all of its containers run. */
+/** Returns true if all of a pod's containers are running and it is not being deleted. */
 export function isRunning(pod: Json): boolean {
   const containers = containersOf(pod["status"]);
   return (
@@ -54,7 +54,7 @@ export function isTerminating({ metadata }: Json): boolean {
   return textOf(objectOf(metadata)["deletionTimestamp"]) !== "";
 }
 
-/** False for a pod that is being deleted, has completed or was evicted. */
+/** Returns false for a pod that is being deleted, has completed or was evicted. */
 export function isActive(pod: Json): boolean {
   const { phase } = objectOf(pod["status"]);
   return !isTerminating(pod) && phase !== "Failed" && phase !== "Succeeded";
@@ -64,7 +64,7 @@ export function isReady(pod: Json): boolean {
   return findCondition(pod, "Ready")["status"] === "True";
 }
 
-/** Empty when the pod does not report that condition. */
+/** Returns a pod's condition of the given type; an empty object if it has none. */
 export function findCondition({ status }: Json, wanted: string): Json {
   const conditions = arrayOf(objectOf(status)["conditions"]).map(objectOf);
   return conditions.find(({ type }) => type === wanted) ?? {};
@@ -78,7 +78,7 @@ export function podName({ metadata }: Json): string {
   return textOf(objectOf(metadata)["name"]);
 }
 
-/** The API path of a pod of the workload. */
+/** Returns the API path of a workload's pod. */
 export function podPath({ namespace }: ObjectPath, pod: Json): string {
   return `/api/v1/namespaces/${namespace}/pods/${podName(pod)}`;
 }

@@ -1,6 +1,8 @@
-// A connection to a port inside a pod, as kubelets of every version forward it over a WebSocket (pkg/kubelet/server/portforward/websocket.go).
+// Port forwarding to a pod over a WebSocket, which kubelets of every version support
+// (pkg/kubelet/server/portforward/websocket.go).
 //
-//   message = channel byte + bytes; channel 0: data, 1: what went wrong; the first two bytes of each are the port
+// A message is a channel byte followed by bytes. Channel 0 carries data and channel 1 errors. Each channel starts with the port
+// number in two bytes.
 import { Duplex } from "node:stream";
 import { AppError } from "../../../core/model/errors.ts";
 import type { ApiConnection } from "./api-connection.ts";
@@ -20,14 +22,14 @@ const portBytes = 2;
 const messageBytes = 32 * 1024;
 
 /**
- * Bytes that are written before `end()` arrive, but the protocol cannot say that there are no more: the other side hears it when the stream is destroyed.
- * A port on which nothing listens fails the stream after it was given, with `endpoint-unreachable`.
- * @throws AppError `endpoint-unreachable`, `api-refused`; the signal's reason, which also ends a stream that is open
+ * Opens a stream to a port in a pod. Bytes written before `end()` arrive, but the protocol has no half-close: the peer only
+ * notices when the stream is destroyed. If nothing listens, the returned stream fails with `endpoint-unreachable`.
+ * @throws AppError `endpoint-unreachable`, `api-refused`; the signal's reason, which also destroys an open stream
  */
 export async function connectToPod(api: ApiConnection, pod: PodPort, signal: AbortSignal): Promise<Duplex> {
   const { headers, accept } = websocketHandshake(protocol);
   const path = `/api/v1/namespaces/${pod.namespace}/pods/${pod.name}/portforward`;
-  // The verb is Kubernetes' for a GET; later versions ask for the right to create, too. Kubelets and runtimes answer 406 to who wants JSON.
+  // A GET has the verb `get`; later versions also require `create`. Kubelets and runtimes return 406 if JSON is requested.
   const asked = {
     verb: "get",
     path,
@@ -56,7 +58,7 @@ function failure({ namespace, name, port }: PodPort, detail: string): AppError<"
   });
 }
 
-/** Nothing is read before somebody reads, so that no error comes before somebody listens for it. */
+/** Wraps the WebSocket in a stream. It stays paused until the first read, so that no error precedes the caller's listener. */
 function streamOver({ socket, head }: Upgraded, pod: PodPort): Duplex {
   const read = messageReader();
   const skipped = [0, 0];
@@ -108,7 +110,7 @@ function streamOver({ socket, head }: Upgraded, pod: PodPort): Duplex {
   if (head.length > 0) socket.unshift(head);
   socket.on("data", onData);
   socket.once("error", (error) => stream.destroy(failure(pod, error.message)));
-  // Without a message that says so, what came is not all there was.
+  // Without a close frame, the data may be incomplete.
   socket.once("close", () => {
     if (!isOver) stream.destroy(failure(pod, "the connection broke off"));
   });

@@ -1,4 +1,4 @@
-// HTTP proxies on the way to an API server, chosen as client-go and Go's net/http choose them (golang.org/x/net/http/httpproxy).
+// Selects and connects through an HTTP proxy, with the rules of client-go and net/http (golang.org/x/net/http/httpproxy).
 import { request } from "node:http";
 import { BlockList, isIP } from "node:net";
 import type { Duplex } from "node:stream";
@@ -6,7 +6,10 @@ import { type ClusterSettings, unusable } from "../../../core/kubeconfig/cluster
 import type { Dial } from "../network/dial.ts";
 import type { Environment } from "./kube-source.ts";
 
-/** The proxy of the kubeconfig, else the environment's unless it excepts the server; null for none. @throws AppError `kubeconfig-unusable` */
+/**
+ * Returns the kubeconfig's proxy, or else the environment's unless NO_PROXY excludes the server; null if there is none.
+ * @throws AppError `kubeconfig-unusable`
+ */
 export function proxyFor(cluster: ClusterSettings, server: URL, environment: Environment): URL | null {
   if (cluster.proxyUrl !== undefined) {
     const url = proxyUrl(cluster.proxyUrl);
@@ -49,7 +52,10 @@ function isLoopback(host: string): boolean {
   return host === "::1" || (isIP(host) === 4 && host.startsWith("127."));
 }
 
-/** `*`, an address, a network, a name with its subdomains, `.name` for the subdomains alone; each but a network with a port or without. */
+/**
+ * Matches one NO_PROXY entry: `*`, an IP address, a network, a name with its subdomains, or `.name` for subdomains only.
+ * Addresses and names may have a port.
+ */
 function matches(text: string, host: string, port: string): boolean {
   if (text === "*") return true;
   if (text.includes("/")) return isInNetwork(text, host);
@@ -71,7 +77,7 @@ function isInNetwork(text: string, host: string): boolean {
   return list.check(host, isIP(host) === 6 ? "ipv6" : "ipv4");
 }
 
-/** By CONNECT. Rejects with the system's error, or one that says how the proxy answered. */
+/** Returns a `Dial` that tunnels through the proxy with CONNECT. It rejects with a system error or the proxy's status. */
 export function dialThroughProxy(proxy: URL): Dial {
   return (target, signal) => {
     if (target.kind === "unix") throw new TypeError("a proxy leads to no socket file");

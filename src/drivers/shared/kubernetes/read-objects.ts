@@ -1,4 +1,4 @@
-// Objects of a cluster as they are read: once for all who ask in the same turn, and whole kinds of a namespace at a time where that is allowed.
+// Reads cluster objects with few requests. Reads in the same turn of the event loop are shared, and lists are cached.
 import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { KubeClient } from "./client.ts";
@@ -8,9 +8,9 @@ export type ObjectKind = Pick<ObjectPath, "namespace" | "kind">;
 export type ObjectName = ObjectKind & Pick<ObjectPath, "name">;
 
 export interface ObjectReader {
-  /** null when it is not there. What a list has brought is of that instant. */
+  /** Returns an object, or null if it does not exist. If its kind was listed, the result comes from that cached list. */
   get(object: ObjectName): Promise<Json | null>;
-  /** By name; null where the caller may not list them. */
+  /** Returns the objects of a kind by name; null if listing them is forbidden. */
   list(kind: ObjectKind): Promise<ReadonlyMap<string, Json> | null>;
 }
 

@@ -1,5 +1,8 @@
-// A state directory in a cluster: files are keys of three Secrets, so that a run that died in a pod is continued from anywhere.
-// OUTPUTS  NAME (lock, what waits), NAME-runs (plans and journals, packed with gzip: a Secret takes 1 MiB), NAME-before (before-images, which hold keys)
+// A state directory stored in three Secrets, one key per file, so that a run whose pod died can be resumed from anywhere.
+//
+// - NAME: the lock and pending keys.
+// - NAME-runs: plans and journals, compressed with gzip because a Secret holds at most 1 MiB.
+// - NAME-before: backups, which contain private keys.
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { StateDirectory } from "../../../engine/ports/state.ts";
 import type { KubeClient } from "./client.ts";
@@ -11,13 +14,13 @@ import { gatherCalls } from "../gather-calls.ts";
 export interface KubeStateOptions {
   readonly client: KubeClient;
   readonly namespace: string;
-  /** Of the first Secret; the others are called after it. */
+  /** The name of the first Secret, and the prefix of the other two. */
   readonly name: string;
-  /** Folder that every path is below; empty for none. */
+  /** A directory prefix for every path; empty for none. */
   readonly folder?: string;
 }
 
-/** Secrets of such a directory: all that a ServiceAccount has to be allowed to write. */
+/** Returns the names of a state directory's Secrets, which a ServiceAccount must be allowed to write. */
 export function stateSecrets(name: string): readonly string[] {
   return [name, `${name}-runs`, `${name}-before`];
 }
@@ -31,7 +34,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     const runs = parts.indexOf("runs");
     return own(runs < 0 ? "" : parts[runs + 2] === "before" ? "-before" : "-runs");
   };
-  /** Of the objects that this process wrote last: an append needs no question before it. */
+  /** The last known version of each Secret, so that an append needs no read first. */
   const known = new Map<string, Awaited<ReturnType<KubeClient["get"]>>>();
   const isPacked = (holder: Holder): boolean => holder.name === own("-runs").name;
   const update = async <T>(holder: Holder, decide: Parameters<typeof updateValues<T>>[2]): Promise<T> => {
@@ -47,7 +50,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     const bytes = (found === null ? undefined : valueOf("secrets", found, encodeKey(file))) ?? null;
     return bytes !== null && isPacked(holderOf(file)) ? unpacked(bytes) : bytes;
   };
-  /** One question for all who ask in the same turn: every file of a run lies in the same object. */
+  /** Reads Secrets, with one request for all calls in the same turn. A run's files share a Secret. */
   const look = gatherCalls(async (holders: readonly Holder[]) => {
     const answers = new Map<string, ReturnType<KubeClient["get"]>>();
     for (const holder of holders)
@@ -132,12 +135,14 @@ function packed(values: Values): Values {
   return new Map([...values].map(([key, bytes]) => [key, bytes && gzipSync(bytes)]));
 }
 
-/** Plans and journals are text, which never begins as gzip does (RFC 1952); some were kept as they are. */
+/**
+ * Decompresses a value if it is gzip (RFC 1952). Some plans and journals were stored as plain text, which never looks like gzip.
+ */
 function unpacked(bytes: Uint8Array): Uint8Array {
   return bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes;
 }
 
-/** Secrets that may hold files of a folder. */
+/** Returns the Secrets that may hold the files of a directory. */
 function holdersBelow(folder: string, own: (suffix: string) => Holder): readonly Holder[] {
   const isOfRuns = /(?:^|\/)runs(?:\/|$)/.test(folder);
   if (isOfRuns) return [own("-runs"), own("-before")];
@@ -152,7 +157,7 @@ function checked(file: string): string {
   throw new TypeError(`no path of a state directory: ${file}`);
 }
 
-/** Keys take letters, digits, `-`, `_` and `.`: a slash becomes `__`, everything else `_` and its bytes in hex. */
+/** Encodes a path as a Secret key. A slash becomes `__`. Each byte other than a letter, digit, `-` or `.` becomes `_` and hex. */
 function encodeKey(file: string): string {
   return file
     .split("/")

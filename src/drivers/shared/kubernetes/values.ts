@@ -1,8 +1,8 @@
-// Values of Secrets and ConfigMaps by key: bytes from what the API shows, and the change that writes them.
+// Decodes the values of Secrets and ConfigMaps, and builds the patches that write them.
 import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { HolderKind } from "./paths.ts";
 
-/** undefined for a key that is not there. */
+/** Returns the bytes of a key of a Secret or ConfigMap; undefined if the key does not exist. */
 export function valueOf(kind: HolderKind, object: Json, key: string): Uint8Array | undefined {
   const [data, binary] = [objectOf(object["data"]), objectOf(object["binaryData"])];
   const value = Object.hasOwn(data, key) ? data[key] : undefined;
@@ -18,10 +18,10 @@ export function keysOf(object: Json): readonly string[] {
   ].toSorted();
 }
 
-/** A merge patch that writes these keys and leaves the others alone; null removes one. */
+/** Builds a merge patch that writes only the given keys. A null value removes its key. */
 export function changeOf(kind: HolderKind, values: ReadonlyMap<string, Uint8Array | null>): Json {
   if (kind === "secrets") return { data: fieldsOf(values, (bytes) => Buffer.from(bytes).toString("base64")) };
-  // A ConfigMap keeps text as text: who reads it with kubectl goes on seeing it.
+  // Store text in `data`, so that it stays readable with kubectl.
   const [texts, bytes] = [new Map<string, Uint8Array | null>(), new Map<string, Uint8Array | null>()];
   for (const [key, value] of values) {
     texts.set(key, value !== null && isText(value) ? value : null);

@@ -1,15 +1,15 @@
-// The client's half of a WebSocket (RFC 6455) on a connection that is upgraded already: frames to messages and back.
+// WebSocket client framing (RFC 6455) for a connection that is already upgraded.
 import { createHash, randomBytes } from "node:crypto";
 
 export const opcodes = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 
 export interface Handshake {
   readonly headers: Readonly<Record<string, string>>;
-  /** `sec-websocket-accept` of the server that has understood it. */
+  /** The `sec-websocket-accept` value that the server must return. */
   readonly accept: string;
 }
 
-/** Section 4.1. */
+/** Builds the headers of the opening handshake (RFC 6455, section 4.1). */
 export function websocketHandshake(protocol: string): Handshake {
   const key = randomBytes(16).toString("base64");
   return {
@@ -24,7 +24,7 @@ export function websocketHandshake(protocol: string): Handshake {
   };
 }
 
-/** One whole message, masked as a client's has to be (section 5.3). */
+/** Encodes a message as a single masked frame, as clients must (RFC 6455, section 5.3). */
 export function clientFrame(opcode: number, payload: Uint8Array): Buffer {
   const { length } = payload;
   const extended = length < 126 ? 0 : length < 65_536 ? 2 : 8;
@@ -48,7 +48,7 @@ export interface Message {
 
 const limitBytes = 64 * 2 ** 20;
 
-/** Takes what comes in, in any pieces, and gives the messages that are whole. @throws Error for what no server may send */
+/** Returns a parser that takes arbitrary chunks and returns the complete messages. It throws an Error on a protocol violation. */
 export function messageReader(): (chunk: Buffer) => readonly Message[] {
   let pending: Buffer[] = [];
   let size = 0;
@@ -97,7 +97,7 @@ interface Frame {
   readonly end: number;
 }
 
-/** The frame at the beginning, or how many bytes there have to be to say more. */
+/** Parses the first frame, or returns the number of bytes needed to continue. */
 function frameIn(bytes: Buffer): Frame | number {
   const [first = 0, second = 0] = bytes;
   if ((second & 0x80) !== 0) throw new Error("a masked WebSocket frame from a server");

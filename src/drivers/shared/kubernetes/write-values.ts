@@ -1,4 +1,4 @@
-// Writes keys of Secrets and ConfigMaps: all of one object at once, and only while it is as it was read.
+// Atomically writes keys of a Secret or ConfigMap, provided that it has not changed since it was read.
 import { isAppError } from "../../../core/model/errors.ts";
 import { type Json, objectOf } from "../../../core/model/foreign-json.ts";
 import type { KubeClient, Writing } from "./client.ts";
@@ -8,15 +8,15 @@ import { changeOf, versionOf } from "./values.ts";
 
 export type Holder = ObjectName & { readonly kind: HolderKind };
 
-/** null removes a key. */
+/** The values to write, by key. Null removes a key. */
 export type Values = ReadonlyMap<string, Uint8Array | null>;
 
 const kindNames = { secrets: "Secret", configmaps: "ConfigMap" } as const;
 const ownLabel = "app.kubernetes.io/managed-by";
-/** Of everything that this tool makes in a cluster. */
+/** The labels of every object that this tool creates in a cluster. */
 export const ownLabels = { [ownLabel]: "perennial" };
 
-/** Whether this tool has made it. */
+/** Returns true if this tool created the object. */
 export function isOwn({ metadata }: Json): boolean {
   return objectOf(objectOf(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
 }
@@ -24,11 +24,11 @@ export function isOwn({ metadata }: Json): boolean {
 interface Change {
   readonly found: Json | null;
   readonly values: Values;
-  /** Of an object that is made. */
+  /** The labels to set if the object is created. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** `found` is the object that the values were made for; null makes it. null when it changed since: then nothing was written. */
+/** Patches the object `found`, or creates it if that is null. Returns the result, or null if a conflict prevented the write. */
 export async function writeValues(
   client: KubeClient,
   holder: Holder,
@@ -55,10 +55,13 @@ export async function writeValues(
   }
 }
 
-/** Each loses against another writer that got somewhere. */
+/** Each failed attempt means that another writer made progress. */
 const mostTries = 20;
 
-/** For the tool's own objects: reads, decides and writes, again where another writer came in between; `decide` returns null to leave it alone. */
+/**
+ * Updates one of this tool's own objects with read-modify-write, retrying on conflicts. `decide` returns null `values` to skip
+ * the write.
+ */
 export async function updateValues<T>(
   client: KubeClient,
   holder: Holder,

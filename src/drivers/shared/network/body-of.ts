@@ -1,7 +1,7 @@
-// The body of an HTTP answer, as far as it may be large.
+// Reads the body of an HTTP response, up to a size limit.
 import type { IncomingMessage } from "node:http";
 
-/** null when it is longer; the connection is given up then. */
+/** Returns the response body. If it exceeds `limitBytes`, closes the connection and returns null. */
 export async function bodyOf(answer: IncomingMessage, limitBytes: number): Promise<Buffer | null> {
   const chunks: Buffer[] = [];
   let size = 0;

@@ -1,20 +1,20 @@
-// Ends a call to a server that takes too long: all of it, or each wait for something to come.
+// Timeouts for a call to a server, either for the whole call or for each wait for data.
 
 export interface CallTimer {
-  /** Aborted, with the failure as its reason, when time is up. */
+  /** Aborted on timeout, with the failure as its reason. */
   readonly signal: AbortSignal;
-  /** Passes chunks on. The reader's own pauses are not the server's. */
+  /** Yields the chunks. Time spent by the reader does not count towards the idle timeout. */
   watch<T>(chunks: AsyncIterator<T>): AsyncGenerator<T>;
   stop(): void;
 }
 
 export interface CallTimes {
-  /** For the whole call; null: only the waits count. */
+  /** Timeout for the whole call; null to apply only `idleMs`. */
   readonly deadlineMs: number | null;
   readonly idleMs: number;
 }
 
-/** Runs from now on. `failure` makes the reason once time is up. */
+/** Starts the timer of a call. `failure` creates the abort reason on timeout. */
 export function startCallTimer({ deadlineMs, idleMs }: CallTimes, failure: () => Error): CallTimer {
   const abort = new AbortController();
   let timer: NodeJS.Timeout | null = null;

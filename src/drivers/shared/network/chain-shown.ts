@@ -1,16 +1,16 @@
-// The certificates that a server shows in its handshake. INPUTS: a socket that is connecting.
+// Reads the certificate chain that a server presents in its TLS handshake.
 import type { ConnectionOptions, DetailedPeerCertificate, TLSSocket } from "node:tls";
 
-/** Longer than any chain of a cluster; a server may show what it likes. */
+/** More than any cluster's chain has. It limits what an arbitrary server can send. */
 const mostCertificates = 20;
 
-/** Any certificate is an answer. No anchors of Node's own: they would be added to the chain as if they had been sent. */
+/** TLS options that accept any certificate. `ca` is empty because Node.js would add its own roots to the reported chain. */
 export const anyCertificate = { rejectUnauthorized: false, ca: [] } as const satisfies ConnectionOptions;
 
 /**
- * DER of the leaf and of what was sent to lead upwards from it, in that order; at least the leaf. A server that wants a client
- * certificate shows its own first, and that is all that is wanted of it: with TLS 1.2 it breaks off the handshake then, with TLS 1.3
- * only afterwards. Rejects with the socket's error. Opened with `anyCertificate`; the socket is the caller's to end.
+ * Returns the presented chain as DER, starting with the leaf. It also works if the server requires a client certificate, because
+ * the server presents its own first: TLS 1.2 then aborts the handshake, and TLS 1.3 fails only afterwards. Open the socket with
+ * `anyCertificate`, and close it afterwards. Rejects with the socket's error if there is no certificate.
  */
 export function chainShown(socket: TLSSocket): Promise<readonly Uint8Array[]> {
   return new Promise((resolve, reject) => {
@@ -29,7 +29,7 @@ export function chainShown(socket: TLSSocket): Promise<readonly Uint8Array[]> {
 function chainOf(socket: TLSSocket): readonly Uint8Array[] {
   const chain: Uint8Array[] = [];
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
-  // Who has no issuer there is said to have issued himself.
+  // Node.js can report the last certificate as its own issuer.
   for (let last; next?.raw !== undefined && next !== last && chain.length < mostCertificates;) {
     chain.push(new Uint8Array(next.raw));
     [last, next] = [next, next.issuerCertificate];

@@ -1,4 +1,4 @@
-// The way to a listener, when it is not the network of this machine: through a host that is reached by SSH.
+// Connects to listeners that are not reached directly from this machine, such as through an SSH host.
 import { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
@@ -8,10 +8,10 @@ import { wordsOf } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Host, StreamTarget } from "../ssh/host.ts";
 
-/** Resolves with a connected stream; rejects with `endpoint-unreachable`, what the host rejects with, or the signal's reason. */
+/** Opens a stream to a target. Rejects with `endpoint-unreachable`, the host's errors, or the signal's reason. */
 export type Dial = (target: StreamTarget, signal: AbortSignal) => Promise<Duplex>;
 
-/** Dials from a host. Who gives up does not wait for a login that is under way; what comes too late is closed. */
+/** Returns a `Dial` that connects from `host`. An abort does not wait for a login in progress, and a late stream is closed. */
 export function dialThrough(host: Host): Dial {
   return (target, signal) =>
     new Promise((resolve, reject) => {
@@ -28,21 +28,22 @@ export function dialThrough(host: Host): Dial {
     });
 }
 
-/** TLS on a stream that is connected; the two end together. Throws OpenSSL's error for a pair or bundle that cannot be loaded. */
+/** Starts TLS on a connected stream and closes both together. Throws OpenSSL's error if a key pair or bundle cannot be loaded. */
 export function tlsOver(stream: Duplex, options: ConnectionOptions): TLSSocket {
   if (stream instanceof Socket) deferHandshake(stream);
   const secure = connect({ ...options, socket: stream });
   stream.on("error", (error) => secure.destroy(error));
-  // The stream may fail when the caller has its answer and listens no more.
+  // The stream may fail after the caller has its response and has stopped listening.
   secure.on("error", () => {});
   secure.once("close", () => stream.destroy());
   return secure;
 }
 
 /**
- * Makes the socket appear to be connecting until the next turn of the event loop, so that TLS starts then, as on a direct connection.
- * An HTTP request takes its socket one tick after creating it. Node.js 24 fails the request with "socket hang up" if the socket has
- * unread bytes at that moment (`hasPendingRead` in lib/_http_agent.js), and a fast server's ServerHello counts as such.
+ * Makes the socket appear to be connecting until the next turn of the event loop, so that TLS starts then, as on a direct
+ * connection. An HTTP request takes its socket one tick after creating it. Node.js 24 fails the request with "socket hang up" if
+ * the socket has unread bytes at that moment (`hasPendingRead` in lib/_http_agent.js), and a fast server's ServerHello counts as
+ * such.
  */
 function deferHandshake(socket: Socket): void {
   if (socket.connecting) return;
@@ -53,7 +54,7 @@ function deferHandshake(socket: Socket): void {
   });
 }
 
-/** The system's codes, as a direct connection would have shown them. */
+/** The errno codes that a direct connection would have reported. */
 const codes: Partial<Readonly<Record<EndpointFault, string>>> = {
   refused: "ECONNREFUSED",
   "no-socket": "ENOENT",
@@ -62,7 +63,7 @@ const codes: Partial<Readonly<Record<EndpointFault, string>>> = {
   timeout: "ETIMEDOUT",
 };
 
-/** Why a dial failed, in the words of a direct connection; null for an error that is not about dialling. */
+/** Describes a connection failure as a direct connection would report it. Returns null if `error` is not an AppError. */
 export function dialFailure(error: unknown): ReasonOrText | null {
   if (isAppError(error, "endpoint-unreachable")) return codes[error.params.reason] ?? wordsOf(error);
   return isAppError(error) ? wordsOf(error) : null;

@@ -1,15 +1,15 @@
-// One HTTP/2 connection and one gRPC call over it: what is sent, what came back, how it is ended (grpc/grpc, doc/PROTOCOL-HTTP2.md).
+// Starts HTTP/2 sessions, and starts and cancels gRPC calls on them (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
 import { authorityOf, type GrpcTarget } from "./grpc-connect.ts";
 import { encodeFrame } from "./grpc-frames.ts";
 
-/** `/etcdserverpb.Maintenance/Status`. */
+/** The path of a gRPC method, such as `/etcdserverpb.Maintenance/Status`. */
 export type GrpcMethod = `/${string}/${string}`;
 
 export interface Session {
   readonly http2: ClientHttp2Session;
-  /** What broke the connection, when it broke. */
+  /** Returns the error that broke the connection, or null. */
   readonly broken: () => Error | null;
 }
 
@@ -17,7 +17,7 @@ export interface Call {
   readonly method: GrpcMethod;
   readonly request: Uint8Array;
   readonly signal: AbortSignal;
-  /** Sent as grpc-timeout; null for a stream that may take as long as it goes on. */
+  /** The timeout, sent as grpc-timeout; null for a stream without an overall limit. */
   readonly deadlineMs: number | null;
 }
 
@@ -70,7 +70,7 @@ export function startCall(session: ClientHttp2Session, call: Call, authority: st
   return { stream, headers: () => headers, trailers: () => trailers, chunks };
 }
 
-/** At most 8 digits (PROTOCOL-HTTP2, "Timeout"). */
+/** Formats a grpc-timeout value, which has at most 8 digits (PROTOCOL-HTTP2, "Timeout"). */
 function timeoutText(deadlineMs: number): string {
   const ms = Math.max(1, Math.ceil(deadlineMs));
   return ms < 1e8 ? `${ms}m` : `${Math.min(Math.ceil(ms / 1000), 99_999_999)}S`;
@@ -88,7 +88,7 @@ export function resetOf(error: unknown, stream: ClientHttp2Stream): number | nul
   return stream.rstCode ?? null;
 }
 
-/** Node wraps what ended the connection. */
+/** Unwraps the cause of a connection error, which Node.js wraps in a stream error. */
 export function causeOf(error: unknown): unknown {
   return (error as { readonly cause?: unknown }).cause ?? error;
 }

@@ -1,4 +1,4 @@
-// Opens the socket below a gRPC connection: TLS with pinned keys, plain TCP, unix. INPUTS: the network. OUTPUTS: a handshake, no request.
+// Opens the socket for a gRPC connection: TLS (optionally with pinned keys), plain TCP or a Unix socket. Sends no request.
 import { createHash, X509Certificate } from "node:crypto";
 import { connect as connectPlain, isIP, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -7,24 +7,25 @@ import { AppError, isAppError, messageOf } from "../../../core/model/errors.ts";
 import type { EndpointFault } from "../../../core/model/faults.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 
-/** Where a gRPC server listens, and who we are there. */
+/** The address of a gRPC server, with the TLS settings and client credentials for it. */
 export type GrpcTarget =
   | {
       readonly kind: "tls";
       readonly host: string;
       readonly port: number;
-      /** The name the server's certificate must bear, when it is not `host` (a tunnel); may be an address. */
+      /** The name or IP address that the server's certificate must have, if it differs from `host`, as with a tunnel. */
       readonly serverName?: string;
       readonly certificatePem?: string | Uint8Array;
       readonly keyPem?: string | Uint8Array;
-      /** Bundle of trust anchors. Without it: Node's own. */
+      /** The trusted CA bundle. Default: that of Node.js. */
       readonly caPem?: string | Uint8Array;
       /**
-       * SHA-256 of the server's SubjectPublicKeyInfo, hex, with or without `SHA256:`. Given and not empty, they take the
-       * place of names, chain and dates: an expired certificate with such a key is accepted, any other key is refused.
+       * Pinned SHA-256 hashes of the server's SubjectPublicKeyInfo, in hex, optionally prefixed with `SHA256:`. If there are any,
+       * they replace the checks of name, chain and dates: an expired certificate with a pinned key is accepted, other keys are
+       * not.
        */
       readonly pinnedSpkiSha256?: readonly string[];
-      /** Beside pinned keys: what one of these authorities has signed for the name that is dialled is accepted too, at any date. */
+      /** With pinned keys, also accepts a certificate that one of these CAs signed for the server's name, ignoring its dates. */
       readonly issuersPem?: Uint8Array;
     }
   | { readonly kind: "unix"; readonly path: string }
@@ -32,7 +33,7 @@ export type GrpcTarget =
 
 type TlsTarget = Extract<GrpcTarget, { kind: "tls" }>;
 
-/** As people write it: `https://10.0.0.1:2379`, `unix:///run/containerd/containerd.sock`. */
+/** Formats a target as a URL: `https://10.0.0.1:2379`, `unix:///run/containerd/containerd.sock`. */
 export function endpointOf(target: GrpcTarget): string {
   switch (target.kind) {
     case "unix":
@@ -44,7 +45,7 @@ export function endpointOf(target: GrpcTarget): string {
   }
 }
 
-/** What stands in `:authority`. grpc-go refuses a path there, so a unix socket is `localhost`. */
+/** Returns the value of the `:authority` header. grpc-go rejects a path there, so a Unix socket is `localhost`. */
 export function authorityOf(target: GrpcTarget): string {
   if (target.kind === "unix") return "localhost";
   return `${isIP(target.host) === 6 ? `[${target.host}]` : target.host}:${target.port}`;
@@ -57,7 +58,7 @@ function tlsOptionsOf(target: TlsTarget): ConnectionOptions {
     ...(certificatePem === undefined ? {} : { cert: Buffer.from(certificatePem) }),
     ...(keyPem === undefined ? {} : { key: Buffer.from(keyPem) }),
     ...(caPem === undefined ? {} : { ca: Buffer.from(caPem) }),
-    // RFC 6066 section 3: an address is no server name.
+    // An IP address must not be sent as SNI (RFC 6066, section 3).
     ...(isIP(name) === 0 ? { servername: name } : {}),
     checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
     rejectUnauthorized: pinsOf(target) === null,
@@ -69,7 +70,7 @@ function pinsOf({ pinnedSpkiSha256 = [] }: TlsTarget): ReadonlySet<string> | nul
   return new Set(pinnedSpkiSha256.map((pin) => pin.replace(/^sha256:/i, "").toLowerCase()));
 }
 
-/** Null when the server's key is one of the pinned ones, or none is pinned. */
+/** Checks the server's key against the pins. Returns null if it is accepted, otherwise a description of the key. */
 function pinFault(target: TlsTarget, socket: TLSSocket): string | null {
   const pins = pinsOf(target);
   if (!pins) return null;
@@ -80,7 +81,7 @@ function pinFault(target: TlsTarget, socket: TLSSocket): string | null {
   return pins.has(found) || isIssued(target, certificate) ? null : `SHA256:${found}`;
 }
 
-/** A server whose file was renewed since it read it still has its old pair. */
+/** Checks the certificate against `issuersPem`. A server that has not loaded its renewed files still presents its old key. */
 function isIssued({ issuersPem, serverName, host }: TlsTarget, certificate: X509Certificate): boolean {
   if (issuersPem === undefined) return false;
   const name = serverName ?? host;
@@ -95,15 +96,15 @@ function isIssued({ issuersPem, serverName, host }: TlsTarget, certificate: X509
 }
 
 export interface ConnectOptions {
-  /** Default `h2`. */
+  /** The ALPN protocol. Default `h2`. */
   readonly protocol?: "h2" | "http/1.1";
-  /** Default: from this machine. */
+  /** How to connect. Default: from this machine. */
   readonly dial?: Dial | undefined;
 }
 
 /**
- * A connected socket on which nothing was sent behind the handshake.
- * @throws AppError endpoint-unreachable, what the dial rejects with; the signal's reason when aborted
+ * Connects to a target and completes any TLS handshake, without sending data.
+ * @throws AppError `endpoint-unreachable`, the errors of `dial`; the signal's reason if aborted
  */
 export async function connectSocket(
   target: GrpcTarget,
@@ -171,7 +172,7 @@ function startTls(target: TlsTarget, protocol: string): TLSSocket {
       ALPNProtocols: [protocol],
     });
   } catch (error) {
-    // The pair or the bundle cannot be loaded: OpenSSL's word says which, never what is in them.
+    // The key pair or bundle cannot be loaded. OpenSSL's message says which, and never includes their content.
     throw unreachable(target, error);
   }
 }
@@ -200,7 +201,7 @@ function refuseOtherKeys(target: TlsTarget, socket: TLSSocket): void {
   });
 }
 
-/** The system's error as one of ours. */
+/** Converts a system or TLS error to `endpoint-unreachable`. */
 export function unreachable(target: GrpcTarget, cause: unknown): AppError<"endpoint-unreachable"> {
   const params = { endpoint: endpointOf(target), reason: faultOf(cause), detail: detailOf(cause) };
   return new AppError("endpoint-unreachable", params, { cause });

@@ -1,11 +1,11 @@
-// The five bytes before every gRPC message (doc/PROTOCOL-HTTP2.md, "Length-Prefixed-Message"): flag, length, message.
+// Encodes and decodes gRPC frames: a flag byte, a 4-byte length, the message (doc/PROTOCOL-HTTP2.md, "Length-Prefixed-Message").
 import { grpcStatus } from "./grpc-status.ts";
 
 const prefixBytes = 5;
 
 export type ReadFrame =
   | { readonly message: Uint8Array }
-  /** The rest cannot be read. */
+  /** A framing error. The rest of the stream cannot be read. */
   | { readonly status: number; readonly fault: string };
 
 export function encodeFrame(message: Uint8Array): Uint8Array {
@@ -15,7 +15,10 @@ export function encodeFrame(message: Uint8Array): Uint8Array {
   return frame;
 }
 
-/** Messages may span chunks, chunks may hold several. Nothing is kept of a message beyond `limitBytes`. */
+/**
+ * Splits a stream into messages, whatever its chunk boundaries. A message larger than `limitBytes` is a fault and is not
+ * buffered.
+ */
 export async function* readFrames(
   chunks: AsyncIterable<Uint8Array>,
   limitBytes: number,
@@ -52,12 +55,12 @@ function takeFrame(pending: Pending, limitBytes: number): ReadFrame | null {
 interface Pending {
   size(): number;
   add(chunk: Uint8Array): void;
-  /** The first bytes, null while there are fewer. */
+  /** Returns the first `bytes` bytes, or null if fewer are buffered. */
   peek(bytes: number): Buffer | null;
   drop(bytes: number): void;
 }
 
-/** Chunks that are joined only once there are enough of them. */
+/** Creates a buffer that concatenates chunks only once enough bytes have arrived. */
 function pendingBytes(): Pending {
   let chunks: Buffer[] = [];
   let size = 0;

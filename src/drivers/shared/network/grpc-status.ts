@@ -1,7 +1,7 @@
-// How a gRPC call ended: its status in headers or trailers, or what HTTP says when there is none.
+// Derives the status of a gRPC call from its headers or trailers, or else from HTTP.
 import { constants } from "node:http2";
 
-/** Those of the 17 codes that are used here (grpc/grpc, doc/statuscodes.md). */
+/** The gRPC status codes that are used here, out of 17 (grpc/grpc, doc/statuscodes.md). */
 export const grpcStatus = {
   ok: 0,
   cancelled: 1,
@@ -22,7 +22,7 @@ export interface CallStatus {
 
 type Headers = Readonly<Record<string, unknown>>;
 
-/** Null when these headers carry none. A number that is none becomes UNKNOWN. */
+/** Returns the gRPC status in the headers, or null if there is none. An invalid code becomes UNKNOWN. */
 export function statusOfHeaders(headers: Headers | null): CallStatus | null {
   const text = headers?.["grpc-status"];
   if (typeof text !== "string") return null;
@@ -31,7 +31,7 @@ export function statusOfHeaders(headers: Headers | null): CallStatus | null {
   return { code, message: typeof message === "string" ? percentDecoded(message) : "" };
 }
 
-/** UTF-8 with %XX for everything but printable ASCII; what is not well formed stays as it came. */
+/** Decodes percent-encoded UTF-8. Malformed escapes are left unchanged. */
 function percentDecoded(text: string): string {
   const decoded = text.replace(/%([0-9a-fA-F]{2})/g, (_, hex: string) =>
     String.fromCodePoint(Number.parseInt(hex, 16)),
@@ -39,7 +39,7 @@ function percentDecoded(text: string): string {
   return Buffer.from(decoded, "latin1").toString("utf8");
 }
 
-/** What answered instead of gRPC (`HTTP status 404`); null when the HTTP part is as gRPC wants it. */
+/** Describes a response that is not gRPC, such as `HTTP status 404`. Returns null if its status and content type are valid. */
 export function httpFault(headers: Headers | null): string | null {
   const http = headers?.[":status"];
   if (typeof http !== "number") return null;
@@ -49,7 +49,7 @@ export function httpFault(headers: Headers | null): string | null {
   return `content type ${typeof type === "string" ? type : "missing"}`;
 }
 
-/** RST_STREAM (PROTOCOL-HTTP2, "Errors"). */
+/** Maps an RST_STREAM code to a gRPC status (PROTOCOL-HTTP2, "Errors"). */
 export function statusOfReset(code: number): CallStatus {
   const message = `the server reset the stream with HTTP/2 code ${code}`;
   switch (code) {

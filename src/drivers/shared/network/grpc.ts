@@ -1,4 +1,4 @@
-// gRPC as a client over node:http2: one call in, one or many messages out (grpc/grpc, doc/PROTOCOL-HTTP2.md).
+// A gRPC client over node:http2, for unary and server-streaming calls (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { constants } from "node:http2";
 import { AppError } from "../../../core/model/errors.ts";
 import { type CallTimer, startCallTimer } from "./call-timer.ts";
@@ -22,35 +22,35 @@ export type { GrpcMethod } from "./grpc-call.ts";
 export type { GrpcTarget } from "./grpc-connect.ts";
 
 export interface GrpcOptions {
-  /** Time for one call: connecting, asking and its whole answer. A stream may pause that long between two messages. */
+  /** Timeout for one call, from connecting to the end of its response. For a stream, it limits the pause between messages. */
   readonly deadlineMs: number;
   /** Largest single message that is accepted, default 16 MiB. */
   readonly maxMessageBytes?: number;
-  /** Default: from this machine. */
+  /** How to connect. Default: from this machine. */
   readonly dial?: Dial | undefined;
 }
 
 export interface CallOptions {
   readonly signal?: AbortSignal;
-  /** Instead of the connection's; for a stream: for all of it. */
+  /** Overrides the connection's timeout. For a stream, it limits the whole call. */
   readonly deadlineMs?: number;
 }
 
 /**
- * Connects at the first call and again after the connection was lost; calls may run side by side.
- * Every call throws AppError endpoint-unreachable (no conversation came about, or it broke off) or rpc-failed
- * (the server, or a broken rule of the protocol, ended it); an aborted one throws the signal's reason.
+ * A gRPC connection. It connects on the first call and reconnects when needed; calls may run in parallel. A call throws
+ * `endpoint-unreachable` if the connection fails, `rpc-failed` for a server error or protocol violation, and the signal's reason
+ * if it is aborted.
  */
 export interface GrpcConnection {
   readonly endpoint: string;
   unary(method: GrpcMethod, request: Uint8Array, options?: CallOptions): Promise<Uint8Array>;
-  /** Leaving the loop early cancels the call. The sender is held back by a slow reader. */
+  /** Makes a server-streaming call. Leaving the loop early cancels it, and a slow reader applies backpressure. */
   serverStream(method: GrpcMethod, request: Uint8Array, options?: CallOptions): AsyncIterable<Uint8Array>;
-  /** Running calls fail with endpoint-unreachable, later ones with a TypeError. */
+  /** Closes the connection. Running calls fail with `endpoint-unreachable`, later ones with a TypeError. */
   close(): void;
 }
 
-/** Nothing is dialled before the first call. */
+/** Creates a gRPC connection, which connects on its first call. */
 export function openGrpc(target: GrpcTarget, options: GrpcOptions): GrpcConnection {
   return new Connection(target, options);
 }
@@ -114,7 +114,7 @@ class Connection implements GrpcConnection {
     return new AppError("rpc-failed", { endpoint: this.endpoint, method, status, message }, { cause });
   }
 
-  /** One dial for all who wait; one who gives up does not spoil it for the others. */
+  /** Returns the session. Waiting calls share one connection attempt, and aborting one call does not affect the others. */
   async #connected(signal: AbortSignal, timer: CallTimer): Promise<Session> {
     const session = this.#session ?? this.#dial();
     try {
@@ -126,7 +126,7 @@ class Connection implements GrpcConnection {
   }
 
   #dial(): Promise<Session> {
-    // An old connection may end when a new one is long in use.
+    // An old session may close long after a new one has replaced it.
     const forget = () => {
       if (this.#session === session) this.#session = null;
     };
@@ -155,7 +155,7 @@ class Connection implements GrpcConnection {
     try {
       const limit = this.#options.maxMessageBytes ?? 2 ** 24;
       for await (const read of readFrames(timer.watch(answer.chunks()), limit)) {
-        // A proxy's page is not read as messages.
+        // Do not parse a proxy's error page as messages.
         this.#expectGrpc(answer);
         if ("fault" in read) throw this.#failed(call.method, read.status, read.fault);
         yield read.message;
@@ -174,7 +174,7 @@ class Connection implements GrpcConnection {
     try {
       return startCall(session.http2, call, authorityOf(this.#target));
     } catch (error) {
-      // It ended between the dial and this call.
+      // The session ended between connecting and this call.
       throw unreachable(this.#target, session.broken() ?? error);
     }
   }
@@ -196,7 +196,7 @@ class Connection implements GrpcConnection {
     throw this.#failed(method, grpcStatus.unknown, "the answer ended without a status");
   }
 
-  /** A reset stream is the server's word on this call; everything else is the connection's end. */
+  /** Classifies a failed call: a status or stream reset is `rpc-failed`, and anything else is a lost connection. */
   #broken(
     session: Session,
     { call, answer, error }: { readonly call: Call; readonly answer: Answer; readonly error: unknown },

@@ -1,4 +1,4 @@
-// One small HTTP/1.1 request over a socket opened with the rules of gRPC targets (pins, names, addresses, unix sockets).
+// Sends one small HTTP/1.1 request to a `GrpcTarget`, with the same support for pinned keys, server names and Unix sockets.
 import { request, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../../core/model/errors.ts";
@@ -13,7 +13,7 @@ export interface HttpRequest {
   readonly deadlineMs: number;
   readonly signal?: AbortSignal;
   readonly dial?: Dial | undefined;
-  /** Of the answer's body; default 1 MiB. */
+  /** Maximum size of the response body. Default 1 MiB. */
   readonly limitBytes?: number;
 }
 
@@ -24,7 +24,7 @@ export interface HttpAnswer {
 
 const usualLimitBytes = 2 ** 20;
 
-/** Redirects are not followed. @throws AppError endpoint-unreachable; the signal's reason when aborted */
+/** Sends a request, without following redirects. @throws AppError `endpoint-unreachable`; the signal's reason if aborted */
 export async function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpAnswer> {
   const deadline = AbortSignal.timeout(options.deadlineMs);
   const signal = AbortSignal.any([deadline, ...(options.signal ? [options.signal] : [])]);

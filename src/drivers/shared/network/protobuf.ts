@@ -1,35 +1,35 @@
-// Protocol buffers by hand: just the wire format, no schema, for the few messages of etcd and the CRI that are spoken here.
+// Encodes and decodes the protobuf wire format without a schema, for the few etcd and CRI messages that are used here.
 import { AppError } from "../../../core/model/errors.ts";
 import { utf8 } from "../../../core/model/foreign-bytes.ts";
 
 /**
- * One field to write, exactly as given: proto3 leaves zero values out, that is the caller's to do.
- * `varint` takes uint64 and int64 (two's complement), bool and enum; `bytes` takes bytes, text and nested messages.
+ * A field to encode exactly as given; the caller omits zero values as proto3 does. `varint` covers uint64, int64 (two's
+ * complement), bool and enum. `bytes` covers bytes, strings and nested messages.
  */
 export type ProtoField =
   | readonly [field: number, wire: "varint", value: bigint | number | boolean]
   | readonly [field: number, wire: "bytes", value: Uint8Array | string];
 
 /**
- * A message that was read. Absent fields have proto3's zero values; of a repeated singular field the last one counts;
- * fields of another wire type than asked for are as absent as unknown ones (Protocol Buffers, "Encoding").
+ * A decoded message. Absent fields have proto3's zero values. If a singular field repeats, the last value wins. A field with an
+ * unexpected wire type is treated as absent (Protocol Buffers, "Encoding").
  */
 export interface ProtoMessage {
   has(field: number): boolean;
-  /** uint64, uint32, enum. */
+  /** Returns a uint64, uint32 or enum field. */
   uint(field: number): bigint;
-  /** int64, int32: two's complement of 64 bits, as both are sent. */
+  /** Returns an int64 or int32 field. Both are encoded as 64-bit two's complement. */
   int(field: number): bigint;
   bool(field: number): boolean;
-  /** Bytes that are not UTF-8 become U+FFFD. */
+  /** Returns a string field. Invalid UTF-8 becomes U+FFFD. */
   text(field: number): string;
   bytes(field: number): Uint8Array;
-  /** null when absent. @throws AppError protobuf-malformed */
+  /** Returns a nested message, or null if it is absent. @throws AppError `protobuf-malformed` */
   message(field: number): ProtoMessage | null;
-  /** Repeated messages. @throws AppError protobuf-malformed */
+  /** Returns a repeated message field. @throws AppError `protobuf-malformed` */
   messages(field: number): readonly ProtoMessage[];
   texts(field: number): readonly string[];
-  /** Repeated integers, packed or not. @throws AppError protobuf-malformed */
+  /** Returns a repeated integer field, packed or not. @throws AppError `protobuf-malformed` */
   uints(field: number): readonly bigint[];
 }
 
@@ -43,7 +43,7 @@ interface ReadField {
 const wireNames: Readonly<Record<number, Wire>> = { 0: "varint", 1: "fixed64", 2: "bytes", 5: "fixed32" };
 const maxField = 2 ** 29 - 1;
 
-/** @throws TypeError for a field number or a value that the format cannot hold */
+/** Encodes fields as a message. @throws TypeError if a field number or value is out of range */
 export function encodeMessage(fields: readonly ProtoField[]): Uint8Array {
   return Buffer.concat(fields.flatMap(encodeField));
 }
@@ -69,7 +69,7 @@ function encodeVarint(value: bigint | number | boolean): Uint8Array {
   return Uint8Array.from([...bytes, Number(rest)]);
 }
 
-/** Unknown fields are skipped. @throws AppError protobuf-malformed for input that is cut off or no such message */
+/** Decodes a message, ignoring unknown fields. @throws AppError `protobuf-malformed` for truncated or invalid input */
 export function decodeMessage(bytes: Uint8Array): ProtoMessage {
   const fields = readFields(bytes);
   const all = (field: number, wire: Wire) =>
@@ -91,7 +91,7 @@ export function decodeMessage(bytes: Uint8Array): ProtoMessage {
   };
 }
 
-/** A message that is sent in parts is their concatenation. */
+/** Merges the occurrences of a nested message by concatenating them. */
 function mergedMessage(parts: readonly Uint8Array[]): ProtoMessage | null {
   return parts.length === 0 ? null : decodeMessage(Buffer.concat(parts));
 }
@@ -114,7 +114,7 @@ function readFields(bytes: Uint8Array): readonly ReadField[] {
     const field = Number(tag.value >> 3n);
     if (field < 1 || field > maxField) throw malformed("field number out of range", offset);
     const wire = wireNames[Number(tag.value & 7n)];
-    // Groups (3 and 4) were given up before proto3.
+    // Groups (wire types 3 and 4) were deprecated before proto3.
     if (!wire) throw malformed("wire type unknown", offset);
     const read = readValue(bytes, tag.end, wire);
     fields.push({ field, wire, value: read.value });

@@ -1,4 +1,4 @@
-// What we use of the two clients, which only those load who reach a database.
+// Type declarations for the parts of mysql2 and pg that are used. Both are loaded only when a database is accessed.
 declare module "mysql2" {
   import type { Duplex } from "node:stream";
   import type { ConnectionOptions } from "node:tls";

@@ -7,7 +7,7 @@ import { dialFailure } from "../network/dial.ts";
 import { type ConnectOptions, type Database, SqlError, textOfFirstValue } from "./database.ts";
 
 export interface DatabaseServer extends Pick<ConnectOptions, "target" | "allowsPublicKeyRetrieval"> {
-  /** The name that its certificate must have with `verify-full`. */
+  /** The name that the server's certificate must have with `verify-full`. */
   readonly host: string;
 }
 
@@ -22,8 +22,9 @@ export interface DatabaseRequest extends Pick<
 }
 
 /**
- * Of several servers, those that fail or are read-only are skipped: a privileged user could write to a replica and break replication.
- * @throws SqlError; for a single server also what the dial throws
+ * Connects to the database. Of several servers, skips those that fail or are read-only: a privileged user could write to a
+ * replica and break replication.
+ * @throws SqlError; for a single server, also the errors of `dial`
  */
 export async function connectDatabase(request: DatabaseRequest): Promise<Database> {
   const [first, second] = request.servers;
@@ -43,7 +44,7 @@ export async function connectDatabase(request: DatabaseRequest): Promise<Databas
   throw new SqlError("refused", "", joinReasons(failures, "{}; {}"));
 }
 
-/** @throws errors that do not concern this one server */
+/** Describes why a server could not be used. Rethrows errors that are not specific to that server. */
 function describeFailure(error: unknown): ReasonOrText {
   if (error instanceof SqlError) return error.reason;
   if (isAppError(error, "endpoint-unreachable")) return dialFailure(error) ?? "";

@@ -1,28 +1,28 @@
-// Connections to the databases of a server: one to each, kept, where what is asked for runs alone and is tried again when it may help.
+// Keeps one connection per database of a server. Operations on a connection are serialized, and retried after transient errors.
 import { type Database, SqlError } from "./database.ts";
 
 export interface Connection {
   readonly database: Database;
-  /** Columns by table, as `information_schema` has them. */
+  /** The cached columns of each table, from `information_schema`. */
   readonly tables: Map<string, Promise<Columns>>;
 }
 
 interface Column {
   readonly isText: boolean;
-  /** Letters or bytes at most; null without a bound. */
+  /** Maximum length in characters or bytes; null if unlimited. */
   readonly most: number | null;
 }
 
 export type Columns = ReadonlyMap<string, Column>;
 
 export interface Connections {
-  /** Runs alone on the database's connection. What met a lost connection or another transaction is done again from its beginning. */
+  /** Runs `action` with exclusive use of a database's connection. Reruns it after a lost connection or a transaction conflict. */
   on<T>(name: string, action: (connection: Connection) => Promise<T>): Promise<T>;
   close(): void;
 }
 
 interface Kept extends Connection {
-  /** The end of what is under way: a transaction is never between two statements of another one. */
+  /** The last queued operation. Waiting for it keeps transactions from interleaving. */
   last: Promise<unknown>;
 }
 
@@ -75,7 +75,7 @@ export function openConnections(connect: (database: string) => Promise<Database>
   };
 }
 
-/** @throws what `action` throws, after the transaction is undone */
+/** Runs `action` in a transaction. If it throws, rolls back and rethrows. */
 export async function transaction<T>({ database }: Connection, action: () => Promise<T>): Promise<T> {
   await database.run(database.dialect.begin);
   try {
@@ -83,7 +83,7 @@ export async function transaction<T>({ database }: Connection, action: () => Pro
     await database.run("COMMIT");
     return result;
   } catch (error) {
-    // On a lost connection the server has undone it.
+    // After a lost connection, the server has already rolled back.
     if (!(error instanceof SqlError && error.fault === "lost")) await database.run("ROLLBACK");
     throw error;
   }
@@ -104,7 +104,7 @@ export async function columnsOf({ database, tables }: Connection, table: string)
   return asked;
 }
 
-/** PostgreSQL names no character set; its only type of bytes is `bytea`. */
+/** Parses a column's description. PostgreSQL reports no character set, and its only binary type is `bytea`. */
 function columnOf([name, charset, type, most]: readonly (Uint8Array | null)[]): [string, Column] {
   const isBytes = /^(?:bytea|.*blob|.*binary)$/i.test(textOf(type));
   return [

@@ -1,30 +1,30 @@
-// A database server as the store of rows needs it: statements with exact bytes in them, and how the products differ.
+// The database interface that the row store needs: statements with exact byte values, and the differences between SQL dialects.
 import type { Dial } from "../network/dial.ts";
 import type { StreamTarget } from "../ssh/host.ts";
 import { ReasonError, type ReasonOrText, mapReasonText } from "../../../core/model/reason.ts";
 
-/** A piece of a statement: its text, or a value, which is never part of the text that a server's log repeats. */
+/** A part of a statement: SQL text, or a value that the driver encodes or binds. */
 export type Part = string | { readonly value: Uint8Array; readonly as: "bytes" | "text" };
 
 export interface Answer {
-  /** Of the columns asked for, as the database's bytes; texts as UTF-8. */
+  /** The selected rows, with each value as bytes. Text is UTF-8. */
   readonly rows: readonly (readonly (Uint8Array | null)[])[];
-  /** Rows that a statement changed. */
+  /** The number of rows that the statement changed. */
   readonly changed: number;
 }
 
-/** How a product writes what the store needs. A column is `isText` or holds bytes. */
+/** The SQL syntax of a database product. A column holds either text (`isText`) or bytes. */
 export interface Dialect {
   name(identifier: string): string;
-  /** The value of a column as bytes, texts in UTF-8. */
+  /** Returns an expression that reads a column as bytes, with text in UTF-8. */
   read(column: string, isText: boolean): string;
-  /** The column has exactly this text, whatever its collation says. */
+  /** Returns a condition that the column equals `text` exactly, whatever its collation. */
   is(column: string, text: string): readonly Part[];
   readonly begin: string;
-  /** The types of columns for any bytes and for any text. */
+  /** The column type for arbitrary bytes; `text` is that for arbitrary text. */
   readonly bytes: string;
   readonly text: string;
-  /** Where `information_schema` has the tables that a plain name means. */
+  /** A condition on `information_schema` that selects the tables which an unqualified name refers to. */
   readonly here: string;
   /** The type of a generated primary key. */
   readonly primaryKey: string;
@@ -32,23 +32,23 @@ export interface Dialect {
   readonly isReadOnly: string;
 }
 
-/** What became of a statement that failed. */
+/** The category of a failed statement. */
 export type SqlFault =
-  /** The connection is gone, and with it the transaction; of a COMMIT only a look says what it did. */
+  /** The connection and its transaction were lost. After a COMMIT, only a read shows whether it took effect. */
   | "lost"
-  /** Another transaction was in the way: the same again may succeed. */
+  /** A conflict with another transaction. A retry may succeed. */
   | "rival"
-  /** The table, or the whole database, is not there. */
+  /** The table or the database does not exist. */
   | "no-table"
   /** TLS could not be established, or the server rejects this choice of TLS or plain text. */
   | "transport"
   | "refused";
 
-/** `message` repeats no value: some servers quote what they refuse. */
+/** A database error. Values are removed from `message`, because some servers quote the data that they reject. */
 export class SqlError extends ReasonError {
   override readonly name = "SqlError";
   readonly fault: SqlFault;
-  /** The server's or the system's own code. */
+  /** The server's or the system's error code. */
   readonly code: string;
 
   constructor(fault: SqlFault, code: string, reason: ReasonOrText) {
@@ -58,38 +58,38 @@ export class SqlError extends ReasonError {
   }
 }
 
-/** Names stay; whatever else stands in quotes may be a key. */
+/** Redacts quoted text other than short identifiers, because it may be a private key. */
 function withoutValues(message: string): string {
   return message.replaceAll(/'(?![\w.@`%-]{0,63}')[^]*'/g, "'...'");
 }
 
-/** One connection; statements go one after the other. */
+/** One database connection. Statements run sequentially. */
 export interface Database {
   readonly dialect: Dialect;
-  /** @throws SqlError */
+  /** Executes the statement that consists of `parts`. @throws SqlError */
   run(...parts: readonly Part[]): Promise<Answer>;
   close(): void;
 }
 
 export type DatabaseProduct = "mysql" | "postgresql";
 
-/** Where a server is and who asks it. */
+/** The address, credentials and TLS settings of a database server. */
 export interface DatabaseAccess {
   readonly product: DatabaseProduct;
   readonly target: StreamTarget;
   readonly user: string;
   readonly password: string;
-  /** null for a connection without TLS. */
+  /** The TLS settings; null for an unencrypted connection. */
   readonly tls: DatabaseTls | null;
   /** MySQL: the server's RSA key, which encrypts the password, may be requested without TLS. */
   readonly allowsPublicKeyRetrieval?: boolean;
 }
 
 export interface DatabaseTls {
-  /** `name` includes the chain. */
+  /** What is verified of the server's certificate. `name` includes the chain. */
   readonly verifies: "nothing" | "chain" | "name";
   readonly host: string;
-  /** PEM; null for the public CAs. */
+  /** The trusted CAs as PEM; null for the public CAs. */
   readonly ca: string | null;
 }
 
@@ -98,14 +98,14 @@ export interface ConnectOptions extends DatabaseAccess {
   readonly database: string;
 }
 
-/** ms for a statement; InnoDB waits 50 s for a lock of its own accord. */
+/** Timeout for one statement, in ms. By default, InnoDB would wait 50 s for a lock. */
 export const statementMs = 20_000;
 
 export function textOfFirstValue({ rows }: Answer): string {
   return Buffer.from(rows[0]?.[0] ?? []).toString();
 }
 
-/** A row as the clients give it: bytes, texts, numbers. */
+/** Converts the values of a row from a client library (bytes, strings, numbers) to bytes. */
 export function bytesOfRow(row: readonly unknown[]): readonly (Uint8Array | null)[] {
   return row.map((value) => {
     if (value === null || value instanceof Uint8Array) return value;

@@ -1,4 +1,4 @@
-// MariaDB and MySQL. Values are hexadecimal literals, which no mode of the server reads in another way.
+// The driver for MariaDB and MySQL. Values are sent as hexadecimal literals, which mean the same in every SQL mode.
 import type { Connection } from "mysql2";
 import {
   type Answer,
@@ -20,7 +20,7 @@ const read = (column: string, isText: boolean): string =>
 const dialect: Dialect = {
   name,
   read,
-  // The first comparison finds the row by its index, the second one knows capitals and blanks at the end.
+  // The first comparison uses the index. The second is sensitive to case and trailing spaces.
   is: (column, text) => {
     const value = Buffer.from(text);
     return [
@@ -38,7 +38,7 @@ const dialect: Dialect = {
   isReadOnly: "SELECT @@global.read_only + 0",
 };
 
-/** By the numbers of MySQL's error reference, which MariaDB shares. */
+/** Faults by error number, from MySQL's error reference. MariaDB uses the same numbers. */
 const faults: Readonly<Record<number, SqlFault>> = {
   1049: "no-table",
   1146: "no-table",
@@ -74,7 +74,7 @@ export async function connectMysql(options: ConnectOptions): Promise<Database> {
     });
     await new Promise<void>((done, fail) => {
       connection.once("connect", done);
-      // Later ones come with the statement that meets them.
+      // Later errors are reported by the statement that they affect.
       connection.on("error", fail);
     });
     const own: Database = {
@@ -82,7 +82,7 @@ export async function connectMysql(options: ConnectOptions): Promise<Database> {
       run: (...parts) => ask(connection, parts),
       close: () => connection.destroy(),
     };
-    // What does not fit is refused and not cut off.
+    // Reject values that are too long instead of truncating them.
     await own.run("SET SESSION sql_mode = CONCAT(@@SESSION.sql_mode, ',STRICT_ALL_TABLES')");
     await own.run("SET SESSION innodb_lock_wait_timeout = 10");
     return own;
@@ -109,7 +109,7 @@ function ask(connection: Connection, parts: readonly Part[]): Promise<Answer> {
   });
 }
 
-/** The client's own errors have no number, or a system's, and concern the connection. */
+/** Converts a client error to a SqlError. Errors without a server error number concern the connection. */
 function sqlError(error: unknown): SqlError {
   const {
     code = "",

@@ -1,4 +1,4 @@
-// PostgreSQL. Values are parameters: what a server logs of a statement that fails is its text.
+// The driver for PostgreSQL. Values are sent as parameters, because the server logs the text of a failed statement.
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
 import {
@@ -28,7 +28,7 @@ const dialect: Dialect = {
   isReadOnly: "SELECT CAST(current_setting('transaction_read_only') = 'on' AS integer)",
 };
 
-/** By SQLSTATE (appendix A of PostgreSQL's manual). */
+/** Faults by SQLSTATE (appendix A of PostgreSQL's manual). */
 const faults: Readonly<Record<string, SqlFault>> = {
   // pg_hba.conf has no entry for this connection: `hostssl` or `hostnossl` may accept the other kind.
   "28000": "transport",
@@ -60,7 +60,7 @@ export async function connectPostgresql(options: ConnectOptions): Promise<Databa
       connectionTimeoutMillis: statementMs,
       query_timeout: statementMs,
     });
-    // They come with the statement that meets them.
+    // Errors are reported by the statement that they affect.
     client.on("error", () => {});
     await client.connect().catch((error: unknown) => {
       const failure = sqlError(error);
@@ -85,7 +85,7 @@ export async function connectPostgresql(options: ConnectOptions): Promise<Databa
   }
 }
 
-/** The client wants to connect a socket itself. */
+/** Makes a connected stream look like an unconnected socket, because pg calls `connect` itself. */
 function connected(stream: Duplex): Duplex {
   return Object.assign(stream, {
     connect: () => setImmediate(() => stream.emit("connect")),
@@ -113,7 +113,7 @@ async function ask(client: Client, parts: readonly Part[]): Promise<Answer> {
   }
 }
 
-/** The client's own errors have no SQLSTATE, and concern the connection. */
+/** Converts a client error to a SqlError. Errors without a SQLSTATE concern the connection. */
 function sqlError(error: unknown): SqlError {
   const { code = "", message = "" } = error as { readonly code?: string; readonly message?: string };
   const isOfServer = /^[0-9A-Z]{5}$/.test(code) && !code.startsWith("08");

@@ -1,11 +1,11 @@
-// What a host's script answers instead of a result, as the error it stands for.
+// Converts the error responses of a remote script to AppErrors.
 import { AppError } from "../../../core/model/errors.ts";
 import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { errnoOfText } from "./errno.ts";
 import { textOf, type Answer } from "./parse-answers.ts";
 
 export interface Asked {
-  /** What errors name. */
+  /** The address to show in errors. */
   readonly object: string;
   readonly root?: string;
   /** The revision that was expected to be live. */
@@ -13,11 +13,13 @@ export interface Asked {
   /** sha256 of the new bytes. */
   readonly sha256?: string;
   readonly limitBytes?: number;
-  /** Folder and token of the lock under which is written. */
+  /** The directory and token of the lock that protects the write. */
   readonly claim?: { readonly lock: string; readonly token: number };
 }
 
-/** The error an answer stands for; a kind that is none of an error is the caller's mistake or a cut answer. */
+/**
+ * Converts an error response to an AppError. An unknown kind, from a caller's mistake or truncated output, is `store-unreadable`.
+ */
 export function errorOf(answer: Answer, asked: Asked): AppError {
   const [kind, ...fields] = answer;
   const [one, two] = fields.map(textOf);
@@ -58,7 +60,7 @@ export function errorOf(answer: Answer, asked: Asked): AppError {
   }
 }
 
-/** `UID MODE` of a folder that others may write to. */
+/** Describes a directory that others can write to, given its `UID MODE`. */
 export function unsafeReason(traits: string): ReasonOrText {
   const [uid = "", mode = ""] = traits.split(" ");
   return makeReason("owned by uid {}", `${uid}, mode ${mode.padStart(4, "0")}`);
@@ -72,7 +74,7 @@ function unreadable(address: string, reason: ReasonOrText): AppError {
   return new AppError("store-unreadable", { address, reason, cause: reason });
 }
 
-/** `fields` alternate between a path and its `UID MODE`. */
+/** Builds the error for unsafe directories. `fields` alternate between a path and its `UID MODE`. */
 function unsafeDirectories(address: string, fields: readonly string[]): AppError {
   const [first = "", traits = ""] = fields;
   const directories = fields.flatMap((path, index) => {

@@ -1,26 +1,28 @@
-// A question to a host's script and its answer: what is no result is thrown as the error it stands for.
+// Calls functions of a remote script, and converts responses that are not results to errors.
 import { errorOf, type Asked } from "./answer-errors.ts";
 import { assign, quote } from "./quote.ts";
 import type { Answer } from "./parse-answers.ts";
 import type { ScriptQueue, Task } from "./script-queue.ts";
 
 export interface Question extends Asked {
-  /** A function of the prelude and its arguments. */
+  /** The name of the prelude function to call with `args`. */
   readonly call: string;
   readonly args?: readonly string[];
-  /** Variables that it reads. */
+  /** The shell variables that the function reads. */
   readonly values: Readonly<Record<string, string | number>>;
   readonly input?: Uint8Array;
   readonly answerBytes?: number;
-  /** The path, as the walk takes it, that is changed: its folders are looked at once for all tasks. */
+  /** The path that is changed, in the form of `walkable`. Its directories are checked once for all tasks in the script. */
   readonly changes?: string;
   readonly ahead?: Task["ahead"];
   readonly alike?: Task["alike"];
-  /** Kinds of answers that are results. */
+  /** The response kinds that count as success. */
   readonly results: readonly string[];
 }
 
-/** Throws what {@link errorOf} makes of any other answer, and what the host rejects with. */
+/**
+ * Runs one remote call and returns its response. Throws the result of {@link errorOf} for any other kind, and the host's errors.
+ */
 export async function ask(queue: ScriptQueue, question: Question): Promise<Answer> {
   const answer = await queue.ask(taskOf(question));
   if (question.results.includes(answer[0])) return answer;
@@ -28,12 +30,12 @@ export async function ask(queue: ScriptQueue, question: Question): Promise<Answe
 }
 
 export interface ChainEnd {
-  /** Of the questions before the one that failed. */
+  /** The responses to the calls before the failed one. */
   readonly answers: readonly Answer[];
   readonly failure: { readonly error: unknown } | null;
 }
 
-/** Questions of which none is begun once one has failed. Never rejects: what the host rejects with is a failure as well. */
+/** Runs remote calls in order and stops at the first failure. Never rejects: the host's errors are returned as failures too. */
 export async function askChain(queue: ScriptQueue, questions: readonly Question[]): Promise<ChainEnd> {
   try {
     const all = await queue.askChain(questions.map(taskOf));

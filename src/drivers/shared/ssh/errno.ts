@@ -1,4 +1,4 @@
-// The system's error codes, from the words that programs of a host print in the C locale: glibc's, musl's, and those of dash and busybox.
+// Maps the C-locale error messages of remote programs (glibc, musl, dash, busybox) to errno codes.
 
 const words: readonly (readonly [words: string, code: string])[] = [
   ["No such file or directory", "ENOENT"],
@@ -37,14 +37,14 @@ const words: readonly (readonly [words: string, code: string])[] = [
   ["Cannot allocate memory", "ENOMEM"],
   ["Out of memory", "ENOMEM"],
   ["not found", "no-such-program"],
-  // Our own words: somebody changed it under our eyes; the program said nothing more.
+  // Our scripts' own messages: the file changed concurrently, or the program failed without details.
   ["again", "EAGAIN"],
   ["getfattr", "getfattr-failed"],
 ];
 
 /**
- * The code that a program's message ends with. What is not recognised is `unknown`: the text itself goes nowhere, since it is not known
- * what is in it.
+ * Returns the errno code for a program's error message, or `unknown`. The text is never passed on, because it could hold
+ * anything.
  */
 export function errnoOfText(text: string): string {
   for (const line of text.trim().split("\n")) {

@@ -1,4 +1,4 @@
-// What has to be known of a host before anything is done there, asked in one script: its clock, who we are, room, missing programs.
+// Collects a host's prerequisites in one script: its clock, the login user, free disk space and missing programs.
 import { answers, hostFacts } from "../../../core/shell/shell.gen.ts";
 import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
@@ -8,37 +8,37 @@ import { quote, travelling } from "./quote.ts";
 import { textOf } from "./parse-answers.ts";
 import { openScriptQueue } from "./script-queue.ts";
 
-/** Instants in ms since the epoch. */
+/** A reading of a host's clock, with the local send and receive times. All times are in ms since the epoch. */
 export interface RemoteClock {
-  /** The host's, at some moment between the two of this machine. */
+  /** The host's time at some moment between `sentAt` and `receivedAt`. */
   readonly nodeAt: number;
   readonly sentAt: number;
   readonly receivedAt: number;
-  /** The host's clock minus ours lies between these: the round trip and the clock's own unit are in them. */
+  /** The lower bound of the host's time minus ours. Both bounds allow for the round trip and the clock's resolution. */
   readonly aheadAtLeastMs: number;
   readonly aheadAtMostMs: number;
 }
 
 export interface RemoteFacts {
   readonly clock: RemoteClock;
-  /** As `uname -n` says it. */
+  /** The output of `uname -n`. */
   readonly hostname: string;
-  /** Empty where the kernel does not tell. */
+  /** The kernel's boot id; empty if it is unavailable. */
   readonly bootId: string;
-  /** `x86_64`, `aarch64`. */
+  /** The CPU architecture, such as `x86_64` or `aarch64`. */
   readonly machine: string;
   readonly uid: number;
   readonly isRoot: boolean;
-  /** One for each path asked for, in that order. */
+  /** The disk space for each requested path, in the same order. */
   readonly disks: readonly DiskSpace[];
-  /** Programs that the scripts of the store and the state directory need. Empty when all is there. */
+  /** The missing programs that the scripts of the store and the state directory need. */
   readonly missing: readonly string[];
 }
 
 export interface RemoteFactsOptions {
-  /** Absolute paths; each is answered for itself or its nearest parent that exists. */
+  /** Absolute paths whose disk space is reported. A missing path uses its nearest existing parent. */
   readonly paths?: readonly string[];
-  /** This machine's clock, ms since the epoch. */
+  /** Returns this machine's time in ms since the epoch. */
   readonly now?: () => number;
 }
 
@@ -50,7 +50,7 @@ const programs: readonly string[] =
 const largestBlockBytes = 64 * 1024;
 const smallestBlockBytes = 4 * 1024;
 
-/** Rejects with what the host rejects with; a host that cannot even say who we are is `command-failed`. */
+/** Collects a host's facts. Rejects with the host's errors, or with `command-failed` if the response has no user id. */
 export async function remoteFacts(host: Host, options: RemoteFactsOptions = {}): Promise<RemoteFacts> {
   const { paths = [], now = Date.now } = options;
   const queue = openScriptQueue(host, travelling(answers, hostFacts));
@@ -76,7 +76,7 @@ export async function remoteFacts(host: Host, options: RemoteFactsOptions = {}):
   };
 }
 
-/** `SECONDS.NANOSECONDS`, or `SECONDS.` and whatever a `date` without nanoseconds makes of it. */
+/** Parses `SECONDS.NANOSECONDS`. If `date` does not support nanoseconds, only the seconds are used. */
 function clockOf(time: string, sentAt: number, receivedAt: number): RemoteClock {
   const [seconds = "", fraction = ""] = time.trim().split(".");
   const isFine = /^\d{9}$/.test(fraction);
@@ -91,7 +91,7 @@ function clockOf(time: string, sentAt: number, receivedAt: number): RemoteClock 
   };
 }
 
-/** Path, device, and `%S %b %f %a %c %d` of `stat -f`. */
+/** Parses a path, its device, and the output of `stat -f` with `%S %b %f %a %c %d`. */
 function diskOf([path = "", device = "", room = ""]: readonly string[], isRoot: boolean): DiskSpace {
   const [block = 0, blocks = 0, free = 0, available = 0, files = 0, freeFiles = 0] = room
     .split(" ")

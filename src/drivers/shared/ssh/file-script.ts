@@ -1,4 +1,4 @@
-// The prelude of a node's store of files: its root and its trees, then the functions.
+// Builds the script prelude of a remote file store: its root, its allowed trees and its shell functions.
 import { posix } from "node:path";
 import { defaultTrees } from "../files/node-files.ts";
 import {
@@ -11,7 +11,7 @@ import {
 } from "../../../core/shell/shell.gen.ts";
 import { assign, quote, travelling } from "./quote.ts";
 
-/** Trees that may be written through links, each ending with a slash. */
+/** Returns the trees that may be written through symlinks, each ending with a slash. */
 export function treesWith(allowLinksTo: readonly string[] = []): readonly string[] {
   return [...defaultTrees, ...allowLinksTo].map((tree) => posix.normalize(`${tree}/`));
 }
@@ -29,12 +29,14 @@ export function filePrelude(root: string, trees: readonly string[]): string {
   ].join("");
 }
 
-/** The others are no words for `survey` and `forecast`, to which programs give names back line by line. */
+/**
+ * Returns true if a path has no newline. Only such paths can be passed to `survey` and `forecast`, which parse output by line.
+ */
 export function isOneLine(folder: string): boolean {
   return !folder.includes("\n");
 }
 
-/** `/`, `/a`, `/a/b` for `/a/b`. */
+/** Returns a path and its ancestors: `/`, `/a` and `/a/b` for `/a/b`. */
 export function foldersAbove(path: string): readonly string[] {
   const names = path.split("/").filter((name) => name !== "");
   return ["/", ...names.map((_, index) => `/${names.slice(0, index + 1).join("/")}`)];

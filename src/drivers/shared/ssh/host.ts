@@ -1,12 +1,12 @@
-// A machine as drivers need it that cannot use its file system directly: a shell and streams. Types only.
+// The interface to a machine whose file system drivers cannot access directly. It offers a shell and streams.
 import type { Duplex } from "node:stream";
 
 export interface ShellOptions {
   /** Standard input of the script; default empty. Secrets go here, never into the script. */
   readonly input?: Uint8Array;
-  /** Default 30 s. */
+  /** Timeout of the script. Default 30 s. */
   readonly timeoutMs?: number;
-  /** Standard output at most; default 16 MiB. */
+  /** Maximum size of standard output. Default 16 MiB. */
   readonly limitBytes?: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -14,28 +14,29 @@ export interface ShellOptions {
 export interface ShellResult {
   readonly code: number;
   readonly stdout: Uint8Array;
-  /** The first 4 KiB. */
+  /** The first 4 KiB of standard error. */
   readonly stderr: string;
 }
 
-/** Where a stream leads, as the host sees it. */
+/** The destination of a stream, as seen from the host. */
 export type StreamTarget =
   | { readonly kind: "tcp"; readonly host: string; readonly port: number }
   | { readonly kind: "unix"; readonly path: string };
 
 /**
- * Contract:
- * (1) `sh` runs a POSIX sh script as the user who may change the node, in the C locale, with umask 077 and `/` as its folder;
- *     a non-zero exit is a result;
- * (2) a script either gets all of its text and input or is not begun: a connection that dies while it is sent runs nothing;
- * (3) one that dies later rejects with `host-lost`; whether the script ended is not known, so scripts can be repeated;
- * (4) calls may overlap; the implementation decides how many run at once;
- * (5) every wait has a bound: too late and too much output reject with `command-failed`, and the next call works;
- * (6) no error contains input or output beyond the first line of standard error;
+ * A machine that runs shell scripts and opens streams. Contract:
+ * (1) `sh` runs a POSIX sh script as the user who may change the node, in the C locale, with umask 077 and in `/`. A non-zero
+ * exit code is a result, not an error.
+ * (2) A script starts only after all of its text and input have arrived. If the connection is lost before that, nothing runs.
+ * (3) A connection that is lost later rejects with `host-lost`. The script may or may not have finished, so scripts must be safe
+ * to repeat.
+ * (4) Calls may overlap. The implementation decides how many run at once.
+ * (5) Every wait has a timeout. A timeout or too much output rejects with `command-failed`, and the next call works.
+ * (6) No error contains input or output other than the first line of standard error.
  * (7) `connect` resolves with a connected stream or rejects with `endpoint-unreachable`.
  */
 export interface Host {
-  /** What the operator calls it, for messages. */
+  /** The operator's name for the host, for messages. */
   readonly name: string;
   sh(script: string, options?: ShellOptions): Promise<ShellResult>;
   connect(target: StreamTarget, signal?: AbortSignal): Promise<Duplex>;

@@ -1,11 +1,15 @@
-// The answers of a script: fields that end with NUL. `=N` begins that of task N, `+` is a value, `.` alone ends it, so that a cut
-// answer is never taken for a whole one. `#COUNT BASE64` are bytes for the values behind it, `#- BASE64` as many as there are: `&N` is a
-// value of the next N of them, `&` of all that are left.
+// Parses the output of a remote script, which is a sequence of NUL-terminated fields:
+//
+// - `=N` starts the response of task N.
+// - `+TEXT` is a value.
+// - `#COUNT BASE64` supplies bytes for the values that follow; `#- BASE64` does so without a count.
+// - `&N` is a value made of the next N of those bytes; `&` takes all that remain.
+// - `.` ends the response, so that a truncated one is never mistaken for a complete one.
 
-/** The first field says what kind of answer it is; `silent` when the script ended without one. */
+/** A task's response: its kind, then its fields. The kind is `silent` if the script ended without a response. */
 export type Answer = readonly [kind: string, ...fields: readonly Uint8Array[]];
 
-/** Whole answers by the number of their task. */
+/** Returns the complete responses in a script's output, by task number. */
 export function parseAnswers(stdout: Uint8Array): ReadonlyMap<number, Answer> {
   const answers = new Map<number, Answer>();
   let task = -1;
@@ -17,7 +21,7 @@ export function parseAnswers(stdout: Uint8Array): ReadonlyMap<number, Answer> {
     else if (mark === "#") pool = poolOf(rest);
     else if (mark === "&") {
       const count = rest.length === 0 ? pool.length : Number(textOf(rest));
-      // Not all bytes came: what is theirs is no answer.
+      // Bytes are missing, so discard this response.
       if (count > pool.length) task = -1;
       values.push(pool.subarray(0, count));
       pool = pool.subarray(count);
@@ -30,7 +34,7 @@ export function parseAnswers(stdout: Uint8Array): ReadonlyMap<number, Answer> {
   return answers;
 }
 
-/** Empty when it is not as long as it should be: then the answers cannot be told apart. */
+/** Decodes a `#` field. Returns no bytes if the count is wrong, because the values could then not be separated. */
 function poolOf(field: Uint8Array): Uint8Array {
   const space = field.indexOf(32);
   const count = textOf(field.subarray(0, space));
@@ -48,7 +52,7 @@ function fieldsOf(bytes: Uint8Array): readonly Uint8Array[] {
   return fields;
 }
 
-/** A field as text; empty when there is none. */
+/** Decodes a field as UTF-8; returns "" if it is absent. */
 export function textOf(field: Uint8Array | undefined): string {
   return field === undefined ? "" : Buffer.from(field).toString("utf8");
 }

@@ -1,4 +1,4 @@
-// Whether a file of a node behind a shell could be replaced.
+// Checks whether a file on a remote node could be replaced.
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { isAppError, type AppError } from "../../../core/model/errors.ts";
 import type { PreflightOptions } from "../../../engine/ports/store.ts";
@@ -6,10 +6,10 @@ import { errorOf } from "./answer-errors.ts";
 import { walkable, type RemoteFiles } from "./remote-files.ts";
 import { textOf } from "./parse-answers.ts";
 
-/** Space that must remain beside the new file: directory blocks, the journal's next lines. */
+/** Free space required in addition to the new file, for directory blocks and the next journal entries. */
 const marginBytes = 16 * 1024;
 
-/** See PreflightStore.preflight. */
+/** Implements `PreflightStore.preflight` for a remote file. */
 export async function preflightRemote(
   files: RemoteFiles,
   address: StoredAddress,
@@ -36,7 +36,7 @@ export async function preflightRemote(
   }
 }
 
-/** `%S %f %a %c %d` of `stat -f`. */
+/** Checks for enough bytes and a free inode. `room` is the output of `stat -f` with `%S %f %a %c %d`. */
 function hasRoom(room: string, isRoot: boolean, needed: number): boolean {
   const [block = 0, free = 0, available = 0, files = 0, freeFiles = 0] = room.split(" ").map(Number);
   return (isRoot ? free : available) * block >= needed && (files === 0 || freeFiles > 0);

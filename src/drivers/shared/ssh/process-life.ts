@@ -1,4 +1,4 @@
-// Whether the holder of a lock still runs, asked on a machine behind a shell that may be his.
+// Checks on a remote host whether the holder of a lock is still running there.
 import type { Actor } from "../../../core/model/run.ts";
 import type { Host } from "./host.ts";
 import { answers, processLife } from "../../../core/shell/shell.gen.ts";
@@ -8,9 +8,9 @@ import { travelling } from "./quote.ts";
 import { textOf } from "./parse-answers.ts";
 import { openScriptQueue } from "./script-queue.ts";
 
-/** `unknown` for a process of another machine, or a record that names none. Rejects with what the host rejects with. */
+/** Checks whether a process runs on `host`. Returns `unknown` for another machine or an invalid pid. Throws the host's errors. */
 export async function remoteLife(host: Host, actor: Actor): Promise<Life> {
-  // Read from a file that somebody else wrote: it goes into a script.
+  // Validate the pid: it comes from a file that another process wrote, and is inserted into a script.
   if (!Number.isSafeInteger(actor.pid) || actor.pid < 1) return "unknown";
   const [kind, ...fields] = await openScriptQueue(host, travelling(answers, processLife)).ask({
     text: `life ${actor.pid}`,

@@ -1,19 +1,22 @@
-// Words of a shell: the one place where a value becomes script text. Nothing secret does: that goes in as input.
+// Shell quoting: the only place where a value becomes script text. Secrets never do; they are passed on standard input.
 
-/** One word for any POSIX shell, whatever is in it; TypeError for NUL, which no word can hold. */
+/** Quotes a value as one word for any POSIX shell. Throws a TypeError if it contains NUL. */
 export function quote(value: string): string {
   if (value.includes("\0")) throw new TypeError("a word of a shell holds no NUL");
   return `'${value.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** Assignments, one after the other; names are ours, values anybody's. */
+/** Formats shell variable assignments. Values are quoted; names must be trusted. */
 export function assign(values: Readonly<Record<string, string | number>>): string {
   return Object.entries(values)
     .map(([name, value]) => `${name}=${quote(String(value))}`)
     .join(" ");
 }
 
-/** Functions of core/shell as they travel: without comments and margins. No word of them has a line that begins as a comment. */
+/**
+ * Joins shell sources from core/shell and strips comment lines and indentation. No string in them may have a line starting with
+ * `#`.
+ */
 export function travelling(...texts: readonly string[]): string {
   return texts
     .map(

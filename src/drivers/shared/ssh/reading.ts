@@ -1,4 +1,4 @@
-// Reading files of a node behind a shell, and listing its folders.
+// Reads files and lists directories on a remote node.
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { textOfName } from "../../../core/model/foreign-bytes.ts";
@@ -12,10 +12,10 @@ import { parseFolders, parseHardLinks, parseLabels, parseTraits } from "./traits
 
 const defaultLimitBytes = 1024 * 1024;
 
-/** Beside the content: paths, labels, folders. */
+/** Response size allowed in addition to the content, for paths, labels and directories. */
 const restBytes = 256 * 1024;
 
-/** See Store.read. */
+/** Implements `Store.read` for a remote file. */
 export async function readRemote(
   files: RemoteFiles,
   address: StoredAddress,
@@ -53,20 +53,22 @@ export async function readRemote(
   };
 }
 
-/** `ended` is how reading ended: part of a file is never taken for the whole. */
+/**
+ * Returns a file's content. `ended` is the read's exit code, which keeps a partial read from being mistaken for the whole file.
+ */
 function contentOf(
   { content, ended }: { readonly content: Uint8Array | undefined; readonly ended: string | undefined },
   { object, limitBytes }: { readonly object: string; readonly limitBytes: number },
 ): Uint8Array {
   if (!content || ended?.trim() !== "0")
     throw errorOf(["unreadable", Buffer.from("Input/output error")], { object });
-  // The whole script's answer would stay in memory as long as a part of it does.
+  // Copy the bytes, because a view would keep the whole script output in memory.
   const bytes = new Uint8Array(content);
   if (bytes.length <= limitBytes) return bytes;
   throw new AppError("store-too-large", { address: object, bytes: bytes.length, limitBytes });
 }
 
-/** What a dangling link leads to, without what `.` and doubled slashes add; null for none. */
+/** Normalizes the target of a broken symlink by removing `.` and repeated slashes. Returns null if there is none. */
 function nodePathOf(path: string): string | null {
   if (path === "") return null;
   return `/${path
@@ -75,7 +77,7 @@ function nodePathOf(path: string): string | null {
     .join("/")}`;
 }
 
-/** See ListingStore.list. */
+/** Implements `ListingStore.list` for a remote directory. */
 export async function listRemote(
   files: RemoteFiles,
   directory: StoredAddress,

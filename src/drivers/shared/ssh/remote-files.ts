@@ -1,4 +1,4 @@
-// The files of one node behind a shell, as everything that reads or changes them needs it.
+// Access to the files of one remote node, shared by all operations that read or change them.
 import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Host } from "./host.ts";
@@ -10,14 +10,14 @@ import { openScriptQueue } from "./script-queue.ts";
 
 export interface RemoteFiles {
   readonly trees: readonly string[];
-  /** formatAddress, after checking that this node's files are meant and no entry; TypeError otherwise. */
+  /** Returns the formatted address. Throws a TypeError unless it is a whole file of this node. */
   object(address: StoredAddress): string;
-  /** The folders on the way to a path of the walk, as the host sees them if no link is among them; outer ones first. */
+  /** Returns the host paths of the directories above a `walkable` path, outermost first, assuming that none is a symlink. */
   foldersOf(path: string): readonly string[];
   ask(question: Question): Promise<Answer>;
-  /** One script; see {@link askChain}. */
+  /** Runs calls in one script and stops at the first failure; see {@link askChain}. */
   askChain(questions: readonly Question[]): Promise<ChainEnd>;
-  /** The folder with the claims of the node's lock; null where no other process uses it. */
+  /** The directory of the node's lock claims; null if no other process uses the lock. */
   readonly lock: string | null;
 }
 
@@ -55,7 +55,7 @@ export function openRemoteFiles(options: {
   };
 }
 
-/** The components of a path, for the walk; throws `value-invalid`. */
+/** Validates an absolute path and returns it in the relative form that the remote scripts take. Throws `value-invalid`. */
 export function walkable(path: string): string {
   return splitNodePath(path).join("/");
 }

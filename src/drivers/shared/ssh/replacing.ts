@@ -1,4 +1,4 @@
-// Replacing files of a node behind a shell: staged beside the target, made live by rename, removed again.
+// Stages, commits, links and removes files on a remote node.
 import { posix } from "node:path";
 import { parseAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
@@ -21,10 +21,10 @@ import { temporaryOf } from "./temporaries.ts";
 import { attributeWords, parseLabels, parseTraits } from "./traits.ts";
 import { type WantedAttributes, isAsWanted, ownerOnly } from "../../../core/model/file-record.ts";
 
-/** Asked again when a link led to another name, and when the same bytes shall get other attributes: once each, and once to spare. */
+/** Staging is retried once if a symlink leads to another name, and once if only the attributes differ. */
 const mostTries = 3;
 
-/** See WritableStore.stage. */
+/** Implements `WritableStore.stage` for a remote file. */
 export async function stageRemote(
   files: RemoteFiles,
   address: StoredAddress,
@@ -92,12 +92,14 @@ function stagedOf(
   return { object, temporary, expect: options.expect, sha256, unchanged: found.unchanged };
 }
 
-/** The same bytes are live; `fields` are the folder, the traits and the labels of what has them. */
+/**
+ * Checks whether a live file with the same bytes also has the wanted attributes. The fields are its directory, stats and labels.
+ */
 function isUnchanged(wanted: WantedAttributes, [, traits, labels]: readonly Uint8Array[]): boolean {
   return isAsWanted({ ...parseTraits(textOf(traits)), xattrs: parseLabels(textOf(labels)) }, wanted);
 }
 
-/** See WritableStore.commit. Everything is looked at in the script that renames, behind the fence. */
+/** Implements `WritableStore.commit` for a remote file. All checks run after the fence, in the script that renames. */
 export async function commitRemote(
   files: RemoteFiles,
   staged: Staged,
@@ -111,7 +113,9 @@ export async function commitRemote(
   return kind === "written" ? "written" : "unchanged";
 }
 
-/** See WritableStore.commitAll. One script: it ends at the first that fails, and looks at the lock before each rename. */
+/**
+ * Implements `WritableStore.commitAll` with one script, which checks the lock before each rename and stops at the first failure.
+ */
 export async function commitAllRemote(
   files: RemoteFiles,
   groups: readonly (readonly Staged[])[],
@@ -159,7 +163,7 @@ function commitQuestion(files: RemoteFiles, staged: Staged): Question {
   };
 }
 
-/** See WritableStore.link. */
+/** Implements `WritableStore.link` for a remote file. */
 export async function linkRemote(
   files: RemoteFiles,
   address: StoredAddress,
@@ -174,7 +178,7 @@ export async function linkRemote(
   await files.ask({ object, call: "link_file", changes: path, values, results: ["linked"], expected: file });
 }
 
-/** See WritableStore.remove. */
+/** Implements `WritableStore.remove` for a remote file. */
 export async function removeRemote(
   files: RemoteFiles,
   address: StoredAddress,

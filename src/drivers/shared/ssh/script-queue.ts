@@ -1,5 +1,5 @@
-// What is asked of a host in one turn of the event loop goes out as one script, and one script runs at a time.
-// A script is a prelude of functions and, per task, a subshell; its answers: parse-answers.ts.
+// Batches the tasks for a host from one turn of the event loop into one script, and runs one script at a time. A script consists
+// of a prelude of functions and one subshell per task. parse-answers.ts describes its output.
 import type { Host } from "./host.ts";
 import { parseAnswers, type Answer } from "./parse-answers.ts";
 import { assign, quote } from "./quote.ts";
@@ -7,48 +7,48 @@ import { assign, quote } from "./quote.ts";
 export interface Task {
   /** Assignments and one call of a function in the prelude. */
   readonly text: string;
-  /** Read by the task from standard input; without it standard input is empty. */
+  /** The task's standard input. Default: empty. */
   readonly input?: Uint8Array | undefined;
-  /** Bytes that the answer may have at most; default 64 KiB. */
+  /** Maximum size of the response. Default 64 KiB. */
   readonly answerBytes?: number;
   /**
-   * Functions of the prelude that the script's own shell calls once, ahead of all tasks, each with the words that any of them has for it. What
-   * they set, every task knows.
+   * Prelude functions to call once before all tasks, with their arguments. The arguments of all tasks are merged, and variables
+   * that the functions set are visible to every task.
    */
   readonly ahead?: Readonly<Record<string, readonly string[]>>;
   /**
-   * Tasks with the same text here that follow each other are one call: its arguments are the number of the first, then a word of each. What it
-   * leaves without an answer is asked for again, by `text`.
+   * Merges consecutive tasks with the same `alike.text` into one call. Its arguments are the first task's number and each task's
+   * `word`. A task that gets no response is retried with its own `text`.
    */
   readonly alike?: { readonly text: string; readonly word: string };
 }
 
 export interface ScriptQueue {
-  /** Rejects with what the host rejects with. Tasks run in the order in which they were asked for. */
+  /** Runs a task and returns its response. Tasks run in the order of submission. Rejects with the host's errors. */
   ask(task: Task): Promise<Answer>;
   /**
-   * The answers of tasks in one script, of which none is begun once one did not succeed (host-base.sh, `well`): those have no answer and
-   * are left out. Rejects as `ask` does; what was done by then is not known. TypeError for a task with input: it would be left unread.
+   * Runs tasks in one script until one fails (see `well` in host-base.sh). Skipped tasks have no response. If it rejects with the
+   * host's error, it is unknown which tasks ran. Throws a TypeError for a task with input, which could be left unread.
    */
   askChain(tasks: readonly Task[]): Promise<readonly Answer[]>;
 }
 
 interface Waiting {
-  /** One, or a chain: these are never in two scripts. */
+  /** A single task or a chain. A chain is never split across scripts. */
   readonly tasks: readonly Task[];
   readonly resolve: (answers: readonly Answer[]) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Calls of one turn travel as one script, up to {@link mostTasks} of them: callers with many tasks hand over as many at once. */
+/** How many calls a caller should submit in parallel. Those of one turn are batched into scripts of {@link mostTasks} tasks. */
 export const callsAtOnce = 256;
 
-/** A script's text, and what goes wrong with one connection, stay within bounds. */
+/** Limits the size of a script, and the work affected by one lost connection. */
 const mostTasks = 64;
 const mostInputBytes = 8 * 1024 * 1024;
 const defaultAnswerBytes = 64 * 1024;
 
-/** `sync` of an old userland writes everything the machine has; a machine that swaps needs seconds to start a program. */
+/** Generous, because an old `sync` flushes the whole machine, and a swapping machine needs seconds to start a program. */
 const timeoutMs = 120_000;
 const taskMs = 5000;
 
@@ -118,7 +118,7 @@ async function runBatch(host: Host, prelude: string, batch: readonly Waiting[]):
   }
 }
 
-/** Of a chain, up to the first that is missing. */
+/** Returns the responses of a chain, up to the first missing one. */
 function answersOf(answers: ReadonlyMap<number, Answer>, first: number, count: number): readonly Answer[] {
   const own = Array.from({ length: count }, (_, index) => answers.get(first + index));
   const end = own.indexOf(undefined);
@@ -132,7 +132,7 @@ function aheadOf(tasks: readonly Task[]): string {
   return [...calls].map(([name, words]) => `${[name, ...[...words].map(quote)].join(" ")}\n`).join("");
 }
 
-/** Only the last reader may take all there is: programs that read ahead would take from the next. */
+/** Builds the script. Only the last task with input may read to the end: read-ahead would consume the next task's input. */
 function scriptOf(chains: readonly (readonly Task[])[]): string {
   const tasks = chains.flat();
   const lastReader = tasks.findLastIndex((task) => task.input !== undefined);
@@ -155,7 +155,7 @@ function scriptOf(chains: readonly (readonly Task[])[]): string {
 
 interface Run {
   readonly alike: string | null;
-  /** One, or more that are alike. */
+  /** One chain, or several tasks that are merged into one call. */
   readonly run: (readonly Task[])[];
 }
 
@@ -181,7 +181,7 @@ function taskText({ text, input }: Task, index: number, reader: "last" | "anothe
   return { begin, body: `( ${assign({ owed: input.length, reader })}\n${text}\n)\n` };
 }
 
-/** Nothing but a success exits with {@link succeeded}: not a shell that was killed, nor one that ran off its end. */
+/** Runs each task only if the previous one exited with {@link succeeded}, which a killed or incomplete shell does not. */
 function chainText(texts: readonly TaskText[]): readonly string[] {
   const lines = texts.map(
     ({ begin, body }) => `if [ "$chain" = ${succeeded} ]; then\n${begin}${body}chain=$?\nfi\n`,
@@ -189,5 +189,5 @@ function chainText(texts: readonly TaskText[]): readonly string[] {
   return [`chain=${succeeded}\n`, ...lines];
 }
 
-/** The exit code of a task behind `well`; the same number as there. */
+/** The exit code of a successful task. It must match `well` in host-base.sh. */
 const succeeded = 42;

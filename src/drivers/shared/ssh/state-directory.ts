@@ -1,5 +1,4 @@
-// The state directory of a node behind a shell: lock, journals, before-images. INPUTS and OUTPUTS: everything below one 0700
-// directory of the host.
+// The state directory of a remote node: one 0700 directory that holds the lock, journals and backups.
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
@@ -20,11 +19,11 @@ import { attributeWords } from "./traits.ts";
 
 export interface RemoteStateDirectoryOptions {
   readonly host: Host;
-  /** Absolute, as the host sees it. */
+  /** Absolute path of the state directory on the host. */
   readonly path: string;
 }
 
-/** As the local one. */
+/** The same limit as for the local state directory. */
 const limitBytes = 256 * 1024 * 1024;
 
 interface State {
@@ -38,14 +37,14 @@ interface Wanted {
   readonly values?: Readonly<Record<string, string | number>>;
   readonly input?: Uint8Array;
   readonly answerBytes?: number;
-  /** Shell text before the call: functions that it uses. */
+  /** Shell code that defines functions which the call uses. */
   readonly before?: string;
   readonly results: readonly string[];
 }
 
 /**
- * Opens `path`; nothing is asked before the first use, and the first write makes it. Every use checks it anew and rejects with `state-unsafe`:
- * the directory or its parent is a link, it belongs to another, others may write to it or to a folder above it.
+ * Opens a remote state directory without contacting the host. The first write creates it. Every use rejects with `state-unsafe`
+ * if it or its parent is a symlink, another user owns it, or others can write to it or to an ancestor.
  */
 export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOptions): StateDirectory {
   if (!path.startsWith("/")) throw new TypeError(`not an absolute path: ${path}`);
@@ -143,7 +142,7 @@ async function list(state: State, folder: string): Promise<readonly string[]> {
   return kind === "missing" ? [] : names.map(textOf).sort();
 }
 
-/** The whole content appears with the name, or not at all. */
+/** Creates a file atomically. Returns false if it already exists. */
 async function create(state: State, file: string, bytes: Uint8Array): Promise<boolean> {
   const [kind] = await ask(state, {
     call: "state_create",
@@ -166,7 +165,9 @@ interface Kept {
   readonly attributes: Parameters<StateDirectory["keep"]>[2];
 }
 
-/** One writer per run's folder, by the lock: the unfinished name is fixed, and a key left in it is overwritten by the next try. */
+/**
+ * Atomically replaces a file. The lock allows one writer, so the temporary name is fixed, and a retry overwrites a leftover key.
+ */
 async function keep(state: State, { file, bytes, attributes }: Kept): Promise<void> {
   const name = `${unfinished}${posix.basename(file)}`.slice(0, 200);
   await ask(state, {
@@ -184,7 +185,10 @@ async function keep(state: State, { file, bytes, attributes }: Kept): Promise<vo
   });
 }
 
-/** The innermost folders of a kept file get the mode and owner of the live ones, innermost first: an outer one may lock us out. */
+/**
+ * Builds the shell function that gives a backup's innermost directories the mode and owner of the live ones. It works outwards,
+ * since an outer one may deny access.
+ */
 function likening(file: string, folders: NonNullable<Kept["attributes"]["folders"]>): string {
   if (folders.length === 0) return "liken_folders() { :; }\n";
   let folder = posix.dirname(file);

@@ -1,4 +1,4 @@
-// Staged files of a node behind a shell, after the fact: handed to a newer lock, given up, or swept.
+// Manages staged files on a remote node: adopts them under a newer lock, discards them, and sweeps those of older locks.
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
 import type { Staged } from "../../../core/model/run.ts";
@@ -8,12 +8,12 @@ import { runOfTemporary, tokenOfTemporary, withToken } from "../files/temporary-
 import { walkable, type RemoteFiles } from "./remote-files.ts";
 import { textOf } from "./parse-answers.ts";
 
-/** Folder and name of a staged file; throws `value-invalid` for a name that this store cannot have made. */
+/** Returns the directory and name of a staged file. Throws `value-invalid` if this store cannot have created it. */
 export function temporaryOf(staged: Staged): { readonly folder: string; readonly name: string } {
   return { folder: posix.dirname(staged.temporary), name: nameOfTemporary(staged) };
 }
 
-/** See WritableStore.adopt. */
+/** Implements `WritableStore.adopt` for a remote file. */
 export async function adoptRemote(files: RemoteFiles, staged: Staged, token: number): Promise<Staged> {
   if (staged.unchanged) return staged;
   const { folder, name } = temporaryOf(staged);
@@ -37,7 +37,7 @@ export async function adoptRemote(files: RemoteFiles, staged: Staged, token: num
   return { ...staged, temporary: joinNodePath(folder, newName) };
 }
 
-/** See WritableStore.discard. */
+/** Implements `WritableStore.discard` for a remote file. */
 export async function discardRemote(files: RemoteFiles, staged: Staged): Promise<void> {
   if (staged.unchanged) return;
   const { folder, name } = temporaryOf(staged);
@@ -46,13 +46,13 @@ export async function discardRemote(files: RemoteFiles, staged: Staged): Promise
   await files.ask({ object: staged.object, call: "discard", changes, values, results: ["discarded"] });
 }
 
-/** See WritableStore.sweep. Two scripts: what lies there, and the removal of what is old. */
+/** Implements `WritableStore.sweep` with two scripts: one lists the temporary files, and one removes the old ones. */
 export async function sweepRemote(
   files: RemoteFiles,
   addresses: readonly StoredAddress[],
   token: number,
 ): Promise<readonly string[]> {
-  // In the folders that are named, and in those that links lead to.
+  // Search the addresses' directories and those of their symlink targets.
   const named = new Map(addresses.map((address) => [posix.dirname(address.path), address]));
   const found = await Promise.all([
     ...[...named].map(([folder, address]) => {

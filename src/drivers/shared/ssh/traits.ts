@@ -1,4 +1,4 @@
-// What `stat`, `getfattr` and `head | base64` of a host say, as values; and attributes as the words that `touch` and `setfattr` take.
+// Parses the remote output of `stat` and `getfattr`, and formats attributes as arguments for `touch` and `setfattr`.
 import { parseGetfattr } from "../files/file-labels.ts";
 import type {
   Attributes,
@@ -9,7 +9,7 @@ import type {
 
 const selinux = "security.selinux";
 
-/** `%s %a %u %g %Y %y`; a time without a fraction (small systems) is whole seconds. */
+/** Parses the output of `stat` with `%s %a %u %g %Y %y`. Minimal systems report the time in whole seconds. */
 export function parseTraits(text: string): Omit<Attributes, "xattrs"> & { readonly bytes: number } {
   const [bytes, mode, uid, gid, seconds, ...time] = text.trim().split(" ");
   const fraction = /\.(\d{1,9})/.exec(time.join(" "))?.[1] ?? "0";
@@ -29,7 +29,7 @@ export function parseHardLinks(traits: string): HardLinks | null {
   return Number(count) > 1 ? { count: Number(count), inode } : null;
 }
 
-/** What getfattr prints, or a bare SELinux context where only `stat` could be asked. */
+/** Parses the output of getfattr, or a bare SELinux context if only `stat` was available. */
 export function parseLabels(text: string): Readonly<Record<string, string>> {
   const context = text.trim();
   if (context === "" || context === "?") return {};
@@ -37,7 +37,7 @@ export function parseLabels(text: string): Readonly<Record<string, string>> {
   return { [selinux]: Buffer.from(`${context}\0`).toString("base64") };
 }
 
-/** Lines `%a %u %g`. */
+/** Parses directory permissions from lines of `%a %u %g`. */
 export function parseFolders(text: string): readonly Permissions[] {
   const lines = text.split("\n").filter((line) => line !== "");
   return lines.map((line) => {
@@ -46,7 +46,7 @@ export function parseFolders(text: string): readonly Permissions[] {
   });
 }
 
-/** Variables that `put` reads; what is absent stays empty and is left as the system gives it. */
+/** Converts attributes to the variables that the shell function `put` reads. An empty value keeps the system's default. */
 export function attributeWords(attributes: WantedAttributes): Readonly<Record<string, string>> {
   const { mode, uid, gid, mtimeMs, xattrs = {} } = attributes;
   return {
@@ -63,7 +63,7 @@ export function attributeWords(attributes: WantedAttributes): Readonly<Record<st
   };
 }
 
-/** Seconds with six digits: floating point must not take the last microsecond. */
+/** Formats a time as seconds with six decimals, using integers so that floating point cannot lose a microsecond. */
 function secondsOf(mtimeMs: number): string {
   const micros = BigInt(Math.round(mtimeMs * 1000));
   const seconds = micros / 1_000_000n;
