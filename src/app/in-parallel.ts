@@ -1,9 +1,9 @@
-// Many things at once, but not all at once.
+// Runs asynchronous actions with limited concurrency.
 
-/** How many nodes are reached and read at a time. */
+/** The maximum number of nodes that are contacted concurrently. */
 export const nodesAtOnce = 32;
 
-/** The results in the order of the items; at most `limit` actions run at a time. Rejects with the first error. */
+/** Maps `items` with at most `limit` concurrent actions and keeps their order. Rejects with the first error. */
 export async function inParallel<T, R>(
   items: readonly T[],
   limit: number,

@@ -27,7 +27,10 @@ export interface ErrorText {
   readonly hint: readonly string[];
 }
 
-/** Returns the sentence and the advice, whose commands repeat the arguments `again`. Anything but an AppError is an internal error. */
+/**
+ * Returns the sentence and the advice, whose commands repeat the arguments `again`. Anything but an AppError is an internal
+ * error.
+ */
 export function renderError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
   const known = isAppError(error) ? error : new AppError("internal", { reason: reasonOf(error) });
   const refusals = isAppError(known, "refused")

@@ -43,7 +43,9 @@ export function safeData<T>(value: T): T {
   return mapStrings(value, safeText);
 }
 
-/** Returns a copy of plain data in which `change` was applied to every string, including the keys and the arguments of reasons. */
+/**
+ * Returns a copy of plain data in which `change` was applied to every string, including the keys and the arguments of reasons.
+ */
 export function mapStrings<T>(value: T, change: (text: string) => string): T;
 export function mapStrings(value: unknown, change: (text: string) => string): unknown {
   if (typeof value === "string") return change(value);

@@ -6,7 +6,10 @@ import { type FindingContext, scopeOf } from "./finding-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 
-/** Returns one line for a plain sequence of commands, otherwise a heading and one line for each action. Empty if there is nothing to do. */
+/**
+ * Returns one line for a plain sequence of commands, otherwise a heading and one line for each action. Empty if there is nothing
+ * to do.
+ */
 export function nextStepLines(step: NextStep, context: FindingContext, lang: Language): readonly string[] {
   const { nextStep: words } = messagesFor(lang);
   const actions = adviseNextStep(step, scopeOf(context));

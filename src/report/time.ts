@@ -7,7 +7,10 @@ const dayMs = 24 * hourMs;
 
 let isLocal = false;
 
-/** Calls `render`, during which dates are written in the time zone of this machine and without `UTC`. `render` must be synchronous. */
+/**
+ * Calls `render`, during which dates are written in the time zone of this machine and without `UTC`. `render` must be
+ * synchronous.
+ */
 export function inLocalTime<T>(render: () => T): T {
   const before = isLocal;
   isLocal = true;

@@ -1,4 +1,5 @@
-// Builds this tool's own command lines. They repeat the options that selected the nodes of this call, as far as the command takes them.
+// Builds this tool's own command lines. They repeat the options that selected the nodes of this call, as far as the command takes
+// them.
 import { flags } from "./flags.ts";
 import { defaultProgramName, programName } from "./program-name.ts";
 import { shellQuote } from "./shell.ts";

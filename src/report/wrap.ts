@@ -11,7 +11,9 @@ interface Layout {
   readonly commands?: readonly string[];
 }
 
-/** Returns lines of at most `width` columns, broken at spaces and between wide characters. A longer word or command stays whole. */
+/**
+ * Returns lines of at most `width` columns, broken at spaces and between wide characters. A longer word or command stays whole.
+ */
 export function wrapText(text: string, width: number, layout: string | Layout = {}): string {
   const { indent = "", commands = [] } = typeof layout === "string" ? { indent: layout } : layout;
   const lines: string[] = [];

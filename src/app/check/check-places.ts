@@ -1,4 +1,5 @@
-// The use case `check`: rows and findings of all places that could be read, a finding for every other, and what runs add.
+// The use case `check` for a session: the certificates and findings of all readable nodes, plus findings about unreachable nodes
+// and about runs.
 import { fileAddress } from "../../core/model/address.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import { codedError } from "../../core/model/errors.ts";
@@ -24,7 +25,7 @@ import { whereOf } from "../session/where-of.ts";
 import { withNextStep } from "./with-next-step.ts";
 
 export interface CheckRequest {
-  /** ms since the epoch. */
+  /** The time to check against, in ms since the epoch. */
   readonly at: number;
   readonly withinMs: number;
   /** Leaves out the health check of this machine's API server, which only the next step depends on. */
@@ -33,7 +34,10 @@ export interface CheckRequest {
 
 export type StoredPlace = ReadPlace & Keeping;
 
-/** @throws AppError `profiles-differ`; of a lone node whatever it cannot be read for */
+/**
+ * Reads the session's nodes, and returns their certificates, findings and next step.
+ * @throws AppError `profiles-differ`, or the error that prevents reading a single node
+ */
 export async function checkPlaces(session: Session, request: CheckRequest): Promise<CheckResult> {
   return checkStored(session, await readStored(session, request.at), request);
 }
@@ -64,7 +68,9 @@ export async function withKeptRuns(
   return { read: kept, unread };
 }
 
-/** Of many nodes nothing is kept but the facts and the journals, and each is left as soon as it was read. */
+/**
+ * Reads the facts and journals of every node. Each connection is closed as soon as its node is read, and file contents are wiped.
+ */
 export function readStored(session: Session, at: number): Promise<ReadPlaces<StoredPlace>> {
   return readPlaces(session, async (place) => {
     try {
@@ -78,7 +84,7 @@ export function readStored(session: Session, at: number): Promise<ReadPlaces<Sto
   });
 }
 
-/** What was read already, judged. */
+/** Evaluates nodes that have already been read. Unlike {@link checkStored}, it does not decide the next step. */
 export async function judgeStored(
   session: Session,
   places: ReadPlaces<StoredPlace>,
@@ -117,7 +123,7 @@ const nothingRead = {
   worst: null,
 } as const;
 
-/** The rows of one node, without findings. */
+/** Returns the rows of one node, without findings. */
 function onlyOf(result: CheckResult, node: string): CheckResult {
   return {
     ...result,
@@ -129,7 +135,7 @@ function onlyOf(result: CheckResult, node: string): CheckResult {
   };
 }
 
-/** Blindness on a control plane is as bad as what may be there; workers fail one by one. */
+/** Returns the finding for an unreachable node: a warning for a worker, and critical otherwise, because it may hide an outage. */
 export function unreachable({ place: { node }, name, error }: UnreadPlace): AnyFinding {
   const { roles, reach } = node ?? { roles: [], reach: { kind: "local" as const } };
   const isWorker = roles.length > 0 && roles.every((role) => role === "worker");

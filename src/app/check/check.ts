@@ -1,4 +1,4 @@
-// The use case `check`: facts -> rows and findings.
+// Converts facts into the rows and findings of `check`.
 import { sharedCapabilities } from "../../core/model/capabilities.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../../core/model/check.ts";
 import { worstOf, check as checkFacts } from "../../core/policy/check.ts";
@@ -17,7 +17,9 @@ import { formatKeySpec, keySpecOfSpki } from "../../core/pki/keys.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 
-/** Rows and findings for the instant of the facts. `withinMs` is the threshold of "expiring". */
+/**
+ * Returns the rows and findings at the time of the facts. Certificates that expire within `withinMs` are reported as expiring.
+ */
 export function checkResult(
   facts: Facts,
   options: { readonly withinMs: number; readonly root: string },
@@ -38,7 +40,7 @@ export function checkResult(
   };
 }
 
-/** An optional slot that is not there is not shown: kubeadm's super-admin.conf exists on one node only. */
+/** Hides a missing optional slot, such as kubeadm's super-admin.conf, which exists on one node only. */
 function isShown(slot: SlotFacts): boolean {
   return !(
     slot.slot.optional &&
@@ -92,7 +94,7 @@ function identityOf(
   };
 }
 
-/** Of a certificate that we could not make a key for: it is shown all the same. */
+/** Returns the key algorithm, or `unknown` for an unsupported one, so that the certificate can still be listed. */
 function keyAlgorithmOf({ spkiDer }: Certificate): string {
   const spec = attempt(() => keySpecOfSpki(spkiDer));
   return isAppError(spec) ? "unknown" : formatKeySpec(spec);

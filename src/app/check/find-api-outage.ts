@@ -14,8 +14,8 @@ export interface CheckedNode {
 }
 
 /**
- * Returns null if the API server is healthy. Also returns null, without connecting, for file trees, other machines, nodes without an API server,
- * and nodes with a finding that explains an outage.
+ * Probes the local API server and describes its outage. Returns null if it is healthy. Also returns null, without connecting, for
+ * directories, other machines, nodes without an API server, and nodes with a finding that explains an outage.
  */
 export async function findApiOutage(session: Session, node: CheckedNode): Promise<ApiOutage | null> {
   const { place, findings } = node;

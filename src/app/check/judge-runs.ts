@@ -1,4 +1,4 @@
-// What is wrong with runs, from what is kept of them: one that was cut off or is at work, and what could not be read. Loaded only where there are runs.
+// Derives findings from journals and locks: interrupted runs, running runs and unreadable records. Loaded only if runs exist.
 import { fileAddress } from "../../core/model/address.ts";
 import { type AppError, codedError, isAppError } from "../../core/model/errors.ts";
 import type { AnyFinding, FindingParams, HolderLife, NodePlace } from "../../core/model/finding.ts";
@@ -24,30 +24,31 @@ import { whereOf } from "../session/where-of.ts";
 
 export interface RunFindings {
   readonly findings: readonly AnyFinding[];
-  /** Runs whose temporary files are their own: they are open, or their journals cannot tell. */
+  /** The IDs of runs that are or may be open. Their temporary files are not reported as leftovers. */
   readonly open: readonly string[];
-  /** When the newest run that was proved on running processes began and ended, ms. */
+  /** The start and end, in ms since the epoch, of the newest run that was verified on running processes. */
   readonly proved: Span | null;
 }
 
 interface Judged {
-  /** Where one and the same run may be known. */
+  /** The state directories that may hold journals of the same runs. */
   readonly places: readonly RunPlace[];
-  /** Of every place that is written to under them. */
+  /** The locks of all places that these runs write to. */
   readonly locks: readonly { readonly place: RunPlace; readonly lock: HeldLock | AppError | null }[];
-  /** Set where the answer is about a cluster and the runs are one node's own. */
+  /** Set if a cluster is being checked and these are one node's own runs. */
   readonly own?: NodePlace;
-  /** Set where the answer is about one node and the runs are a cluster's: its name. */
+  /** The cluster's name, if these runs belong to a cluster that is not the one being checked. */
   readonly cluster?: string;
-  /** True where a running node is dialled only when that is said: below another root. */
+  /** True if the root is not `/`, so that connecting to the running node requires `--probe`. */
   readonly isBelowRoot?: boolean;
 }
 
 type Known = Keeping & { readonly runs: KeptRuns };
 
 /**
- * The open run over these places as the newest whole journal of all says, the operator's own (its node is empty then) or a copy; open runs
- * that are not this session's and work on one of its nodes; and what could not be read of any. Never rejects with a coded error.
+ * Returns findings about the session's open run, other open runs on its nodes, and unreadable journals or locks. The newest
+ * intact copy of a journal determines a run's state. A finding from the operator's own journal has an empty node. Never rejects
+ * with an AppError.
  */
 export async function judgeRuns(session: Session, read: readonly Keeping[]): Promise<RunFindings> {
   const known = read.filter((each): each is Known => each.runs !== null);
@@ -55,7 +56,7 @@ export async function judgeRuns(session: Session, read: readonly Keeping[]): Pro
   return judgeAll([own, ...known.flatMap((node) => ofOthers(session, node))]);
 }
 
-/** Runs over several nodes, of which a node has copies: their staged files lie there and belong to them. */
+/** Returns findings about the cluster runs of which a node has copies. Such runs own their staged files on that node. */
 export function judgeClusterRuns(session: Session, node: Keeping): Promise<RunFindings> {
   return judgeAll(node.runs === null ? [] : ofOthers(session, { ...node, runs: node.runs }));
 }
@@ -77,7 +78,7 @@ function latest(spans: readonly Span[]): Span | null {
 }
 
 async function judgeAll(cases: readonly Judged[]): Promise<RunFindings> {
-  // Of this machine's clock: a lock is as old as it is whatever instant was asked about.
+  // Use the real clock: the age of a lock does not depend on `--at`.
   const now = systemClock.now();
   const judged = await Promise.all(cases.map((each) => judge(each, now)));
   return {
@@ -90,7 +91,7 @@ async function judgeAll(cases: readonly Judged[]): Promise<RunFindings> {
 async function ofNode(session: Session, read: readonly Keeping[]): Promise<Judged> {
   const [{ place: node, name, runs } = { place: session.places[0], name: "", runs: null }] = read;
   const place: RunPlace = { node: name, state: stateOf(session) };
-  // Who keeps his runs elsewhere takes the lock there all the same.
+  // The lock is in the node's own state directory even if runs are stored elsewhere.
   const lock =
     runs === null && node ? await orError(heldLock(node.state(""), lifeHere)) : (runs?.lock ?? null);
   return { places: [place], locks: [{ place, lock }], isBelowRoot: hasTree(session) };
@@ -101,7 +102,7 @@ async function ofCluster(session: Session, known: readonly Known[]): Promise<Jud
   const part = partOf(session.cluster?.name ?? "");
   const copies = known
     .map(({ place, name, runs }) => ({ place, node: name, state: below(runs.state, part) }))
-    // Who works on one of the nodes has his own part there: it is no copy.
+    // If the operator works on one of the nodes, that node's directory is the original and not a copy.
     .filter(({ place, state }) => place.isFar === true || state.path !== main.state.path);
   return {
     places: [main, ...copies],
@@ -113,7 +114,7 @@ async function ofCluster(session: Session, known: readonly Known[]): Promise<Jud
   };
 }
 
-/** The node's own runs beside a cluster's, and those of other clusters. */
+/** Returns the runs on a node that are not the session's: the node's own in a cluster session, and those of other clusters. */
 function ofOthers({ cluster }: Session, { place, name, runs }: Known): readonly Judged[] {
   const { state, clusters, lock } = runs;
   const isBelowRoot = place.root !== "/";
@@ -135,7 +136,7 @@ function hasTree({ places }: Session): boolean {
   return places.some(({ root }) => root !== "/");
 }
 
-/** A holder that cannot be looked up counts as at work for so long: the copies of a journal grow at the end of each node only. */
+/** How long an unverifiable lock holder counts as running. Journal copies are updated only when a node has been completed. */
 const heardMs = 30 * 60_000;
 
 async function judge(judged: Judged, now: number): Promise<RunFindings> {
@@ -161,7 +162,7 @@ async function judge(judged: Judged, now: number): Promise<RunFindings> {
   };
 }
 
-/** A state directory that cannot be opened says so to every question. */
+/** Removes duplicate findings. A state directory that cannot be opened returns the same error for every read. */
 function withoutRepeats(findings: readonly AnyFinding[]): readonly AnyFinding[] {
   const told = new Map(findings.map((finding) => [textOf(finding), finding]));
   return [...told.values()];
@@ -174,7 +175,7 @@ function textOf({ node, code, name, params }: AnyFinding): string {
 type OfOwn = Pick<FindingParams["run-unfinished"], "own">;
 type Whose = Omit<FindingParams["run-unfinished"], "run">;
 
-/** What decides which command goes on with it. */
+/** Returns the owner of an open run and whether it needs `--probe`, which determine the command that resumes it. */
 async function whoseIs(open: FoundRun, { own, cluster, isBelowRoot }: Judged): Promise<Whose> {
   const { actor, startedAt } = open.view;
   return {
@@ -186,7 +187,7 @@ async function whoseIs(open: FoundRun, { own, cluster, isBelowRoot }: Judged): P
   };
 }
 
-/** `resume` and `rollback` tell when the plan cannot be read. */
+/** Checks whether a run has steps on running processes. An unreadable plan is left for `resume` and `rollback` to report. */
 async function isOfLiveNode({ from, run }: FoundRun): Promise<boolean> {
   const details = await orError(showRun(from.state, run));
   return !isAppError(details) && hasLiveSteps(details.plan);
@@ -221,7 +222,7 @@ function openFinding(
   };
 }
 
-/** Who is dead for one of the places, which his machine may be, is dead for all of them. */
+/** Returns the lock of a holder that may still be running. A holder that any place knows to be dead is ignored everywhere. */
 function holderAmong(held: readonly HeldLock[]): HeldLock | null {
   const idOf = ({ holder }: HeldLock["record"]): string =>
     [holder.host, holder.bootId, holder.pid, holder.processStart].join(" ");

@@ -13,7 +13,10 @@ export interface ClusterFlags {
   readonly context: string | null;
 }
 
-/** @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`, or why a single node cannot be read */
+/**
+ * Compares the CAs that the kubeconfig trusts with those of the session's nodes.
+ * @throws AppError `kubeconfig-missing`, `kubeconfig-unusable`, `input-unreadable`, or why a single node cannot be read
+ */
 export async function compareNamedCluster(
   session: Session,
   { kubeconfig, context }: ClusterFlags,

@@ -13,7 +13,9 @@ import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
 import { gatherClusterSigns, type ProfileChoice } from "../read/gather.ts";
 import type { ReadableNode } from "../session/place.ts";
 
-/** Returns null if the findings concern this node alone, or if nothing points to another node. */
+/**
+ * Finds the other nodes to renew together with this one. Returns null if the findings concern only this node or none is known.
+ */
 export async function findPeers(
   source: { readonly node: ReadableNode; readonly choice: ProfileChoice } | undefined,
   facts: Facts,

@@ -1,14 +1,14 @@
-// Texts for somebody who helps from afar, as one archive that tar opens.
+// Packs text files into a support bundle (tar.gz).
 import { gzipSync } from "node:zlib";
 import { tarEnd, tarHeader, tarPadding } from "../../drivers/archive/tar.ts";
 
 export interface BundledText {
-  /** With `/` between folders. */
+  /** The path in the archive, with `/` as the separator. */
   readonly path: string;
   readonly text: string;
 }
 
-/** `at`: ms since the epoch, the time of every file in it. */
+/** Returns the files as a gzipped tar archive. `at` is their modification time, in ms since the epoch. */
 export function packTexts(texts: readonly BundledText[], at: number): Uint8Array {
   const parts = texts.flatMap(({ path, text }) => {
     const bytes = Buffer.from(text, "utf8");

@@ -1,4 +1,4 @@
-// The use case `diagnose` over the places of a session, node by node; and what they show without any log.
+// The use case `diagnose` for all nodes of a session, and the diagnoses without logs that the overview shows.
 import type { CheckResult } from "../../core/model/check.ts";
 import type { DiagnoseResult, Diagnosis } from "../../core/model/diagnosis.ts";
 import { isAppError, attempt } from "../../core/model/errors.ts";
@@ -29,15 +29,15 @@ import type { NextStep } from "../../core/model/next-step.ts";
 import { decideNextStep } from "../check/next-step.ts";
 
 export interface Diagnoses {
-  /** The instant of the answer, ms. */
+  /** The time of the diagnosis, in ms since the epoch. */
   readonly at: number;
-  /** null for a lone node. */
+  /** The cluster's name, or null for a single node. */
   readonly cluster: string | null;
   readonly nodes: readonly DiagnoseResult[];
   readonly failed: readonly AnyFinding[];
 }
 
-/** Logs are read where they are on this machine. A node of a cluster that cannot be reached is a finding among `failed`. */
+/** Diagnoses every node of the session. A cluster's unreachable nodes are returned as findings in `failed`. */
 export async function diagnosePlaces(
   session: Session,
   request: Omit<DiagnoseRequest, "choice">,
@@ -108,7 +108,7 @@ async function readOwnRuns(session: Session): Promise<readonly Keeping[]> {
   return [{ place, name: place.nodeName ?? "", runs: await keptRuns(place, null) }];
 }
 
-/** A cluster's run is known on the machine that began it and on every node, a node's own on that one. */
+/** Returns whether a run is open, and when the last verified run took place, from the journals here and on the nodes. */
 async function knownRuns(
   session: Session,
   kept: readonly Keeping[],
@@ -118,7 +118,7 @@ async function knownRuns(
   return { ...(isBusy ? { isBusy } : {}), ...(proved === null ? {} : { proved }) };
 }
 
-/** What bare `perennial` says of nodes that were read, without any log. */
+/** Diagnoses nodes from their facts alone, without logs, for the overview. */
 export function diagnosesOf(
   { read }: ReadPlaces,
   { findings }: Pick<CheckResult, "findings">,

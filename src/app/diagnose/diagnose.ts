@@ -1,4 +1,4 @@
-// The use case `diagnose`: log text from wherever it is, the node's facts where there is a node, and what both say together.
+// The use case `diagnose` for one node: reads logs and, if a node is present, combines them with its facts.
 import { isAppError } from "../../core/model/errors.ts";
 import type { ClockWitness } from "../../core/model/clock.ts";
 import type { DiagnoseResult, Symptom } from "../../core/model/diagnosis.ts";
@@ -30,19 +30,19 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import { decideNextStep } from "../check/next-step.ts";
 
 export interface DiagnoseRequest {
-  /** Paths of this machine, `-` for standard input; none means the node's own logs. */
+  /** The log files on this machine, or `-` for standard input. If empty, the node's own logs are read. */
   readonly files: readonly string[];
   readonly choice: ProfileChoice;
-  /** ms since the epoch. */
+  /** The time of the diagnosis, in ms since the epoch. */
   readonly at: number;
   readonly withinMs: number;
-  /** Asks who else says what time it is; undefined where no machine can be asked. */
+  /** Collects independent evidence of the current time. Undefined if no machine can be queried. */
   readonly askTime?: (facts: Facts) => Promise<readonly ClockWitness[] | undefined>;
   /** Probes the API server; undefined where no node runs. */
   readonly findOutage?: (facts: Facts, findings: readonly AnyFinding[]) => Promise<ApiOutage | null>;
   /** Decides the next step for the stored certificates. By default it is decided from the facts of this node alone. */
   readonly decide?: (facts: Facts, findings: readonly AnyFinding[]) => Promise<NextStep>;
-  /** What runs of this tool say; undefined where none are kept. */
+  /** The state of this tool's runs. Undefined if no run records are available. */
   readonly runs?: Pick<NodeKnowledge, "isBusy" | "proved">;
   /** The result of reading the node, if the caller has already done that. */
   readonly read?: ReadPlace | UnreadPlace;
@@ -51,14 +51,15 @@ export interface DiagnoseRequest {
 }
 
 export interface LogInputs {
-  /** Standard input, piece by piece. */
+  /** Streams standard input. */
   input(): AsyncIterable<Uint8Array>;
   readonly signal: AbortSignal;
 }
 
 /**
- * Without a node at the root the log text alone is judged; without both it is `not-a-node`. Throws `input-unreadable` for a
- * named file; of a node of another machine no log is read; logs found by itself that cannot be read are listed in `unread`.
+ * Diagnoses one node. If the root contains no node, only the logs are evaluated. Logs of a node reached over SSH are not read.
+ * Logs that were found automatically but cannot be read are listed in `unread`.
+ * @throws AppError `not-a-node` if there is neither a node nor a log, `input-unreadable` for a named file
  */
 export async function diagnoseNode(
   local: ReadableNode,
@@ -98,7 +99,7 @@ async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promi
   const { choice, withinMs, runs } = request;
   try {
     const read = await readFacts(local, request);
-    // Where all dates are well the clock has done no harm, and no other machine is waited for.
+    // If no certificate is outside its validity period, the clock is irrelevant, so do not wait for other machines.
     const clock = check(read, { withinMs }).some(isOfTime) ? await request.askTime?.(read) : undefined;
     const facts = clock === undefined ? read : { ...read, clock };
     const differences = (request.differences ?? []).filter(
@@ -141,7 +142,7 @@ function isOfTime({ code }: AnyFinding): boolean {
   return /^(?:certificate|authority)-(?:expired|not-yet-valid)$/.test(code);
 }
 
-/** This machine is the node. */
+/** Checks whether the node is this machine. */
 function isRunning({ isHere, root }: ReadableNode): boolean {
   return isHere === true && root === "/";
 }
@@ -156,7 +157,7 @@ function liveKnowledge(
   return { areLogsRead, startedAt: componentStarts(), here };
 }
 
-/** Lines without a year are of the last such day; a few hours ahead are another time zone's, not last year's. */
+/** Resolves log timestamps without a year to the latest such date. Up to a day ahead is accepted as a time zone difference. */
 function localTimeBefore(now: number): LocalTime {
   const day = 86_400_000;
   return ({ month, day: date, clock }) => {
@@ -171,7 +172,7 @@ interface Collector {
   readonly tally: Tally;
   readonly sources: string[];
   readonly unread: { source: string; reason: ReasonOrText }[];
-  /** Named logs that are no text. */
+  /** Symptoms for the named logs that are not text. */
   readonly unreadable: Symptom[];
   readonly localTime: LocalTime | undefined;
 }
@@ -239,7 +240,7 @@ async function readFound(
   const journal = await readJournal({ signal, units });
   signal.throwIfAborted();
   if (journal.state === "read") addText(journal.text, { source: "journal", component: null }, found);
-  // A machine without systemd has no journal to miss.
+  // A missing journalctl is not an error, because the machine may not use systemd.
   else if (journal.reason !== "ENOENT") found.unread.push({ source: "journal", reason: journal.reason });
 }
 

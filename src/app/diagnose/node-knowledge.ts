@@ -1,4 +1,4 @@
-// What diagnoses know of a node beside its logs: facts, findings, the youngest file.
+// Assembles the input of a diagnosis other than logs: the node's facts, its findings and its most recently changed file.
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Facts, ObjectFacts } from "../../core/policy/facts.ts";
 import type { NodeKnowledge } from "../../core/policy/diagnose/knowledge.ts";
@@ -6,7 +6,7 @@ import { type NewestChange, newestChange } from "../../drivers/discovery/newest-
 import { isCollected } from "../session/collected-node.ts";
 import type { ReadableNode } from "../session/place.ts";
 
-/** Files that cannot be looked at again were changed when the facts say so. */
+/** Returns the diagnosis input for a node. For a remote or collected node, modification times come from what was read earlier. */
 export function nodeKnowledge(
   node: ReadableNode,
   facts: Facts,

@@ -1,4 +1,5 @@
-// Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are down.
+// Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are
+// down.
 import { parseAddress } from "../../core/model/address.ts";
 import type { ClusterDraft, ClusterSign, ClusterSource } from "../../core/model/cluster-draft.ts";
 import type { RegisteredNode } from "../../core/model/registered-node.ts";
@@ -24,7 +25,7 @@ export interface ClusterNodes extends Pick<ClusterDraft, "noMemberList"> {
 }
 
 interface Request {
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
   readonly signal: AbortSignal;
 }
@@ -90,7 +91,7 @@ async function findRegistered(
   if (live.nodes !== null) return { nodes: live.nodes, source: { kind: "api" } };
   if (database === null) return null;
   const nodes = await readStoredNodes(database.read);
-  // No node at all means that they are encrypted at rest or kept elsewhere.
+  // An empty list means that the Node objects are encrypted at rest or stored elsewhere.
   return nodes === null || nodes.length === 0
     ? null
     : { nodes, source: { kind: "etcd-data", path: database.path } };

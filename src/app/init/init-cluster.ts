@@ -1,4 +1,4 @@
-// The use case `init`: what one node knows of its cluster, as a draft of its cluster file.
+// The use case `init`: drafts a cluster file from what one node knows about its cluster.
 import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { NodeRole } from "../../core/model/cluster.ts";
@@ -15,15 +15,16 @@ export interface NamedNode {
 }
 
 export interface InitRequest {
-  /** `--node`, `--worker`: they win over what files say. */
+  /** The nodes from `--node` and `--worker`. They override discovered nodes. */
   readonly named: readonly NamedNode[];
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
   readonly signal: AbortSignal;
 }
 
 /**
- * Reads the node and, where it is live, asks its etcd; changes nothing. Where no node is, as on an operator's own machine, the named nodes are the cluster.
+ * Drafts a cluster file by reading the node and, if it is running, querying etcd and the API. Changes nothing. On a machine that
+ * is not a node, the draft contains only the named nodes.
  * @throws AppError `not-a-node`, `value-invalid`
  */
 export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {
@@ -75,7 +76,7 @@ function withoutRepeats(nodes: readonly DraftNode[]): readonly DraftNode[] {
   return nodes.filter((node, index) => nodes.findIndex((other) => isSameNode(node, other)) === index);
 }
 
-/** A root that cannot be looked into is another matter. */
+/** Checks whether the error means that the root is readable but contains no node. */
 function isNoNode(error: unknown): boolean {
   return isAppError(error) && error.code === "not-a-node" && !("cause" in error.params);
 }
@@ -115,7 +116,7 @@ function rolesOf({
   return [...(hasApiServer ? (["control-plane"] as const) : []), ...(hasEtcd ? (["etcd"] as const) : [])];
 }
 
-/** The other control planes are taken to be like this one. */
+/** Returns the draft of a named node. Other control-plane nodes are assumed to have the same roles as this one. */
 function namedNode(
   { name, address, ...node }: NamedNode,
   { hasEtcd, hasApiServer }: Pick<ClusterSigns, "hasApiServer" | "hasEtcd">,

@@ -1,4 +1,4 @@
-// The use case `copies`: where a certificate, its key and its CA lie, on nodes and in the API of a cluster.
+// The use case `copies`: finds where a certificate, its key or a CA is stored, on nodes and in a cluster's API.
 import { existsSync } from "node:fs";
 import { formatAddress, type Address } from "../../core/model/address.ts";
 import type { CopiesResult, Holding } from "../../core/model/copies.ts";
@@ -15,7 +15,7 @@ import { inspectFile } from "./inspect.ts";
 import { type ReadPlace, readPlaces } from "../read/read-places.ts";
 import type { Session } from "../session/session.ts";
 
-/** A key that is looked for, and the certificate where one was named. */
+/** A public key to search for, and the hash of its certificate if one was named. */
 interface Wanted {
   readonly name: string;
   readonly spkiSha256: string;
@@ -23,15 +23,18 @@ interface Wanted {
 }
 
 export interface CopiesRequest {
-  /** Names of certificates or CAs as `check` shows them, files, SHA-256 fingerprints of a certificate or a public key. */
+  /** What to search for: names as `check` shows them, file paths, or SHA-256 fingerprints of a certificate or a public key. */
   readonly names: readonly string[];
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
-  /** Whose API is looked through as well; null for none. */
+  /** The cluster whose API is searched too, or null for none. */
   readonly cluster: Pick<KubeClientOptions, "kubeconfig" | "context"> | null;
 }
 
-/** @throws AppError `name-unknown` for what is no certificate of the places, no file and no fingerprint */
+/**
+ * Searches the session's nodes, and optionally a cluster's API, for the requested certificates and their keys.
+ * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint
+ */
 export async function findCopies(session: Session, request: CopiesRequest): Promise<CopiesResult> {
   const { at, cluster, names } = request;
   const places = await readPlaces(session, async (place): Promise<ReadPlace> => {
@@ -100,7 +103,7 @@ function certificatesOf({ slots, authorities }: Facts) {
   return [...signers, ...leafs];
 }
 
-/** Every file that the node's facts speak of, read once. */
+/** Searches every file that the node's facts refer to, reading each once. */
 async function holdingsOn(
   { place, name, facts }: ReadPlace,
   wanted: readonly Wanted[],

@@ -1,4 +1,4 @@
-// The use case `inspect`: one file of the operator's choice, standard input, or what a listener shows.
+// The use case `inspect`: describes a file, standard input, or the certificates that a listener presents.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileAddress } from "../../core/model/address.ts";
@@ -10,14 +10,17 @@ import { openFileStore } from "../../drivers/store/files.ts";
 import type { ListingStore } from "../../engine/ports/store.ts";
 import type { CollectedNode } from "../session/collected-node.ts";
 
-/** 10,000 certificates are about 12 MB; what is larger is no bundle. */
+/** The maximum input size. A bundle of 10,000 certificates has about 12 MB. */
 const limitBytes = 32 * 1024 * 1024;
 
-/** `path` as the node of `root` sees it. Throws `input-unreadable` when absent, and the store's errors for links, pipes, directories and sizes. */
+/**
+ * Inspects the file at `path` on the node at `root`.
+ * @throws AppError `input-unreadable` if it is missing; the store's errors for links, pipes, directories and oversized files
+ */
 export async function inspectFile(path: string, at: number, root = "/"): Promise<InspectResult> {
   const store = openFileStore({ root: resolve(root), node: "local" });
   try {
-    // Below another root a path is the node's, which has no working directory of ours.
+    // Below another root, a relative path starts at that root and not at the working directory.
     const onNode = resolve(root) === "/" ? resolve(path) : resolve("/", path);
     return await inspectStored(store, path, at, onNode);
   } finally {
@@ -25,7 +28,7 @@ export async function inspectFile(path: string, at: number, root = "/"): Promise
   }
 }
 
-/** One file of a collected node. */
+/** Inspects a file or a served certificate from collected facts. @throws AppError `not-collected` */
 export async function inspectCollected(
   path: string,
   at: number,
@@ -66,7 +69,7 @@ export interface Listener {
   readonly port: number;
 }
 
-/** `HOST:PORT`, `[IPV6]:PORT`, `https://HOST:PORT/...`, unless a file has that name; null for everything else. */
+/** Parses `HOST:PORT`, `[IPV6]:PORT` or `https://HOST:PORT/...`. Returns null for other text, or if a file has that name. */
 export function listenerOf(text: string): Listener | null {
   const [, six, name, digits] =
     /^(?:https:\/\/)?(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):([0-9]{1,5})(?:\/.*)?$/.exec(text) ?? [];
@@ -75,7 +78,9 @@ export function listenerOf(text: string): Listener | null {
   return { host: six ?? name ?? "", port };
 }
 
-/** `serverName`: the name asked for, where it is not the host. Throws `endpoint-unreachable`. */
+/**
+ * Inspects the chain that a TLS listener presents. `serverName` overrides the SNI name. @throws AppError `endpoint-unreachable`
+ */
 export async function inspectListener(
   path: string,
   at: number,
@@ -85,7 +90,7 @@ export async function inspectListener(
   return { at, path, ...inspectHandshake(await servedChain({ host, port, serverName })) };
 }
 
-/** The same for bytes that came through a pipe. */
+/** Inspects bytes that have already been read, such as standard input. */
 export function inspectBytes(path: string, bytes: Uint8Array, at: number): InspectResult {
   return { at, path, ...inspect(bytes) };
 }

@@ -1,4 +1,4 @@
-// Follows a Job to its end: what its pods say, one after the other, and how the last one ended.
+// Follows a Job until it ends, streaming the logs of its pods and returning the result of the last one.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
@@ -9,23 +9,26 @@ import { nameIn } from "./job.ts";
 export interface FollowOptions {
   readonly timer: Timer;
   readonly signal: AbortSignal;
-  /** Text of the pods' logs, whole lines but for the last one. */
+  /** Receives the pods' log output, in whole lines except at the very end. */
   readonly onText: (text: string) => void;
   readonly pollMs?: number;
 }
 
 export interface JobEnd {
   readonly isComplete: boolean;
-  /** Of the last container; null when none has ended by itself. */
+  /** The exit code of the last container that terminated, or null if none did. */
   readonly exitCode: number | null;
-  /** `BackoffLimitExceeded`, `DeadlineExceeded`; empty for a Job that is complete. */
+  /** Why the Job failed, such as `BackoffLimitExceeded` or `DeadlineExceeded`. Empty if it completed. */
   readonly reason: string;
 }
 
-/** ms in which a pod has to be there and on a node. */
+/** The time within which a pod has to be created and scheduled. */
 const patienceMs = 60_000;
 
-/** @throws AppError `job-not-started` when a pod cannot begin; `api-refused`, `endpoint-unreachable`; the signal's reason: the Job goes on without us */
+/**
+ * Polls a Job until it ends, and passes its pods' logs to `onText`. Aborting `signal` does not stop the Job.
+ * @throws AppError `job-not-started` if a pod cannot start, `api-refused`, `endpoint-unreachable`; the signal's reason
+ */
 export async function followJob(client: KubeClient, job: Json, options: FollowOptions): Promise<JobEnd> {
   const { timer, signal, onText, pollMs = 500 } = options;
   const namespace = textOf(objectOf(job["metadata"])["namespace"]);
@@ -62,7 +65,7 @@ interface PodsOfJob {
   readonly signal: AbortSignal;
 }
 
-/** The oldest first. */
+/** Lists the pods of a Job, oldest first. */
 async function podsOfJob(
   client: KubeClient,
   { namespace, name, signal }: PodsOfJob,
@@ -74,7 +77,7 @@ async function podsOfJob(
 }
 
 interface Telling {
-  /** Characters of each pod's log that have been told. */
+  /** The number of characters already printed from each pod's log. */
   readonly told: Map<string, number>;
   readonly isLast: boolean;
   readonly onText: (text: string) => void;
@@ -93,7 +96,7 @@ async function tellLog(client: KubeClient, pod: Json, { told, isLast, onText }: 
   told.set(name, to);
 }
 
-/** A pod that has just begun has no log yet, one that was deleted has none left. */
+/** Returns an empty string if a log is unavailable, because the pod has just started or was deleted. */
 async function orNothing(ask: () => Promise<string>): Promise<string> {
   try {
     return await ask();
@@ -112,7 +115,7 @@ function exitCodeOf(pods: readonly Json[]): number | null {
 }
 
 interface Obstacle {
-  /** Empty before there is one. */
+  /** The pod's name. Empty if no pod has been created. */
   readonly pod: string;
   readonly node: string;
   readonly image: string;
@@ -123,7 +126,7 @@ interface Obstacle {
 const nothing: Obstacle = { pod: "", node: "", image: "", reason: "", detail: "" };
 const gone: Obstacle = { ...nothing, reason: "NotFound" };
 
-/** What a kubelet waits for that does not come by itself (pkg/kubelet/images/types.go, pkg/kubelet/kuberuntime). */
+/** Waiting reasons that do not resolve without intervention (pkg/kubelet/images/types.go, pkg/kubelet/kuberuntime). */
 const hopeless = new Set([
   "ErrImagePull",
   "ImagePullBackOff",

@@ -1,29 +1,29 @@
-// The objects with which a cluster renews a control plane by itself: an account with its rights, the Secrets of its runs, a Job, a CronJob.
+// Builds the manifests for in-cluster renewal: a ServiceAccount with its Role, the state Secrets, a Job and a CronJob.
 import { createHash } from "node:crypto";
 import type { Json } from "../../core/model/foreign-json.ts";
 import { ownLabels } from "../../drivers/shared/kubernetes/write-values.ts";
 
 export interface JobWanted {
   readonly namespace: string;
-  /** Everything is called after it. */
+  /** The base name of all generated objects. */
   readonly name: string;
-  /** Of the tool's own Secrets. */
+  /** The names of the Secrets in which the tool stores its runs. */
   readonly secrets: readonly string[];
   readonly rules: readonly Json[];
   readonly image: string;
-  /** What the tool is called with. */
+  /** The container's arguments. */
   readonly words: readonly string[];
-  /** One that exists; null for one of its own. */
+  /** The name of an existing ServiceAccount, or null to create one. */
   readonly serviceAccount: string | null;
-  /** As cron writes it. */
+  /** The CronJob's schedule, in cron syntax. */
   readonly schedule: string;
-  /** ms since the epoch: a Job is called after the second in which it was wanted, for a Job that has run is never run again. */
+  /** The current time, in ms since the epoch. It makes the Job's name unique, because a finished Job never runs again. */
   readonly at: number;
   /** `batch/v1`, or `batch/v1beta1` before Kubernetes 1.21. */
   readonly cronVersion: string;
 }
 
-/** By what they are for, in the order in which they are applied. */
+/** The generated objects by purpose, in the order in which they are applied. */
 export interface JobManifests {
   readonly rights: readonly Json[];
   readonly state: readonly Json[];
@@ -31,9 +31,12 @@ export interface JobManifests {
   readonly job: Json;
 }
 
-/** Of the image: none of root's, and none that a node gives to a person. */
+/** The UID of the image. It is not root, and outside the range that nodes assign to users. */
 const user = 65_532;
-/** Names of Jobs are labels of their pods; a CronJob puts eleven letters behind its own (apis/batch/validation, ValidateCronJob). */
+/**
+ * Maximum name lengths. A Job's name is a pod label, and a CronJob appends 11 characters (apis/batch/validation,
+ * ValidateCronJob).
+ */
 const longest = { job: 63, cronJob: 52 };
 
 export function jobManifests(wanted: JobWanted): JobManifests {
@@ -58,7 +61,7 @@ export function jobManifests(wanted: JobWanted): JobManifests {
         subjects: [{ kind: "ServiceAccount", name: account, namespace }],
       },
     ],
-    // Without data: what runs have written there stays when they are applied again.
+    // These have no data, so applying them again preserves what runs have stored.
     state: secrets.map((own) => ({ apiVersion: "v1", kind: "Secret", metadata: metadata(own) })),
     cronJob: {
       apiVersion: cronVersion,
@@ -82,7 +85,7 @@ export function jobManifests(wanted: JobWanted): JobManifests {
   };
 }
 
-/** A pod that ends before its time is followed by another one, which goes on with the run. */
+/** Returns the Job's spec. A pod that fails is replaced by another one, which resumes the run. */
 function jobSpec({ image, words }: JobWanted, account: string): Json {
   return {
     backoffLimit: 5,
@@ -122,7 +125,7 @@ function jobSpec({ image, words }: JobWanted, account: string): Json {
   };
 }
 
-/** What is cut off is told apart by its hash. */
+/** Truncates a name to `most` characters, appending a hash to keep it unique. */
 function fitted(name: string, most: number): string {
   if (name.length <= most) return name;
   const hash = createHash("sha256").update(name).digest("hex").slice(0, 8);

@@ -1,4 +1,4 @@
-// What a Job that renews a control plane has to be allowed: read off the plan that renews everything, so that nothing is listed by hand.
+// Derives the RBAC rules of a renewal Job from a plan that renews everything, so that no resource is hard-coded.
 import { dataResources, parseAddress, workloadResources } from "../../core/model/address.ts";
 import type { Json } from "../../core/model/foreign-json.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
@@ -6,7 +6,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { objectAt, type ObjectPath } from "../../drivers/shared/kubernetes/paths.ts";
 
-/** Names by kind: what is read, written and started anew. */
+/** The names of the objects that a Job reads, and of those that it writes or restarts, by kind. */
 export interface JobTargets {
   readonly read: ReadonlyMap<ObjectPath["kind"], readonly string[]>;
   readonly written: ReadonlyMap<ObjectPath["kind"], readonly string[]>;
@@ -28,8 +28,8 @@ export function targetsOf(plan: Plan, live: readonly LiveFacts[]): JobTargets {
 }
 
 /**
- * The Job can need more than the caller does today. It may not list nodes, so it restarts an etcd with a hostPath in place, and it deletes a
- * StatefulSet's pod that is not Ready.
+ * The Job can need more than the caller does today. It may not list nodes, so it restarts an etcd with a hostPath in place, and
+ * it deletes a StatefulSet's pod that is not Ready.
  */
 function findPodVerbs(live: readonly LiveFacts[], written: JobTargets["written"]): readonly string[] {
   const found = live.flatMap(({ processes }) => [...processes.values()]);
@@ -51,7 +51,10 @@ function byKind(paths: readonly string[]): ReadonlyMap<ObjectPath["kind"], reado
   return new Map([...names].map(([kind, found]) => [kind, [...found].toSorted()]));
 }
 
-/** Rules of a Role. `own` are the Secrets in which runs are kept. Listing Secrets shows them all: copies are looked for in each. */
+/**
+ * Returns the rules of the Job's Role. `own` names the Secrets that store runs. The rules allow listing Secrets, which reveals
+ * all of them in the namespace, because each is searched for copies.
+ */
 export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly string[]): readonly Json[] {
   const writes = (kind: ObjectPath["kind"]): readonly string[] => [
     ...new Set([...(written.get(kind) ?? []), ...(kind === "secrets" ? own : [])]),
@@ -73,7 +76,7 @@ export function rulesFor({ read, written, podVerbs }: JobTargets, own: readonly 
     { apiGroups: [""], resources: [...dataResources], verbs: ["list"] },
     { apiGroups: ["apps"], resources: [...workloadResources], verbs: ["get", "list"] },
     { apiGroups: [""], resources: ["pods"], verbs: ["get", "list", ...podVerbs] },
-    // A connection is a GET, for which later versions ask for the right to create, too.
+    // Port forwarding uses GET, but newer Kubernetes versions also require the `create` verb.
     { apiGroups: [""], resources: ["pods/portforward"], verbs: ["get", "create"] },
   ];
 }

@@ -1,4 +1,4 @@
-// The use case `job`: the objects with which a cluster renews a control plane of its own by itself; applied and followed where that is wanted.
+// The use case `job`: builds and applies the objects with which a cluster renews a hosted control plane automatically.
 import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
 import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
@@ -11,11 +11,11 @@ export interface JobRequest extends Pick<
   JobWanted,
   "image" | "words" | "serviceAccount" | "schedule" | "at"
 > {
-  /** That renews everything: the Job may do what this would. */
+  /** A request that renews everything. The Job gets the permissions that its plan would need. */
   readonly request: RenewRequest;
 }
 
-/** Changes nothing. @throws AppError as a plan does */
+/** Returns the Job's manifests, without changing anything. @throws AppError the same errors as planning */
 export async function planJob(
   { session, client, chosen }: ReachedApi,
   asked: JobRequest,
@@ -43,7 +43,7 @@ async function cronVersionOf(client: KubeClient): Promise<string> {
   return known.some(({ name }) => name === "cronjobs") ? "batch/v1" : "batch/v1beta1";
 }
 
-/** In the order given. What holds data, an account and a Job that are there already stay as they are. */
+/** Creates or patches the objects in the given order. Existing Secrets, ServiceAccounts and Jobs are left unchanged. */
 export async function applyObjects(client: KubeClient, objects: readonly Json[]): Promise<void> {
   for (const object of objects) {
     const collection = collectionFor(object);
@@ -54,7 +54,7 @@ export async function applyObjects(client: KubeClient, objects: readonly Json[])
   }
 }
 
-/** Every kind that is made here has a regular plural. */
+/** Returns the API path of an object's collection. It assumes a regular plural, which all generated kinds have. */
 export function collectionFor({ apiVersion, kind, metadata }: Json): string {
   const version = textOf(apiVersion);
   const root = version.includes("/") ? "/apis" : "/api";

@@ -1,4 +1,4 @@
-// What a CA team handed back, and what here waits for it: read once, for a plan.
+// Reads the certificates that an external CA has signed, and the pending keys that they may belong to, for a plan.
 import { resolve } from "node:path";
 import {
   fileAddress,
@@ -17,26 +17,30 @@ import type { Observation } from "../../engine/ports/store.ts";
 import { factsOf, unreadableReason } from "../read/node-view.ts";
 import { readAnswerFile } from "../session/routed-store.ts";
 
-/** A folder with more is not a folder of answers. */
+/** A directory with more files is assumed to be the wrong one. */
 const maxFiles = 1000;
 
-/** Where keys wait: a state directory, and how the objects in it are read for the guards of a plan. */
+/** A state directory with pending keys, and a function that reads its objects for the guards of a plan. */
 export interface PendingPlace {
   readonly state: PendingState;
   readonly read: (address: StoredAddress) => Promise<Observation>;
 }
 
 export interface AnswersQuestion {
-  /** The operator's folder. */
+  /** The directory that contains the signed certificates. */
   readonly directory: string;
-  /** The node of the answers' addresses; empty for the operator's machine beside several nodes. */
+  /** The node name to use in the addresses of those files. Empty for the operator's machine in a cluster session. */
   readonly answersNode: NodeName;
-  /** What the plan is about: keys of other nodes are `elsewhere`. */
+  /** The nodes of the plan. Pending keys of other nodes are returned in `elsewhere`. */
   readonly nodes: readonly NodeName[];
   readonly places: readonly PendingPlace[];
 }
 
-/** @throws AppError `input-unreadable` for a folder that is none or has too many files, what the state directories throw */
+/**
+ * Reads the signed certificates in a directory, and the pending keys in the state directories.
+ * @throws AppError `input-unreadable` if the directory is missing, or has too many files or no certificate; errors of the state
+ * directories
+ */
 export async function readAnswers({
   directory,
   answersNode: node,
@@ -62,7 +66,7 @@ export async function readAnswers({
   };
 }
 
-/** Where a file says why, that file is named. */
+/** Returns the error for a directory without a certificate. It names the first unreadable file, if there is one. */
 function noCertificate(folder: string, read: readonly ReadAnswer[]): AppError<"input-unreadable"> {
   const [first] = read.flatMap(({ unreadable }) => unreadable);
   return first === undefined
@@ -100,7 +104,7 @@ interface ReadAnswer {
   readonly unreadable: Answers["unreadable"];
 }
 
-/** A pipe, a folder, something huge or half a certificate is named, and the other files count. */
+/** Reads one file. A pipe, a directory, or an oversized or damaged file is reported as unreadable without failing the others. */
 async function readAnswer(address: StoredAddress): Promise<ReadAnswer> {
   const told = (reason: ReasonOrText): Answers["unreadable"] => [{ address: formatAddress(address), reason }];
   try {

@@ -1,4 +1,4 @@
-// The key of an authority that the operator named a file for: on this machine, or on a node of the cluster. It is looked at, and only its public half is kept.
+// Reads the CA key that `--authority-key` names, on this machine or on a cluster's node. Only its public key is retained.
 import { type Address, formatAddress, parseAddress, resolveAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
@@ -9,7 +9,10 @@ import { factsOf, unreadableReason } from "../read/node-view.ts";
 import { readAnswerFile } from "../session/routed-store.ts";
 import type { Stores } from "../session/session-ports.ts";
 
-/** `given` is the formatAddress in a request; without one the facts stay as they are. @throws AppError `input-unreadable` for another node */
+/**
+ * Adds the CA key at the formatted address `given` to the facts, or returns them unchanged if there is none.
+ * @throws AppError `input-unreadable` if the address names a node outside the cluster
+ */
 export async function withAuthorityKey(
   facts: Facts,
   given: string | undefined,

@@ -1,4 +1,5 @@
-// Decides the lifetime of new certificates if `--validity` is not given: the cluster file, then kubeadm's configuration, then the default.
+// Decides the lifetime of new certificates if `--validity` is not given: the cluster file, then kubeadm's configuration, then the
+// default.
 import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
 import type { ConfiguredValidity, RenewRequest } from "../../core/model/plan.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -15,7 +16,10 @@ interface Nodes {
   readonly store: Pick<Store, "read">;
 }
 
-/** Returns the request with the configured lifetime. Unlike `--validity`, it is shortened to the CA's expiry date and never refused. */
+/**
+ * Returns the request with the configured lifetime. Unlike `--validity`, it is shortened to the CA's expiry date and never
+ * refused.
+ */
 export async function withConfiguredValidity(
   request: RenewRequest,
   { cluster }: Pick<Session, "cluster">,

@@ -1,5 +1,5 @@
-// Keys for expired certificates, made while a dead node is still being asked and while a person reads the plan. They stay in memory; one that
-// no step asks for is never used.
+// Generates keys for expired certificates in advance, while probes time out and the operator reads the plan. The keys stay in
+// memory, and are discarded unless a step requests them.
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
 import { formatKeySpec, type KeySpec, keySpecOfSpki, type PrivateKey } from "../../core/pki/keys.ts";
@@ -10,9 +10,9 @@ import type { KeyGenerator } from "../../engine/ports/world.ts";
 import { isIssued } from "../../core/model/inventory.ts";
 
 export interface KeysAhead extends KeyGenerator {
-  /** Begins the keys that a renewal of this node will probably need. */
+  /** Starts generating the keys that a renewal of this node will probably need. */
   expect(facts: Facts, request: RenewRequest): void;
-  /** Begins no more of them, so that a command without a run ends at once. */
+  /** Cancels the keys that have not been started, so that a command without a run exits promptly. */
   close(): void;
 }
 
@@ -27,7 +27,7 @@ export function keysAhead(maker: KeyGenerator = threadPoolKeyGenerator()): KeysA
     for (let spec = wanted.shift(); spec; spec = wanted.shift()) {
       const [name, key] = [formatKeySpec(spec), maker.generate(spec)];
       begun.set(name, [...(begun.get(name) ?? []), key]);
-      // The step that takes the key meets its failure.
+      // A failure is reported by the step that takes the key.
       await Promise.allSettled([key]);
     }
     lanes -= 1;
@@ -46,7 +46,9 @@ export function keysAhead(maker: KeyGenerator = threadPoolKeyGenerator()): KeysA
   };
 }
 
-/** Curves take no time, and a larger RSA key that is not needed would delay the end of the command by seconds. */
+/**
+ * Returns the keys worth pregenerating: only RSA-2048. EC keys are fast, and an unused larger key would delay exit by seconds.
+ */
 function likelyKeys(facts: Facts, request: RenewRequest): readonly KeySpec[] {
   if (request.names.length > 0 || request.keyAlgorithm !== null) return [];
   return [...facts.slots.values()].flatMap(({ slot, certificate }) => {

@@ -7,8 +7,8 @@ import { votersIn } from "../../core/policy/quorum.ts";
 import type { RunningPlace } from "../read/read-running.ts";
 
 /**
- * Probes the peer port of each voter that etcd's database lists and no node of the plan runs. Returns nothing, and contacts nobody, while a
- * member of the plan has a quorum.
+ * Probes the peer port of each voter that etcd's database lists and no node of the plan runs. Returns an empty list, without
+ * probing, while a member of the plan has a quorum.
  */
 export async function probeOutsideMembers(
   facts: Facts,

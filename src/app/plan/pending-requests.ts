@@ -1,4 +1,4 @@
-// Requests for what a CA elsewhere has to sign: a key that waits, or the present one, and the file that is handed out.
+// Creates certificate signing requests (CSRs) for an external CA, each for a new pending key or for the current key.
 import { AppError } from "../../core/model/errors.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { PendingRequest } from "../../core/model/pending.ts";
@@ -23,34 +23,37 @@ import { withLock } from "../../engine/with-lock.ts";
 import { readPending, writePending, type PendingKey, type PendingState } from "../../engine/pending-keys.ts";
 import { embeddedKey } from "../../core/codec/kubeconfig.ts";
 
-/** One request that was handed out; public facts only. */
+/** A CSR that was written. It contains no private data. */
 export interface SigningRequest {
   readonly node: NodeName;
   readonly slot: string;
   readonly name: string;
   readonly authority: string;
-  /** Absolute path on this machine. */
+  /** The absolute path of the CSR on this machine. */
   readonly file: string;
   readonly algorithm: string;
   readonly spkiSha256: string;
-  /** `new`: a key was made. `reused`: the request of before, for its key. `replaced`: the request of before is void. `kept`: over the present key. */
+  /**
+   * The origin of the key. `new`: generated. `reused`: still pending from an earlier CSR. `replaced`: generated, which
+   * invalidates an earlier CSR. `kept`: the certificate's current key.
+   */
   readonly key: "new" | "reused" | "replaced" | "kept";
 }
 
 export interface Asking {
   readonly wanted: readonly Wanted[];
   readonly keepKey: boolean;
-  /** Where keys may wait already. */
+  /** The state directories that may already contain pending keys. */
   readonly waiting: readonly PendingState[];
   readonly breakLock: boolean;
-  /** Where the requests are written. */
+  /** The directory to which the CSRs are written. */
   readonly directory: string;
-  /** Of a request's file in it. */
+  /** Returns the file name of a CSR in that directory. */
   readonly fileName: (asked: Pick<SigningRequest, "node" | "name">) => string;
 }
 
 /**
- * Under the lock; every key waits durably before the first request is handed out.
+ * Writes the CSRs while holding the lock. All new keys are stored durably before the first CSR is written.
  * @throws AppError `locked`, `run-unfinished`, `run-unfinished-elsewhere`, `store-write-failed`, `lock-lost`, `step-failed`
  */
 export async function handOut(ports: EnginePorts, asking: Asking): Promise<readonly SigningRequest[]> {
@@ -86,14 +89,14 @@ async function overPendingKeys(
   fence: Lock["fence"],
 ): Promise<readonly Asked[]> {
   const known = (await Promise.all(waiting.map(readPending))).flat();
-  // All keys at once, in the thread pool.
+  // Generate all keys concurrently in the thread pool.
   const courses = wanted.map((each): Course => {
     const before = known.find(({ record }) => record.slot === each.slot.slot.id);
     const isRight = before !== undefined && stillRight(before, each);
     return { each, before, key: isRight ? null : ports.keys.generate(parseKeySpec(each.algorithm)) };
   });
   for (const { key } of courses) key?.catch(() => {});
-  // Nodes side by side, each one key after the other.
+  // Process nodes in parallel, and each node's keys in sequence.
   const nodes = [...new Set(wanted.map(({ slot }) => slot.slot.node))];
   const asked = await Promise.all(
     nodes.map(async (node) => {
@@ -109,7 +112,7 @@ async function overPendingKeys(
 interface Course {
   readonly each: Wanted;
   readonly before: PendingKey | undefined;
-  /** null when what waits already is right. */
+  /** The new key, or null if the pending key can be reused. */
   readonly key: Promise<PrivateKey> | null;
 }
 
@@ -129,7 +132,7 @@ async function askFor(
   return askedWith(each, record, before ? "replaced" : "new");
 }
 
-/** The same is asked for, with a key of the kind that is wanted now, and its certificate is not yet in place. */
+/** Checks whether a pending CSR can be reused: it has the wanted content and key algorithm, and has not been installed yet. */
 function stillRight({ record, request }: PendingKey, wanted: Wanted): boolean {
   return (
     record.algorithm === wanted.algorithm &&
@@ -175,7 +178,7 @@ function askedWith(
   };
 }
 
-/** Nothing waits: the key is in its place already. */
+/** Creates a CSR for the certificate's current key. No pending key is stored. */
 async function overPresentKey(ports: EnginePorts, wanted: Wanted): Promise<Asked> {
   const key = await presentKey(ports, wanted);
   if (key === null || !isSamePublicKey(key.spkiDer, wanted.leaf.spkiDer))
@@ -183,7 +186,7 @@ async function overPresentKey(ports: EnginePorts, wanted: Wanted): Promise<Asked
   return askedWith(wanted, { spkiSha256: sha256Hex(key.spkiDer), csrPem: requestPem(wanted, key) }, "kept");
 }
 
-/** The new key is stored as the old one is: PKCS#1 stays PKCS#1. */
+/** Returns the old key's format for the new key, so that PKCS#1 stays PKCS#1. */
 async function formatLike(ports: EnginePorts, wanted: Wanted, made: PrivateKey): Promise<KeyFormat> {
   if (wanted.slot.key.state !== "present") return made.format;
   return formatFor(made.spec, (await presentKey(ports, wanted))?.format ?? made.format);

@@ -20,7 +20,10 @@ export interface ReadNodes {
   readonly store: Pick<Store, "read">;
 }
 
-/** @throws AppError `usage` if the request has options for stages that this session cannot have */
+/**
+ * Returns the plan with its API stages and their preview. With `isByHand`, it adds only the preview.
+ * @throws AppError `usage` if the request has options for stages that this session cannot have
+ */
 export async function planStages(
   session: Session,
   plan: Plan,
@@ -50,7 +53,7 @@ export async function planStages(
   };
 }
 
-/** True if the first stage succeeds only when the API accepts a write. */
+/** Checks whether the node steps verify that the API accepts a write, so that it is available for the later stages. */
 function restoresApi(plan: Plan): boolean {
   return allSteps(plan).some((step) => step.kind === "prove-live" && step.api !== null);
 }
@@ -59,7 +62,7 @@ function asksForStages({ copies, namedCopies, restartsWorkloads, namedWorkloads 
   return copies === "all" || (namedCopies ?? namedWorkloads ?? restartsWorkloads) !== undefined;
 }
 
-/** A control plane in Secrets has its copies among its own slots, and no stages. */
+/** Drafts the API stages of a renewal. A control plane in Secrets has none, because its copies are among its own slots. */
 export function stagesFor(
   { cluster, places }: Session,
   { facts, live }: ReadNodes,

@@ -1,4 +1,5 @@
-// The use case `plan`: what is stored, what runs, what the clocks say -> the plan of a renewal, or of answers that came back from a CA elsewhere.
+// The use case `plan`: reads files, processes and clocks, and plans a renewal or the installation of externally signed
+// certificates.
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, codedError } from "../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
@@ -29,22 +30,22 @@ import { checkStored, withKeptRuns } from "../check/check-places.ts";
 
 export interface PlanRequest {
   readonly request: RenewRequest;
-  /** ms since the epoch. */
+  /** The time of the plan, in ms since the epoch. */
   readonly at: number;
-  /** What only several nodes have; all defaults for a lone one. */
+  /** `--accept-outage`: plans the renewal even if it interrupts the control plane. */
   readonly acceptOutage?: boolean;
   readonly skipsUnreachable?: boolean;
-  /** How many nodes have to report before controller-managers are started; null for none, absent for the plan's own default. */
+  /** How many nodes must be ready before the controller-managers start. Null disables waiting, and undefined uses the default. */
   readonly minReady?: MinReady | null;
-  /** How many workers are repaired side by side. */
+  /** How many workers are renewed in parallel. */
   readonly batch?: BatchSize;
-  /** Folder of the operator's with answers of a CA elsewhere: these are installed, and nothing is issued. */
+  /** A directory of certificates that an external CA has signed. If set, the plan installs them and issues nothing. */
   readonly signed?: string;
   /** True for a script or a runbook. The plan then has the preview of its later stages, but not the stages. */
   readonly isByHand?: boolean;
-  /** Hears which process has said nothing for a second. */
+  /** Called with the name of a process that has not responded for a second. */
   readonly onWait?: (process: string) => void;
-  /** Given when a run follows the plan. */
+  /** Pregenerates keys. Given only if a run follows the plan. */
   readonly keys?: KeysAhead;
   /** If given, receives the next step for the facts of the plan. */
   readonly onNextStep?: (step: NextStep) => void;
@@ -52,7 +53,10 @@ export interface PlanRequest {
   readonly onUnwritable?: (errors: readonly AppError[]) => void;
 }
 
-/** Changes nothing. @throws AppError `refused` when no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid` */
+/**
+ * Reads the session's nodes and returns a plan. Changes nothing.
+ * @throws AppError `refused` if no node could be read; `profiles-differ`, `input-unreadable`, `name-unknown`, `value-invalid`
+ */
 export async function planFor(session: Session, asked: PlanRequest): Promise<Plan> {
   const { request, at } = asked;
   const how = {
@@ -81,11 +85,11 @@ async function nextStepOfPlan(
 interface Found {
   readonly places: ReadPlaces<RunningPlace>;
   readonly facts: Facts;
-  /** etcd's members on several nodes. */
+  /** The state of the etcd members, for a cluster session. */
   readonly beside?: readonly MemberReading[];
 }
 
-/** The same from what has been read. */
+/** Returns a plan for nodes that {@link readForPlan} has already read. */
 export async function planFrom(
   session: Session,
   asked: PlanRequest,
@@ -110,7 +114,11 @@ export async function planFrom(
   });
 }
 
-/** What a plan is made from. @throws AppError `refused` when no node could be read; `profiles-differ` */
+/**
+ * Reads the facts, processes and clocks that a plan needs. `ask` runs in parallel with the clock queries, and its result is
+ * returned as `beside`.
+ * @throws AppError `refused` if no node could be read; `profiles-differ`
+ */
 export async function readForPlan<T>(
   session: Session,
   how: RunningRequest,
@@ -120,7 +128,7 @@ export async function readForPlan<T>(
   const facts = factsOf(session, places);
   if (facts === null) throw new AppError("refused", { refusals: unreachableNodes(places) });
   const nodes = places.read.map(({ place, facts: own }) => witnessOf(place, own));
-  // Who says nothing is waited for: all of them at once.
+  // Query in parallel so that timeouts do not add up.
   const [clock, beside] = await Promise.all([askForTime(session, nodes), ask?.(places, facts)]);
   const asked = clock === undefined ? facts : { ...facts, clock };
   const [first] = places.read;
@@ -141,7 +149,7 @@ async function readMembers({
   });
 }
 
-/** The same words as in a plan. */
+/** Returns a refusal for each node that could not be read, in the form that a plan uses. */
 export function unreachableNodes({ unread }: ReadPlaces): readonly ReturnType<typeof unreachable>[] {
   return unread.map((place) => unreachable(asData(place)));
 }
@@ -193,7 +201,7 @@ function workersOf({ cluster }: Session): readonly NodeName[] {
     .map(({ name }) => name);
 }
 
-/** The operator has the answers; every key waits where the node's runs keep it. */
+/** Matches the signed certificates on this machine with the pending keys in the nodes' state directories. */
 async function pairingOf(
   session: Session,
   directory: string,

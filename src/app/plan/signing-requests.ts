@@ -1,4 +1,4 @@
-// The use case of a CA elsewhere: ask for certificates of all places at once. What came back is installed by a plan.
+// The use case `renew --csr-dir`: creates CSRs for all nodes at once. A later plan installs the signed certificates.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
@@ -14,22 +14,22 @@ import { portsOf, withStores } from "../session/session-ports.ts";
 
 export interface Requested {
   readonly requests: readonly SigningRequest[];
-  /** Due, to be signed elsewhere, and without a certificate that a request could be made after. */
+  /** Due certificates of an external CA for which no CSR was created, because there is no old certificate to base it on. */
   readonly leftOut: readonly Decision[];
 }
 
 export interface RequestOptions {
-  /** Where the requests are written: `NAME.csr`, of several nodes `NODE.NAME.csr`. */
+  /** The directory to which the CSRs are written, as `NAME.csr`, or `NODE.NAME.csr` for a cluster. */
   readonly directory: string;
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
   readonly breakLock: boolean;
   readonly skipsUnreachable?: boolean;
 }
 
 /**
- * Makes keys and requests for what is due and cannot be signed here; each key waits on the node that will use it. No live file changes.
- * Nodes that cannot be read are `refused` unless they are skipped.
+ * Creates keys and CSRs for the due certificates that need an external CA. Each key is stored on the node that will use it, and
+ * no live file changes. Unreachable nodes cause a refusal unless they are skipped.
  * @throws AppError `refused`, `locked`, `run-unfinished`, `store-write-failed`, `name-unknown`
  */
 export async function requestCertificates(
@@ -41,7 +41,7 @@ export async function requestCertificates(
   const request = withPathsResolved(facts, given);
   const { wanted, refusals: own, leftOut } = wantedRequests(facts, request);
   const refusals = [
-    // What is due is what the clock says is due.
+    // A wrong clock would select the wrong certificates as due.
     ...(request.acceptClock === true ? [] : clockRefusals(facts)),
     ...(skipsUnreachable ? [] : unreachableNodes(places)),
     ...own,
@@ -66,7 +66,7 @@ export async function requestCertificates(
   });
 }
 
-/** Slots of the nodes that can be reached whose requests wait for an answer. */
+/** Returns the IDs of the slots that have a pending CSR, on the nodes that can be reached. */
 export async function waitingRequests(session: Session): Promise<ReadonlySet<string>> {
   const all = await inParallel(pendingStates(session), nodesAtOnce, async (state) => {
     try {

@@ -8,8 +8,8 @@ import { mergeByNode, type PreflightFailure } from "../run/file-preflight.ts";
 import type { Stores } from "../session/session-ports.ts";
 
 /**
- * Leaves such certificates out unless they were named or nothing else is due, and reports why to `onLeftOut`, one error for each node.
- * A plan that keeps them fails with the same error before its first write.
+ * Builds a plan without the unwritable certificates that no profile lists, unless they were named or nothing else is due. It
+ * reports one error per node to `onLeftOut`. A plan that keeps them fails with the same error before its first write.
  */
 export async function planWithoutUnwritable(
   facts: Facts,

@@ -1,4 +1,4 @@
-// Who is asked what time it is before anything is renewed: the nodes' files, journals, other machines.
+// Collects evidence of the current time before a renewal, from the nodes' files, journals and other machines.
 import { formatAddress, type NodeName, parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import type { ClockWitness } from "../../core/model/clock.ts";
 import type { Refusal } from "../../core/model/refusal.ts";
@@ -15,8 +15,8 @@ import type { Place } from "../session/place.ts";
 import { mainState, placeOfNode, type Session } from "../session/session.ts";
 
 /**
- * Where a node keeps writing, and where a clock that was right has left its mark: systemd-timesyncd and chrony write to a file of
- * theirs whenever they have set the clock. The second number is how many folders deep.
+ * Directories that a running node writes to regularly, each with its search depth. systemd-timesyncd and chrony update a file
+ * whenever they set the clock.
  */
 const folders: readonly (readonly [folder: string, depth: number])[] = [
   ["/etc/kubernetes", 3],
@@ -29,28 +29,29 @@ const folders: readonly (readonly [folder: string, depth: number])[] = [
   ["/var/lib/chrony", 0],
 ];
 
-/** A file of a node, and when it was changed where that is known. */
+/** A file on a node, with its modification time if known. */
 export interface Dated {
   readonly address: StoredAddress;
   readonly mtimeMs?: number;
 }
 
-/** A node whose files are known. */
+/** A node and its known files, as a source of evidence of the time. */
 export interface Witness {
   readonly place: Place;
   readonly name: NodeName;
   readonly objects: readonly Dated[];
 }
 
-/** With every file that the facts of a node speak of. */
+/** Returns a node as a {@link Witness}, with every file that its facts refer to. */
 export function witnessOf(place: Place, { slots, authorities, inventory }: Facts): Witness {
   const objects = [...slots.values(), ...authorities.values()].flatMap(({ objects: own }) => own);
   return { place, name: inventory.nodes[0]?.node ?? "", objects };
 }
 
 /**
- * undefined when no clock is asked: the time given is not the machine's own, so that no file and no other clock speaks of it. The tree
- * of `--root` is asked like `/`: it may be the disk of a node seen from a rescue system, whose own clock is the one in doubt.
+ * Collects evidence of the current time from journals, files and other machines. Returns undefined if the session's time is
+ * simulated. A `--root` directory is treated like `/`, because it may be a node's disk mounted in a rescue system whose own clock
+ * is wrong.
  */
 export async function askForTime(
   session: Session,
@@ -66,7 +67,7 @@ export async function askForTime(
   return [...told.flat(2), ...(run === null ? [] : [{ kind: "run", ...run } as const])];
 }
 
-/** What speaks against the clocks now, for a plan that was made before. */
+/** Returns the refusals for clock skew that apply now to a plan that was made earlier. */
 export async function doubtsOfNow(session: Session, plan: Plan): Promise<readonly Refusal[]> {
   const addresses = plan.guards
     .map(({ address }) => parseAddress(address))
@@ -89,7 +90,10 @@ async function witnessesHere(node: Witness): Promise<readonly ClockWitness[]> {
   ];
 }
 
-/** What another machine says the time is, against this one's, the way there and back being the benefit of the doubt; and its files, against its own clock. */
+/**
+ * Returns evidence from a remote node: its clock offset minus the measurement uncertainty, and the time of its newest file
+ * corrected by that offset.
+ */
 async function witnessesThere({ place, name, objects }: Witness): Promise<readonly ClockWitness[]> {
   const clock = await place.clock();
   if (clock === null) return [];
@@ -114,7 +118,7 @@ async function witnessesThere({ place, name, objects }: Witness): Promise<readon
   ];
 }
 
-/** Of the files that were not changed after `until`. */
+/** Returns the node's most recently changed file, ignoring files changed after `until`. */
 export function newestFile(
   { place: { root }, objects }: Witness,
   until = Number.POSITIVE_INFINITY,
@@ -126,7 +130,7 @@ export function newestFile(
   }, known);
 }
 
-/** API servers that the node's kubeconfigs lead to. Where that is the node itself it agrees, and says nothing. */
+/** Queries the time of the API servers in the node's kubeconfigs. The node's own server simply agrees with the local clock. */
 async function askPeers(node: Witness): Promise<readonly ClockWitness[]> {
   const { askTime } = await import("../../drivers/health/peer-clock.ts");
   const answers = await Promise.all((await serversOf(node)).map((url) => askTime(url)));
@@ -151,10 +155,10 @@ async function serversOf({ place, name, objects }: Witness): Promise<readonly st
   return [...servers].slice(0, mostPeers);
 }
 
-/** Each is waited for. */
+/** The number of queried servers is limited, because each may have to time out. */
 const mostPeers = 4;
 
-/** None in a file that is not there, cannot be read or is no kubeconfig: the plan itself says so. */
+/** Returns the server URLs in a kubeconfig. Empty for a missing, unreadable or invalid file, which the plan itself reports. */
 async function serversIn(
   store: ReturnType<Place["openStore"]>,
   { store: kind, node, path }: StoredAddress,

@@ -1,4 +1,5 @@
-// The use case `collect`: the script that hosts without Node.js run, run here: one place knows what may leave a node.
+// The use case `collect`. It runs the same shell script as hosts without Node.js do, so only that script decides what leaves a
+// node.
 import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
@@ -12,21 +13,23 @@ import { collectScript } from "../../core/shell/shell.gen.ts";
 export { collectScript };
 
 export interface CollectRequest {
-  /** `--root`; `/` is the live node, whose processes are asked too. */
+  /** The value of `--root`. For `/`, the live node, processes are queried too. */
   readonly root: string;
   readonly logLines: number;
   readonly signal: AbortSignal;
 }
 
-/** The text. Throws `not-a-node`, `command-failed`. */
+/** Runs the collect script on this machine and returns its output. @throws AppError `not-a-node`, `command-failed` */
 export async function collectFacts(request: CollectRequest): Promise<string> {
   const { root } = request;
-  // The script would find nothing there, and say so of a node.
+  // The script would report a missing root as a node without files.
   if (!existsSync(root)) throw new AppError("not-a-node", { root, cause: "ENOENT" });
   return collectOn(localHost({ name: hostname(), shells: 1 }), request);
 }
 
-/** The same of another machine; what its way there throws goes on. */
+/**
+ * Runs the collect script on `host` and returns its output. @throws AppError `command-failed`, and the host's connection errors
+ */
 export async function collectOn(host: Host, { root, logLines, signal }: CollectRequest): Promise<string> {
   const settings = `ROOT=${quote(root === "/" ? "" : resolve(root))}\nLOG_LINES=${logLines}\n`;
   const result = await runOn(host)("sh", ["-c", settings + collectScript], { timeoutMs: 300_000, signal });

@@ -1,4 +1,4 @@
-// profile -> discovery -> inventory -> facts, for one node's files.
+// Reads one node: chooses its profile, discovers its inventory, and derives its facts.
 import { hostname } from "node:os";
 import type { ProfileRef } from "../../core/model/profile-ref.ts";
 import { referenceTo, type ResolvedProfile } from "../../core/profile/resolve.ts";
@@ -36,7 +36,7 @@ export interface Gathered {
 }
 
 export interface ProfileChoice {
-  /** `--profile`: an id or the path of a file; null recognises the node. */
+  /** The value of `--profile`: an ID or the path of a file. Null detects the profile from the node. */
   readonly id: string | null;
   /** The profile that `id` stands for, if it is already loaded. */
   readonly loaded?: RegisteredProfile;
@@ -44,17 +44,19 @@ export interface ProfileChoice {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** What runs on the node beside what is stored there. */
+/** A node's facts, together with the inventory of its processes. */
 export interface GatheredLive extends Gathered {
   readonly live: LiveInventory;
 }
 
 export interface GatherOptions {
-  /** Also looks for old versions of what is missing: only plans do, and they bring the code for it. */
+  /**
+   * The function that searches for old versions of missing files. Planning passes it in, so that other commands need not load it.
+   */
   readonly remains?: typeof discoverRemains;
   /** Looks for old versions only if something is missing or damaged, so that the planner can be asked about these facts. */
   readonly remainsIfLost?: true;
-  /** Overwrites every byte that was read once the facts are made: of many nodes nothing is kept but the facts. */
+  /** Overwrites the bytes that were read once the facts are derived, so that private keys do not stay in memory. */
   readonly wipe?: true;
   /** Files that the operator names. Their certificates are adopted. */
   readonly paths?: readonly string[];
@@ -66,8 +68,8 @@ export interface GatherLiveOptions extends GatherOptions {
 }
 
 /**
- * Reads everything once and judges it for the instant `at` (ms). Throws `not-a-node` when no profile fits. Nodes that something else looks after are
- * looked at; who plans (`remains`) is told so by `not-kubeadm`.
+ * Reads a node's files once and returns its facts at the time `at` (ms since the epoch).
+ * @throws AppError `not-a-node` if no profile fits; `not-kubeadm` for a read-only distribution if `remains` is set for planning
  */
 export async function gather(
   local: ReadableNode,
@@ -83,7 +85,7 @@ export async function gather(
   );
 }
 
-/** The same, with what the node's own configuration says of its processes; nothing is dialled. */
+/** Returns a node's facts and the processes that its configuration describes. It does not connect to those processes. */
 export async function gatherLive(
   local: ReadableNode,
   choice: ProfileChoice,
@@ -92,7 +94,7 @@ export async function gatherLive(
   return read(local, choice, (view, recognised) => observedLive(view, recognised, options));
 }
 
-/** For who plans nothing: nodes that something else looks after are read as well, and nothing is known of their processes. */
+/** Works like {@link gatherLive}, but also accepts a read-only distribution, for which `live` is null. Not for planning. */
 export async function gatherLiveOrOwned(
   local: ReadableNode,
   choice: ProfileChoice,
@@ -117,7 +119,7 @@ async function observedLive(
   return { ...gathered, live: await runningOf(view, recognised, own, discover) };
 }
 
-/** What a cluster runs in pods has no files of a node. */
+/** Discovers the inventory: from API objects for a hosted control plane, otherwise from the node's files. */
 async function inventoryOf(
   view: NodeView,
   { profile, params }: Described,
@@ -150,7 +152,7 @@ async function runningOf(
   return addDeclaredProcesses({ view, profile, params }, inventory, found);
 }
 
-/** Only what the node's own configuration says of its processes: nothing that is stored is judged. */
+/** Returns only the processes that a node's configuration describes, without evaluating its certificates. */
 export async function gatherLiveInventory(
   local: ReadableNode,
   choice: ProfileChoice,
@@ -161,7 +163,7 @@ export async function gatherLiveInventory(
   );
 }
 
-/** What the node's own files say of its cluster; nothing that is stored is judged. */
+/** Returns what a node's files reveal about its cluster, without evaluating its certificates. */
 export async function gatherClusterSigns(
   local: ReadableNode,
   choice: ProfileChoice,
@@ -192,7 +194,7 @@ async function read<T>(
   }
 }
 
-/** @throws AppError `not-kubeadm` with what renews there */
+/** Returns the `not-kubeadm` error for a read-only distribution, with that distribution's own renewal procedure. */
 async function notOurs({ root }: ReadableNode, { path, profile }: FoundOwner): Promise<AppError> {
   const { ownerOf } = await import("../../core/profile/owned.ts");
   return new AppError("not-kubeadm", { root, distribution: profile.id, path, owner: ownerOf(profile) });
@@ -229,7 +231,7 @@ async function observed(
   { at, remains: given, remainsIfLost, wipe, paths }: GatherOptions & { readonly at: number },
 ): Promise<Gathered> {
   const found = await inventoryOf(view, { profile, params }, paths);
-  // Of `--profile`: nothing was recognised, and nothing can be said to be well.
+  // With `--profile`, detection was skipped. An empty inventory must not be reported as healthy.
   if (profile.place === undefined && isEmpty(found)) throw new AppError("not-a-node", { root });
   const inventory: Inventory = { cluster, profile: reference, nodes: [found] };
   if (isFar)
@@ -262,7 +264,10 @@ function isEmpty({ authorities, certificates, processes, notes }: NodeInventory)
   return authorities.length + certificates.length + notes.length + (processes?.length ?? 0) === 0;
 }
 
-/** Private keys are among them. A reading's bytes are the reader's own copy. The planner still needs the old versions of lost files. */
+/**
+ * Overwrites the view's own copies of the bytes that were read, which include private keys. It keeps the old versions of lost
+ * files, which the planner still needs.
+ */
 function wipeBytes(view: RememberingView, remains: Remains | undefined): void {
   const old = [
     ...[...(remains?.certificates.values() ?? [])].flat(),
@@ -275,7 +280,7 @@ function wipeBytes(view: RememberingView, remains: Remains | undefined): void {
     if (reading.state === "present" && !needed.has(reading.bytes)) reading.bytes.fill(0);
 }
 
-/** Until its own files say what the cluster calls the node. */
+/** The placeholder for a node's name until it has been read from the node's files. */
 const unnamed = "unnamed";
 
 type Described = Pick<Recognised, "profile" | "params">;
@@ -287,13 +292,13 @@ interface Recognised {
   /** See {@link ReadableNode}. */
   readonly isFar: boolean;
   readonly root: string;
-  /** What the answer calls it. */
+  /** The cluster's name in the output. */
   readonly cluster: string;
   /** The view that was given, under the node's name. */
   readonly view: RememberingView;
 }
 
-/** Which distribution this is and what the cluster calls the node; both are needed before anything has an address. */
+/** Resolves the profile's parameters and layout and the node's name, which are needed before any address can be built. */
 async function recognise(
   view: RememberingView,
   local: ReadableNode,
@@ -319,20 +324,20 @@ async function recognise(
   };
 }
 
-/** Two questions instead of one for each file. */
+/** Prefetches a remote node's files in two round trips instead of one per file. */
 async function expectAll(
   view: RememberingView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { files, folders } = expectedReads(profile, params);
-  // One question more on the same way.
+  // Include the process list in the same round trip.
   await Promise.all([view.expect(files, folders), view.running()]);
   const more = await expectedByPatterns(view, profile, params);
   await view.expect(more.files, more.folders);
 }
 
-/** The operator's name for the node holds unless etcd and the kubelet, where they say anything, both call it something else. */
+/** Returns the cluster file's name for the node, unless etcd or the kubelet report names and none of them matches. */
 async function expectedName(
   view: NodeView,
   node: string,
@@ -347,7 +352,7 @@ function hostNameOf({ root, hostName }: ReadableNode): string {
   return hostName ?? (root === "/" ? hostname() : "node");
 }
 
-/** @throws AppError `not-a-node`, `profile-unknown` */
+/** Returns the named profile, or detects it from the node's files. @throws AppError `not-a-node`, `profile-unknown` */
 async function chooseProfile(
   view: RememberingView,
   local: ReadableNode,
@@ -356,7 +361,7 @@ async function chooseProfile(
   if (choice.id !== null) return namedProfile(choice.loaded ?? (await findProfile(choice.id)), local);
   if (local.isFar === true) await view.expect(marksOfAll(choice), []);
   for (const builtin of recognisableProfiles()) {
-    // A name that the profile does not know matters only on a node that it fits.
+    // An unknown parameter is an error only if this profile fits the node.
     const given = attempt(() => resolveParams(builtin.profile, choice.params));
     const params = isAppError(given) ? resolveParams(builtin.profile, {}) : given;
     if (!(await recognises(view, builtin.profile, params))) continue;
@@ -381,7 +386,7 @@ function namedProfile(found: RegisteredProfile, { root }: ReadableNode): Resolve
   return isReadOnly(found) ? { ...found, path: root } : found;
 }
 
-/** What any profile would look at; parameters that only some know are met one profile after the other, as before. */
+/** Returns the paths that detection reads, for prefetching. It skips profiles that reject the given parameters. */
 function marksOfAll({ params }: ProfileChoice): readonly string[] {
   return [...recognisableProfiles()].flatMap(({ profile }) => {
     const resolved = attempt(() => resolveParams(profile, params));
@@ -393,14 +398,14 @@ function marksOfAll({ params }: ProfileChoice): readonly string[] {
   });
 }
 
-/** A kubelet.conf alone tells little: OpenShift has a file of that name, and agents of others may have one. */
+/** Checks whether a profile's match is conclusive. A kubelet.conf alone is not, because OpenShift and others have one too. */
 async function isCertain(
   view: NodeView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<boolean> {
   if (profile.processes === "units") return true;
-  // An etcd that systemd runs may be anybody's: k3s has such ones.
+  // An etcd unit is not conclusive either, because k3s can have one.
   const certain = { ...profile, recognise: profile.certain ?? profile.recognise, consumers: [] };
   return recognises(view, certain, params);
 }

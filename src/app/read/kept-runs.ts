@@ -1,6 +1,5 @@
-// What a node keeps of runs, read while the way to it is open: the way may be closed when it is judged.
-//
-// INPUTS  var/lib/perennial of the node: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
+// Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
+// Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { type LifeOf, systemProcesses } from "../../drivers/shared/processes.ts";
 import type { Life } from "../../engine/ports/state.ts";
@@ -10,32 +9,32 @@ import { partOf, stateOnNode } from "../../core/model/state-places.ts";
 import type { Place } from "../session/place.ts";
 import type { ReadPlace } from "./read-places.ts";
 
-/** A lock that was not given back. */
+/** A lock that has not been released, and whether its holder is still running. */
 export interface HeldLock {
   readonly record: LockRecord;
   readonly life: Life;
 }
 
 export interface KeptRuns {
-  /** The node's `var/lib/perennial`: answers what was asked while it was read, errors among them. */
+  /** A cached view of the node's `var/lib/perennial`. It replays the earlier reads, including their errors. */
   readonly state: ReadableState;
-  /** Clusters of which it has copies of runs. */
+  /** The names of the clusters whose runs have copies on the node. */
   readonly clusters: readonly string[];
-  /** null for a lock that is free. */
+  /** The held lock, the error from reading it, or null if it is free. */
   readonly lock: HeldLock | AppError | null;
 }
 
-/** A node that was read, and what it keeps of runs; null for none. */
+/** A node that was read, with its run records. `runs` is null if it has none. */
 export interface Keeping extends Pick<ReadPlace, "place" | "name"> {
   readonly runs: KeptRuns | null;
 }
 
-/** As far as this machine knows. */
+/** Checks whether a lock's holder is still running, as far as this machine can determine. */
 export const lifeHere: LifeOf = async (actor) => systemProcesses().isAlive(actor);
 
 /**
- * null for a node on which nothing is known of any run. Coded errors are kept and thrown at the question that they concern.
- * `asked` is the cluster that the question is about: whether the node has copies of its runs is read as well.
+ * Reads a node's journals and lock. Returns null if it has no runs. An AppError is cached and thrown again by the read that
+ * caused it. `asked` names the session's cluster, whose copies are always looked up.
  */
 export async function keptRuns(
   { state: open, lifeOf = lifeHere }: Pick<Place, "state" | "lifeOf">,
@@ -57,7 +56,10 @@ export async function keptRuns(
   return { state, clusters, lock };
 }
 
-/** @throws AppError `store-unreadable` for a record that is none; what the state directory throws */
+/**
+ * Returns the lock if it is held, otherwise null.
+ * @throws AppError `store-unreadable` for an invalid lock record; errors of the state directory
+ */
 export async function heldLock(state: ReadableState, lifeOf: LifeOf): Promise<HeldLock | null> {
   const { lockFolder, readLock } = await import("../../engine/lock.ts");
   const record = await readLock(state);
@@ -71,7 +73,7 @@ export async function heldLock(state: ReadableState, lifeOf: LifeOf): Promise<He
   return { record, life: await lifeOf(record.holder) };
 }
 
-/** Only what sentences are made of: the rest of a record that somebody else wrote is compared and no more. */
+/** Validates the fields of a lock record that messages display. Its other fields are only compared. */
 function isWhole({ what, sinceAt, holder }: LockRecord): boolean {
   const texts: readonly unknown[] = [what, holder.user, holder.host];
   const numbers: readonly unknown[] = [sinceAt, holder.pid];
@@ -80,7 +82,7 @@ function isWhole({ what, sinceAt, holder }: LockRecord): boolean {
   );
 }
 
-/** One that cannot even be opened says so to every question. `path` is for messages. */
+/** Opens a state directory. If that fails, it returns one whose every read throws the error. `path` is used in messages. */
 export function openedOrRefusing(open: () => ReadableState, path: string): ReadableState {
   try {
     return open();

@@ -1,4 +1,4 @@
-// Temporary files that a run left beside its targets: what lies in the folders of what was checked.
+// Finds temporary files that runs left in the directories of the checked certificates.
 import { posix } from "node:path";
 import { fileAddress } from "../../core/model/address.ts";
 import type { CheckResult } from "../../core/model/check.ts";
@@ -7,7 +7,10 @@ import { runOfTemporary } from "../../drivers/shared/files/temporary-file.ts";
 import { openNodeView } from "./node-view.ts";
 import type { ReadableNode } from "../session/place.ts";
 
-/** Those of an open run are its own: resume and rollback need them. A folder that cannot be listed has findings of its files. */
+/**
+ * Returns a finding for each leftover temporary file, except those of open runs, which resume and rollback need. It skips
+ * directories that cannot be listed, because their files have their own findings.
+ */
 export async function leftOverTemporaries(
   place: ReadableNode,
   result: CheckResult,

@@ -1,4 +1,4 @@
-// The memory between a store and everything that looks at a node: one read per object, errors as readings.
+// A caching view of a node's store. It reads each object once, and returns read errors as values.
 import { type Address, addressAt, formatAddress, resolveAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ObjectReading, Readings } from "../../core/policy/facts.ts";
@@ -9,21 +9,19 @@ import type { ListingStore, Present } from "../../engine/ports/store.ts";
 import type { ReadableNode } from "../session/place.ts";
 
 export interface RememberingView extends NodeView {
-  /** Every reading so far, keyed by formatAddress. */
+  /** Returns all cached readings, keyed by `formatAddress`. */
   readings(): Readings;
-  /** The same memory of the same store under the node's real name, which is found out by reading. */
+  /** Returns a view that shares this cache under the node's real name, which is only known after some files have been read. */
   named(node: string): RememberingView;
-  /**
-   * Asks at once for what will be asked for, most likely. It counts as read when it is; until then nothing knows of it.
-   */
+  /** Prefetches files and directory listings in parallel. A prefetched file appears in `readings` only after it has been read. */
   expect(paths: readonly string[], folders: readonly string[]): Promise<void>;
-  /** Overwrites what was expected and never read. */
+  /** Wipes and discards the prefetched files that were never read. */
   forgetExpected(): void;
 }
 
 type LookForRunning = () => Promise<readonly RunningCommand[]>;
 
-/** `node` is the name that the store was opened under; without `running` it is a tree of files. */
+/** Creates a caching view. `node` is the name under which the store was opened. Without `running`, it reports no processes. */
 export function openNodeView(
   store: ListingStore,
   node: string,
@@ -45,14 +43,14 @@ export function openNodeView(
   );
 }
 
-/** What has been read, by path: addresses differ with the name. */
+/** The shared cache. It is keyed by path, because addresses change with the node's name. */
 interface Remembered {
   readonly store: ListingStore;
   /** The place under the name that its store was opened with. */
   readonly opened: Pick<NodeView, "node" | "storesObjects">;
   readonly running: LookForRunning;
   readonly memory: Map<string, ObjectReading>;
-  /** Asked for ahead of time, and not read so far. */
+  /** Prefetched files that have not been read yet. */
   readonly expected: Map<string, ObjectReading>;
   readonly listings: Map<string, Listing>;
 }
@@ -159,7 +157,7 @@ export function factsOf(
   };
 }
 
-/** Why a look-up failed, or null for an error that is not about the object. */
+/** Returns why an object could not be read, or null if the error is not about the object. */
 export function unreadableReason(error: unknown): ReasonOrText | null {
   if (isAppError(error, "store-unreadable")) return error.params.reason;
   if (isAppError(error, "store-not-regular"))

@@ -1,4 +1,4 @@
-// The places of a session, read side by side: what came of each, and the facts of all that could be read.
+// Reads the nodes of a session in parallel, and merges the facts of those that could be read.
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -9,7 +9,7 @@ import type { Session } from "../session/session.ts";
 
 export interface ReadPlace {
   readonly place: Place;
-  /** As the cluster calls the node. */
+  /** The node's name in the cluster. */
   readonly name: NodeName;
   readonly facts: Facts;
 }
@@ -21,14 +21,14 @@ export interface UnreadPlace {
 }
 
 export interface ReadPlaces<T extends ReadPlace = ReadPlace> {
-  /** In the order of the file. */
+  /** The nodes that were read, in the order of the cluster file. */
   readonly read: readonly T[];
   readonly unread: readonly UnreadPlace[];
 }
 
 /**
- * A node that cannot be read is told, and hinders none of the others.
- * @throws AppError what `read` throws of a lone node: then there is nothing else to tell
+ * Calls `read` for every node in parallel. A cluster's node that fails is returned in `unread` and does not affect the others.
+ * @throws AppError the error of `read`, if the session has a single node without a cluster file
  */
 export async function readPlaces<T extends ReadPlace>(
   { cluster, places }: Pick<Session, "cluster" | "places">,
@@ -48,7 +48,7 @@ export async function readPlaces<T extends ReadPlace>(
   };
 }
 
-/** Of all nodes that were read, which are of one distribution; null when none was. @throws AppError `profiles-differ` */
+/** Merges the facts of all nodes that were read. Returns null if there are none. @throws AppError `profiles-differ` */
 export function factsOf({ cluster }: Pick<Session, "cluster">, { read }: ReadPlaces): Facts | null {
   const parts = read.map(({ facts }) => facts);
   const [first] = parts;
@@ -57,7 +57,9 @@ export function factsOf({ cluster }: Pick<Session, "cluster">, { read }: ReadPla
   return mergeFacts(cluster.name, parts);
 }
 
-/** Each node is recognised by itself, unless the cluster file says what they are. */
+/**
+ * Rejects nodes with different profiles, which can occur because each is detected separately unless the cluster file names one.
+ */
 function assertOneProfile(cluster: string, parts: readonly Facts[]): void {
   const ids = [...new Set(parts.map(({ inventory }) => inventory.profile.id))];
   if (ids.length < 2) return;

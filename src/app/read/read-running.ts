@@ -1,4 +1,4 @@
-// Facts of all places at one instant for plans and proofs: files, processes, listeners, etcd's members.
+// Reads the files, processes, listeners and etcd members of all nodes, for planning and verification.
 import type { CommandsByProcess, LiveFacts } from "../../core/model/live.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
@@ -17,24 +17,27 @@ import { type ReadPlace, type ReadPlaces, readPlaces } from "./read-places.ts";
 import type { Session } from "../session/session.ts";
 
 export interface RunningPlace extends ReadPlace {
-  /** null when the node is not dialled, or looked after by something else. */
+  /** The node's running state and its port. Null in files-only mode and for a read-only distribution. */
   readonly live: { readonly facts: LiveFacts; readonly port: Live } | null;
 }
 
 export interface RunningRequest {
-  /** ms since the epoch. */
+  /** The time of the facts, in ms since the epoch. */
   readonly at: number;
-  /** The operator's own, for the processes of every node; null leaves processes and listeners alone. */
+  /** The operator's custom process commands, for all nodes. Null skips processes and listeners entirely. */
   readonly commands: CommandsByProcess | null;
   /** The certificates that the operator names. Paths among them are read on every node. */
   readonly names?: readonly string[];
-  /** Nothing will be planned: nodes that something else looks after are read as well. */
+  /** True if nothing will be planned, so that read-only distributions are accepted too. */
   readonly isLookOnly?: true;
-  /** Hears what a node stores before its processes are asked. */
+  /** Called with each node's stored facts before its processes are queried. */
   readonly onStored?: (facts: Facts) => void;
 }
 
-/** @throws AppError `value-invalid` for commands of a process that no node has */
+/**
+ * Reads the files of every node and, where allowed, the state of its processes and listeners.
+ * @throws AppError `value-invalid` if `commands` names a process that no node has
+ */
 export async function readRunning(
   session: Session,
   { at, commands, isLookOnly, onStored, names = [] }: RunningRequest,
@@ -61,10 +64,10 @@ function named(place: Place, facts: Facts, live: RunningPlace["live"]): RunningP
   return { place, name: facts.inventory.nodes[0]?.node ?? "", facts, live };
 }
 
-/** A member that is silent for longer is named on the screen. */
+/** The time after which an unresponsive member is reported through `onWait`. */
 const patienceMs = 1000;
 
-/** Every member on a node that is dialled; empty without etcd there. */
+/** Queries the etcd member of every node that may be contacted. Empty if none of them runs etcd. */
 export async function readEtcd(
   ports: EtcdPorts,
   facts: Facts,
@@ -91,7 +94,7 @@ export async function readEtcd(
   return readings.flat();
 }
 
-/** Members on nodes that could not be read count as absent. */
+/** Returns an unreachable reading for each etcd node that could not be read. */
 export function absentMembers({ unread }: ReadPlaces): readonly MemberReading[] {
   return unread.flatMap(({ place: { node }, name, error }) =>
     node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: wordsOf(error) } }] : [],

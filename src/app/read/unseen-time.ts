@@ -1,4 +1,4 @@
-// Stretches of time that left no trace on this machine: it was off, or its clock was set forward.
+// Detects periods that left no trace on this machine, because it was off or its clock was set forward.
 import type { ClockWitness } from "../../core/model/clock.ts";
 import {
   hardwareClock,
@@ -13,7 +13,10 @@ import { newestFile, type Witness, witnessOf } from "./clock-witnesses.ts";
 import type { Place } from "../session/place.ts";
 import type { Session } from "../session/session.ts";
 
-/** Of a lone node: in a cluster the nodes' clocks are held against each other. Nothing is looked for while no certificate has ended. */
+/**
+ * Adds evidence of a clock jump to the facts of a single node that has an expired certificate. In a cluster, the nodes' clocks
+ * are compared with each other instead.
+ */
 export function withUnseenTime(session: Session, place: Place, facts: Facts): Facts {
   if (!session.isMachineClock || session.cluster !== null || !hasEnded(facts)) return facts;
   // A read-only distribution issues certificates by its own node's clock, and a copy of its files says nothing about that clock.
@@ -31,7 +34,7 @@ function hasEnded({ slots, authorities, at }: Facts): boolean {
   return ends.some((certificate) => certificate !== null && isExpired(certificate, at));
 }
 
-/** The surest first. Of a tree of files nothing is known but the files. */
+/** Returns the evidence of a gap, most reliable first. For a `--root` directory, only file times are available. */
 function unseenTime(node: Witness): readonly ClockWitness[] {
   const now = systemClock.now();
   if (node.place.root !== "/") return silence(node, now);
@@ -46,7 +49,7 @@ function unseenTime(node: Witness): readonly ClockWitness[] {
     ...(setForward > 0
       ? [{ kind: "unseen", by: "start", path: "/dev", at: now - setForward, until: now } as const]
       : []),
-    // What was written since then has the time of the clock that is in doubt.
+    // Ignore files written since boot, whose times come from the suspect clock.
     ...silence(node, startedAt),
   ];
 }

@@ -1,4 +1,4 @@
-// The use case `apply`: does exactly what a plan says, on every node that it names, and on none when one of them would refuse.
+// The use case `apply`: runs a plan exactly as written. It changes no node if the preflight checks fail on any of them.
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Refusal } from "../../core/model/refusal.ts";
@@ -36,7 +36,7 @@ import { refuseStrandedRun } from "./stranded-run.ts";
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run-context.ts";
 export type { RunResult } from "../../engine/run-result.ts";
 
-/** Before anything is written every target, and the disk that keeps the run, are looked at for what would stop a write. */
+/** Runs a plan. Before the first write, it checks the clock, the state directory, and every target file, process and archive. */
 export async function applyPlan(
   session: Session,
   plan: Plan,
@@ -44,7 +44,7 @@ export async function applyPlan(
 ): Promise<RunResult> {
   checkPlan(plan);
   await refuseWhileOpen(session, plan);
-  // Nothing takes longer; a plan that is refused below has only wasted them.
+  // Key generation is the slowest part, so start it early. The keys are discarded if the plan is refused below.
   const keys = startKeys({ keys: maker }, plan);
   const overruled = await overruledDoubts(session, plan, options);
   await endUntouchedRuns(session, options);
@@ -57,7 +57,9 @@ export async function applyPlan(
   });
 }
 
-/** Whether it could be done now, with nothing changed. @throws AppError as {@link applyPlan} does before its first write */
+/**
+ * Checks whether a plan could be applied now. Changes nothing. @throws AppError as {@link applyPlan} does before its first write
+ */
 export async function tryPlan(session: Session, plan: Plan, options: RunOptions): Promise<void> {
   checkPlan(plan);
   await refuseWhileOpen(session, plan);
@@ -81,7 +83,8 @@ function fail(
 }
 
 /**
- * A plan is for the nodes that it was made for. A run that was begun goes on, and back, wherever their files are mounted today.
+ * Rejects a plan that was made for another cluster, or for a cluster instead of a single node or vice versa. The root is not
+ * compared, so that a run can be resumed or rolled back wherever the files are mounted now.
  * @throws AppError `plan-invalid`
  */
 export function refuseOther(session: Session, plan: Plan): void {
@@ -98,7 +101,7 @@ export function refuseOther(session: Session, plan: Plan): void {
     );
 }
 
-/** What is approved for one directory is not begun on another. @throws AppError `plan-invalid` */
+/** Rejects a plan that was made for another root directory. @throws AppError `plan-invalid` */
 function refuseOtherRoot(session: Session, plan: Plan): void {
   if (session.cluster !== null) return;
   const { root } = theOnlyPlace(session);
@@ -106,8 +109,8 @@ function refuseOtherRoot(session: Session, plan: Plan): void {
 }
 
 /**
- * For a plan that is not shown yet: it would be refused once it was read.
- * @throws AppError `plan-invalid` for one that was made for other places, `run-unfinished`, `run-unfinished-elsewhere`; `locked` for a run that goes on
+ * Rejects a plan that cannot start because another run is open. Call this before showing the plan to the operator.
+ * @throws AppError `plan-invalid` if it was made for other nodes, `run-unfinished`, `run-unfinished-elsewhere`, `locked`
  */
 export async function refuseWhileOpen(session: Session, plan: Plan): Promise<void> {
   refuseOther(session, plan);
@@ -115,7 +118,7 @@ export async function refuseWhileOpen(session: Session, plan: Plan): Promise<voi
   const names = nodesOf(plan);
   const isNeeded = ({ node }: { readonly node: string | null }): boolean =>
     node === null || names.includes(node);
-  // Runs that have changed nothing are ended once the plan is agreed to.
+  // Ignore runs that changed nothing. They are closed once the plan is approved.
   const findOpen = async (): Promise<ReturnType<typeof openAmong>> =>
     openAmong((await findRuns(runPlaces(session), isNeeded)).filter(({ view }) => !hasTouchedNothing(view)));
   const ports = statePorts(session, names);
@@ -131,16 +134,16 @@ export async function refuseWhileOpen(session: Session, plan: Plan): Promise<voi
   try {
     await refuseIfOpenElsewhere(ports);
   } catch (error) {
-    // One that goes on is open as well: its lock says who is at work.
+    // A run in progress is open too. Prefer the `locked` error, which names its holder.
     await refuseWhereHeld(ports);
     throw error;
   }
 }
 
-/** Nothing was changed by them, so that there is nothing to decide. */
+/** Closes the open runs that changed nothing, which need no decision from the operator. */
 async function endUntouchedRuns(session: Session, options: RunOptions): Promise<void> {
   const places = runPlaces(session);
-  // Which nodes have to answer was decided before.
+  // The required nodes were already checked, so none is required here.
   for (const { run, view } of await findRuns(places, () => false)) {
     if (!hasTouchedNothing(view)) continue;
     const plan = await planOfRun(places, run);
@@ -148,7 +151,10 @@ async function endUntouchedRuns(session: Session, options: RunOptions): Promise<
   }
 }
 
-/** A plan of yesterday is carried out by the clock of today. @throws AppError `refused` unless the operator accepts the clock */
+/**
+ * Checks the clock again, because the plan may be old. Returns the doubts that `--accept-clock` overrides.
+ * @throws AppError `refused` if there are doubts and the operator has not accepted the clock
+ */
 export async function overruledDoubts(
   session: Session,
   plan: Plan,

@@ -1,4 +1,4 @@
-// What a plan with an encrypted archive needs, of one node or of several; the library behind it is loaded only then.
+// Provides the port and the preflight check for encrypted archives. The encryption library is loaded only if a plan has one.
 import type { Plan } from "../../core/model/plan.ts";
 import { archiveSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
@@ -13,7 +13,7 @@ export async function archivesOfPlan(
   return { archives: (await import("./archive.ts")).openArchives(failpoints) };
 }
 
-/** Before the lock is taken, with nothing changed. @throws AppError as `preflightArchive` */
+/** Checks that the plan's archives can be written, before the lock is taken. @throws AppError as `preflightArchive` */
 export async function preflightArchives(plan: Plan, store: Store): Promise<void> {
   if (archiveSteps(plan).length === 0) return;
   await (await import("./archive.ts")).preflightArchive(plan, store);

@@ -1,4 +1,4 @@
-// The encrypted archive of a run: what the operator asked for, and whether it can be written. The library is loaded by who asks.
+// Validates the destination and recipients of a run's encrypted archive. Import it lazily: it loads the encryption library.
 import type { ArchiveChoice, Plan } from "../../core/model/plan.ts";
 import { stateNeedOf } from "../../core/plan/state-need.ts";
 import { archiveSteps } from "../../core/plan/steps.ts";
@@ -11,7 +11,8 @@ import { sizesOf } from "./state-preflight.ts";
 export { openArchives };
 
 /**
- * `to` is a directory or a file that is not there yet; recipients are `age1...` or files of them. Nothing is written.
+ * Validates the archive options without writing anything. `to` is a directory or a new file. Each recipient is an `age1...` key
+ * or a file of such keys.
  * @throws AppError `recipient-invalid`, `archive-target`
  */
 export async function chooseArchive(to: string, recipients: readonly string[]): Promise<ArchiveChoice> {
@@ -20,8 +21,9 @@ export async function chooseArchive(to: string, recipients: readonly string[]): 
 }
 
 /**
- * Before the lock is taken. etcd's data, whose size is not known yet, is counted when it is there, before the first byte is written.
- * @throws AppError `archive-target`, `archive-full`, `recipient-invalid` (a plan that was changed)
+ * Checks the recipients and the free space for the plan's archives, before the lock is taken. The size of etcd's data is not
+ * known yet, and is checked just before the archive is written.
+ * @throws AppError `archive-target`, `archive-full`, `recipient-invalid` (if the plan was edited)
  */
 export async function preflightArchive(plan: Plan, store: Store): Promise<void> {
   for (const step of archiveSteps(plan)) {

@@ -1,4 +1,4 @@
-// Processes that a plan would restart, asked before anything is written whether somebody could start them again.
+// Checks, before anything is written, that the processes that a plan restarts can be started again.
 import { AppError } from "../../core/model/errors.ts";
 import type { Refusal } from "../../core/model/refusal.ts";
 import type { Plan } from "../../core/model/plan.ts";
@@ -7,7 +7,7 @@ import { bounceSteps, nodesOfSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import { inParallel, nodesAtOnce } from "../in-parallel.ts";
 
-/** A process that would be stopped, or is gone by now, and that this tool could not start. @throws AppError `refused` */
+/** Rejects a plan that restarts a process that this tool could not start. @throws AppError `refused` */
 export async function preflightProcesses(plan: Plan, { live }: EnginePorts): Promise<void> {
   if (live === undefined) return;
   const nodes = nodesOfSteps(plan);

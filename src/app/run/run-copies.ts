@@ -1,6 +1,6 @@
-// A run's plan and journal as the nodes have them: kept up to date there, found by a colleague, and taken over from there.
-//
-// OUTPUTS  nodes: clusters/NAME/runs/RUN/{plan.json,journal.jsonl}; the operator's state directory: the same, when a run is taken over
+// Manages the copies of a run's plan and journal on the nodes, from which another operator can find and take over the run.
+// Writes clusters/NAME/runs/RUN/{plan.json,journal.jsonl} on the nodes, and both files in the operator's state directory when a
+// run is taken over.
 import type { NodeName } from "../../core/model/address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
@@ -16,13 +16,13 @@ import { partOf } from "../../core/model/state-places.ts";
 import { copiesOnNodes } from "../session/node-ports.ts";
 import { mainState, type Session } from "../session/session.ts";
 
-/** A place with runs; `node` is null for the operator's own state directory. */
+/** A state directory that contains runs. `node` is null for the operator's own. */
 export interface RunPlace {
   readonly node: NodeName | null;
   readonly state: ReadableState;
 }
 
-/** The operator's own runs, and the copies on every node of a cluster. */
+/** Returns the operator's state directory and, for a cluster, the directory of copies on every node. */
 export function runPlaces(session: Session): readonly RunPlace[] {
   const { cluster, places } = session;
   const copies = cluster === null ? [] : places;
@@ -38,7 +38,7 @@ export function runPlaces(session: Session): readonly RunPlace[] {
 interface CopyPlaces {
   readonly main: StateDirectory;
   readonly nodes: ReadonlyMap<NodeName, StateDirectory>;
-  /** Nodes that get copies: all but the one whose part is `main` itself. */
+  /** The nodes that receive copies: all except the one whose directory is `main` itself. */
   readonly copied: readonly NodeName[];
   readonly self: () => Actor;
 }
@@ -60,7 +60,7 @@ interface Adopting {
   readonly self: () => Actor;
 }
 
-/** null when the operator's own journal is the newest. What is taken over is in place at once or not at all. */
+/** Takes over a run by atomically installing a node's newer journal. Returns null if the operator's own journal is the newest. */
 async function adopt(
   { main, places, self }: Adopting,
   run: RunId,
@@ -89,13 +89,15 @@ async function copyPlan(main: StateDirectory, from: ReadableState, run: RunId): 
 
 type Known = KnownJournal<RunPlace>;
 
-/** @throws AppError `journal-damaged`: one that cannot be read might be the newest */
+/** Reads all copies of a run's journal. @throws AppError `journal-damaged`, because the damaged copy might be the newest */
 async function journalsOf(places: readonly RunPlace[], run: RunId): Promise<readonly Known[]> {
   const found = await Promise.all(places.map((place) => journalAt(place, run)));
   return found.flat();
 }
 
-/** Empty where it is not known. @throws AppError `journal-damaged`; what the place throws */
+/**
+ * Reads one copy of a run's journal. Empty if there is none. @throws AppError `journal-damaged`; errors of the state directory
+ */
 async function journalAt(from: RunPlace, run: RunId): Promise<readonly Known[]> {
   const path = `${from.state.path}/${journalFile(run)}`;
   const bytes = await from.state.read(journalFile(run));
@@ -105,15 +107,15 @@ async function journalAt(from: RunPlace, run: RunId): Promise<readonly Known[]> 
 
 export interface FoundRun {
   readonly run: RunId;
-  /** As the newest journal says. */
+  /** The run's state according to its newest journal. */
   readonly view: RunView;
-  /** Where that is. */
+  /** The place that has the newest journal. */
   readonly from: RunPlace;
-  /** Of its newest entry, ms. */
+  /** The time of the newest journal entry, in ms since the epoch. */
   readonly heardAt: number;
 }
 
-/** What could not be read: the place as a whole, then `run` is null, or its journal of one run. */
+/** A failure to read one run's journal, or a whole state directory if `run` is null. */
 export interface RunFault {
   readonly place: RunPlace;
   readonly run: RunId | null;
@@ -121,15 +123,15 @@ export interface RunFault {
 }
 
 export interface RunSurvey {
-  /** Newest first; each as the newest of its whole journals says. */
+  /** The runs, newest first, each according to its newest intact journal. */
   readonly found: readonly FoundRun[];
   readonly faults: readonly RunFault[];
 }
 
 /**
- * The newest run of every place, and every one that is not known here, newest first; each as its newest journal says. A place that cannot be
- * asked is passed over; `needed`, when given, says which places have to answer, and without it one of them when nothing is found at all.
- * @throws AppError `journal-damaged`; what a place throws
+ * Returns the newest run of every place and all runs that exist only on nodes, newest first. An unreadable place is skipped
+ * unless `needed` accepts it. Without `needed`, it is an error only if no run is found at all.
+ * @throws AppError `journal-damaged`; errors of the state directories
  */
 export async function findRuns(
   places: readonly RunPlace[],
@@ -137,21 +139,21 @@ export async function findRuns(
 ): Promise<readonly FoundRun[]> {
   const { found, faults } = await surveyRuns(places);
   const isNeeded = needed ?? (() => found.length === 0);
-  // One that cannot be read might be the newest, or the one that is open.
+  // An unreadable journal might belong to the newest run, or to the open one.
   const fault = faults.find(({ run, place }) => run !== null || isNeeded(place));
   if (fault) throw fault.error;
   return found;
 }
 
-/** The same for somebody who only looks: what cannot be read is told beside what can. */
+/** Finds the same runs as {@link findRuns}, but returns read errors in `faults` instead of throwing them. */
 export async function surveyRuns(places: readonly RunPlace[]): Promise<RunSurvey> {
   const listed = await Promise.all(places.map(listRunsOf));
   const own = new Set(listed.find(({ place }) => place.node === null)?.names);
-  // Ids of one second say nothing of their order: their journals do.
+  // IDs from the same second do not reveal their order, so read all of their journals.
   const wanted = listed.flatMap(({ names }) =>
     names.filter((run) => !own.has(run) || secondOf(run) === secondOf(names[0] ?? run)),
   );
-  // Only who lists it: the way to a node may be closed by now, and what it has was read before.
+  // Read only from places that list the run: a node's connection may be closed by now, and only its own runs are cached.
   const having = (run: RunId): readonly RunPlace[] =>
     listed.filter(({ names }) => names.includes(run)).map(({ place }) => place);
   const runs = await Promise.all([...new Set(wanted)].map((run) => surveyRun(having(run), run)));
@@ -205,18 +207,18 @@ async function listRunsOf(place: RunPlace): Promise<Listed> {
   }
 }
 
-/** The one that waits for `resume` or `rollback`, wherever it was begun. */
+/** Returns the run that is waiting for `resume` or `rollback`, on whichever machine it was started. */
 export function openAmong(runs: readonly FoundRun[]): FoundRun | undefined {
   return runs.find(({ view }) => isOpen(view));
 }
 
-/** The plan of a run, from here or from whichever node has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
+/** Reads a run's plan from the first place that has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
 export async function planOfRun(places: readonly RunPlace[], run: RunId): Promise<Plan> {
   const { plan } = await whereKnown(places, run, (state) => showRun(state, run));
   return plan;
 }
 
-/** What the first place says that knows the run. @throws AppError `run-unknown`, and what `look` throws */
+/** Returns the result of `look` for the first place that has the run. @throws AppError `run-unknown`, and the errors of `look` */
 export async function whereKnown<T>(
   places: readonly RunPlace[],
   run: string,

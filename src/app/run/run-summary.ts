@@ -1,4 +1,4 @@
-// A run's journal and plan as the summary that `runs list` and `runs show` print.
+// Summarizes a run's journal and plan for `runs list` and `runs show`.
 import { allSteps } from "../../core/plan/steps.ts";
 import type { JournalEntry, RunStepSummary, RunSummary } from "../../core/model/run.ts";
 import { stepsOf } from "../../engine/phases.ts";
@@ -43,7 +43,7 @@ function failureOf(
   return { failure: { step, at: last.at, code, detail } };
 }
 
-/** When each kind of entry about a step was written; the latest one wins, a step may have been begun twice. */
+/** Returns the timestamps of a step's journal entries. The latest of each kind is used, because a step may have started twice. */
 function instantsOf(entries: readonly JournalEntry[], step: string): Omit<RunStepSummary, "id" | "kind"> {
   const at = (...types: readonly JournalEntry["body"]["type"][]): number | undefined =>
     entries.findLast(({ body }) => types.includes(body.type) && "step" in body && body.step === step)?.at;

@@ -3,7 +3,9 @@ import { basename } from "node:path";
 import { listRuns, showRun } from "../../engine/runs.ts";
 import { mainState, type Session } from "../session/session.ts";
 
-/** Compares file names only: the operator may have changed directory since the run. */
+/**
+ * Checks whether a run used the profile file at `path`. It compares file names only, because the working directory may differ.
+ */
 export async function hasRunOfProfile(session: Session, path: string): Promise<boolean> {
   const state = mainState(session);
   for (const { run, view } of await listRuns(state)) {

@@ -1,4 +1,4 @@
-// The use cases about runs that exist: resume, rollback, close, list, show, prune.
+// The use cases for existing runs: resume, rollback, close, list, show, report and prune.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Outlook } from "../../core/model/outlook.ts";
@@ -25,11 +25,14 @@ import { inParallel, nodesAtOnce } from "../in-parallel.ts";
 
 export interface Resumed {
   readonly result: RunResult;
-  /** What the run was begun with: it says what to restart, and what was left out. */
+  /** The plan with which the run was started. It lists what to restart and what was left out. */
   readonly plan: Plan;
 }
 
-/** Goes on with `run`, or with the unfinished one; begun elsewhere, it is taken over from the copies on the nodes. null when there is none. */
+/**
+ * Resumes `run`, or the unfinished run if `run` is null. A run that was started on another machine is taken over from its copies
+ * on the nodes. Returns null if there is nothing to resume.
+ */
 export async function resume(
   session: Session,
   run: string | null,
@@ -43,13 +46,13 @@ export async function resume(
   const { plan, view } = await showRunOf(session, id);
   refuseOther(session, plan);
   await refuseStrandedRun(session, { run: id, plan, view });
-  // Taking back needs no clock.
+  // A rollback does not depend on the clock.
   const overruled = view.state === "rolling-back" ? [] : await overruledDoubts(session, plan, options);
   try {
     const result = await withPlan(session, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
     return { result, plan };
   } catch (error) {
-    // A colleague has ended it meanwhile, and this machine has just learned of it.
+    // Another operator has finished the run in the meantime.
     if (run === null && isAppError(error, "run-not-open")) return null;
     throw error;
   }
@@ -60,7 +63,7 @@ async function unfinishedId(session: Session): Promise<RunId | null> {
   return found?.run ?? (await unfinishedRun(mainState(session)))?.run ?? null;
 }
 
-/** `last` is the newest one, wherever it was begun. @throws AppError `run-unknown` */
+/** Resolves `last` to the newest run, on whichever machine it was started. @throws AppError `run-unknown` */
 async function idOf(session: Session, run: RunId): Promise<RunId> {
   if (run !== "last") return run;
   const [newest] = await findRuns(runPlaces(session));
@@ -68,33 +71,39 @@ async function idOf(session: Session, run: RunId): Promise<RunId> {
   return newest.run;
 }
 
-/** A node that was away when a run ended still has it open, and would refuse runs of its own. */
+/**
+ * Updates stale journal copies. A node that was unreachable when a run ended still sees it as open, and would refuse new runs.
+ */
 async function bringCopiesUpToDate(session: Session): Promise<void> {
   if (session.cluster === null || (await listRuns(mainState(session))).length === 0) return;
   await endStaleCopies(statePorts(session));
 }
 
-/** From here or from whichever node has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
+/** Reads a run from the first place that has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
 function showRunOf(session: Session, run: RunId): ReturnType<typeof showRun> {
   return whereKnown(runPlaces(session), run, (state) => showRun(state, run));
 }
 
-/** The id behind the `last` of a rollback, the newest run that may have changed something, wherever it was begun; or the id itself. @throws AppError `run-unknown` */
+/**
+ * Resolves `last` to the newest run that may have changed something, on whichever machine it was started. Any other ID is
+ * returned unchanged.
+ * @throws AppError `run-unknown`
+ */
 export async function undoableRun(session: Session, run: string): Promise<RunId> {
   if (run !== "last") return run;
   const newest = (await findRuns(runPlaces(session))).find(({ view }) => view.state !== "abandoned");
-  // Of the operator's own runs only the newest was looked at.
+  // `findRuns` returns only the newest of the operator's own runs, so search the older ones too.
   return newest?.run ?? lastUndoable(mainState(session));
 }
 
-/** What {@link rollback} would bring back; changes nothing. @throws AppError `run-unknown`, `store-mismatch` for a damaged before-image */
+/** Previews what {@link rollback} would restore. @throws AppError `run-unknown`, `store-mismatch` for a damaged backup */
 export async function rollbackOutlook(session: Session, run: RunId): Promise<Outlook> {
   const { plan, view } = await showRunOf(session, run);
   refuseOther(session, plan);
   return withFilesOf(session, plan, (ports) => outlookOf({ ports, plan, run }, view));
 }
 
-/** @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
+/** Rolls back a run. `run` is an ID or `last`. @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
 export async function rollback(
   session: Session,
   run: string,
@@ -106,7 +115,11 @@ export async function rollback(
   return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
 }
 
-/** Does without nodes that give no answer or have left the cluster file, and names them. @throws AppError `run-not-open`, `locked` */
+/**
+ * Closes an open run and keeps its changes. It skips nodes that are unreachable or no longer in the cluster file, and returns
+ * their names.
+ * @throws AppError `run-not-open`, `locked`
+ */
 export async function close(session: Session, run: RunId, options: RunOptions): Promise<readonly string[]> {
   const { plan } = await showRunOf(session, run);
   const names = [...new Set(nodesOf(plan))].toSorted();
@@ -130,7 +143,9 @@ export async function close(session: Session, run: RunId, options: RunOptions): 
   return names.filter((name) => !swept.includes(name));
 }
 
-/** In the operator's state directory, newest first. A damaged journal is an error: it may hide the run that waits for a decision. */
+/**
+ * Lists the runs in the operator's state directory, newest first. A damaged journal is an error, because it may hide an open run.
+ */
 export async function runs(session: Session): Promise<readonly RunSummary[]> {
   const state = mainState(session);
   const listings = await listRuns(state);
@@ -142,12 +157,14 @@ export async function runs(session: Session): Promise<readonly RunSummary[]> {
   );
 }
 
-/** A run that was begun on another machine as its copies on the nodes show it. */
+/** Returns the summary of a run. For a run that was started on another machine, it uses the copies on the nodes. */
 export async function show(session: Session, run: string): Promise<RunSummary> {
   return summaryOf(await showRunOf(session, await idOf(session, run)));
 }
 
-/** Everything the run left behind; `last` is the newest one. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid` */
+/**
+ * Returns a run's summary, plan and journal, for its report. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid`
+ */
 export async function record(session: Session, run: string): Promise<RunRecord> {
   const details = await showRunOf(session, await idOf(session, run));
   const summary = summaryOf(details);
@@ -156,21 +173,21 @@ export async function record(session: Session, run: string): Promise<RunRecord> 
 }
 
 export interface PruneChoice {
-  /** The newest so many runs stay. */
+  /** The number of newest runs to keep. */
   readonly keep: number;
   readonly olderThanMs: number;
-  /** What was agreed to; default all. */
+  /** Restricts pruning to these runs, which the operator has confirmed. By default, all eligible runs are pruned. */
   readonly only?: ReadonlySet<string>;
 }
 
 export type PrunableRun = Pick<RunSummary, "run" | "startedAt" | "state" | "actor">;
 
-/** What {@link prune} would forget now. */
+/** Returns the runs that {@link prune} would delete now. */
 export function prunableRuns(session: Session, options: PruneChoice): Promise<readonly PrunableRun[]> {
   return prunable(mainState(session), options, systemClock.now());
 }
 
-/** Every node loses its part of a run, before-images and copies, or none: the locks of all are taken first. */
+/** Deletes old runs with their backups and copies on all nodes. It takes all locks first, so that no node is left out. */
 export function prune(session: Session, options: PruneChoice): Promise<readonly string[]> {
   return pruneRuns(statePorts(session), options);
 }

@@ -1,5 +1,4 @@
-// Whether the disk of the state directory has room for a run: asked before anything is written, since a journal that cannot
-// be continued stops a run half-way.
+// Checks the free space in the state directory before a run, because a journal that cannot be written stops the run midway.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
@@ -11,8 +10,8 @@ import type { Store } from "../../engine/ports/store.ts";
 import type { Session } from "../session/session.ts";
 
 /**
- * Of a cluster's run the operator keeps plan and journal, each node its own before-images. Cannot promise: others may fill the disk later, and
- * then the run stops and can be taken back.
+ * Checks that the state directory and the local locks have enough space. For a cluster, backups are stored on the nodes and are
+ * not counted. The disk can still fill up later, in which case the run stops and can be rolled back.
  * @throws AppError `state-full`
  */
 export async function preflightState(
@@ -34,7 +33,7 @@ export async function preflightState(
   }
 }
 
-/** A member that runs gives a snapshot, which is as large as its database; of one that is stopped all files are copied, where they lie. */
+/** Estimates the size of the etcd backup: the database for a snapshot, or all files for a local copy of a stopped member. */
 async function savedBytes(plan: Plan, live: EnginePorts["live"]): Promise<number> {
   const [step] = snapshotSteps(plan);
   const directory = step?.dataDirectory ?? null;
@@ -48,7 +47,7 @@ async function savedBytes(plan: Plan, live: EnginePorts["live"]): Promise<number
   return isRunning || plan.nodes !== undefined ? size.database : size.all;
 }
 
-/** Bytes of the objects that the plan writes, by formatAddress; absent ones have none. */
+/** Returns the current sizes in bytes of the existing objects that the plan writes, keyed by `formatAddress`. */
 export async function sizesOf(plan: Plan, store: Store): Promise<ReadonlyMap<string, number>> {
   const sizes = new Map<string, number>();
   for (const { address } of plan.guards.filter(({ use }) => use === "written")) {

@@ -1,4 +1,4 @@
-// An open run that failed waiting for etcd, and whose nodes are too few for a quorum. Resuming it would fail in the same way.
+// Detects an open run that failed waiting for etcd and has too few nodes for a quorum. Resuming it would fail again.
 import { refusedNames } from "../../core/model/refusal.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
@@ -13,7 +13,10 @@ import { readEtcd, readRunning } from "../read/read-running.ts";
 import type { Session } from "../session/session.ts";
 import { nodesOf, withStores, worldPorts } from "../session/session-ports.ts";
 
-/** Reads the nodes only if the run has failed at etcd. @throws AppError `run-lacks-quorum` */
+/**
+ * Rejects a run whose nodes cannot form a quorum. It reads them only if the run failed at etcd. @throws AppError
+ * `run-lacks-quorum`
+ */
 export async function refuseStrandedRun(
   session: Session,
   { run, plan, view }: { readonly run: string; readonly plan: Plan; readonly view: RunView },

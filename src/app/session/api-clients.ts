@@ -7,7 +7,7 @@ import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import type { ClientPair, ClientPairs } from "../../drivers/health/probes.ts";
 import type { Store } from "../../engine/ports/store.ts";
 
-/** Each pair is read only when it is needed, and every time: a renewal replaces the files between two health checks. */
+/** Returns a generator of the node's client key pairs. It rereads them every time, because a renewal replaces the files. */
 export function readApiClients(
   { node, apiClients = [] }: LiveInventory,
   openStore: (node: string) => Store & { close(): void },

@@ -1,4 +1,5 @@
-// A control plane that a cluster runs in pods, as a place: its files are keys of Secrets, its processes workloads, and its runs are kept beside them.
+// Represents a hosted control plane as a place: its files are keys of Secrets, its processes are workloads, and its runs are
+// stored in Secrets of the same namespace.
 import { hostname } from "node:os";
 import { splitObjectPath } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -21,17 +22,17 @@ import { systemTimer } from "./live.ts";
 import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Session, type SessionOptions } from "./session.ts";
 
-/** ms, for what is restarted whatever it answers. */
+/** The shorter probe timeout for processes that are restarted regardless of their response. */
 const hurriedMs = 1500;
 
 export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
   readonly client: KubeClient;
   readonly namespace: string;
-  /** What it is called there: its own Secrets are called after it. */
+  /** The control plane's name, from which the names of the tool's own Secrets are derived. */
   readonly name: string;
 }
 
-/** What the tool's own objects for a control plane are called, or begin with. */
+/** Returns the name, or name prefix, of the tool's own objects for a control plane. */
 export function ownNameOf(name: string): string {
   return `perennial-${name}`;
 }
@@ -40,7 +41,7 @@ function stagedIn(name: string): string {
   return `${ownNameOf(name)}-staged`;
 }
 
-/** Secrets that runs over a control plane are kept in. */
+/** Returns the names of the Secrets that store a control plane's runs and staged values. */
 export function ownSecretsOf(name: string): readonly string[] {
   return [...stateSecrets(ownNameOf(name)), stagedIn(name)];
 }
@@ -83,7 +84,9 @@ export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions)
   };
 }
 
-/** A run in a pod is known by the pod's name: where the pod is gone, its process is. */
+/**
+ * Identifies lock holders. A process in a pod is identified by the pod's name, and is dead once that pod has ended or is gone.
+ */
 function processesOf(client: KubeClient, namespace: string): Processes {
   const system = systemProcesses();
   const isInPod = client.context === null;
@@ -92,7 +95,7 @@ function processesOf(client: KubeClient, namespace: string): Processes {
     isAlive: async (actor) => {
       const [, pod] = /^pod\/(.+)$/.exec(actor.host) ?? [];
       if (pod === undefined) return system.isAlive(actor);
-      // Of this very pod an earlier container.
+      // The holder may be an earlier container of this same pod.
       if (isInPod && pod === hostname()) return system.isAlive({ ...actor, host: hostname() });
       const found = await client.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
       const phase = textOf(objectOf(found?.["status"])["phase"]);
@@ -103,19 +106,22 @@ function processesOf(client: KubeClient, namespace: string): Processes {
 
 export interface ApiOptions extends SessionOptions, Pick<KubeClientOptions, "kubeconfig" | "context"> {}
 
-/** The control plane that the profile's parameters name; the caller closes it. @throws AppError as {@link choosePlace} does, and the client */
+/**
+ * Opens a session for the hosted control plane that the profile's parameters name. The caller closes it.
+ * @throws AppError `place-unknown`, and the errors of the API client
+ */
 export async function openApi(profile: Profile, options: ApiOptions): Promise<Session> {
   return (await reachApi(profile, options)).session;
 }
 
 export interface ReachedApi {
-  /** Closes the client with it. */
+  /** Closing the session also closes `client`. */
   readonly session: Session;
   readonly client: KubeClient;
   readonly chosen: Chosen;
 }
 
-/** The same, with the way there for what concerns the cluster itself. */
+/** Opens a session for a hosted control plane, and also returns the client for the cluster that hosts it. */
 export async function reachApi(profile: Profile, options: ApiOptions): Promise<ReachedApi> {
   const { environment, kubeconfig, context, choice, live } = options;
   const client = await openKubeClient({ environment, kubeconfig, context });
@@ -133,13 +139,13 @@ export async function reachApi(profile: Profile, options: ApiOptions): Promise<R
 export interface Chosen {
   readonly namespace: string;
   readonly name: string;
-  /** With the name among them. */
+  /** The profile's parameters, including the control plane's name. */
   readonly params: Readonly<Record<string, string>>;
 }
 
 /**
- * Which control plane is meant: the one that a parameter names, or the only one there.
- * @throws AppError `place-unknown` with those that are there; none of them may mean another cluster
+ * Selects the control plane that a parameter names, or the only one in the namespace.
+ * @throws AppError `place-unknown` with the existing ones; an empty list suggests the wrong cluster
  */
 async function choosePlace(
   client: KubeClient,

@@ -44,7 +44,10 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
   };
 }
 
-/** A server that has just started forbids everything until it has loaded its roles, and knows no aggregated API, so it has to be ready first. */
+/**
+ * A server that has just started forbids everything until it has loaded its roles, and knows no aggregated API, so it has to be
+ * ready first.
+ */
 async function whenServed(client: KubeClient, path: string, asking: Asking): Promise<KubeClient> {
   for (const each of new Set(["/readyz", path])) {
     try {

@@ -1,4 +1,4 @@
-// Cluster files on this machine: one, or every *.yaml of a folder.
+// Finds and reads cluster files on this machine: a single file, or every *.yaml in a directory.
 import { readFile, readdir, stat } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
@@ -12,16 +12,16 @@ import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 
 export { readSecretFile } from "../../drivers/shared/files/secret-file.ts";
 
-/** As in the YAML reader: what is longer is no file of ours. */
+/** The maximum file size, the same as in the YAML reader. */
 const limitBytes = 1024 * 1024;
 
 export interface ClusterFiles {
-  /** As the operator wrote them: the file itself, or the folder's files by name. */
+  /** The paths as the operator gave them: the file itself, or the directory's files sorted by name. */
   readonly paths: readonly string[];
   readonly isFolder: boolean;
 }
 
-/** Throws `input-unreadable`, also for a folder without a *.yaml in it. */
+/** Resolves `-f` to cluster files, skipping profile files. @throws AppError `input-unreadable`, also if a directory has none */
 export async function findClusterFiles(path: string): Promise<ClusterFiles> {
   const isFolder = await orUnreadable(path, async () => (await stat(path)).isDirectory());
   if (!isFolder) return { paths: [path], isFolder };
@@ -33,7 +33,7 @@ export async function findClusterFiles(path: string): Promise<ClusterFiles> {
   return { paths, isFolder };
 }
 
-/** Those of a folder by name; none is an answer. */
+/** Lists the candidate cluster files in a directory, sorted by name. The list may be empty. */
 export async function listClusterFiles(path: string): Promise<readonly string[]> {
   const names = await orUnreadable(path, () => readdir(path));
   const meant = await Promise.all(names.map((name) => isClusterFile(join(path, name), name)));
@@ -43,9 +43,9 @@ export async function listClusterFiles(path: string): Promise<readonly string[]>
     .map((name) => join(path, name));
 }
 
-/** Every `*.yaml`; under the names that other editors and systems give it only what says that it is one. */
+/** Accepts every `*.yaml`. Variants such as `.yml` or `.yaml.txt` are accepted only if they have a Perennial `apiVersion`. */
 async function isClusterFile(path: string, name: string): Promise<boolean> {
-  // What macOS puts beside files on foreign disks.
+  // macOS creates these metadata files on other file systems.
   if (name.startsWith("._")) return false;
   if (name.endsWith(".yaml")) return true;
   if (!/\.ya?ml(?:\.txt)?$/i.test(name)) return false;
@@ -56,14 +56,18 @@ async function isClusterFile(path: string, name: string): Promise<boolean> {
   return text !== null && /^apiVersion:\s*["']?perennial\//m.test(text);
 }
 
-/** A profile file may be stored next to the cluster files that name it. A file that cannot be read is reported later, as a cluster file. */
+/**
+ * Checks whether a file is a profile, which may be stored next to the cluster files that name it. Returns false for an unreadable
+ * file, which is reported later as a cluster file.
+ */
 export async function isProfileFile(path: string): Promise<boolean> {
   const text = await readOwnFile(path).then(textOf, () => null);
   return text !== null && /^id:/m.test(text) && !/^(?:apiVersion|kind|nodes):/m.test(text);
 }
 
 /**
- * Reads no profile file. `isInApi` says which kind of profile that file has; without it, the presence of `nodes` decides.
+ * Parses a cluster file without reading the profile file that it may name. `isInApi` specifies whether that profile is for a
+ * hosted control plane. Without it, the presence of `nodes` decides.
  * @throws AppError `cluster-invalid`
  */
 export function parseCluster(text: string, path: string, isInApi?: boolean): Cluster {
@@ -84,7 +88,7 @@ async function isApiProfileFile(path: string): Promise<boolean | undefined> {
   }
 }
 
-/** @throws AppError `input-unreadable`, `cluster-invalid` */
+/** Reads and validates a cluster file, and expands `~` in its paths. @throws AppError `input-unreadable`, `cluster-invalid` */
 export async function readClusterFile(path: string): Promise<Cluster> {
   const text = savedText(await readOwnFile(path), path);
   const first = parseCluster(text, resolve(path));
@@ -104,7 +108,7 @@ export async function readClusterFile(path: string): Promise<Cluster> {
   };
 }
 
-/** The options that a file without nodes stands for, each by the name of its flag. */
+/** Returns the options that are equivalent to a cluster file without nodes, keyed by the names of their flags. */
 export function optionsOf({ profile, params, api }: Cluster) {
   return {
     ...(profile === null ? {} : { profile }),
@@ -114,7 +118,7 @@ export function optionsOf({ profile, params, api }: Cluster) {
   };
 }
 
-/** What to type to act on the cluster of this file: the file, or what it stands for where it has no nodes. */
+/** Returns the arguments that select a file's cluster: `-f FILE`, or the equivalent options for a hosted control plane. */
 export function argumentsOf(cluster: Cluster, path: string): readonly string[] {
   if (cluster.api === undefined || cluster.profile === null) return ["-f", path];
   return Object.entries(optionsOf(cluster)).flatMap(([name, values]) =>
@@ -122,10 +126,7 @@ export function argumentsOf(cluster: Cluster, path: string): readonly string[] {
   );
 }
 
-/**
- * A file that an operator wrote for us.
- * @throws AppError `input-unreadable`
- */
+/** Reads a configuration file of at most 1 MiB. @throws AppError `input-unreadable` */
 export function readOwnFile(path: string): Promise<Buffer> {
   return orUnreadable(path, async () => {
     const { size } = await stat(path);
@@ -138,7 +139,7 @@ export function readOwnFile(path: string): Promise<Buffer> {
   });
 }
 
-/** In whatever encoding it was saved. */
+/** Decodes a cluster file in any supported encoding. @throws AppError `cluster-invalid` */
 function savedText(bytes: Uint8Array, path: string): string {
   const text = textOf(bytes);
   if (text !== null) return text;

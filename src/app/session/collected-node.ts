@@ -1,4 +1,4 @@
-// A node that was collected elsewhere, in the place of the local one: its files from the text of `perennial collect`.
+// Represents the output of `perennial collect` as a readable node.
 import { resolve } from "node:path";
 import { Readable } from "node:stream";
 import { fileAddress } from "../../core/model/address.ts";
@@ -18,10 +18,10 @@ export function isCollected(node: ReadableNode): node is CollectedNode {
   return "collected" in node;
 }
 
-/** A node's text is some 100 KB; with long logs a few MB. */
+/** The maximum input size. A node's facts have about 100 KB, or a few MB with long logs. */
 const limitBytes = 64 * 1024 * 1024;
 
-/** Throws `input-unreadable` for what is not there, and the store's errors. */
+/** Reads a file of collected facts. @throws AppError `input-unreadable` if it is missing, and the store's errors */
 export async function readFacts(path: string): Promise<Uint8Array> {
   const store = openFileStore({ root: "/", node: "local" });
   try {
@@ -34,7 +34,7 @@ export async function readFacts(path: string): Promise<Uint8Array> {
   }
 }
 
-/** What was packed on the way is unpacked. @throws AppError `input-packed` for what another program opens */
+/** Decompresses collected facts if necessary. @throws AppError `input-packed` for a format that needs another program */
 export async function unpackedFacts(bytes: Uint8Array, path: string): Promise<Uint8Array> {
   if (textFormOf(bytes.subarray(0, formHeadBytes)).kind === "text") return bytes;
   const pieces: string[] = [];
@@ -44,7 +44,7 @@ export async function unpackedFacts(bytes: Uint8Array, path: string): Promise<Ui
   throw new AppError("input-packed", { path, form: end.form });
 }
 
-/** Throws `facts-damaged`; `path` is where the text came from. */
+/** Parses collected facts into a readable node. `path` is used in errors. @throws AppError `facts-damaged` */
 export function collectedNode(text: Uint8Array, path: string): CollectedNode {
   const collected = parseCollected(text, path);
   return {

@@ -61,7 +61,7 @@ async function readOnNode({ files, node, path }: LoginSource, name: string): Pro
   return found.state === "present" ? found.bytes : null;
 }
 
-/** Without the host name, the public CAs would prove nothing: anybody can get a certificate from them. */
+/** Returns the CA that the JDBC URL names. Null selects the public CAs, which are safe only with host name verification. */
 async function readCaOfUrl({ ca, tlsMode }: DatabaseLogin, source: LoginSource): Promise<string | null> {
   if (ca === null && tlsMode === "verify-full") return null;
   if (ca === null || ca.form === "trust-store")

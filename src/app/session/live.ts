@@ -1,4 +1,4 @@
-// The running node on this machine: the drivers behind the engine's port; and what runs and is served on any node, looked at once.
+// Opens the drivers for the running node on this machine, and reads the state of any node's processes and listeners.
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
@@ -30,7 +30,7 @@ export const systemTimer: Timer = {
   },
 };
 
-/** A name that is mistyped would be a command that is never used. */
+/** Rejects custom commands for an unknown process, which would otherwise be silently ignored. @throws AppError `value-invalid` */
 export function refuseStrangers(commands: CommandsByProcess, processes: readonly ProcessSlot[]): void {
   const known = [...new Set(processes.map(({ consumer }) => consumer))];
   const stranger = Object.keys(commands).find((name) => !known.includes(name));
@@ -44,20 +44,20 @@ export function refuseStrangers(commands: CommandsByProcess, processes: readonly
 
 export interface OpenLiveOptions extends LiveChoice {
   readonly root: string;
-  /** Absolute; what is kept of processes lies in it. */
+  /** The absolute path of the state directory, which also stores the records of processes. */
   readonly stateDirectory: string;
   readonly commands: CommandsByProcess;
   readonly clients: ClientPairs;
 }
 
-/** Opens the drivers for the processes that discovery found. Nothing is dialled yet. */
+/** Opens the drivers for the processes that discovery found. It does not connect to anything yet. */
 export function openLive(
   { root, stateDirectory, runtime, commands, clients }: OpenLiveOptions,
   { processes, runtimeEndpoint }: LiveInventory,
 ): Live {
   return {
     processes: openProcesses({
-      // Its shells end with this process.
+      // The host needs no closing, because its shells exit with this process.
       host: localHost({ name: hostname() }),
       root,
       consumers: processes.map(consumerOf),
@@ -76,7 +76,7 @@ export function openLive(
   };
 }
 
-/** As the drivers of processes take it. */
+/** Converts a discovered process into the form that the process drivers take. */
 export function consumerOf(process: ProcessSlot): Consumer {
   const { consumer, manifest, container, pod, unit, isFromApi, flags = [] } = process;
   return {
@@ -91,16 +91,19 @@ export function consumerOf(process: ProcessSlot): Consumer {
   };
 }
 
-/** Kubelets of 1.22 and 1.23 lose a static pod whose manifest comes back soon (kubernetes/kubernetes#104648). */
+/**
+ * Checks for Kubernetes 1.22 and 1.23, whose kubelet loses a static pod if its manifest is moved back quickly
+ * (kubernetes/kubernetes#104648).
+ */
 export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
   const version = processes.find(({ consumer }) => consumer === "kube-apiserver")?.version ?? "";
   return /^1\.2[23]\./.test(version);
 }
 
-/** ms. A process whose certificates have all ended hangs until it gives up: that it is slow would be no news either. */
+/** The shorter probe timeout for a process whose certificates have all expired. Such a process is expected to hang. */
 const hurriedMs = 500;
 
-/** Whether nothing that a process has loaded is still valid: it is restarted, whatever it answers. */
+/** Returns a predicate for processes whose certificates have all expired. These are restarted regardless of their response. */
 export function hurriedBy({ at, slots }: Facts): (process: ProcessSlot) => boolean {
   return ({ reads, declared }) => {
     // One that reloads is restarted only if it is unhealthy, so it gets the usual time to respond.
@@ -113,7 +116,7 @@ export function hurriedBy({ at, slots }: Facts): (process: ProcessSlot) => boole
   };
 }
 
-/** Every process and every listener, all at once; what cannot be looked at is a fact too. */
+/** Queries all processes and listeners of a node in parallel. Failures are recorded in the facts instead of being thrown. */
 export async function lookLive(
   live: Live,
   inventory: LiveInventory,
@@ -145,7 +148,7 @@ async function lookAt(
   probes: Probes,
   { consumer, health }: ProcessSlot,
 ): Promise<ProcessFacts> {
-  // Both at once: a process that hangs answers only by its deadline.
+  // Run both queries in parallel, because a hanging process uses up the whole timeout.
   const answer =
     health.form === "http"
       ? probes.ailment(health.endpoint, health.path)

@@ -1,4 +1,4 @@
-// The engine's ports over several nodes: every address goes to its node, every before-image stays on its node.
+// Combines the stores and state directories of several nodes. Each address is routed to its node, where its backup also stays.
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
 import type { RunId, Staged } from "../../core/model/run.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -8,7 +8,7 @@ import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
 
-/** One store for all nodes. Addresses of other nodes are a TypeError. */
+/** Returns a store that routes each address to its node's store. With several stores, an unknown node is a TypeError. */
 export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): WritableStore {
   const [only, ...others] = stores.values();
   if (only && others.length === 0) return only;
@@ -27,7 +27,7 @@ export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): Writ
     discard: (staged) => of(staged.object).discard(staged),
     link: async (address, options) => on(address.node).link?.(address, options),
     remove: (address, options) => on(address.node).remove(address, options),
-    // Nodes side by side, even those of which each does one thing after the other.
+    // Nodes are processed in parallel, even those whose own store works sequentially.
     together: Math.max(...[...stores.values()].map(({ together = 1 }) => together), 1),
     commitAll: async (groups, options) => {
       const byNode = new Map<WritableStore, (readonly Staged[])[]>();
@@ -54,20 +54,20 @@ export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): Writ
   };
 }
 
-/** `runs/RUN/before/NODE/...`: the old bytes of a node, keys among them, which do not leave it. */
+/** Matches `runs/RUN/before/NODE/...`: a node's backups, which include private keys and never leave that node. */
 const beforeImage = /^runs\/[^/]+\/before\/([^/]+)\//;
 
-/** `pending/NODE/...`: keys that wait on the node that will use them, where its own commands find them. */
+/** Matches `pending/NODE/...`: pending keys, stored on the node that will use them so that its own commands find them too. */
 const pendingKey = /^pending\/([^/]+)\//;
 
 export interface NodeStates {
-  /** What belongs to runs over several nodes. */
+  /** Each node's directory for the runs of this cluster. */
   readonly runs: ReadonlyMap<NodeName, StateDirectory>;
-  /** The node's own. */
+  /** Each node's own state directory. */
   readonly own: ReadonlyMap<NodeName, StateDirectory>;
 }
 
-/** The operator's own state directory, with before-images and pending keys on their nodes. */
+/** Returns the operator's state directory, with backups and pending keys routed to their nodes. */
 export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeStates): StateDirectory {
   const owners = new Map([...own].map(([node, state]) => [plainName(node), state]));
   const ownerOf = (file: string): StateDirectory | undefined => {
@@ -87,7 +87,7 @@ export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeSta
     replace: (file, bytes) => of(file).replace(file, bytes),
     keep: (file, bytes, attributes) => of(file).keep(file, bytes, attributes),
     together: Math.max(...[...nodes.values()].map(({ together = 1 }) => together), 1),
-    // A whole run goes everywhere; the operator's part last, so that what is left can be found.
+    // Remove a run from every node, and from the operator's directory last, so that any remainder can still be found.
     remove: async (file) => {
       const owner = ownerOf(file);
       if (owner) return owner.remove(file);
@@ -97,13 +97,13 @@ export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeSta
   };
 }
 
-/** Copies of plan and journal in the state directories of `names`, replaced as a whole. */
+/** Returns the port that replaces the copies of a run's plan and journal on the nodes in `names`. */
 export function copiesOnNodes(
   main: StateDirectory,
   nodes: ReadonlyMap<NodeName, StateDirectory>,
   names: readonly NodeName[] = [...nodes.keys()],
 ): Pick<RunCopies, "update"> {
-  /** A plan never changes: `RUN NODE` of those that are there. */
+  /** The `RUN NODE` pairs whose plan has been copied. A plan never changes, so it is copied once. */
   const planned = new Set<string>();
   const copies = [...nodes].filter(([node]) => names.includes(node));
   return {
@@ -132,7 +132,7 @@ interface Copies {
   readonly journal: Uint8Array | null;
 }
 
-/** False when the node could not be written to. A journal without its plan would be of no use: the plan goes first. */
+/** Copies the plan and then the journal, which is useless without it. Returns false if the node could not be written to. */
 async function copied(state: StateDirectory, run: RunId, { plan, journal }: Copies): Promise<boolean> {
   try {
     if (plan !== null) await state.replace(`runs/${run}/plan.json`, plan);

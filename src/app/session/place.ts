@@ -1,4 +1,4 @@
-// A node as the use cases need it, whatever the way to it: its files, what it keeps for runs, what runs there.
+// Defines a place: the interface to a node's files, state directory and processes, independent of the transport.
 import { join, resolve } from "node:path";
 import type { Capabilities } from "../../core/model/capabilities.ts";
 import type { NodeName } from "../../core/model/address.ts";
@@ -24,83 +24,85 @@ import { withDatabases } from "./with-databases.ts";
 
 export { runtimeNames };
 
-/** A node whose files can be read: on this machine, on another one, or collected there. */
+/** A node whose files can be read: on this machine, on another one, or from collected facts. */
 export interface ReadableNode extends Pick<Capabilities, "storesObjects"> {
-  /** `/` is the live node. */
+  /** The directory that contains the node's files. It is `/` for a live node. */
   readonly root: string;
-  /** Opens the files under the node's name; the caller closes it. */
+  /** Opens the node's store under the given node name. The caller closes it. */
   openStore(node: NodeName): ListingStore & { close(): void };
-  /** Programs of a control plane that run there outside of containers; undefined for a tree of files. */
+  /** Lists the control-plane programs that run outside containers. Undefined for a `--root` directory. */
   readonly running?: () => Promise<readonly RunningCommand[]>;
-  /** Logs of the processes whose manifests these are, where they do not lie in its files. */
+  /** Streams the logs of the processes with these manifests. Defined only if the logs are not among the node's files. */
   readonly logs?: (manifests: readonly string[]) => AsyncIterable<PodLog>;
-  /** What holds it, where that is a cluster: as its kubeconfig calls it. */
+  /** For a hosted control plane, the hosting cluster's name in the kubeconfig. */
   readonly cluster?: string;
-  /** For a node whose files do not say it; default is this machine's, below `/`. */
+  /** The fallback name if the node's files contain none. Defaults to this machine's host name if `root` is `/`. */
   readonly hostName?: string;
-  /** What a cluster file calls it; files that say otherwise are `node-is-another`. */
+  /** The node's name in the cluster file. If its files report another name, reading fails with `node-is-another`. */
   readonly nodeName?: NodeName;
-  /** Each question is a way there and back, and many at once are one: what will be asked for is asked for together. */
+  /** True if every request costs a network round trip, so that files should be prefetched together. */
   readonly isFar?: true;
-  /** Its files are on this machine, below `root`. */
+  /** True if the node's files are on this machine, below `root`. */
   readonly isHere?: true;
 }
 
 export type PlaceStore = WritableStore & PreflightStore & ListingStore & { close(): void };
 
 export interface Place extends ReadableNode {
-  /** As the cluster file has it; null for a lone node, which no file describes. */
+  /** The node's entry in the cluster file. Null without a cluster file. */
   readonly node: ClusterNode | null;
-  /** False for a tree of files: nothing of it is dialled. */
+  /** False in files-only mode, in which no process or listener is contacted. */
   readonly isDialled: boolean;
-  /** The way to its listeners; undefined: from this machine. */
+  /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
   readonly dial: Dial | undefined;
   openStore(node: NodeName): PlaceStore;
-  /** A folder of the node's own `var/lib/perennial`; the empty path is that itself. */
+  /** Opens a subdirectory of the node's own `var/lib/perennial`, or that directory itself if `path` is empty. */
   state(path: string): StateDirectory;
-  /** Runs over it alone are kept in its own state directory, wherever the operator is. */
+  /** True if the place stores its runs in its own state directory, regardless of the operator's machine. */
   readonly keepsRuns?: true;
   /** False if its state directory cannot hold a file as large as a snapshot of etcd. */
   readonly canKeepSnapshot?: false;
-  /** Who we are there, and who still runs; default: as this machine knows it. */
+  /** Identifies this process and other lock holders. Defaults to this machine's process table. */
   readonly processes?: Processes;
-  /** Whether the holder of a lock still runs; default: as far as this machine knows. */
+  /** Checks whether a lock's holder is still running. Defaults to a check on this machine. */
   readonly lifeOf?: LifeOf;
-  /** What runs there, with the operator's own commands for it; null when only its files are worked on. Nothing is dialled yet. */
+  /**
+   * Opens the drivers for the node's processes with the operator's custom commands, without connecting. Null in files-only mode.
+   */
   live(inventory: LiveInventory, commands: CommandsByProcess): Promise<Live | null>;
-  /** Its clock against this machine's; null when they are the same clock. */
+  /** Measures the offset of the node's clock from this machine's. Returns null if it has no separate clock. */
   clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
-  /** What `perennial collect` says of it; absent where there is no machine to ask. */
+  /** Returns the output of `perennial collect` for the node. Undefined if the place is not a machine. */
   readonly collect?: (request: Omit<CollectRequest, "root">) => Promise<string>;
-  /** Ends the way there; the next question begins it anew. */
+  /** Closes the connection. The next call reconnects. */
   close(): Promise<void>;
 }
 
-/** What the operator says of the processes. */
+/** The operator's options for finding processes. */
 export interface LiveChoice {
-  /** `--runtime`; null takes the one that lists the pods. */
+  /** The value of `--runtime`. Null selects the runtime that lists the pods. */
   readonly runtime: RuntimeName | null;
 }
 
 export interface PlaceOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** `--allow-links-to`, paths as seen on the node. */
+  /** The values of `--allow-links-to`, as paths on the node. */
   readonly allowLinksTo: readonly string[];
-  /** How running nodes are reached; null works on files only. */
+  /** The options for finding processes. Null selects files-only mode. */
   readonly live: LiveChoice | null;
-  /** Where a node keeps what belongs to the session's runs, below its `var/lib/perennial`. */
+  /** The subdirectory of a node's `var/lib/perennial` that holds its data for the session's runs. */
   readonly runsIn?: string;
 }
 
 export interface PlaceHere extends PlaceOptions {
-  /** `/` is this machine. */
+  /** The directory that contains the node's files. `/` means that the node is this machine. */
   readonly root: string;
   readonly node: ClusterNode | null;
-  /** Where its runs are kept when that is not its own `var/lib/perennial`. */
+  /** The directory for the node's runs, if it is not its own `var/lib/perennial`. */
   readonly stateDirectory?: string | null;
 }
 
-/** This machine, or a tree of files on it. */
+/** Creates the place for this machine, or for a node's files in a local directory. */
 export function placeHere(options: PlaceHere): Place {
   const { allowLinksTo, live, node } = options;
   const root = resolve(options.root);

@@ -1,4 +1,5 @@
-// Loads a profile file and the files that it extends. The build puts this module, with the schema library, into a file of its own.
+// Loads a profile file and the files that it extends. The build puts this module, with the schema library, into a file of its
+// own.
 import { createHash } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
@@ -19,8 +20,10 @@ export interface ProfileDefinition {
 const maxBytes = 256 * 1024;
 
 /**
+ * Loads and validates a profile file, and merges its parents into it.
  * @param builtin the profiles that `extends` can name by id
- * @throws AppError `profile-file-unreadable`, `profile-file-invalid`; both name the file that has the problem, which may be a parent
+ * @throws AppError `profile-file-unreadable`, `profile-file-invalid`; both name the file that has the problem, which may be a
+ * parent
  */
 export function loadProfileFile(
   path: string,

@@ -21,33 +21,35 @@ export function isReadOnly(found: RegisteredProfile): found is BuiltinOwned {
   return "owner" in found.profile;
 }
 
-/** The ids of the built-in profiles whose certificates Perennial renews. */
+/** Returns the IDs of the built-in profiles whose certificates Perennial renews. */
 export function renewableIds(): readonly string[] {
   return builtinProfileIds();
 }
 
-/** The ids of the built-in profiles for control planes in an API. */
+/** Returns the IDs of the built-in profiles for control planes in an API. */
 export function apiProfileIds(): readonly string[] {
   return builtinProfileIds().filter((id) => builtinProfileSource(id)?.["place"] !== undefined);
 }
 
-/** Returns undefined unless `id` is among {@link renewableIds}. */
+/** Returns the title of a built-in profile, or undefined unless `id` is among {@link renewableIds}. */
 export function builtinTitle(id: string): string | undefined {
   const title = builtinProfileSource(id)?.["title"];
   return typeof title === "string" ? title : undefined;
 }
 
-/** Yields the profiles that a node can be recognised as, the most specific first. Profile files are never recognised, only named. */
+/**
+ * Yields the profiles that a node can be recognised as, the most specific first. Profile files are never recognised, only named.
+ */
 export function* recognisableProfiles(): Generator<ResolvedProfile> {
   for (const id of profilesToTry()) yield builtinProfile(id);
 }
 
-/** The profile for a control plane that systemd runs and that no other profile recognises. */
+/** Returns the profile for a control plane that systemd runs and that no other profile recognises. */
 export function fallbackProfile(): ResolvedProfile {
   return builtinProfile("units");
 }
 
-/** Few nodes need these, so their table is loaded on demand. */
+/** Returns the built-in profiles of read-only distributions. Few nodes need them, so they are loaded on demand. */
 export async function readOnlyProfiles(): Promise<readonly BuiltinOwned[]> {
   return (await import("../../core/profile/builtin-owned.ts")).ownedProfiles();
 }
@@ -66,7 +68,7 @@ export async function findProfile(name: string): Promise<RegisteredProfile> {
   throw new AppError("profile-unknown", { profile: name, known });
 }
 
-/** @throws AppError `profile-file-unreadable`, `profile-file-invalid` */
+/** Loads the profile file at `path`. @throws AppError `profile-file-unreadable`, `profile-file-invalid` */
 export async function loadProfile(path: string): Promise<RegisteredProfile> {
   const { loadProfileFile } = await import("./profile-files.ts");
   const parents = new Map([
@@ -80,7 +82,9 @@ export async function loadProfile(path: string): Promise<RegisteredProfile> {
   return { profile: resolveProfile(definition), digest, file: resolve(path), definition };
 }
 
-/** Returns the profile that a plan was made with, without reading a file; null for a built-in id that this version does not have. */
+/**
+ * Returns the profile that a plan was made with, without reading a file; null for a built-in id that this version does not have.
+ */
 export function profileOfPlan({ profile: { id, ...stored } }: Pick<Plan, "profile">): ResolvedProfile | null {
   if (stored.definition !== undefined) return { ...stored, profile: resolveProfile(stored.definition) };
   return builtinProfileIds().includes(id) ? builtinProfile(id) : null;

@@ -1,4 +1,4 @@
-// The engine's port for a running node behind a host: listeners dialled from there, processes looked at and restarted there.
+// Implements the engine's port for a running remote node. Listeners are contacted, and processes restarted, through its host.
 import { posix } from "node:path";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts";
 import { openApiServer } from "../../drivers/health/api-server.ts";
@@ -12,21 +12,21 @@ import type { Live } from "../../engine/ports/live.ts";
 import { consumerOf, isMoveUnsafe, systemTimer } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
 
-/** ms, on top of the way there. */
+/** The shorter probe timeout for expired processes. It allows for the network round trip. */
 const hurriedMs = 1500;
 
 export interface RemoteLiveOptions {
-  /** The node's own, absolute: `/var/lib/perennial`. */
+  /** The absolute path of the node's own state directory, `/var/lib/perennial`. */
   readonly stateDirectory: string;
-  /** The folder there that holds `runs`. */
+  /** The directory on the node that contains `runs`. */
   readonly runs: string;
   readonly clients?: ClientPairs;
 }
 
 /**
- * Opens the drivers for the processes that discovery found. Nothing is dialled yet, and the host stays the caller's. A peer behind the tunnel is
- * verified, or pinned, here. Snapshots of etcd become files of this machine; the cold copy of a stopped member stays on the node, in the
- * same run's folder of its own state directory, and is read from there when it goes into an encrypted archive.
+ * Opens the drivers for a remote node's processes, without connecting. The caller still owns `host`. TLS peers behind the tunnel
+ * are verified or pinned on this machine, and etcd snapshots are stored here too. The cold copy of a stopped member stays in the
+ * run's directory on the node, from where it is read for an encrypted archive.
  */
 export function openRemoteLive(
   host: Host,

@@ -1,4 +1,4 @@
-// The node's files, and beside them what a plan only reads: pending keys in the state directory, answers wherever the operator has them.
+// Extends a node's store with the read-only inputs of a plan: pending keys and externally signed certificates.
 import { posix } from "node:path";
 import { fileAddress, type NodeName, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -8,18 +8,20 @@ import { stateOnNode } from "../../core/model/state-places.ts";
 
 type Read = WritableStore["read"];
 
-/** How addresses of other stores than files are read. */
+/** The read functions for signed certificates (`answer`) and pending keys (`pending`). */
 export interface Readers {
   readonly answer: Read;
   readonly pending: Read;
 }
 
-/** `answer` addresses are absolute paths of this machine, whatever root the node has; `pending` ones are below the state directory. */
+/**
+ * Returns the readers for a single node. `answer` paths are absolute on this machine; `pending` paths are in the state directory.
+ */
 export function readersHere(stateDirectory: string): Readers {
   return { answer: readAnswerFile, pending: async (...asked) => readBelow(stateDirectory, ...asked) };
 }
 
-/** The same for several nodes: the operator has the answers, and each node its own pending keys. */
+/** Returns the readers for a cluster. Signed certificates are read from this machine, and pending keys from their nodes. */
 export function readersOfNodes(stores: ReadonlyMap<NodeName, Pick<WritableStore, "read">>): Readers {
   return {
     answer: readAnswerFile,
@@ -34,7 +36,7 @@ export function readersOfNodes(stores: ReadonlyMap<NodeName, Pick<WritableStore,
 
 export const readAnswerFile: Read = async (...asked) => readBelow("/", ...asked);
 
-/** Addresses of the named stores are read by their readers, everything else is the main store's. Nothing is written there. */
+/** Returns a store that reads `answer` and `pending` addresses through `readers`, and passes everything else to `main`. */
 export function routedStore(main: WritableStore, readers: Readers): WritableStore {
   return {
     ...main,
@@ -46,7 +48,7 @@ export function routedStore(main: WritableStore, readers: Readers): WritableStor
   };
 }
 
-/** One read, nothing kept open: these are few. */
+/** Reads one file through a temporary store. Such reads are too rare to keep one open. */
 async function readBelow(root: string, address: StoredAddress, options?: ReadOptions): Promise<Observation> {
   try {
     const store = openFileStore({ root, node: address.node });

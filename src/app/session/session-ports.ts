@@ -1,4 +1,4 @@
-// The composition root of a run: the engine's ports over the places of a session, with the real world behind them.
+// The composition root of a run: builds the engine's ports for a session from the real drivers.
 import { profileOfPlan } from "./profile-registry.ts";
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
@@ -29,7 +29,7 @@ import { runCopies } from "../run/run-copies.ts";
 import { mainState, placeOfNode, type Session, theOnlyPlace } from "./session.ts";
 import { toolVersion } from "../version.ts";
 
-/** A place under its node's name. */
+/** A place with the name of its node. */
 export interface NamedPlace {
   readonly place: Place;
   readonly name: NodeName;
@@ -37,7 +37,7 @@ export interface NamedPlace {
 
 export type Stores = ReadonlyMap<NodeName, PlaceStore>;
 
-/** The files of some nodes, open for `action`. */
+/** Opens the stores of `nodes`, runs `action`, and closes them. */
 export async function withStores<T>(
   nodes: readonly NamedPlace[],
   action: (stores: Stores) => Promise<T>,
@@ -50,7 +50,10 @@ export async function withStores<T>(
   }
 }
 
-/** Every node that the plan speaks of, open for the engine; those that have nothing but a member of etcd to be asked are neither locked nor written to. */
+/**
+ * Runs `action` with the engine's ports for all nodes of a plan. Nodes whose etcd member is only queried are neither locked nor
+ * written to.
+ */
 export async function withPlan<T>(
   session: Session,
   plan: Plan,
@@ -60,8 +63,8 @@ export async function withPlan<T>(
   const all = placesOf(session, [...own, ...membersOf({ plan }).map(({ node }) => node)]);
   const live = hasLiveSteps(plan) ? await livePorts(all, plan, session.choice) : null;
   const nodes = placesOf(session, own);
-  // A member is asked with a certificate that its own node's authority signs, whether the plan has steps there or not.
-  // Later stages read certificates and kubeconfigs of further nodes, which are neither locked nor written to.
+  // Querying a member needs a certificate from its own node's CA, even if the plan has no steps there. Later stages read
+  // certificates and kubeconfigs of further nodes, which are neither locked nor written to.
   const read = placesOf(session, [
     ...all.map(({ name }) => name),
     ...(plan.stages ?? []).flatMap(nodesOfStage),
@@ -82,7 +85,7 @@ async function apiPorts(
   return { apis: (await import("./cluster-apis.ts")).openClusterApis(session, store) };
 }
 
-/** The same for who only looks: nothing is dialled, and nothing that runs is asked. */
+/** Runs `action` with ports for the files of a plan's nodes. No process or listener is contacted. */
 export async function withFilesOf<T>(
   session: Session,
   plan: Plan,
@@ -92,7 +95,7 @@ export async function withFilesOf<T>(
   return withStores(nodes, (stores) => action(portsOf(session, { nodes, stores, live: null })));
 }
 
-/** Nodes that the plan reads or writes files of, or has steps for; answers are the operator's. */
+/** Returns the nodes on which a plan has files, steps or stages, with duplicates. Signed certificates belong to no node. */
 export function nodesOf(plan: Plan): readonly NodeName[] {
   return [
     ...plan.guards
@@ -103,7 +106,7 @@ export function nodesOf(plan: Plan): readonly NodeName[] {
   ];
 }
 
-/** @throws AppError `plan-invalid` */
+/** Returns the places of the named nodes, sorted and without duplicates. @throws AppError `plan-invalid` for an unknown node */
 export function placesOf(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
   return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(session, name) }));
 }
@@ -114,7 +117,7 @@ interface Opened {
   readonly live: ReadonlyMap<NodeName, Live> | null;
 }
 
-/** What needs no file of any node: journals, locks, copies; of all nodes where none are named. */
+/** Returns ports for journals, locks and their copies, without access to the nodes' files. `names` defaults to all nodes. */
 export function statePorts(
   session: Session,
   names: readonly NodeName[] = session.places.map(({ nodeName = "" }) => nodeName),
@@ -139,14 +142,17 @@ export function worldPorts(): Omit<EtcdPorts, "store"> {
   return { clock: systemClock, randomness: systemRandomness, keys: threadPoolKeyGenerator() };
 }
 
-/** Pending keys wait on the node that will use them: with a lone node's runs, else in each node's own state directory. */
+/**
+ * Returns the readers for signed certificates and pending keys. The keys are stored with a single node's runs, or else on each
+ * node.
+ */
 export function readersOf({ cluster, stateDirectory }: Session, stores: Stores): Readers {
   return cluster === null ? readersHere(stateDirectory) : readersOfNodes(stores);
 }
 
 type RunPorts = Pick<EnginePorts, "state" | "locks" | "copies" | "processes">;
 
-/** The lock is the node's own, wherever its runs are kept. */
+/** Returns the run ports for a single node. The lock is in the node's own state directory, even if runs are stored elsewhere. */
 function alone(session: Session): RunPorts {
   return {
     processes: theOnlyPlace(session).processes ?? systemProcesses(),
@@ -155,15 +161,18 @@ function alone(session: Session): RunPorts {
   };
 }
 
-/** The operator has plans and journals; each node its before-images, its pending keys, a lock, and copies for a colleague. */
+/**
+ * Returns the run ports for a cluster. The operator's machine stores plans and journals. Each node stores its backups, its
+ * pending keys, a lock, and copies from which another operator can take over.
+ */
 function together(session: Session, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
   const main = mainState(session);
   const part = partOf(cluster);
   const runs = new Map(nodes.map(({ place, name }) => [name, place.state(part)]));
   const own = new Map(nodes.map(({ place, name }) => [name, place.state("")]));
-  // The same path on another machine is another folder.
+  // The same path on another machine is a different directory.
   const isHere = (name: NodeName): boolean => placeOfNode(session, name).isFar !== true;
-  // Who works on one of the nodes has his own part there: it is no copy.
+  // If the operator works on one of the nodes, that node's directory is the original and needs no copy.
   const copied = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
   return {
     processes: systemProcesses(),
@@ -185,7 +194,10 @@ function liveOn(live: ReadonlyMap<NodeName, Live>, node: NodeName): Live {
   });
 }
 
-/** null where nothing may be dialled. Manifests that a killed restart took away are put back first, or discovery would not find their processes. */
+/**
+ * Opens the live ports of the nodes, or returns null in files-only mode. It first restores manifests that an interrupted restart
+ * moved away, because discovery would otherwise miss their processes.
+ */
 async function livePorts(
   nodes: readonly NamedPlace[],
   plan: Plan,

@@ -1,4 +1,4 @@
-// The places of one command: a lone node, or the nodes of a cluster file; and where the runs over them are kept.
+// A session: the places that one command works on (a single node, or a cluster file's nodes) and their state directory.
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
@@ -14,23 +14,23 @@ import { inParallel, nodesAtOnce } from "../in-parallel.ts";
 import { type LiveChoice, type Place, type PlaceOptions, placeHere } from "./place.ts";
 
 export interface Session {
-  /** null for a lone node. */
+  /** The cluster file, or null for a single node. */
   readonly cluster: Cluster | null;
-  /** In the order of the file; of a lone node the only one. */
+  /** The places in the order of the cluster file. There is exactly one without a cluster file. */
   readonly places: readonly Place[];
-  /** Which distribution the nodes are of. */
+  /** The profile selection for the nodes. */
   readonly choice: ProfileChoice;
-  /** Absolute path on this machine: plans and journals of the runs over these places. */
+  /** The absolute path of the directory that stores the session's plans and journals. */
   readonly stateDirectory: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** False when times are given and not this machine's own: then no file and no other clock speaks of them. */
+  /** False if the time is simulated. The machine's files and other clocks are then not compared with it. */
   readonly isMachineClock: boolean;
 }
 
 export interface SessionOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly allowLinksTo: readonly string[];
-  /** How processes are found; null works on files only. */
+  /** The options for finding processes. Null selects files-only mode. */
   readonly live: LiveChoice | null;
   readonly choice: ProfileChoice;
   /** `--state-dir`; null for the default. */
@@ -39,9 +39,9 @@ export interface SessionOptions {
 }
 
 export interface ClusterOptions extends SessionOptions {
-  /** True when trees of files are dialled too. */
+  /** True with `--probe`, which also contacts the processes of nodes that are given as local directories. */
   readonly isProbed: boolean;
-  /** What the operator was asked for, once for all nodes. */
+  /** The passwords that the operator entered, once for all nodes. */
   readonly passwords?: Passwords;
 }
 
@@ -50,7 +50,7 @@ export interface Passwords {
   readonly sudoPassword?: () => Promise<string>;
 }
 
-/** The node at `root`, with its runs in its own `var/lib/perennial`. Nothing is read yet. */
+/** Opens a session for the node at `root`, without reading anything. Runs default to the node's own `var/lib/perennial`. */
 export function openNode(root: string, options: SessionOptions): Session {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = resolve(options.stateDirectory ?? join(root, stateOnNode));
@@ -58,14 +58,14 @@ export function openNode(root: string, options: SessionOptions): Session {
   return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
-/** A lone place whose runs lie with it. */
+/** Opens a session for a single place that stores its own runs, such as a hosted control plane. */
 export function openPlace(place: Place, options: Omit<SessionOptions, "live">): Session {
   const { environment, choice, isMachineClock } = options;
   const stateDirectory = place.state("").path;
   return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
-/** Nothing is reached yet; the caller closes it. */
+/** Opens a session for the nodes of a cluster file, without connecting to them. The caller closes it. */
 export async function openCluster(cluster: Cluster, options: ClusterOptions): Promise<Session> {
   const { environment, choice, isMachineClock } = options;
   const runsIn = partOf(cluster.name);
@@ -79,7 +79,7 @@ export async function openCluster(cluster: Cluster, options: ClusterOptions): Pr
   };
 }
 
-/** The one place where a way to a node is chosen. */
+/** Creates the place for a node. This is the only function that chooses a node's transport. */
 async function placeOf(node: ClusterNode, options: ClusterOptions & PlaceOptions): Promise<Place> {
   const { reach } = node;
   if (reach.kind === "ssh") {
@@ -96,7 +96,7 @@ export async function closeSession({ places }: Session): Promise<void> {
   await inParallel(places, nodesAtOnce, (place) => place.close());
 }
 
-/** Below the node's state directory for root, who may be on a node; else where the XDG specification puts state. */
+/** Returns a cluster's default state directory: below /var/lib/perennial for root, otherwise below the XDG state directory. */
 function defaultStateDirectory(name: string, environment: SessionOptions["environment"]): string {
   if (process.getuid?.() === 0) return nodeDirectoryOf(name);
   const base = environment["XDG_STATE_HOME"];
@@ -104,23 +104,23 @@ function defaultStateDirectory(name: string, environment: SessionOptions["enviro
   return join(base === undefined || base === "" ? join(home, ".local/state") : base, "perennial", name);
 }
 
-/** Lock, plans and journals of the runs over these places. */
+/** Opens the state directory that holds the session's lock, plans and journals. */
 export function mainState({ cluster, places, stateDirectory, environment }: Session): StateDirectory {
   const [place] = places;
   if (cluster === null && place?.keepsRuns) return place.state("");
   return openStateDirectory(stateDirectory, { failpoints: failpointsFromEnvironment(environment) });
 }
 
-/** Of a lone node. */
+/** Returns the place of a single-node session. */
 export function theOnlyPlace({ places }: Pick<Session, "places">): Place {
   const [place] = places;
   if (place) return place;
   throw new TypeError("a session without a place");
 }
 
-/** @throws AppError `plan-invalid` for a node that the cluster does not have */
+/** Returns the place of the named node. @throws AppError `plan-invalid` if the cluster has no such node */
 export function placeOfNode(session: Session, node: NodeName): Place {
-  // A lone node is whatever its own files call it.
+  // A single node takes its name from its own files, so any name matches.
   if (session.cluster === null) return theOnlyPlace(session);
   const place = session.places.find(({ nodeName }) => nodeName === node);
   if (place) return place;
@@ -130,7 +130,7 @@ export function placeOfNode(session: Session, node: NodeName): Place {
   });
 }
 
-/** Where keys wait for answers of a CA elsewhere: with a lone node's runs, else in each node's own state directory. */
+/** Returns the state directories for pending keys: the session's for a single node, otherwise each node's own. */
 export function pendingStates(
   session: Session,
   nodes: readonly { readonly place: Place }[] = session.places.map((place) => ({ place })),

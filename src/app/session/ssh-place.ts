@@ -1,4 +1,4 @@
-// A node of a cluster that is reached through SSH: its files, its own state directory, what runs there.
+// Implements a place for a cluster's node that is reached over SSH.
 import { posix } from "node:path";
 import type { ClusterNode } from "../../core/model/cluster.ts";
 import { openSshHost, type OpenSshHostOptions } from "../../drivers/exec/open-ssh-host.ts";
@@ -19,13 +19,13 @@ import { openRemoteLive } from "./remote-live.ts";
 import { withDatabases } from "./with-databases.ts";
 
 export interface SshPlaceOptions extends PlaceOptions {
-  /** How ssh is called and who is asked for passwords. */
+  /** The options for ssh, including the password prompts. */
   readonly ssh?: Omit<OpenSshHostOptions, "name" | "reach">;
 }
 
 /**
- * Nothing is dialled before the first use, whose errors are those of the host (open-ssh-host.ts). `close` ends the connection.
- * @throws TypeError for a node that is reached in another way
+ * Creates the place for an SSH node. It connects on first use, which can throw the errors of open-ssh-host.ts.
+ * @throws TypeError if the node is not reached over SSH
  */
 export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place {
   const { name, reach } = node;
@@ -35,7 +35,7 @@ export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place
   return placeThrough(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
 }
 
-/** The same over a host that is open; `close` closes it. */
+/** Creates a place on top of an existing host. Closing the place closes the host. */
 export function placeThrough(
   host: Host,
   node: ClusterNode,
@@ -45,7 +45,7 @@ export function placeThrough(
   const dial = dialThrough(host);
   const lock = posix.join(stateDirectory, lockFolder);
   const openStore = (name: string): PlaceStore => {
-    // Nothing is held open there; the host is closed with the access.
+    // The store holds no resources. The host is closed with the place.
     const files = { ...openRemoteFileStore({ host, node: name, allowLinksTo, lock }), close: () => {} };
     const store = withDatabases(files, {
       node: name,

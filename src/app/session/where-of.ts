@@ -1,7 +1,7 @@
-// Where a node of a cluster file is, for people.
+// Formats the location of a cluster file's node for messages.
 import type { Reach } from "../../core/model/cluster.ts";
 
-/** As it would be typed behind `ssh`. */
+/** Returns `user@host:port` for an SSH node, the directory for a `root` node, and an empty string for the local node. */
 export function whereOf(reach: Reach): string {
   switch (reach.kind) {
     case "local":

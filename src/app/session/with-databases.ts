@@ -12,25 +12,25 @@ import type { PlaceStore } from "./place.ts";
 export interface DatabasesOf {
   readonly node: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** The way to the node's listeners; undefined: from this machine. */
+  /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
   readonly dial: Dial | undefined;
-  /** False where nothing may be dialled. */
+  /** False in files-only mode, in which no database is contacted. */
   readonly isDialled: boolean;
-  /** False for a lone node, whose objects the engine makes live one by one. */
+  /** False for a single node, whose objects the engine commits one by one. */
   readonly isOneOfMany: boolean;
 }
 
-/** The file that leads there; null for a file of the node itself. */
+/** Returns the settings file of the database that contains a row. Returns null if the address is an ordinary file. */
 function leaderOf(stored: StoredAddress): string | null {
   const address = resolveAddress(stored);
   return address.kind === "row" ? address.file : null;
 }
 
-/** Nothing is loaded or dialled before the first such value is asked for. */
+/** Wraps a store so that it also handles database rows. The database driver is loaded and connected on first use. */
 export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceStore {
   const { isOneOfMany } = options;
   const opened = new Map<string, Promise<RowStore | null>>();
-  /** null where the file is not there: then there is no database either. */
+  /** Opens the database of a settings file once. Returns null if that file does not exist. */
   const rowsOf = (leader: string): Promise<RowStore | null> => {
     const known = opened.get(leader);
     if (known) return known;
@@ -52,7 +52,7 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
   };
   const of = ({ object }: Pick<Staged, "object">): Promise<PlaceStore | RowStore> =>
     storeOf(parseAddress(object));
-  // What the node has in files first; each database's values are one transaction.
+  // Commit the node's files first, then each database's rows in one transaction.
   const commitAll: NonNullable<PlaceStore["commitAll"]> = async (groups, wanted) => {
     const leaders = new Set(groups.flat().map(({ object }) => leaderOf(parseAddress(object))));
     const committed: Staged[] = [];

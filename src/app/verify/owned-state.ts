@@ -1,4 +1,4 @@
-// What runs on a node that something else looks after: the usual listeners are asked for their certificates, and nothing else is.
+// Probes a node of a read-only distribution. It only fetches the certificates that the standard listeners present.
 import type { ProcessFacts, ProcessSlot, ServedFacts, ServingEndpoint } from "../../core/model/live.ts";
 import type { RunningState } from "../../core/model/verification.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -6,8 +6,8 @@ import { isStored } from "../../core/policy/verify/verify.ts";
 import type { Probes } from "../../engine/ports/live.ts";
 
 /**
- * Kubernetes' own ports (https://kubernetes.io/docs/reference/networking/ports-and-protocols/), and MicroK8s' for the API server
- * (https://microk8s.io/docs/services-and-ports).
+ * The standard Kubernetes ports (https://kubernetes.io/docs/reference/networking/ports-and-protocols/), and MicroK8s' API server
+ * port (https://microk8s.io/docs/services-and-ports).
  */
 const listeners: readonly (readonly [consumer: string, port: number])[] = [
   ["kube-apiserver", 6443],
@@ -20,7 +20,7 @@ const listeners: readonly (readonly [consumer: string, port: number])[] = [
 
 type Answered = ServingEndpoint & { readonly served: Extract<ServedFacts, { readonly state: "served" }> };
 
-/** Of such a node it is not known what has to listen: who does not answer is left out. */
+/** Returns the running state of such a node. Ports that do not respond are omitted, because the expected ones are not known. */
 export async function ownedState(
   facts: Facts,
   node: string,
@@ -64,7 +64,7 @@ export async function ownedState(
   };
 }
 
-/** Who answers a handshake runs. */
+/** Reports a process as running because it completed a TLS handshake. */
 function seenBy({ consumer, endpoints }: ProcessSlot): ProcessFacts {
   const through = endpoints.map(({ endpoint }) => `127.0.0.1:${endpoint.port}`).join(", ");
   return { consumer, state: "running", through, startedAt: null, ailment: null };

@@ -1,4 +1,4 @@
-// What `verify` asks the API with the administrator's identity of a node: one object written and deleted, and the sweep.
+// The API checks of `verify`, made with a node's admin kubeconfig: a test write, and the search for failing cluster components.
 import { type LiveFacts, urlOf } from "../../core/model/live.ts";
 import type { Looked, RunningState, Sweep } from "../../core/model/verification.ts";
 import { adminOf } from "../../core/plan/live-steps.ts";
@@ -9,7 +9,7 @@ import { systemRandomness } from "../../drivers/shared/world.ts";
 import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
 import type { Store } from "../../engine/ports/store.ts";
 
-/** The way to an API server, and who asks; holds a key until `forget`. */
+/** The endpoint of an API server and the admin's credentials. It holds a private key until `forget` is called. */
 export interface ApiAccess {
   readonly proof: Omit<WriteProof, "name">;
   readonly dial: Dial | undefined;
@@ -17,7 +17,7 @@ export interface ApiAccess {
   forget(): void;
 }
 
-/** null on a node without an API server, or without an administrator's kubeconfig. */
+/** Reads the admin credentials for a node's API server. Returns null if the node has no API server or no admin kubeconfig. */
 export async function openApi(
   { facts, live }: { readonly facts: Facts; readonly live: LiveFacts },
   { store, dial }: { readonly store: Pick<Store, "read">; readonly dial?: Dial | undefined },
@@ -38,7 +38,7 @@ export async function openApi(
   };
 }
 
-/** An object of our own, created and deleted. @throws the signal's reason */
+/** Verifies that the API accepts writes by creating and deleting a test object. @throws the signal's reason */
 export async function written(
   api: ApiServer,
   { proof }: ApiAccess,
@@ -50,10 +50,14 @@ export async function written(
   return failure === null ? { state: "seen", value: true } : { state: "failed", reason: failure };
 }
 
-/** How far back a log is read: what was refused before the API server and its clients here began is over. */
+/** How far back pod logs are read. Entries from before the control plane's last start are ignored too. */
 const logSpanMs = 10 * 60_000;
 
-/** `startedAt`: of the youngest process of the control plane; null when it is not known. @throws the signal's reason */
+/**
+ * Searches the cluster for failing nodes, pods and API services. `startedAt` is the start of the newest control-plane process, or
+ * null if unknown.
+ * @throws the signal's reason
+ */
 export function swept(
   { proof, dial }: ApiAccess,
   {

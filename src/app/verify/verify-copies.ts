@@ -21,7 +21,7 @@ export interface VerifiedCopies {
   readonly proofs: readonly Proof[];
 }
 
-/** @throws the signal's reason */
+/** Returns the findings and verification results for outdated copies in the API. @throws the signal's reason */
 export async function verifyCopies(
   session: Session,
   nodes: ReadNodes,

@@ -1,4 +1,4 @@
-// The use case `verify`: what `check` says, and what running nodes prove of it now; what etcd's members say together, and one sweep for all.
+// The use case `verify`: runs `check`, then verifies the running nodes, the etcd cluster and the API.
 import { AppError } from "../../core/model/errors.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
@@ -29,29 +29,29 @@ import { verifyCopies } from "./verify-copies.ts";
 import { withNextStep } from "../check/with-next-step.ts";
 
 export interface VerifyRequest {
-  /** ms since the epoch. */
+  /** The current time, in ms since the epoch. */
   readonly at: number;
   readonly withinMs: number;
-  /** Creates and deletes no object. */
+  /** True to skip the test write to the API. */
   readonly isReadOnly: boolean;
   readonly signal: AbortSignal;
 }
 
 export interface VerifyResult {
-  /** Findings of what is stored and of what runs. */
+  /** The findings about both stored files and running processes. */
   readonly check: CheckResult;
   readonly proofs: readonly Proof[];
 }
 
-/** A node that runs, everything looked at. */
+/** A running node whose processes and listeners have been queried. */
 interface Running extends NamedPlace {
   readonly live: LiveFacts;
   readonly port: Live;
 }
 
 /**
- * A node that cannot be read is a finding and hinders none of the others.
- * @throws AppError `needs-probe` for trees of files that are not dialled; `profiles-differ`; of a lone node whatever it cannot be read for
+ * Verifies the session's nodes. A cluster's unreachable node becomes a finding and does not affect the others.
+ * @throws AppError `needs-probe` in files-only mode, `profiles-differ`, or the error that prevents reading a single node
  */
 export async function verifyPlaces(session: Session, request: VerifyRequest): Promise<VerifyResult> {
   refuseTrees(session);
@@ -76,7 +76,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
       ),
     ]);
     const states = nodes.map(stateOf(facts, read, api));
-    // One of several members that is asked alone cannot speak for the others.
+    // Without a cluster file only one member was queried, which is not enough to evaluate the etcd cluster.
     const together = session.cluster === null ? [] : read;
     const owned = await inParallel(places.read, nodesAtOnce, async ({ place, name, live }) =>
       live === null ? [{ state: await ownedState(facts, name, openProbes(dialOf(place))), name }] : [],
@@ -100,7 +100,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
       ...states.flatMap((state) => proofsOf(facts, state, session)),
       ...owned.flat().flatMap((one) => proofsOf(facts, one.state, session)),
       ...etcdClusterProofs(together),
-      // Without a node that can be asked as somebody there is nothing to tell of.
+      // There is no sweep to report without a running node.
       ...(nodes.length === 0 ? [] : sweepProofs(api.sweep.answer, facts.at)),
       ...copies.proofs,
     ];
@@ -111,7 +111,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
   });
 }
 
-/** A proof is taken from what runs, or there is none. */
+/** Rejects nodes in files-only mode, because verification needs running processes. */
 function refuseTrees({ places }: Session): void {
   const trees = places.filter(({ isDialled }) => !isDialled);
   if (trees.length === 0) return;
@@ -122,7 +122,7 @@ function dialOf({ dial }: Place): ProbesOptions {
   return dial === undefined ? {} : { dial };
 }
 
-/** Members on nodes that could not be read count as absent. */
+/** Queries the etcd members. Members on nodes that could not be read count as unreachable. */
 async function readMembers(
   places: ReadPlaces<RunningPlace>,
   facts: Facts,
@@ -138,7 +138,7 @@ interface Asked {
   readonly sweep: { readonly node: string; readonly answer: Looked<Sweep> };
 }
 
-/** Each API server is written through; the sweep asks the first that answers. */
+/** Makes a test write through every API server, and runs the sweep through the first one that responds. */
 async function askApis(
   nodes: readonly Running[],
   {
@@ -214,12 +214,12 @@ function stateOf(
     },
     admin: admins.get(name),
     ...etcdClient(name, etcdAccess(facts, live), live.processes.get("etcd")?.container),
-    // Told once, for all.
+    // The sweep is reported once for the whole cluster.
     sweep: { state: "skipped" },
   });
 }
 
-/** Without lines about what a node does not have. */
+/** Returns a node's verification results, omitting those for components that it does not run. */
 function proofsOf(facts: Facts, state: RunningState, { cluster }: Session): readonly Proof[] {
   const { node, processes } = state.live.inventory;
   const has = (consumer: string): boolean => processes.some((each) => each.consumer === consumer);

@@ -176,7 +176,10 @@ export async function runRenew(
   return failingAsData({ options, io }, () => withSession(options, io, renew)).finally(() => keys.close());
 }
 
-/** Prints the next step of `check` if a worker without a cluster file left certificates out, which only a control-plane node can renew. */
+/**
+ * Prints the next step of `check` if a worker without a cluster file left certificates out, which only a control-plane node can
+ * renew.
+ */
 async function printWorkerNextStep(
   plan: Plan,
   session: Session,

@@ -101,7 +101,10 @@ export function renewCas(names: readonly string[], tool: Tool, isShared = false)
   return [run("renew-ca", renewAuthorities(names, tool))];
 }
 
-/** Advises renewing a worker from a control-plane node, so that no CA key is copied to it. Empty if a cluster file is already in use. */
+/**
+ * Advises renewing a worker from a control-plane node, so that no CA key is copied to it. Empty if a cluster file is already in
+ * use.
+ */
 export function renewFromControlPlane(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
   return when(!tool.isCluster, onControlPlane(run("renew-worker", renewTogether(authorities))));
 }

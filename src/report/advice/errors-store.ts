@@ -45,8 +45,8 @@ function adviseWriteFailure({ address, cause }: Failure, operation: string): rea
 type UnsafeDirectory = NonNullable<ErrorParams["store-write-failed"]["unsafeDirectories"]>[number];
 
 /**
- * The previous owner keeps read access through its group, so that its service can be restarted. The parent belongs to root by then, so
- * the test for a link cannot be outrun.
+ * The previous owner keeps read access through its group, so that its service can be restarted. The parent belongs to root by
+ * then, so the test for a link cannot be outrun.
  */
 function takeDirectory({ path, uid }: UnsafeDirectory): string {
   const directory = shellQuote(path);

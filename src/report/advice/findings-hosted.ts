@@ -1,4 +1,5 @@
-// Advice for a control plane that runs in another cluster: its files are values of Secrets, its processes are workloads, and it has no nodes.
+// Advice for a control plane that runs in another cluster: its files are values of Secrets, its processes are workloads, and it
+// has no nodes.
 import { parseObjectPath } from "../../core/model/address.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { objectCommands, type ObjectCommands } from "./commands/kubectl-object.ts";

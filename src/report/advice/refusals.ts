@@ -40,7 +40,9 @@ import { approveKubeletRequest } from "./obstacles.ts";
 
 type Adviser<C extends RefusalCode = RefusalCode> = (refusal: Refusal<C>, tool: Tool) => readonly Action[];
 
-/** The advice for these is not run on the node that has the file, or copies from another node and needs the path without the root. */
+/**
+ * The advice for these is not run on the node that has the file, or copies from another node and needs the path without the root.
+ */
 const notAtAddress: ReadonlySet<RefusalCode> = new Set([
   "authority-missing",
   "authority-not-recreatable",

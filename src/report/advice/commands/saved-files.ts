@@ -8,7 +8,10 @@ export interface ScriptCommands {
   readonly apply: string;
 }
 
-/** Returns the commands that run a renewal script on its node. A script that was planned from a copy would otherwise work below the copy's root. */
+/**
+ * Returns the commands that run a renewal script on its node. A script that was planned from a copy would otherwise work below
+ * the copy's root.
+ */
 export function scriptCommands(path: string, isOfCopy: boolean): ScriptCommands {
   const root = isOfCopy ? ` ${flags.root} /` : "";
   return { check: `sh ${shellQuote(path)} check${root}`, apply: `apply${root}` };
