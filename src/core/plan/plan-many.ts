@@ -76,7 +76,7 @@ export function planMany(facts: Facts, many: ManyCase): Many {
     refusals: isPossible
       ? [
           ...refusalsOf(cluster, part, phases),
-          ...snapshotRefusals(facts, part, live),
+          ...nodeRefusals(facts, part, live),
           ...ofStarts(part, live, startRefusals),
         ]
       : [],
@@ -166,15 +166,16 @@ function joined(live: ReadonlyMap<NodeName, LiveSteps>, { isAlone }: ManyPart): 
   };
 }
 
-/** Returns the refusals of the node that takes the snapshot. */
-function snapshotRefusals(
+/** Returns the refusals of all nodes. Only one node has to be able to take a snapshot. */
+function nodeRefusals(
   facts: Facts,
   part: ManyPart,
   live: ReadonlyMap<NodeName, LiveSteps>,
 ): readonly Refusal[] {
-  const order = orderOf(facts);
-  const chosen = snapshotNode({ live, part }, order);
-  return chosen === undefined ? [] : (live.get(chosen)?.refusals ?? []);
+  const chosen = snapshotNode({ live, part }, orderOf(facts));
+  return [...live].flatMap(([node, { refusals }]) =>
+    refusals.filter(({ code }) => code !== "snapshot-impossible" || node === chosen),
+  );
 }
 
 function noticesOf(cluster: PlanCluster, part: ManyPart, phases: readonly Phase[]): readonly Notice[] {

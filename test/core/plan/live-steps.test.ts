@@ -2,7 +2,7 @@
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
-import { mkdirSync, renameSync, rmSync } from "node:fs";
+import { appendFileSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import type { BounceStep, ProveLiveStep, SnapshotStep } from "../../../src/core/model/live-step.ts";
@@ -564,3 +564,14 @@ describe("a refused plan of a live node", () => {
     expect([plan.phases, plan.restarts]).toEqual([[], []]);
   });
 });
+
+// https://github.com/kubernetes/kubeadm/issues/3011
+it.each([{}, { noSnapshot: true }] as const)(
+  "refuses to restart a controller-manager whose signing file is a bundle (%j)",
+  async (change) => {
+    const root = await controlPlane();
+    appendFileSync(pki(root, "ca.crt"), certificatePem(authorityIn(root, "front-proxy-ca")));
+    const plan = planOf(await seen(root), { names: ["controller-manager.conf"], ...change });
+    expect(plan.refusals.map(({ code }) => code)).toEqual(["signing-bundle"]);
+  },
+);
