@@ -28,7 +28,10 @@ import { messageOf } from "../core/model/errors.ts";
 
 /** RestartSec of kubeadm's unit. */
 const restartMs = 10_000;
-/** nodeStatusUpdateFrequency, and the wait after a first failure, which doubles up to seven seconds (kubelet, tryRegisterWithAPIServer). */
+/**
+ * nodeStatusUpdateFrequency, and the wait after a first failure, which doubles up to seven seconds (kubelet,
+ * tryRegisterWithAPIServer).
+ */
 const heartbeatMs = 10_000;
 const retryMs = 200;
 const longestRetryMs = 7000;

@@ -58,7 +58,10 @@ export interface ObjectState {
   readonly sha256: string;
 }
 
-/** `updated` is the hash of the values that the step writes, once it is known. An object that was recreated is another one. */
+/**
+ * Compares an object with a step's original and updated values. `updated` is the hash of the values that the step writes, once it
+ * is known. A recreated object counts as `other`.
+ */
 export function compareObject(
   step: UpdateObjectStep,
   object: ApiObject | null,

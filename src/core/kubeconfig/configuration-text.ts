@@ -32,8 +32,8 @@ const absolutePath = /(?<![\w./~})*-])\/[\w.@+-][\w.@+/-]*/g;
 const relativeCredential = /(?<![^\s"'=])[\w.][\w.@+/-]*\.(?:pem|crt|cer|cert|key)(?![^\s"';,])/g;
 
 /**
- * Returns the paths outside comments that may be certificates or keys. Those with a usual extension come first. A relative name is
- * tried in `directory`, which holds the file, and in each directory that a setting such as haproxy's `crt-base` may name.
+ * Returns the paths outside comments that may be certificates or keys. Those with a usual extension come first. A relative name
+ * is tried in `directory`, which holds the file, and in each directory that a setting such as haproxy's `crt-base` may name.
  */
 export function credentialPaths(text: string, directory: string): readonly PathInText[] {
   const lines = new Map<string, number>();

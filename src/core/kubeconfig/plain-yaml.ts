@@ -1,4 +1,5 @@
-// Reads the plain YAML that kubeadm and kubectl write without the yaml package, which takes longer to load than these files to read.
+// Reads the plain YAML that kubeadm and kubectl write without the yaml package, which takes longer to load than these files to
+// read.
 import type { YamlBounds } from "./yaml-bounds.ts";
 import type { YamlList, YamlMap, YamlNode, YamlScalar, YamlStyle } from "./yaml-tree.ts";
 

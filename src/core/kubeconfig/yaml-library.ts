@@ -1,4 +1,5 @@
-// Reads any YAML with the yaml package: bounded in depth, tokens and aliases, and never with an error of another type than AppError.
+// Reads any YAML with the yaml package: bounded in depth, tokens and aliases, and never with an error of another type than
+// AppError.
 import type { Alias, CST, Document, ErrorCode, ParsedNode, Scalar, YAMLMap, YAMLSeq } from "yaml";
 import { AppError } from "../model/errors.ts";
 import { malformedYaml } from "./yaml-bounds.ts";

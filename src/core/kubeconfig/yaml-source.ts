@@ -1,4 +1,5 @@
-// Reads the YAML of a node's disk: bounded in size, depth, tokens and aliases, and never with an error of another type than AppError.
+// Reads the YAML of a node's disk: bounded in size, depth, tokens and aliases, and never with an error of another type than
+// AppError.
 import { Buffer } from "node:buffer";
 import { AppError } from "../model/errors.ts";
 import { readPlainYaml } from "./plain-yaml.ts";

@@ -1,4 +1,5 @@
-// Addresses of files, API objects and database rows, and their spelling in profiles, plans, journals and JSON (docs/development/adr/0031).
+// Addresses of files, API objects and database rows, and their spelling in profiles, plans, journals and JSON
+// (docs/development/adr/0031).
 import type { ObjectName } from "./api-object.ts";
 import type { Capabilities } from "./capabilities.ts";
 import { AppError } from "./errors.ts";
@@ -6,9 +7,13 @@ import { AppError } from "./errors.ts";
 /** Name of a node as the cluster knows it (kubelet's --hostname-override or the host name). */
 export type NodeName = string;
 
-/** The released form of an address. It is enough to route a read or a write, but it does not say what kind of thing is addressed. */
+/**
+ * The released form of an address. It is enough to route a read or a write, but it does not say what kind of thing is addressed.
+ */
 export interface StoredAddress {
-  /** `file` for everything that a place stores, `answer` for a file of the operator, `pending` for a key in the state directory. */
+  /**
+   * `file` for everything that a place stores, `answer` for a file of the operator, `pending` for a key in the state directory.
+   */
   readonly store: string;
   readonly node: NodeName;
   /** Identifies the value within its place, and is shown to the operator. */
@@ -77,14 +82,17 @@ export function encodeAddress({ store, node, path, entry }: StoredAddress): Stor
   return { store, node, path, ...(entry !== undefined && { entry }) };
 }
 
-/** `file:m1:/etc/kubernetes/admin.conf#users/kubernetes-admin`; control characters, `%`, `#` and `:` in names are percent-encoded. */
+/**
+ * Formats an address as `file:m1:/etc/kubernetes/admin.conf#users/kubernetes-admin`. Control characters, `%`, `#` and `:` in
+ * names are percent-encoded.
+ */
 export function formatAddress(address: StoredAddress): string {
   const entry = address.entry === undefined ? "" : `#${encode(address.entry, /[%\u0000-\u001f\u007f]/g)}`;
   const node = encode(address.node, /[%:#\u0000-\u001f\u007f]/g);
   return `${address.store}:${node}:${encode(address.path, /[%#\u0000-\u001f\u007f]/g)}${entry}`;
 }
 
-/** The inverse of {@link formatAddress}; throws `value-invalid`. */
+/** Parses the output of {@link formatAddress}; throws `value-invalid`. */
 export function parseAddress(text: string): StoredAddress {
   const address = tryParseAddress(text);
   if (address !== null) return address;
@@ -114,7 +122,10 @@ export const dataResources = ["secrets", "configmaps"] as const;
 /** The resources that start pods from a template. They are addressed as a whole. */
 export const workloadResources = ["deployments", "statefulsets", "daemonsets"] as const;
 
-/** Returns the segments of an object's path, or of a prefix or pattern of one, without validating them. null if there are too many. */
+/**
+ * Returns the segments of an object's path, or of a prefix or pattern of one, without validating them. null if there are too
+ * many.
+ */
 export function splitObjectPath(
   path: string,
 ): Readonly<Record<"namespace" | "resource" | "name" | "field", string | undefined>> | null {

@@ -62,7 +62,7 @@ export const objectExample = "secret/NAMESPACE/NAME, apiservice/NAME, RESOURCE.G
 
 const objectName = /^([a-z][a-z0-9.-]*)\/(?:([a-z0-9][a-z0-9-]*)\/)?((?!\.\.?$)[\w.:@-]+)$/;
 
-/** The inverse of {@link formatObjectName}. Returns null for any other text, and for a core object without a namespace. */
+/** Parses the output of {@link formatObjectName}. Returns null for any other text, and for a core object without a namespace. */
 export function tryParseObjectName(text: string): ObjectName | null {
   const [, given = "", namespace = null, name] = objectName.exec(text) ?? [];
   const full = aliases.get(given) ?? (given.includes(".") ? given : null);

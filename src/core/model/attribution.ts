@@ -8,8 +8,8 @@ export type Attribution =
   /** A server that is no part of the control plane, such as a registry or a webhook. */
   | { readonly owner: "service" }
   /**
-   * Another machine or a pod. It wrote the line (`writer`), presented the certificate (`server`, `client`), or rejected a certificate of this node
-   * (`verifier`).
+   * Another machine or a pod. It wrote the line (`writer`), presented the certificate (`server`, `client`), or rejected a
+   * certificate of this node (`verifier`).
    */
   | {
       readonly owner: "host";

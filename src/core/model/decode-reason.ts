@@ -1,4 +1,5 @@
-// Reads reasons back from their released string form. Only readers of stored or serialized records may import this file (ADR 0029).
+// Reads reasons back from their released string form. Only readers of stored or serialized records may import this file (ADR
+// 0029).
 import { ComposedReason, type ReasonOrText, isFixedReason, makeReason, reasonFields } from "./reason.ts";
 import { reasonTemplates } from "./reasons.ts";
 
@@ -46,7 +47,9 @@ function decodeSubject(text: string): ComposedReason | null {
 
 let compiled: readonly { readonly id: ComposedReason["id"]; readonly pattern: RegExp }[] | undefined;
 
-/** Returns the templates with the most literal text first, so that the most specific one matches. They are compiled on first use. */
+/**
+ * Returns the templates with the most literal text first, so that the most specific one matches. They are compiled on first use.
+ */
 function patterns(): NonNullable<typeof compiled> {
   const literalLength = (id: string): number => id.replaceAll("{}", "").length;
   compiled ??= reasonTemplates

@@ -1,4 +1,5 @@
-// Reads refusals from their released form: plan files, and the JSON output of a child process. Other code has typed refusals already.
+// Reads refusals from their released form: plan files, and the JSON output of a child process. Other code has typed refusals
+// already.
 import type { Decision } from "./decision.ts";
 import type { StoredDecision, StoredError, StoredPlan } from "./encode-records.ts";
 import { listSeparator, type StoredRefusal } from "./encode-refusal.ts";
@@ -127,7 +128,10 @@ const decoders: { readonly [C in RefusalCode]: (stored: Stored) => Omit<Refusal<
   "authority-key-here": withAuthority,
 };
 
-/** Reverses `encodeRefusal`. A code of a later version is left as it is, so that it cannot block the rollback of that version's run. */
+/**
+ * Reverses `encodeRefusal`. A code of a later version is left as it is, so that it cannot block the rollback of that version's
+ * run.
+ */
 export function decodeRefusal(stored: StoredRefusal): Refusal {
   const { code, slot, address, detail, ...optional } = stored;
   const decoded = Object.hasOwn(decoders, code)

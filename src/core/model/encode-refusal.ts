@@ -11,7 +11,10 @@ import {
 } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
 
-/** The released form. The meaning of `slot`, `address` and `detail` depends on the code; the other fields are those of {@link Refusal}. */
+/**
+ * The released form. The meaning of `slot`, `address` and `detail` depends on the code; the other fields are those of {@link
+ * Refusal}.
+ */
 export interface StoredRefusal {
   readonly code: RefusalCode;
   readonly slot: string;

@@ -398,7 +398,9 @@ export interface ErrorParams {
   "web-restart-needed": { readonly path: string };
   /** The current state does not allow the request. `detail` names the cluster, the plan or the run. */
   "not-now": { readonly why: NotNow; readonly detail: string; readonly path?: string };
-  /** A command that the daemon started has failed. `error` is the error that it reported; without one, `said` quotes its stderr. */
+  /**
+   * A command that the daemon started has failed. `error` is the error that it reported; without one, `said` quotes its stderr.
+   */
   "tool-failed": { readonly command: string; readonly said: string; readonly error?: CodedError };
   /** Two cluster files in the daemon's directory use the same cluster name. */
   "name-shared": { readonly path: string; readonly other: string; readonly name: string };

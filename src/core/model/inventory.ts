@@ -66,7 +66,7 @@ export function isIssued({ management }: { readonly management: Management }): b
   return management === "renew" || management === "kubelet";
 }
 
-/** True for a certificate that no profile lists, and that a run renews or may renew with the CA of another node. */
+/** Checks whether a certificate that no profile lists is renewed by a run, or may be renewed with another node's CA. */
 export function isAdoptable({ isAdopted, isSignerUnknown }: CertificateSlot): boolean {
   return isAdopted === true || isSignerUnknown === true;
 }
@@ -91,7 +91,10 @@ export interface CertificateSlot {
   readonly isAdopted?: true;
   /** It is in use and its key is known, but no CA of its node signed it. It is adopted if a CA of another node did. */
   readonly isSignerUnknown?: true;
-  /** It is stored with its key in a certificate directory, but no consumer is known. It is reported when due, and renewed only by name. */
+  /**
+   * It is stored with its key in a certificate directory, but no consumer is known. It is reported when due, and renewed only by
+   * name.
+   */
   readonly isUntraced?: true;
   /** The node that has `authority`, if the slot's own node does not. */
   readonly authorityNode?: NodeName;
@@ -218,7 +221,10 @@ export interface NodeInventory extends Capabilities {
   /** The slots of the files that the operator named by their path. */
   readonly requested?: readonly { readonly name: string; readonly slots: readonly SlotId[] }[];
   readonly node: NodeName;
-  /** Set if the node runs no API server, scheduler or controller-manager and is not a dedicated etcd host. No CA key belongs on it. */
+  /**
+   * Set if the node runs no API server, scheduler or controller-manager and is not a dedicated etcd host. No CA key belongs on
+   * it.
+   */
   readonly isWorker?: true;
   readonly authorities: readonly AuthoritySlot[];
   readonly certificates: readonly CertificateSlot[];

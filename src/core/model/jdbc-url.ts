@@ -29,7 +29,7 @@ type Driver = "mysql" | "mariadb" | "postgresql";
 /** By lower-case name. */
 type Options = ReadonlyMap<string, string>;
 
-/** @throws AppError `input-unreadable`, without the URL, which may contain a password */
+/** Parses a JDBC URL. @throws AppError `input-unreadable`, without the URL, which may contain a password */
 export function parseJdbcUrl(url: string, path: string): JdbcUrl {
   const invalid = (reason: Reason): AppError => new AppError("input-unreadable", { path, reason });
   // The optional second word is a high-availability mode: `replication`, `loadbalance`, `sequential`.

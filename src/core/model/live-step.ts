@@ -14,7 +14,9 @@ export interface EtcdAccess {
   readonly client: { readonly certificate: string; readonly key: string } | null;
   /** Common name of the fresh certificate: etcd's user name if authentication is enabled. */
   readonly commonName: string;
-  /** Slot of the server certificate, and the public keys (SHA-256 of the SubjectPublicKeyInfo, hex) that are accepted at any date. */
+  /**
+   * Slot of the server certificate, and the public keys (SHA-256 of the SubjectPublicKeyInfo, hex) that are accepted at any date.
+   */
   readonly server: SlotId;
   readonly serverKeys: readonly string[];
 }
@@ -69,7 +71,9 @@ export interface BounceStep {
   readonly commands?: ProcessCommands;
   /** Set for etcd: the id of the step of an API server that has no other etcd endpoint. That API server is stopped first. */
   readonly drains?: string;
-  /** Set for an API server whose serving certificate clients reject: it has no requests to finish and need not wait for its turn. */
+  /**
+   * Set for an API server whose serving certificate clients reject: it has no requests to finish and need not wait for its turn.
+   */
   readonly isOutOfService?: true;
 }
 

@@ -79,7 +79,9 @@ export interface ProcessSlot {
   readonly declared?: DeclaredRules;
 }
 
-/** What a profile says about the restart of a consumer. Each field replaces the default of its kind (core/policy/consumers.ts). */
+/**
+ * What a profile says about the restart of a consumer. Each field replaces the default of its kind (core/policy/consumers.ts).
+ */
 export interface DeclaredRules {
   readonly order?: number;
   readonly needs?: string;

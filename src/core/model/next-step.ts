@@ -27,7 +27,10 @@ export type NextStep = {
   | { readonly code: "request-signing"; readonly authorities: readonly string[] }
   /** A worker was read alone. `isDue`: it has certificates that a control-plane node has to renew. */
   | { readonly code: "use-control-plane"; readonly isDue: boolean }
-  /** Files have to be put right before the planner can renew what depends on them. `renewal` is set if the planner accepts it for the repaired files. */
+  /**
+   * Files have to be put right before the planner can renew what depends on them. `renewal` is set if the planner accepts it for
+   * the repaired files.
+   */
   | { readonly code: "repair-files"; readonly repairs: readonly FileRepair[]; readonly renewal?: Renewal }
   /** These files cannot be recreated, and no node that was read has a usable copy. */
   | { readonly code: "restore-lost-files"; readonly files: readonly NodeFile[] }
@@ -51,7 +54,10 @@ export interface Renewal {
   readonly peers?: Peers;
 }
 
-/** The evidence for other nodes: the number of etcd's members, the number of registered nodes, or an API endpoint that is not this node's. */
+/**
+ * The evidence for other nodes: the number of etcd's members, the number of registered nodes, or an API endpoint that is not this
+ * node's.
+ */
 export type Peers = { readonly members: number } | { readonly nodes: number } | { readonly endpoint: string };
 
 export interface NodeFile {

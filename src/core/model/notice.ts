@@ -207,7 +207,9 @@ export type Notice =
     }
   /** A container reads a renewed certificate, and the run cannot restart it. */
   | ({ readonly code: "pod-restart-needed"; readonly node: string } & ApiPod)
-  /** A unit that reads a renewed certificate has failed. The run does not start it, because another failure must not stop the run. */
+  /**
+   * A unit that reads a renewed certificate has failed. The run does not start it, because another failure must not stop the run.
+   */
   | { readonly code: "unit-failed"; readonly node: string; readonly unit: string }
   /** The programs that use these certificates were not found, so the plan cannot restart them. */
   | { readonly code: "readers-unknown"; readonly slots: readonly SlotId[] }

@@ -5,9 +5,15 @@ export interface ApiOutage {
   readonly node: NodeName;
   /** `HOST:PORT` of the API server. */
   readonly endpoint: string;
-  /** `down`: it completes no TLS handshake. `unready`: it does, and fails its health check. `expired`: it presents an expired certificate. */
+  /**
+   * `down`: it completes no TLS handshake. `unready`: it does, and fails its health check. `expired`: it presents an expired
+   * certificate.
+   */
   readonly state: "down" | "unready" | "expired";
-  /** The process that fails first, and whose log has the cause: the kubelet, etcd, the API server, or a distribution's systemd unit. */
+  /**
+   * The process that fails first, and whose log has the cause: the kubelet, etcd, the API server, or a distribution's systemd
+   * unit.
+   */
   readonly failing: string;
   /** True if a running process may still use a certificate that was replaced on disk. Certificates are not ruled out then. */
   readonly mayUseOldCertificate: boolean;

@@ -74,8 +74,8 @@ export type Objection =
     };
 
 /**
- * A member as etcd's database records it. etcd 3.5 before 3.5.20 records neither the promotion of a learner nor the name of a member that
- * joined later, and kubeadm adds every member as a learner. Each stored member therefore counts as a voter.
+ * A member as etcd's database records it. etcd 3.5 before 3.5.20 records neither the promotion of a learner nor the name of a
+ * member that joined later, and kubeadm adds every member as a learner. Each stored member therefore counts as a voter.
  */
 export interface StoredMember {
   /** Empty if it was not recorded. */

@@ -20,7 +20,10 @@ type Arguments<T extends string> = T extends `${string}{}${infer Rest}`
 /** The daemon and the lab are separate bundles with their own copy of the class, so `instanceof` is not enough. */
 const brand: unique symbol = Symbol.for("perennial.reason");
 
-/** A reason with arguments. Create it with {@link makeReason}. Two equal reasons are different objects: compare them with {@link isSameReason}. */
+/**
+ * A reason with arguments. Create it with {@link makeReason}. Two equal reasons are different objects: compare them with {@link
+ * isSameReason}.
+ */
 export class ComposedReason {
   readonly id: TemplateWithArguments;
   readonly args: readonly ReasonOrText[];
@@ -89,7 +92,7 @@ export function isFixedReason(text: string): text is FixedReason {
   return !text.includes("{}") && (reasonTemplates as readonly string[]).includes(text);
 }
 
-/** True for one of this program's reasons; false for other text, and for two parts that are only joined by punctuation. */
+/** Checks whether a value is one of this program's reasons, and not other text or two parts joined only by punctuation. */
 export function isReason(value: ReasonOrText): value is Reason {
   return typeof value === "string" ? isFixedReason(value) : !connectives.some((id) => id === value.id);
 }
@@ -99,7 +102,7 @@ export function isSameReason(a: ReasonOrText, b: ReasonOrText): boolean {
   return a.id === b.id && a.args.every((arg, index) => isSameReason(arg, b.args[index] ?? ""));
 }
 
-/** True if `id` identifies the reason itself or one of its causes. */
+/** Checks whether `id` identifies the reason itself or one of its causes. */
 export function hasReason(value: ReasonOrText, id: ReasonTemplate): boolean {
   if (typeof value === "string") return value === id;
   return value.id === id || value.args.some((arg) => hasReason(arg, id));

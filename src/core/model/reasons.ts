@@ -1,5 +1,6 @@
-// The identifiers of reasons. `{}` stands for an argument; reason.ts has the constructor. Released plans, journals and JSON fields hold a reason
-// as its identifier with the arguments filled in (ADR 0029). Never reword an identifier: its wording is in the language files.
+// The identifiers of reasons. `{}` stands for an argument; reason.ts has the constructor. Released plans, journals and JSON
+// fields hold a reason as its identifier with the arguments filled in (ADR 0029). Never reword an identifier: its wording is in
+// the language files.
 import type { ErrorCode } from "./errors.ts";
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault } from "./faults.ts";
 

@@ -56,7 +56,10 @@ interface RefusalFields {
   "outlives-authority": SlotsAt & Time & { readonly atMostDays?: number };
   /** `authorities` are all CAs that need a new certificate first. */
   "authority-ending": SlotsAt & Time & { readonly authorities?: readonly string[] };
-  /** `members` is set if one node was read and its etcd has other members, which recover only together. `isShared` is true if other nodes have the CA too. */
+  /**
+   * `members` is set if one node was read and its etcd has other members, which recover only together. `isShared` is true if
+   * other nodes have the CA too.
+   */
   "authority-expired": RefusalFields["authority-ending"] & {
     readonly members?: number;
     readonly isShared?: boolean;

@@ -65,7 +65,9 @@ export interface CopyRule {
   readonly leaves: readonly RuleLeaf[];
   /** Objects that Kubernetes, the profile or the operator names. */
   readonly named: readonly ObjectSelector[];
-  /** All other objects are not searched, or listed, or updated after a confirmation, or updated if they have one of these UIDs. */
+  /**
+   * All other objects are not searched, or listed, or updated after a confirmation, or updated if they have one of these UIDs.
+   */
   readonly others: "ignore" | "list" | "ask" | { readonly uids: readonly string[] };
   /** null if the stage restarts nothing. */
   readonly workloads: WorkloadRule | null;

@@ -143,8 +143,8 @@ export function verifyChain(request: ChainRequest): ChainResult {
 }
 
 /**
- * True if the key can sign for the certificate. `keyMatches` compares only the public half that a key file states, which anyone can copy
- * from the certificate.
+ * Checks whether the key can sign for the certificate. `keyMatches` compares only the public key stated in a key file, which
+ * anyone can copy from the certificate.
  */
 export function canSignFor(certificate: Certificate, key: PrivateKey): boolean {
   const { publicKey, der } = certificate;

@@ -2,8 +2,8 @@
 import type { Endpoint, ProcessCommands } from "../model/live.ts";
 
 /**
- * The position of each Kubernetes component in the restart order; profiles place their own consumers between these numbers. What others need
- * comes first: no static pod starts without a kubelet. The controller-manager, which evicts pods, comes last.
+ * The position of each Kubernetes component in the restart order; profiles place their own consumers between these numbers. What
+ * others need comes first: no static pod starts without a kubelet. The controller-manager, which evicts pods, comes last.
  */
 export const componentOrder: ReadonlyMap<string, number> = new Map([
   ["kubelet", 10],

@@ -24,7 +24,7 @@ const codeByType: Readonly<Record<string, ProfileFaultCode>> = {
   min_length: "empty",
 };
 
-/** The message of a `regex` or `union` in the schema is a list of examples, separated by ` | `. */
+/** Converts a schema issue to a fault. The message of a `regex` or `union` is a list of examples, separated by ` | `. */
 export function toFault(issue: BaseIssue<unknown>, schema: Shape): DataFault {
   const path = (issue.path ?? []).map(({ key }) => (typeof key === "number" ? key : String(key)));
   const { input, type } = issue;

@@ -231,7 +231,9 @@ const ownedSchema = v.strictObject({
   ),
 });
 
-/** Validates a profile of either kind, with its parents merged into it. The definition that it returns has all defaults filled in. */
+/**
+ * Validates a profile of either kind, with its parents merged into it. The definition that it returns has all defaults filled in.
+ */
 export function checkProfile(
   whole: ProfileSource,
 ): { readonly definition: ProfileSource } | { readonly faults: readonly DataFault[] } {
