@@ -25,6 +25,16 @@ export interface FieldRef {
   readonly encoding: "text" | "base64";
 }
 
+/** The built-in resources that can hold certificates. All of them are served as `v1`. */
+export const certificateResources: readonly Resource[] = [
+  { group: "", resource: "secrets" },
+  { group: "", resource: "configmaps" },
+  { group: "admissionregistration.k8s.io", resource: "validatingwebhookconfigurations" },
+  { group: "admissionregistration.k8s.io", resource: "mutatingwebhookconfigurations" },
+  { group: "apiregistration.k8s.io", resource: "apiservices" },
+  { group: "apiextensions.k8s.io", resource: "customresourcedefinitions" },
+];
+
 /** Returns `secrets` or `clustercredentials.platform.tkestack.io`, as kubectl accepts them. */
 export function formatResource({ group, resource }: Resource): string {
   return group === "" ? resource : `${resource}.${group}`;

@@ -1,5 +1,10 @@
 // Searches an API with the rule of a stage. The preview of a plan, `verify` and the stage itself all use it.
-import { formatObjectName, formatResource, isSameObject } from "../../core/model/api-object.ts";
+import {
+  certificateResources,
+  formatObjectName,
+  formatResource,
+  isSameObject,
+} from "../../core/model/api-object.ts";
 import { workloadObject } from "../../core/model/ca-copies.ts";
 import { wordsOf } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
@@ -26,17 +31,14 @@ import { describeGate, isApiLost } from "./gate.ts";
 import { readSources } from "./sources.ts";
 
 const missing = { isRequired: true, isMissing: true } as const;
-const everywhere = { namespace: null, name: null } as const;
 
 /** The resources that are searched for copies. Helm's release Secrets are excluded: they are large and hold no PEM. */
-export const searchedResources: readonly ObjectQuery[] = [
-  { ...everywhere, group: "", resource: "secrets", fieldSelector: "type!=helm.sh/release.v1" },
-  { ...everywhere, group: "", resource: "configmaps" },
-  { ...everywhere, group: "admissionregistration.k8s.io", resource: "validatingwebhookconfigurations" },
-  { ...everywhere, group: "admissionregistration.k8s.io", resource: "mutatingwebhookconfigurations" },
-  { ...everywhere, group: "apiregistration.k8s.io", resource: "apiservices" },
-  { ...everywhere, group: "apiextensions.k8s.io", resource: "customresourcedefinitions" },
-];
+const searchedResources = certificateResources.map((one): ObjectQuery => ({
+  ...one,
+  namespace: null,
+  name: null,
+  ...(one.resource === "secrets" && { fieldSelector: "type!=helm.sh/release.v1" }),
+}));
 
 export interface Search {
   readonly api: ClusterApi;

@@ -2,21 +2,16 @@
 // aggregated APIs and conversion webhooks.
 import { isAppError } from "../../../core/model/errors.ts";
 import { decodeField } from "../../../core/codec/object-field.ts";
-import { type ApiObject, formatObjectName } from "../../../core/model/api-object.ts";
+import { type ApiObject, certificateResources, formatObjectName } from "../../../core/model/api-object.ts";
 import { wordsOf } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
 
-const collections = [
-  "/api/v1/secrets",
-  "/api/v1/configmaps",
-  "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
-  "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations",
-  "/apis/apiregistration.k8s.io/v1/apiservices",
-  "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
-  // TKEStack keeps its clusters' credentials there.
-  "/apis/platform.tkestack.io/v1/clustercredentials",
+/** TKEStack stores its clusters' credentials in a resource of its own. */
+const resources = [
+  ...certificateResources,
+  { group: "platform.tkestack.io", resource: "clustercredentials" },
 ];
 
 export interface PemValue {
@@ -37,14 +32,10 @@ export interface PemValues {
 export async function pemValues(client: KubeClient): Promise<PemValues> {
   const values: PemValue[] = [];
   const unread: { readonly kind: string; readonly reason: ReasonOrText }[] = [];
-  for (const path of collections) {
-    const kind = path.slice(path.lastIndexOf("/") + 1);
+  for (const { group, resource: kind } of resources) {
+    const path = group === "" ? `/api/v1/${kind}` : `/apis/${group}/v1/${kind}`;
+    const resource = { group, version: "v1", resource: kind };
     try {
-      const resource = {
-        group: path.startsWith("/api/") ? "" : (path.split("/")[2] ?? ""),
-        version: "v1",
-        resource: kind,
-      };
       for await (const page of client.pages(path))
         values.push(...page.flatMap((item) => valuesIn(toApiObject(resource, item))));
     } catch (error) {
