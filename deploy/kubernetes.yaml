@@ -1,4 +1,4 @@
-# perennial serve in a cluster, which reaches the nodes of others over SSH. docs/daemon/setup.md says how the image is made and what goes into the Secrets.
+# Runs perennial serve, which connects to the nodes of other clusters over SSH. See docs/daemon/setup.md for the image and the Secrets.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -21,7 +21,7 @@ metadata:
   name: perennial
   namespace: perennial
 spec:
-  # Two of them would renew the same cluster.
+  # Do not scale up: two replicas would renew the same cluster.
   replicas: 1
   strategy:
     type: Recreate
@@ -34,7 +34,7 @@ spec:
         app: perennial
     spec:
       automountServiceAccountToken: false
-      # A run that is at work ends with its pod; it is resumed from the page.
+      # Stopping the pod interrupts active runs. Resume them from the dashboard.
       terminationGracePeriodSeconds: 300
       securityContext:
         runAsNonRoot: true
@@ -53,7 +53,7 @@ spec:
             - --state-dir=/var/lib/perennial-serve
             - --web-config=/etc/perennial/web/web.yaml
           env:
-            # Where runs keep their journals: the home directory of the image is read-only.
+            # Stores the journals on the volume, because the home directory is read-only.
             - { name: XDG_STATE_HOME, value: /var/lib/perennial-serve/runs-of-clusters }
           ports:
             - name: https
@@ -76,7 +76,7 @@ spec:
             - { name: web, mountPath: /etc/perennial/web, readOnly: true }
             - { name: state, mountPath: /var/lib/perennial-serve }
             - { name: tmp, mountPath: /tmp }
-      # 288 is 0440: a file with a password is refused with the default, 0644.
+      # 288 is mode 0440. Password files with the default mode, 0644, are refused.
       volumes:
         - name: clusters
           secret: { secretName: clusters, defaultMode: 288 }

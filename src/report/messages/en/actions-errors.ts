@@ -12,7 +12,7 @@ export const errorActions = {
     "reload the page and try again; a script sends csrf of GET /api/session as the header X-CSRF-Token",
   "retry-later": (p: Texts<"seconds">) => `try again in ${p.seconds} s`,
   "localhost-only": "without users, the daemon serves localhost only",
-  "read-api-page": "nothing was changed; docs/daemon/setup.md shows each request",
+  "read-api-page": "nothing was changed; docs/daemon/http-api.md shows each request",
   "reload-removed": "it may have been removed since the page was loaded: reload it",
   "reopen-plans": "open the list of plans again; nothing was changed",
   "use-plan-id":
@@ -24,12 +24,12 @@ export const errorActions = {
   "reload-last-run": "reload the page: it shows how the last run ended",
   "await-run": "wait until it has ended, or stop it on its page",
   "correct-web-config":
-    "docs/daemon/setup.md describes every key; a running daemon keeps its current users and certificate",
-  "correct-settings": "docs/daemon/setup.md describes every key; a running daemon keeps its current settings",
+    "docs/daemon/authentication.md describes every key; a running daemon keeps its current users and certificate",
+  "correct-settings": "docs/daemon/notifications.md describes every key; a running daemon keeps its current settings",
   "compare-public-keys": "these two lines of output have to be equal",
   "listen-locally": "for this machine alone, add --listen 127.0.0.1:9793",
   "add-web-config":
-    "for other users, add --web-config FILE with tls_server_config and basic_auth_users (docs/daemon/setup.md)",
+    "for other users, add --web-config FILE with tls_server_config and basic_auth_users (docs/daemon/authentication.md)",
   "restart-daemon": "restart the daemon; runs continue meanwhile",
   "run-in-terminal": "for details, run it in a terminal",
   "rename-cluster": (p: Texts<"path">) =>
