@@ -25,7 +25,8 @@ export const errorActions = {
   "await-run": "wait until it has ended, or stop it on its page",
   "correct-web-config":
     "docs/daemon/authentication.md describes every key; a running daemon keeps its current users and certificate",
-  "correct-settings": "docs/daemon/notifications.md describes every key; a running daemon keeps its current settings",
+  "correct-settings":
+    "docs/daemon/notifications.md describes every key; a running daemon keeps its current settings",
   "compare-public-keys": "these two lines of output have to be equal",
   "listen-locally": "for this machine alone, add --listen 127.0.0.1:9793",
   "add-web-config":

@@ -19,7 +19,8 @@ export const errorActions: typeof english = {
   "open-run-page": "运行结果及回滚方法见其页面",
   "reload-last-run": "请刷新页面：其中显示了上一次运行的结果",
   "await-run": "请等它结束，或在其页面上停止它",
-  "correct-web-config": "docs/zh/daemon/authentication.md 说明了每个键；运行中的守护进程会继续使用现有的用户和证书",
+  "correct-web-config":
+    "docs/zh/daemon/authentication.md 说明了每个键；运行中的守护进程会继续使用现有的用户和证书",
   "correct-settings": "docs/zh/daemon/notifications.md 说明了每个键；运行中的守护进程会继续使用现有设置",
   "compare-public-keys": "这两行输出必须相同",
   "listen-locally": "只供本机访问时，请加上 --listen 127.0.0.1:9793",
