@@ -1,4 +1,4 @@
-// The step `archive` in memory: what goes in, when it is written, what is left when something fails.
+// The `archive` step in memory: what it contains, when it is written, and what remains after a failure.
 import { describe, expect, it } from "vitest";
 import type { ArchiveStep, Plan } from "../../src/core/model/plan.ts";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -55,8 +55,8 @@ function journalOf(world: MemoryWorld): readonly string[] {
   return readJournal(world.state.get(file) ?? new Uint8Array(), file).entries.map(({ body }) => body.type);
 }
 
-describe("the step archive", () => {
-  it("hands over manifest, plan, every before-image and etcd's snapshot, before anything is written", async () => {
+describe("the archive step", () => {
+  it("archives the manifest, the plan, every backup and the etcd snapshot before any file is changed", async () => {
     const world = new MemoryWorld();
     installTinyCluster(world);
     startTinyNode(world);
@@ -84,7 +84,7 @@ describe("the step archive", () => {
     expect(archived).toBeLessThan(staged);
   });
 
-  it("that fails ends the run with nothing changed and what was written removed", async () => {
+  it("on failure, ends the run without changes and removes the partial archive", async () => {
     const world = new MemoryWorld();
     installTinyCluster(world);
     const before = world.tree();
@@ -95,7 +95,7 @@ describe("the step archive", () => {
     expect(world.tree()).toEqual(before);
   });
 
-  it("without anybody who encrypts ends the run with nothing changed", async () => {
+  it("ends the run without changes when no encryptor is available", async () => {
     const world = new MemoryWorld();
     installTinyCluster(world);
     const before = world.tree();
@@ -107,7 +107,7 @@ describe("the step archive", () => {
     expect(world.tree()).toEqual(before);
   });
 
-  it("for nobody, or to no plain place, is no plan", () => {
+  it("makes the plan invalid if it has no recipients or an unsafe path", () => {
     const world = new MemoryWorld();
     installTinyCluster(world);
     const plan = planFor(world);

@@ -1,4 +1,4 @@
-// Which of several copies of a journal is the run's.
+// Choosing the authoritative journal of a run among several copies.
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/failures.ts";
 import { chooseJournal, withEntry } from "../../src/engine/choose-journal.ts";
@@ -16,22 +16,22 @@ function journal(from: string, ...tokens: readonly number[]): Known {
   return { from, path: from, entries: readJournal(new TextEncoder().encode(text), from).entries };
 }
 
-describe("of several copies of a journal", () => {
-  it("the longest is the run's when each is the beginning of the next", () => {
+describe("chooseJournal", () => {
+  it("picks the longest copy when the others are prefixes of it", () => {
     const all = [journal("m1", 5), journal("m2", 5, 5, 5), journal("m3", 5, 5)];
     expect(chooseJournal(all)?.from).toBe("m2");
     expect(chooseJournal([journal("here", 5, 5), journal("m1", 5, 5)])?.from).toBe("here");
     expect(chooseJournal([])).toBeUndefined();
   });
 
-  it("the one of the higher token is, where two go different ways, however long the other", () => {
+  it("picks the copy with the higher token when two diverge, even if it is shorter", () => {
     const first = journal("first", 5, 5, 5, 5, 5);
     const second = journal("second", 5, 5, 6);
     expect(chooseJournal([first, second])?.from).toBe("second");
     expect(chooseJournal([second, first])?.from).toBe("second");
   });
 
-  it("none is when they part under one token", async () => {
+  it("picks no copy when they diverge under the same token", async () => {
     const one = journal("m1", 5, 5);
     const other: Known = {
       from: "m2",

@@ -1,4 +1,5 @@
-// kill -9 at every failpoint, with and without a loss of power: resume and rollback work, and no mismatching pair survives.
+// SIGKILL at every failpoint, with and without power loss: resume and rollback work, and no mismatched key
+// pair remains.
 import { beforeAll, describe, expect, it } from "vitest";
 import * as fc from "fast-check";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -23,7 +24,7 @@ function setUp(): Scene {
   return { world, plan: planFor(world), before: world.tree() };
 }
 
-/** Does the work in a process that dies at the given hit; false when it ended before. */
+/** Runs the action in a process that dies at the given failpoint hit. Returns false if it finished first. */
 async function dies(
   world: MemoryWorld,
   dieAt: number,
@@ -46,7 +47,7 @@ async function dies(
 
 const run = (plan: Plan) => (process: MemoryProcess) => runPlan(process.ports, plan);
 
-/** As an operator would: resume what is open; when no run began, run the plan. */
+/** Recovers as an operator would: resumes the open run, or runs the plan if no run started. */
 async function goOn({ world, plan }: Scene, process: MemoryProcess): Promise<unknown> {
   const open = await unfinishedRun(process.ports.state);
   if (open) return resumeRun(process.ports, undefined);
@@ -75,10 +76,12 @@ async function rollBack({ world, before }: Scene): Promise<void> {
   expect([...world.temporaries.keys()]).toEqual([]);
 }
 
-/** The fileFailpoints a whole run and a whole rollback hit, in order. */
+/** The file failpoints that a complete run and a complete rollback hit, in order. */
 const trace: { run: readonly string[]; rollback: readonly string[] } = { run: [], rollback: [] };
 
-/** All hits take minutes: by default the first, the second and the last of each name, and some in between. */
+/**
+ * Testing every hit takes minutes. The default is the first, second and last hit of each name, plus a sample.
+ */
 const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
 
 function places(
@@ -102,8 +105,8 @@ beforeAll(async () => {
   trace.rollback = second.hits;
 });
 
-describe("a run killed", () => {
-  it("has many places to die at", () => {
+describe("a killed run", () => {
+  it("hits many failpoints", () => {
     expect(trace.run.length).toBeGreaterThan(150);
     expect(trace.rollback.length).toBeGreaterThan(80);
     const names = new Set([...trace.run, ...trace.rollback]);
@@ -112,10 +115,10 @@ describe("a run killed", () => {
   });
 
   it.each([false, true])(
-    "anywhere (power lost: %s) is resumed to the end, then rolled back to the old tree",
+    "resumes from any failpoint (power lost: %s), then rolls back to the original files",
     async (powerLoss) => {
       for (const dieAt of places(trace.run, { stride: 9 })) {
-        // Only files have bytes that a loss of power takes: every method of the state directory is durable.
+        // Power loss only affects files: every method of the state directory is durable.
         if (powerLoss && !trace.run[dieAt]!.startsWith("file.")) continue;
         const scene = setUp();
         expect(await dies(scene.world, dieAt, run(scene.plan), powerLoss)).toBe(true);
@@ -126,7 +129,7 @@ describe("a run killed", () => {
     },
   );
 
-  it("anywhere is rolled back to the old tree without being resumed", async () => {
+  it("rolls back from any failpoint without a resume", async () => {
     for (const dieAt of places(trace.run, { stride: 12, offset: 5 })) {
       const scene = setUp();
       await dies(scene.world, dieAt, run(scene.plan), dieAt % 2 === 0);
@@ -137,7 +140,7 @@ describe("a run killed", () => {
     }
   });
 
-  it("and killed again in the resume, any number of times, still gets to the end and back", async () => {
+  it("still completes and rolls back when the resume is killed repeatedly", async () => {
     const hit = fc.nat({ max: 250 });
     await fc.assert(
       fc.asyncProperty(
@@ -159,8 +162,8 @@ describe("a run killed", () => {
   });
 });
 
-describe("a rollback killed", () => {
-  it.each(["rollback", "resume"])("anywhere is finished by a %s", async (how) => {
+describe("a killed rollback", () => {
+  it.each(["rollback", "resume"])("is completed from any failpoint by a %s", async (how) => {
     for (const dieAt of places(trace.rollback, { stride: 20, offset: how === "resume" ? 3 : 11 })) {
       const scene = setUp();
       const { world } = scene;
@@ -181,8 +184,8 @@ describe("a rollback killed", () => {
   });
 });
 
-describe("the crash of these tests", () => {
-  it("really stops the process: nothing is written after it", async () => {
+describe("the simulated crash", () => {
+  it("stops the process, so that nothing is written afterwards", async () => {
     const { world, plan } = setUp();
     const victim = world.spawn({ dieAt: 40 });
     await runPlan(victim.ports, plan).catch(() => {});

@@ -1,4 +1,5 @@
-// How etcd is dialled when certificates have expired: a client for one hour, signed in memory, or the stored one.
+// Connecting to etcd when certificates have expired: with a one-hour client certificate signed in memory, or
+// the stored one.
 import { describe, expect, it } from "vitest";
 import type { EtcdAccess } from "../../src/core/model/live-step.ts";
 import { withEtcd } from "../../src/engine/etcd-target.ts";
@@ -26,7 +27,7 @@ function setUp(): { readonly world: MemoryWorld; readonly context: RunContext; r
   return { world, context, access: accessOf(world) };
 }
 
-/** The target as it was while it was used, and the bytes of its key afterwards. */
+/** Returns the target as it was during use, and the bytes of its key afterwards. */
 async function targetOf(context: RunContext, access: EtcdAccess) {
   const kept: EtcdTarget[] = [];
   const leaf = await withEtcd(context, access, async (target) => {
@@ -36,8 +37,8 @@ async function targetOf(context: RunContext, access: EtcdAccess) {
   return { leaf, target: kept[0]! };
 }
 
-describe("a way to etcd", () => {
-  it("has a client certificate for one hour, signed by the authority that fits the key, and forgets the key", async () => {
+describe("etcd client credentials", () => {
+  it("use a one-hour certificate signed by the CA that matches the key, and wipe the private key", async () => {
     const { context, access } = setUp();
     const { leaf, target } = await targetOf(context, access);
     expect([leaf?.notBefore, leaf?.notAfter]).toEqual([startOfTime - 300_000, startOfTime + 3_600_000]);
@@ -45,7 +46,7 @@ describe("a way to etcd", () => {
     expect(target.identity?.keyPem.every((byte) => byte === 0)).toBe(true);
   });
 
-  it("forgets the key also when what is asked of etcd fails", async () => {
+  it("wipe the private key when the etcd request fails", async () => {
     const { context, access } = setUp();
     const keys: Uint8Array[] = [];
     const failing = withEtcd(context, access, async ({ identity }) => {
@@ -56,7 +57,7 @@ describe("a way to etcd", () => {
     expect(keys[0]?.every((byte) => byte === 0)).toBe(true);
   });
 
-  it("is signed once for all questions of a run, until half of its hour is over; the run forgets it, too", async () => {
+  it("are reused within a run for half an hour, and wiped by the run", async () => {
     const { world, context, access } = setUp();
     const serialOf = async (): Promise<string | undefined> =>
       (await targetOf(context, access)).leaf?.serialHex;
@@ -70,14 +71,14 @@ describe("a way to etcd", () => {
     expect(context.memory.identities.size).toBe(0);
   });
 
-  it("exists when the authority itself has expired: etcd is the one to judge", async () => {
+  it("are issued even if the CA has expired, leaving validation to etcd", async () => {
     const { world, context, access } = setUp();
     world.now = startOfTime + 3000 * day;
     const { leaf } = await targetOf(context, access);
     expect(leaf?.notAfter).toBe(world.now + 300_000);
   });
 
-  it("uses the stored client where there is no key to sign with, and none where nothing is stored", async () => {
+  it("fall back to the stored client certificate without a CA key, and to none if none is stored", async () => {
     const { context, access } = setUp();
     const stored = { certificate: address(paths.kubeletClient), key: address(paths.kubeletClientKey) };
     const { leaf } = await targetOf(context, { ...access, authorityKey: null, client: stored });
@@ -85,7 +86,7 @@ describe("a way to etcd", () => {
     expect((await targetOf(context, { ...access, authorityKey: null })).leaf).toBeNull();
   });
 
-  it("uses the stored client when the certificate that fits the key may not sign", async () => {
+  it("fall back to the stored client certificate when the certificate that matches the key may not sign", async () => {
     const { context, access } = setUp();
     const stored = { certificate: address(paths.kubeletClient), key: address(paths.kubeletClientKey) };
     const [authorityCertificate, authorityKey] = [stored.certificate, stored.key];
@@ -98,10 +99,10 @@ describe("a way to etcd", () => {
     expect(leaf?.serialHex).toBe("0d");
   });
 
-  it("uses the stored client when no certificate of the bundle fits the key", async () => {
+  it("fall back to the stored client certificate when no certificate in the bundle matches the key", async () => {
     const { context, access } = setUp();
     const { leaf } = await targetOf(context, { ...access, authorityKey: address(paths.caKey), client: null });
-    // The bundle holds the cluster's authority too.
+    // The bundle also contains the cluster CA.
     expect(leaf).not.toBeNull();
     const alone = { ...access, authorityCertificate: address(paths.ca) };
     expect((await targetOf(context, alone)).leaf).toBeNull();

@@ -1,4 +1,4 @@
-// Which step of a plan over several nodes an error is told of.
+// Attributing an error to a step of a multi-node plan.
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan, Step } from "../../src/core/model/plan.ts";
@@ -28,8 +28,8 @@ function planOf(...ids: readonly string[]): Plan {
 
 const plan = planOf("m1/bounce/etcd", "m2/bounce/etcd", "m3/bounce/etcd", "m1/prove-live", "m2/prove-live");
 
-describe("the step that an error is told of", () => {
-  it("is that of the node under way, not of the first one with such a process", () => {
+describe("the step that an error is attributed to", () => {
+  it("belongs to the node in progress, not to the first node with that process", () => {
     const steps = new Map([["m1/bounce/etcd", done]]);
     const error = new AppError("bounce-failed", {
       consumer: "etcd",
@@ -41,13 +41,13 @@ describe("the step that an error is told of", () => {
     expect(stepOf(plan, { steps: new Map() }, error)).toBe("m1/bounce/etcd");
   });
 
-  it("is the proof that is lacking", () => {
+  it("is the verification step that has not completed", () => {
     const steps = new Map([["m1/prove-live", { ...done, effect: null, proof: "bb" }]]);
     const error = new AppError("live-proof-failed", { where: "etcd", reason: "x" });
     expect(stepOf(plan, { steps }, error)).toBe("m2/prove-live");
   });
 
-  it("is none for an error that names nothing, and the first open one for whoever asks", () => {
+  it("is empty if the error names no step, while openStep returns the first incomplete one", () => {
     const steps = new Map([["m1/bounce/etcd", done]]);
     const lost = new AppError("host-lost", { host: "m2", reason: "gone" });
     expect(stepOf(plan, { steps }, lost)).toBe("");

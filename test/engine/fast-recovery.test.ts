@@ -1,4 +1,5 @@
-// Restarts that neither lose requests nor wait for nothing: draining, servers that are out of service, and pods that a new kubelet starts.
+// Restarts that neither drop requests nor wait needlessly: draining, out-of-service servers, and pods that a
+// restarted kubelet starts.
 import { describe, expect, it } from "vitest";
 import type { BounceStep } from "../../src/core/model/live-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -38,7 +39,7 @@ function drainingRoll(): ManyScene {
   });
 }
 
-describe("an API server that knows only its own etcd", () => {
+describe("an API server that uses only its local etcd", () => {
   it("is stopped before that etcd, and only once", async () => {
     const scene = drainingRoll();
     for (const node of masters) scene.many.live(node).behaviour("kube-apiserver").returnsAfterMs = 20_000;

@@ -1,4 +1,5 @@
-// The journal: a chain that tolerates what crashes and lost locks leave, and nothing else.
+// The journal is a chain of entries that tolerates the remains of crashes and lost locks, and no other
+// damage.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -60,7 +61,7 @@ function damageOf(text: string): unknown {
 }
 
 describe("a journal", () => {
-  it("gives back what was appended", async () => {
+  it("returns the appended entries", async () => {
     const { ports } = new MemoryWorld().spawn();
     const journal = await openJournal(ports, run, lock(3));
     await journal.append(...bodies.slice(0, 2));
@@ -76,7 +77,7 @@ describe("a journal", () => {
     ]);
   });
 
-  it("is cut anywhere by a crash and goes on with whole lines", async () => {
+  it("continues with complete lines after a crash truncates it at any byte", async () => {
     const whole = lines(bodies).join("");
     for (let cut = 0; cut <= whole.length; cut++) {
       const world = new MemoryWorld();
@@ -93,12 +94,12 @@ describe("a journal", () => {
     }
   });
 
-  it("is damaged when any byte of a complete line changed, and says which line", () => {
+  it("is reported as corrupt, with the line number, when any byte of a complete line changes", () => {
     const all = lines(bodies);
     fc.assert(
       fc.property(fc.nat({ max: all.length - 1 }), fc.nat(), (index, at) => {
         const line = all[index]!;
-        // Neither the checksum's own frame nor the line break: without them a line is a fragment.
+        // Skips the checksum's framing and the line break: without them a line counts as a fragment.
         const place = at % (line.length - 28);
         const changed = `${line.slice(0, place)}${line[place] === "x" ? "y" : "x"}${line.slice(place + 1)}`;
         const text = all.toSpliced(index, 1, changed).join("");
@@ -107,15 +108,18 @@ describe("a journal", () => {
     );
   });
 
-  it.each([0, 1, 2])("is damaged when line %i is missing, or cut with others behind it", (index) => {
-    const all = lines(bodies);
-    expect(damageOf(all.toSpliced(index, 1).join(""))).toMatchObject({ line: index + 1 });
-    expect(damageOf(all.toSpliced(index, 1, `${all[index]!.slice(0, 20)}\n`).join(""))).toMatchObject({
-      line: index + 2,
-    });
-  });
+  it.each([0, 1, 2])(
+    "is corrupt when line %i is missing, or is truncated and followed by others",
+    (index) => {
+      const all = lines(bodies);
+      expect(damageOf(all.toSpliced(index, 1).join(""))).toMatchObject({ line: index + 1 });
+      expect(damageOf(all.toSpliced(index, 1, `${all[index]!.slice(0, 20)}\n`).join(""))).toMatchObject({
+        line: index + 2,
+      });
+    },
+  );
 
-  it("leaves out what a holder wrote whose lock had been taken", () => {
+  it("ignores entries written by a holder that had lost the lock", () => {
     const old = lines(bodies);
     const { entry } = { entry: readJournal(new TextEncoder().encode(old.join("")), "j").entries[1]! };
     const thief = encodeEntry(
@@ -123,13 +127,13 @@ describe("a journal", () => {
       entry.sum,
     );
     const expected = [bodies[0], bodies[1], { type: "resumed", actor }];
-    // Before the thief's first entry, behind it, and both.
+    // Before the new holder's first entry, after it, and both.
     expect(read([old[0], old[1], old[2], thief.line].join(""))).toEqual(expected);
     expect(read([old[0], old[1], thief.line, old[2]].join(""))).toEqual(expected);
     expect(read([old[0], old[1], old[2], thief.line, old[3]].join(""))).toEqual(expected);
   });
 
-  it("survives a former holder's fragments, wherever they come between the lines of the new one", () => {
+  it("tolerates fragments from a former holder anywhere between the new holder's lines", () => {
     const old = lines(bodies);
     const first = readJournal(new TextEncoder().encode(old[0]), "j").entries[0]!;
     const resumed: JournalBody = { type: "resumed", actor };
@@ -139,10 +143,10 @@ describe("a journal", () => {
     for (let cut = 1; cut < late.length - 1; cut++) {
       const [start, rest] = [late.slice(0, cut), late.slice(cut)];
       const expected = [started, resumed, bodies[2]];
-      // Its disk was full for the rest: nothing more comes.
+      // The disk filled up, so the rest of the line never arrives.
       expect(read([old[0], start, thief.line, next.line].join(""))).toEqual(expected);
       expect(read([old[0], thief.line, start, next.line].join(""))).toEqual(expected);
-      // It was paused, and the rest does come.
+      // The writer was paused, and the rest of the line arrives later.
       expect(read([old[0], start, thief.line, next.line, rest].join(""))).toEqual(expected);
       expect(read([old[0], start, thief.line, rest, next.line].join(""))).toEqual(expected);
     }
@@ -172,12 +176,12 @@ describe("a journal", () => {
   });
 });
 
-describe("what a journal says of a run", () => {
-  it("is nothing without its first entry", () => {
+describe("the run state derived from a journal", () => {
+  it("does not exist without the first entry", () => {
     expect(deriveRun([])).toBeNull();
   });
 
-  it("says no longer that a node is proved once one of its steps was taken back", () => {
+  it("no longer marks a node as verified once one of its steps is rolled back", () => {
     const told = lines([
       started,
       { type: "proof", step: "m1/prove/apiserver", sha256: "1" },

@@ -1,4 +1,5 @@
-// kill -9 at the places of a run on a running node: resumed, every process holds the new certificates; rolled back, the old ones.
+// SIGKILL at the failpoints of a run on a live node. After a resume every process has the new certificates;
+// after a rollback, the old ones.
 import { beforeAll, describe, expect, it } from "vitest";
 import { liveFailpoints } from "../../src/engine/failpoints.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
@@ -13,7 +14,10 @@ import { consumers, type LiveScene, liveScene } from "../support/tiny-live.ts";
 
 const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
 
-/** Certificates of before are valid: what is rolled back is well again. etcd does not reload, so that every process is restarted. */
+/**
+ * The old certificates are valid, so the node is healthy after a rollback. etcd does not reload, so every
+ * process is restarted.
+ */
 function setUp(): LiveScene {
   const scene = liveScene({ expired: false });
   scene.live.behaviour("etcd").reloadsAfterMs = null;
@@ -47,7 +51,7 @@ const presented = {
   "kube-scheduler": paths.admin,
 } as const;
 
-/** Everything runs, is well, and has in memory what lies on the disk. */
+/** Asserts that every process is running, is healthy and has loaded the files on disk. */
 function expectRunning({ world, live }: LiveScene): void {
   for (const consumer of consumers) {
     const path = presented[consumer];
@@ -91,13 +95,13 @@ beforeAll(async () => {
   trace.rollback = second.hits;
 });
 
-describe("a run on a running node, killed", () => {
-  it("has every failpoint of such runs", () => {
+describe("a killed run on a live node", () => {
+  it("covers every live failpoint", () => {
     const hit = new Set([...trace.run, ...trace.rollback]);
     expect(liveFailpoints.filter((name) => !hit.has(name))).toEqual([]);
   });
 
-  it("anywhere is resumed: everything runs with new certificates, no process is restarted that was well with them", async () => {
+  it("resumes from any failpoint with new certificates everywhere, without restarting healthy processes that have them", async () => {
     for (const dieAt of places(trace.run, 70)) {
       const scene = setUp();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
@@ -114,7 +118,7 @@ describe("a run on a running node, killed", () => {
     }
   });
 
-  it("twice and more is resumed, then rolled back: old bytes, and everything runs with them", async () => {
+  it("resumes after repeated kills, then rolls back so that every process runs with the old files", async () => {
     const late = trace.run.indexOf("run.before-bounce");
     for (const [first, second] of [
       [late, 20],
@@ -133,7 +137,7 @@ describe("a run on a running node, killed", () => {
     }
   });
 
-  it("anywhere behind the first restart is rolled back without being resumed", async () => {
+  it("rolls back without a resume from any failpoint after the first restart", async () => {
     const late = trace.run.indexOf("run.before-bounce");
     for (const dieAt of places(trace.run, 15).filter((index) => index >= late)) {
       const scene = setUp();
@@ -143,8 +147,8 @@ describe("a run on a running node, killed", () => {
   });
 });
 
-describe("a rollback on a running node, killed", () => {
-  it.each(["rollback", "resume"])("anywhere is finished by a %s", async (how) => {
+describe("a killed rollback on a live node", () => {
+  it.each(["rollback", "resume"])("is completed from any failpoint by a %s", async (how) => {
     const rebounces = places(trace.rollback, 60);
     for (const dieAt of rebounces) {
       const scene = setUp();

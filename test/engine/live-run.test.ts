@@ -1,4 +1,5 @@
-// A run on a running node: saved, written, restarted in order, proved from what runs; and what becomes of it when something fails.
+// A run on a live node: snapshot, writes, ordered restarts and live verification, and how each failure is
+// handled.
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
@@ -43,8 +44,8 @@ function expectAllWell(scene: LiveScene): void {
   expect(live.holds("kubelet", paths.node)).toBe(serialAt(scene, paths.node));
 }
 
-describe("a run on a running node", () => {
-  it("saves, restarts what read its files once, in order, and proves it", async () => {
+describe("a run on a live node", () => {
+  it("takes a snapshot, restarts processes that do not reload in order, and verifies them", async () => {
     const scene = liveScene();
     expect(await run(scene)).toMatchObject({ outcome: "succeeded", error: null });
     expect(scene.live.log).toEqual([
@@ -60,7 +61,7 @@ describe("a run on a running node", () => {
     expectAllWell(scene);
   });
 
-  it("tells its audience of the phases in order, and of each process", async () => {
+  it("emits events for each phase in order and for each process", async () => {
     const scene = liveScene();
     const events: RunEvent[] = [];
     await run(scene, { onEvent: (event) => events.push(event) });
@@ -90,7 +91,7 @@ describe("a run on a running node", () => {
     expect(events.at(-1)).toMatchObject({ type: "run-ended", outcome: "succeeded" });
   });
 
-  it("journals who ran before each stop, and who runs after it", async () => {
+  it("journals the process instance before and after each restart", async () => {
     const scene = liveScene();
     const before = scene.live.lifeOf("kube-apiserver");
     await run(scene);
@@ -103,7 +104,7 @@ describe("a run on a running node", () => {
     expect(view?.snapshots).toMatchObject([{ form: "snapshot", file: "etcd-snapshot.db" }]);
   });
 
-  it("restarts what should reload by itself and does not", async () => {
+  it("restarts a process that should reload but does not", async () => {
     const scene = liveScene();
     scene.live.behaviour("etcd").reloadsAfterMs = null;
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -111,7 +112,7 @@ describe("a run on a running node", () => {
     expectAllWell(scene);
   });
 
-  it("waits for a reload that takes its time", async () => {
+  it("waits for a slow reload", async () => {
     const scene = liveScene();
     scene.live.behaviour("etcd").reloadsAfterMs = 4000;
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -136,7 +137,7 @@ describe("a run on a running node", () => {
     expect(scene.live.log.filter((line) => line === "stop etcd")).toHaveLength(later.stops);
   });
 
-  it("starts a process that nobody starts any more", async () => {
+  it("starts a process that no supervisor restarts", async () => {
     const scene = liveScene();
     scene.live.end("kube-apiserver", { held: true });
     scene.world.live = { openPort: (guard) => withoutRestore(scene.live, guard) };
@@ -146,7 +147,7 @@ describe("a run on a running node", () => {
     expectAllWell(scene);
   });
 
-  it("waits only for those that somebody may still be talking to", async () => {
+  it("grants a grace period only to processes that still respond", async () => {
     const scene = liveScene();
     scene.live.behaviour("kube-apiserver").isMute = true;
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -156,7 +157,7 @@ describe("a run on a running node", () => {
     expect(answering.live.graces.get("kube-apiserver")).toBe(30);
   });
 
-  it("gives a process that does not return by itself a push", async () => {
+  it("starts a process that does not come back after being stopped", async () => {
     const scene = liveScene();
     scene.live.behaviour("kube-scheduler").returnsAfterMs = null;
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -165,14 +166,14 @@ describe("a run on a running node", () => {
     );
   });
 
-  it("outlives a process that ends twice before it stays", async () => {
+  it("tolerates a process that exits twice before it stays up", async () => {
     const scene = liveScene();
     scene.live.behaviour("kube-apiserver").crashes = 2;
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     expectAllWell(scene);
   });
 
-  it("helps a crashed static pod out of the kubelet's back-off of five minutes, and says so", async () => {
+  it("clears the kubelet's five-minute back-off for a crashed static pod, and reports it", async () => {
     const scene = liveScene();
     const { live } = scene;
     Object.assign(live.behaviour("kube-apiserver"), { crashes: 2, backOffMs: 300_000 });
@@ -186,13 +187,13 @@ describe("a run on a running node", () => {
     );
     expect(told).toEqual(["stopping", "returned", "unblocked", "unblocked", "well"]);
     expect(live.log.filter((line) => line === "stop kube-apiserver")).toHaveLength(3);
-    // Not the first life that came, which has crashed.
+    // Not the first instance, which crashed.
     expect(deriveRun(entriesOf(scene.world))?.steps.get("m1/bounce/kube-apiserver")?.effect).toBe(
       live.lifeOf("kube-apiserver"),
     );
   });
 
-  it("leaves what has exited to a kubelet that has just been started", async () => {
+  it("leaves exited containers to a kubelet that has just started", async () => {
     const scene = liveScene();
     const { live } = scene;
     live.isKubeletYoung = true;
@@ -203,18 +204,18 @@ describe("a run on a running node", () => {
     expect(live.log).toContain("stop kube-apiserver");
   });
 
-  it("helps only so often: what crashes every time is not well in the end", async () => {
+  it("limits its attempts to clear the back-off, and fails if the process keeps crashing", async () => {
     const scene = liveScene();
     Object.assign(scene.live.behaviour("kube-apiserver"), { crashes: 1000, backOffMs: 300_000 });
     expect(await run(scene)).toMatchObject({
       outcome: "interrupted",
       error: { code: "bounce-failed", params: { consumer: "kube-apiserver", stage: "health" } },
     });
-    // The restart itself, and six times help.
+    // The restart itself, plus six attempts to clear the back-off.
     expect(scene.live.log.filter((line) => line === "stop kube-apiserver")).toHaveLength(7);
   });
 
-  it("helps once where the runtime's tool leaves what has exited in the list, and then waits", async () => {
+  it("clears the back-off once and then waits if the runtime CLI still lists the exited container", async () => {
     const scene = liveScene();
     const behaviour = { crashes: 1, backOffMs: 40_000, canBeRemoved: false };
     Object.assign(scene.live.behaviour("kube-apiserver"), behaviour);
@@ -227,7 +228,7 @@ describe("a run on a running node", () => {
     expect(scene.live.log.filter((line) => line === "stop kube-apiserver")).toHaveLength(2);
   });
 
-  it("goes on when the process was gone just before it was to be stopped", async () => {
+  it("continues when the process exits just before it is stopped", async () => {
     const scene = liveScene();
     scene.world.fail = (operation, name) => {
       if (operation !== "stop" || name !== "kube-apiserver") return;
@@ -239,7 +240,7 @@ describe("a run on a running node", () => {
     expectAllWell(scene);
   });
 
-  it("puts back a manifest that a killed restart had taken away, before anything is stopped", async () => {
+  it("restores a manifest moved away by a killed restart before it stops anything", async () => {
     const scene = liveScene();
     scene.live.end("kube-scheduler", { held: true });
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -248,8 +249,8 @@ describe("a run on a running node", () => {
   });
 });
 
-describe("who leads after a run", () => {
-  it("is waited for, told in a line of its own behind the proof, and only then is it proved", async () => {
+describe("leader election after a run", () => {
+  it("is awaited and reported separately after verification, before the run counts as verified", async () => {
     const scene = liveScene();
     scene.live.leadsAfterMs = 16_000;
     const told: string[] = [];
@@ -263,7 +264,7 @@ describe("who leads after a run", () => {
     expect(journalOf(scene).at(-2)).toBe("proof m1/prove-live");
   });
 
-  it("is nobody in the end: the run stays open, names whom it waited for, and a resume goes on", async () => {
+  it("leaves the run open and resumable if no leader appears, and names the component", async () => {
     const scene = liveScene();
     scene.live.leadsAfterMs = 3_600_000;
     const before = scene.live.elapsedMs;
@@ -282,22 +283,22 @@ function withoutRestore(live: MemoryLive, guard: () => void) {
   return { ...port, processes: { ...port.processes, restore: async () => [] } };
 }
 
-describe("etcd's data", () => {
-  it("that cannot be saved while it runs stops everything before the first write", async () => {
+describe("the etcd backup", () => {
+  it("aborts the run before the first write if a running member cannot be snapshotted", async () => {
     const scene = liveScene();
     scene.world.fail = (operation) => {
       if (operation === "snapshot") throw new AppError("snapshot-failed", { step: "x", reason: "x" });
     };
     const result = await run(scene);
     expect(result).toMatchObject({ outcome: "abandoned", error: { code: "snapshot-failed" }, changed: [] });
-    // The plan knows no other node: others may be what it waits for. Nothing was to be taken back.
+    // The plan has no other node, but etcd may be waiting for other members. There was nothing to roll back.
     expect(result.error?.params).toMatchObject({ isAlone: true });
     expect(result.notTakenBack).toBeUndefined();
     expect(scene.world.tree()).toEqual(scene.before);
     expect(scene.live.log).toEqual([]);
   });
 
-  it("that etcd denies to our user stops everything, and the error names the cause", async () => {
+  it("aborts the run and names the cause if etcd denies our user", async () => {
     const scene = liveScene();
     scene.world.fail = (operation) => {
       const denial = { endpoint: "etcd", method: "Snapshot", status: 2, message: "auth: user not found" };
@@ -312,7 +313,7 @@ describe("etcd's data", () => {
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("of a stopped member is copied as it lies, and the member is started", async () => {
+  it("copies the data files of a stopped member, then starts the member", async () => {
     const scene = liveScene();
     scene.live.end("etcd");
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -323,7 +324,7 @@ describe("etcd's data", () => {
     expectAllWell(scene);
   });
 
-  it("of a stopped member whose data directory nobody names stops everything", async () => {
+  it("aborts the run if the data directory of a stopped member is unknown", async () => {
     const scene = liveScene();
     scene.live.end("etcd");
     const { digest: _, ...plan } = scene.plan;
@@ -339,7 +340,7 @@ describe("etcd's data", () => {
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("is saved anew by a resume, and told once", async () => {
+  it("is taken again by a resume, and reported once", async () => {
     const scene = liveScene();
     await dieAt(scene, "run.after-snapshot");
     expect(await resumeRun(scene.world.spawn().ports, undefined)).toMatchObject({ outcome: "succeeded" });
@@ -348,7 +349,7 @@ describe("etcd's data", () => {
   });
 });
 
-/** Runs the plan in a process that dies at the given hit of a failpoint; the last words are those of the process. */
+/** Runs the plan in a process that dies at the given hit of a failpoint. */
 async function dieAt(scene: LiveScene, point: Failpoint, nth = 0): Promise<void> {
   const { world, plan } = scene;
   let seen = 0;
@@ -373,7 +374,7 @@ describe("a process that does not come back", () => {
     return run(scene);
   };
 
-  it("leaves a run open whose old certificates have expired: nobody goes back to them unasked", async () => {
+  it("leaves the run open instead of automatically rolling back to expired certificates", async () => {
     const scene = liveScene();
     expect(await fail(scene)).toMatchObject({
       outcome: "interrupted",
@@ -385,7 +386,7 @@ describe("a process that does not come back", () => {
     expect(journalOf(scene)).not.toContain("rollback-started");
   });
 
-  it("is restarted once more by a resume, when it can be", async () => {
+  it("is restarted again by a resume once it can start", async () => {
     const scene = liveScene();
     await fail(scene);
     Object.assign(scene.live.behaviour("kube-apiserver"), { returnsAfterMs: 1500, canBeRevived: true });
@@ -393,7 +394,7 @@ describe("a process that does not come back", () => {
     expectAllWell(scene);
   });
 
-  it("and one that came back unwell is restarted anew by the resume, not only looked at", async () => {
+  it("is restarted by the resume, not just checked, if it came back unhealthy", async () => {
     const scene = liveScene();
     scene.live.behaviour("kube-apiserver").wellAfterMs = null;
     expect(await run(scene)).toMatchObject({
@@ -408,7 +409,7 @@ describe("a process that does not come back", () => {
     expectAllWell(scene);
   });
 
-  it("is a reason to go back to certificates that are valid, and everything restarted is restarted again", async () => {
+  it("triggers a rollback to valid certificates, which restarts every restarted process again", async () => {
     const scene = liveScene({ expired: false });
     scene.live.behaviour("kube-apiserver").wellAfterMs = null;
     expect(await run(scene)).toMatchObject({
@@ -428,7 +429,7 @@ describe("a process that does not come back", () => {
     expect(scene.live.holds("kube-apiserver", paths.apiserver)).toBe(serialAt(scene, paths.apiserver));
   });
 
-  it("in the automatic rollback leaves it open; the resume finishes it", async () => {
+  it("leaves the automatic rollback open, and a resume completes it", async () => {
     const scene = liveScene({ expired: false });
     expect(await fail(scene)).toMatchObject({ outcome: "interrupted", error: { code: "bounce-failed" } });
     expect(scene.world.tree()).toEqual(scene.before);
@@ -441,7 +442,7 @@ describe("a process that does not come back", () => {
     expectAllWell(scene);
   });
 
-  it("can be rolled back to expired certificates by an operator who says so", async () => {
+  it("allows a rollback to expired certificates if the operator confirms it", async () => {
     const scene = liveScene();
     await fail(scene);
     const { ports } = scene.world.spawn();
@@ -457,7 +458,7 @@ describe("a process that does not come back", () => {
 });
 
 describe("the summary of a run", () => {
-  it("has an instant for what was saved, and for every restart that was begun", async () => {
+  it("has a timestamp for the snapshot and for every restart that was started", async () => {
     const scene = liveScene();
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     const { ports } = scene.world.spawn();
@@ -470,7 +471,7 @@ describe("the summary of a run", () => {
 });
 
 describe("a rollback", () => {
-  it("says which processes it has restarted with the old certificates", async () => {
+  it("reports which processes it restarted with the old certificates", async () => {
     const scene = liveScene();
     expect(await run(scene)).toMatchObject({ outcome: "succeeded", restarted: null });
     const result = await rollbackRun(scene.world.spawn().ports, "last", { acceptExpired: true });
@@ -480,7 +481,7 @@ describe("a rollback", () => {
     expect(told).not.toContain("until it is restarted again");
   });
 
-  it("goes on behind processes that do not return, tells all of them, and tries only these again", async () => {
+  it("continues past processes that do not come back, reports them all, and retries only those", async () => {
     const scene = liveScene({ expired: false });
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     const lost = { returnsAfterMs: null, canBeRevived: false };
@@ -515,7 +516,7 @@ describe("a rollback", () => {
     ]);
   });
 
-  it("ends with the second try: what does not return then is told as down, with its reason", async () => {
+  it("ends after the second attempt and reports the remaining processes as down, with the reason", async () => {
     const scene = liveScene({ expired: false });
     await run(scene);
     Object.assign(scene.live.behaviour("kubelet"), { returnsAfterMs: null, canBeRevived: false });
@@ -530,7 +531,7 @@ describe("a rollback", () => {
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("to certificates that have ended ends at once, whatever does not return, and says what is down", async () => {
+  it("to expired certificates finishes without waiting for failed processes, and reports which are down", async () => {
     const scene = liveScene();
     await run(scene);
     for (const name of ["kube-scheduler", "kubelet"])
@@ -545,13 +546,13 @@ describe("a rollback", () => {
       ["kube-apiserver", true],
       ["kube-scheduler", true],
     ]);
-    // The kubelet is the last to go, and nobody insists on a process that cannot work.
+    // The kubelet is restarted last, and a process that cannot work is not retried.
     expect(scene.live.log.at(-1)).toBe("revive kubelet");
     expect(scene.live.log).not.toContain("revive kube-scheduler");
     expect(scene.live.elapsedMs - before).toBeLessThan(60_000);
   });
 
-  it("to certificates that have ended waits for no client in a pod, and to valid ones until it is well", async () => {
+  it("waits for a client in a pod to become healthy only if the restored certificates are valid", async () => {
     const ended = liveScene({ client: "istiod" });
     expect(await run(ended)).toMatchObject({ outcome: "succeeded" });
     const before = ended.live.elapsedMs;
@@ -568,7 +569,7 @@ describe("a rollback", () => {
     expect(valid.live.isWell("istiod")).toBe(true);
   });
 
-  it("stops at the next step when it is told to, and a resume finishes it", async () => {
+  it("stops at the next step when aborted, and a resume completes it", async () => {
     const scene = liveScene({ expired: false });
     await run(scene);
     scene.live.log.length = 0;
@@ -588,7 +589,7 @@ describe("a rollback", () => {
     expectAllWell(scene);
   });
 
-  it("still stops where the journal cannot be written", async () => {
+  it("still stops when the journal cannot be written", async () => {
     const scene = liveScene();
     await run(scene);
     scene.world.fail = (operation, name) => {
@@ -602,7 +603,7 @@ describe("a rollback", () => {
   });
 });
 
-describe("a proof that is in the journal", () => {
+describe("a journaled verification", () => {
   it("is not repeated by a resume: the kubelet may have rotated its own file since", async () => {
     const scene = liveScene();
     Object.assign(scene.live.behaviour("kube-apiserver"), { returnsAfterMs: null, canBeRevived: false });
@@ -614,7 +615,7 @@ describe("a proof that is in the journal", () => {
     expect(journalOf(scene).filter((entry) => entry === "proof m1/prove-live")).toHaveLength(1);
   });
 
-  it("is taken from what runs once, too", async () => {
+  it("is not repeated for live verification either", async () => {
     const scene = liveScene();
     const victim = scene.world.spawn({
       onHit: (point) => {
@@ -627,7 +628,7 @@ describe("a proof that is in the journal", () => {
     expect(await resumeRun(scene.world.spawn().ports, undefined)).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("that is not there is taken by the resume", async () => {
+  it("is performed by the resume if it is missing", async () => {
     const scene = liveScene();
     const victim = scene.world.spawn({
       onHit: (point) => {
@@ -644,9 +645,9 @@ describe("a proof that is in the journal", () => {
   });
 });
 
-describe("a plan for a running node", () => {
+describe("a plan for a live node", () => {
   it.each([paths.etcdCa, paths.etcdCaKey, paths.admin])(
-    "is refused when %s, with which a server is asked, is not guarded",
+    "is rejected when %s, which is used to query a server, has no guard",
     async (path) => {
       const scene = liveScene();
       const { digest: _, ...plan } = scene.plan;
@@ -667,8 +668,8 @@ function certificateOf(before: Record<string, string>): string {
   return certificateAt(world, paths.apiserver).serialHex;
 }
 
-describe("the proof from what runs", () => {
-  it("fails when the API does not write; with expired certificates behind it the run stays open", async () => {
+describe("live verification", () => {
+  it("fails when the API write fails, and leaves the run open if the old certificates have expired", async () => {
     const scene = liveScene();
     scene.live.apiFailure = "403: forbidden";
     expect(await run(scene)).toMatchObject({
@@ -679,7 +680,7 @@ describe("the proof from what runs", () => {
     expect(await resumeRun(scene.world.spawn().ports, undefined)).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("fails likewise when nothing had to be restarted: expired certificates are no better", async () => {
+  it("also fails without rolling back to expired certificates when nothing was restarted", async () => {
     const scene = liveScene();
     for (const name of ["kubelet", "kube-apiserver", "kube-scheduler"])
       scene.live.behaviour(name).reloadsAfterMs = 0;
@@ -692,7 +693,7 @@ describe("the proof from what runs", () => {
     });
   });
 
-  it("waits a minute for quorum, not longer", async () => {
+  it("waits at most one minute for quorum", async () => {
     const scene = liveScene({ expired: false });
     scene.live.hasQuorum = false;
     const began = scene.live.elapsedMs;
@@ -702,7 +703,7 @@ describe("the proof from what runs", () => {
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("leaves no bytes of a private key in the state directory", async () => {
+  it("leaves no private key material in the state directory", async () => {
     const scene = liveScene();
     await run(scene);
     expect(leaks(scene.world)).toEqual([]);
@@ -733,7 +734,7 @@ describe("a signal", () => {
   );
 
   it.each(["SIGTERM", new Error("some other reason")])(
-    "while a process is waited for (%s) stops the run, without a rollback",
+    "during the wait for a process (%s) stops the run without a rollback",
     async (reason) => {
       const scene = liveScene({ expired: false });
       scene.live.behaviour("etcd").reloadsAfterMs = null;
@@ -760,14 +761,14 @@ describe("a plan that only restarts", () => {
     return { ...scene, plan: sealed({ ...plan, phases: phases.map(withoutSlots) }) };
   };
 
-  it("is done like any other", async () => {
+  it("runs like any other plan", async () => {
     const scene = restartsOnly(liveScene({ expired: false }));
     expect(await run(scene)).toMatchObject({ outcome: "succeeded", changed: [] });
     expect(scene.live.log).toContain("stop kube-scheduler");
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("restarts nothing twice when one of its processes fails: there are no old bytes to load again", async () => {
+  it("restarts nothing twice when a process fails, because there are no old files to reload", async () => {
     const scene = restartsOnly(liveScene({ expired: false }));
     scene.live.behaviour("kube-apiserver").wellAfterMs = null;
     expect(await run(scene)).toMatchObject({ outcome: "rolled-back", error: { code: "bounce-failed" } });
@@ -791,7 +792,7 @@ function withoutSlots(phase: Plan["phases"][number]): Plan["phases"][number] {
   };
 }
 
-describe("a plan with steps on the running node, where only files are worked on", () => {
+describe("a plan with live steps that is run in file-only mode", () => {
   it("is abandoned before it writes anything", async () => {
     const scene = liveScene();
     scene.world.live = null;
@@ -799,7 +800,7 @@ describe("a plan with steps on the running node, where only files are worked on"
     expect(scene.world.tree()).toEqual(scene.before);
   });
 
-  it("keeps its run open when it went away behind the swap", async () => {
+  it("keeps the run open when it is resumed in that mode after the swap", async () => {
     const scene = liveScene();
     await dieAt(scene, "run.before-bounce");
     const { live } = scene.world;

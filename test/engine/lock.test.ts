@@ -1,4 +1,4 @@
-// The lock: one holder at a time whatever the interleaving, tokens that rise, writers that wake too late.
+// The lock: one holder at a time in any interleaving, increasing tokens, and fencing of stale writers.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
@@ -8,7 +8,7 @@ import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 
 describe("the lock", () => {
-  it("is held, released and taken again with a higher token", async () => {
+  it("is acquired, released and acquired again with a higher token", async () => {
     const world = new MemoryWorld();
     const first = await acquireLock(world.spawn().ports, { what: "renew" });
     expect(first.token).toBe(1);
@@ -28,7 +28,7 @@ describe("the lock", () => {
     });
   });
 
-  it("tells who holds it, since when and what for", async () => {
+  it("reports its holder, start time and purpose", async () => {
     const world = new MemoryWorld();
     const holder = world.spawn();
     await acquireLock(holder.ports, { what: "renew" });
@@ -55,7 +55,7 @@ describe("the lock", () => {
     await expect(lost.fence()).rejects.toThrow();
   });
 
-  it("is not taken from a holder that may live, unless it is broken", async () => {
+  it("is not taken from a holder that may be alive, unless it is broken", async () => {
     const world = new MemoryWorld();
     await acquireLock(world.spawn().ports, { what: "renew" });
     const { ports } = world.spawn();
@@ -64,7 +64,7 @@ describe("the lock", () => {
     expect((await acquireLock(unsure, { what: "resume", breakLock: true })).token).toBe(2);
   });
 
-  it("broken: the woken holder fails at its fence and its release changes nothing", async () => {
+  it("fences out the previous holder once broken, and ignores its release", async () => {
     const world = new MemoryWorld();
     const woken = await acquireLock(world.spawn().ports, { what: "renew" });
     const thief = await acquireLock(world.spawn().ports, { what: "resume", breakLock: true });
@@ -74,20 +74,20 @@ describe("the lock", () => {
     expect(await readLock(world.spawn().ports.state)).toMatchObject({ token: 2, state: "held" });
   });
 
-  it("is lost when somebody deletes it", async () => {
+  it("is lost when it is deleted", async () => {
     const world = new MemoryWorld();
     const lock = await acquireLock(world.spawn().ports, { what: "renew" });
     world.state.clear();
     expect((await errorOf(lock.fence())).params).toMatchObject({ token: 1, found: 0 });
   });
 
-  it("passes over a claim that a crash left half written", async () => {
+  it("skips a claim that a crash left half written", async () => {
     const world = new MemoryWorld();
     world.state.set("lock/00000007", Buffer.from('{"token":7,"sta'));
     expect((await acquireLock(world.spawn().ports, { what: "renew" })).token).toBe(8);
   });
 
-  it("is not got by re-creating an old claim: who looked long ago finds a higher one and withdraws", async () => {
+  it("cannot be acquired by recreating an old claim: the stale contender finds a higher one and withdraws", async () => {
     const world = new MemoryWorld();
     for (let round = 0; round < 12; round++)
       await (await acquireLock(world.spawn().ports, { what: "renew" })).release();
@@ -103,7 +103,7 @@ describe("the lock", () => {
     await expect(holder.fence()).resolves.toBeUndefined();
   });
 
-  it("keeps the folder small", async () => {
+  it("keeps the lock directory small", async () => {
     const world = new MemoryWorld();
     for (let round = 0; round < 30; round++)
       await (await acquireLock(world.spawn().ports, { what: "renew" })).release();
@@ -111,7 +111,7 @@ describe("the lock", () => {
   });
 });
 
-/** Every operation takes a turn of the scheduler before and after it. */
+/** Every operation yields to the scheduler before and after it runs. */
 function yielding(state: StateDirectory, turn: () => Promise<void>): StateDirectory {
   const around = async <T>(work: () => Promise<T>): Promise<T> => {
     await turn();
@@ -134,7 +134,7 @@ function yielding(state: StateDirectory, turn: () => Promise<void>): StateDirect
 
 interface Contender {
   readonly breakLock: boolean;
-  /** Failpoint hit at which it dies, past the end for never. */
+  /** The failpoint hit at which it dies. A value past the end means never. */
   readonly dieAt: number;
   readonly rounds: number;
 }
@@ -146,7 +146,7 @@ const contender = fc.record({
 });
 
 describe("two to four contenders in any interleaving", () => {
-  it("never hold the same token, and nobody works once a higher token was handed out", async () => {
+  it("never hold the same token, and none commits after a higher token was issued", async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.scheduler(),
@@ -176,9 +176,9 @@ interface Arena {
   readonly scheduler: fc.Scheduler;
   /** Tokens in the order in which they were acquired. */
   readonly held: number[];
-  /** Tokens under which something was made live, in that order. */
+  /** Tokens under which a change was committed, in order. */
   readonly commits: number[];
-  /** Tokens of the temporary files: a new holder sweeps the older ones, and what is swept cannot be renamed. */
+  /** Tokens of the temporary files. A new holder sweeps the older ones, which then cannot be renamed. */
   readonly temporaries: Set<number>;
 }
 

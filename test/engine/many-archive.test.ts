@@ -1,4 +1,5 @@
-// One encrypted archive for several nodes, in memory: it has the before-images of all of them before any node changes, or nothing changes.
+// One encrypted archive for several nodes, in memory. It holds the backups of all nodes before any node
+// changes; otherwise nothing changes.
 import { createHash } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -28,11 +29,11 @@ const step: ArchiveStep = {
 
 const options: ManyOptions = { workers: ["w1"], archive: step };
 
-/** Where archives lie in these tests, by path. */
+/** In-memory storage for the archives of these tests, by path. */
 class Shelf {
   readonly files = new Map<string, ArchiveRequest>();
   readonly own: (readonly string[])[] = [];
-  /** When one was written: the trees of all nodes, and whether any process had been touched. */
+  /** The state at each write: the files of all nodes, and whether any process had been touched. */
   readonly seen: unknown[] = [];
   fails: "write" | "publish" | null = null;
 
@@ -71,7 +72,7 @@ class Shelf {
   }
 }
 
-/** As it was when it was written: memory is overwritten afterwards. */
+/** Copied at write time, because the buffer is overwritten afterwards. */
 async function held(part: ArchivePart): Promise<ArchivePart> {
   if (part.form === "kept") return { ...part, bytes: Uint8Array.from(part.bytes) };
   return part;
@@ -86,7 +87,7 @@ function keptIn(shelf: Shelf): readonly Extract<ArchivePart, { form: "kept" }>[]
   return request?.parts.flatMap((part) => (part.form === "kept" ? [part] : [])) ?? [];
 }
 
-/** Path in the archive -> bytes, as the nodes have them before the run. */
+/** Maps each archive path to the content on the nodes before the run. */
 function expectedIn({ many, plan }: ManyScene): ReadonlyMap<string, string> {
   const objects = allSteps(plan).flatMap((each) => (each.kind === "back-up" ? [each.object] : []));
   return new Map(
@@ -101,7 +102,7 @@ function hex(bytes: Uint8Array): string {
   return createHash("sha256").update(bytes).digest("hex");
 }
 
-/** Dies there, as by SIGKILL. */
+/** Simulates SIGKILL at that point. */
 async function killedAt(scene: ManyScene, shelf: Shelf, point: Failpoint): Promise<void> {
   const victim = scene.many.spawn({
     onHit: (found) => {
@@ -118,7 +119,7 @@ async function killedAt(scene: ManyScene, shelf: Shelf, point: Failpoint): Promi
 
 describe("an encrypted archive of several nodes", () => {
   it.each(["rolling", "outage"] as const)(
-    "has every before-image of every node, and etcd's data, before the first node changes (%s)",
+    "contains every backup of every node and the etcd data before the first node changes (%s)",
     async (order) => {
       const scene = manyScene({ ...options, expired: order === "outage", order });
       const [shelf, expected] = [new Shelf(), expectedIn(scene)];
@@ -133,13 +134,13 @@ describe("an encrypted archive of several nodes", () => {
       expect(new Set(kept.map(({ path }) => path.split("/")[1]))).toEqual(new Set(["m1", "m2", "m3", "w1"]));
       const [request] = shelf.files.values();
       expect(request?.parts.at(-1)).toMatchObject({ form: "file", path: "etcd-snapshot.db" });
-      // No key lies on the operator's machine.
+      // No key is stored on the operator's machine.
       expectRunning(scene);
     },
   );
 
   it.each(["write", "publish"] as const)(
-    "that cannot be finished (%s) changes nothing anywhere",
+    "changes nothing on any node if it cannot be completed (%s)",
     async (when) => {
       const scene = manyScene({ ...options, expired: false });
       const shelf = new Shelf();
@@ -153,7 +154,7 @@ describe("an encrypted archive of several nodes", () => {
     },
   );
 
-  it("killed behind its entry in the journal is known for the run's own by resume; the way back needs no archive", async () => {
+  it("is recognized by a resume after a kill that follows its journal entry, and is not needed for a rollback", async () => {
     const scene = manyScene({ ...options, expired: false });
     const shelf = new Shelf();
     await killedAt(scene, shelf, "archive.after-publish");
@@ -174,7 +175,7 @@ describe("an encrypted archive of several nodes", () => {
     expect(scene.many.trees()).toEqual(scene.before);
   });
 
-  it("is written anew by another machine that goes on from the copies", async () => {
+  it("is written again by another machine that resumes from the journal copies", async () => {
     const scene = manyScene({ ...options, expired: false });
     await killedAt(scene, new Shelf(), "run.after-archive");
     const { state } = scene.many.operator;
@@ -189,7 +190,7 @@ describe("an encrypted archive of several nodes", () => {
     expectRunning(scene);
   });
 
-  it("takes etcd's files from the node that has their copy, and stops where that is another one by now", async () => {
+  it("reads the etcd files from the node that has their copy, and stops if the copy has changed", async () => {
     const scene = manyScene({ ...options, order: "outage" });
     const shelf = new Shelf();
     const file: CopiedFile = {
@@ -245,7 +246,7 @@ describe("an encrypted archive of several nodes", () => {
     });
   });
 
-  it("is no plan when keys of a node would leave it that is not named", () => {
+  it("makes the plan invalid if it would export keys from a node that it does not list", () => {
     const { plan } = manyScene({ ...options, expired: false });
     const edited = (cluster: ArchivedCluster | undefined): Plan => {
       const { digest: _, ...rest } = plan;

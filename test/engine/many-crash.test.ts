@@ -1,4 +1,5 @@
-// kill -9 in the middle of a roll and of an outage over three masters and a worker: resumed or rolled back, all nodes are whole again.
+// SIGKILL during a rolling renewal and an outage recovery of three control-plane nodes and a worker. All
+// nodes are consistent after a resume or rollback.
 import { beforeAll, describe, expect, it } from "vitest";
 import { rollFailpoints } from "../../src/engine/failpoints.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
@@ -11,7 +12,7 @@ import type { MemoryProcess } from "../support/memory-world.ts";
 
 const isFull = process.env["PERENNIAL_TEST_FULL"] === "1";
 
-/** Members have to be stopped, so that every process is. */
+/** etcd members need a restart, so every process is restarted. */
 const scenes: Readonly<Record<"roll" | "outage", () => ManyScene>> = {
   roll: () => manyScene({ expired: false, etcdReloads: false, workers: ["w1"] }),
   outage: () => manyScene({ order: "outage", etcdReloads: false, workers: ["w1"] }),
@@ -51,8 +52,8 @@ async function rollBack(scene: ManyScene): Promise<void> {
 const traces = new Map<string, { readonly run: readonly string[]; readonly rollback: readonly string[] }>();
 
 /**
- * The last hit of each name that a run has, and one in `stride`; in `full` runs all. What stores and state directories do is killed at every
- * place for one node already.
+ * Selects the last hit of each failpoint and one in `stride`, or all hits in `full` runs. The single-node
+ * tests already cover every failpoint of stores and state directories.
  */
 function places(
   hits: readonly string[],
@@ -80,18 +81,18 @@ beforeAll(async () => {
 
 const traceOf = (name: string) => traces.get(name) ?? { run: [], rollback: [] };
 
-describe("the places to die at", () => {
-  it("are those of plans over several nodes as well", () => {
+describe("the failpoints", () => {
+  it("include those of multi-node plans", () => {
     const hit = new Set([...traces.values()].flatMap(({ run, rollback }) => [...run, ...rollback]));
     expect(rollFailpoints.filter((name) => !hit.has(name))).toEqual([]);
-    // 836 and 799 with a copy of the journal put in place by one call; far fewer would mean that a whole phase has none.
+    // About 800 hits are expected. Far fewer would mean that a whole phase has no failpoints.
     for (const { run } of traces.values()) expect(run.length).toBeGreaterThan(750);
   });
 });
 
 describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
   it(
-    "is resumed to the end from anywhere: every process holds the new certificates, no member was stopped without need",
+    "resumes from any failpoint with new certificates in every process and no unnecessary member stop",
     { timeout: 900_000 },
     async () => {
       for (const dieAt of places(traceOf(name).run, { stride: 211, offset: 0, edges: true })) {
@@ -104,7 +105,7 @@ describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
     },
   );
 
-  it("is rolled back from anywhere to the trees of before", { timeout: 900_000 }, async () => {
+  it("rolls back to the original files from any failpoint", { timeout: 900_000 }, async () => {
     for (const dieAt of places(traceOf(name).run, { stride: 173, offset: 61 })) {
       const scene = scenes[name]();
       await dies(scene, dieAt, ({ ports }) => runPlan(ports, scene.plan));
@@ -130,7 +131,7 @@ describe.each(["roll", "outage"] as const)("a killed %s", (name) => {
     }
   });
 
-  it("is rolled back by a resume of a rollback that was killed anywhere", { timeout: 900_000 }, async () => {
+  it("completes a rollback that was killed at any failpoint when resumed", { timeout: 900_000 }, async () => {
     for (const dieAt of places(traceOf(name).rollback, { stride: 151, offset: 35 })) {
       const scene = scenes[name]();
       await runPlan(scene.many.spawn().ports, scene.plan);

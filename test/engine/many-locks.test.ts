@@ -1,4 +1,5 @@
-// Locks on every node with one token; and open runs that are found on a node by others: its own tool, another cluster, another operator.
+// Cluster-wide locks with one token, and open runs found on a node by a local run, another cluster or another
+// operator.
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../src/core/model/errors.ts";
 import { acquireLocks } from "../../src/engine/cluster-lock.ts";
@@ -25,7 +26,7 @@ const tokens = ({
   );
 
 describe("the locks of a cluster", () => {
-  it("have one token on every node, above the highest that any of them had", async () => {
+  it("use one token on every node, higher than any previous token", async () => {
     const { many } = manyScene({ expired: false });
     const own = many.spawnOnNode("m2");
     for (let count = 0; count < 3; count++) {
@@ -42,7 +43,7 @@ describe("the locks of a cluster", () => {
     expect((await tokens(ports)).every(([, , state]) => state === "free")).toBe(true);
   });
 
-  it("are given back everywhere else when one node cannot be reached any more", async () => {
+  it("are released on all other nodes when one node becomes unreachable", async () => {
     const { many } = manyScene({ expired: false });
     const { ports } = many.spawn();
     const lock = await acquireLocks(ports, ports.locks ?? [], { what: "renew" });
@@ -53,13 +54,13 @@ describe("the locks of a cluster", () => {
     expect(held.map(([node]) => node)).toEqual(["m2"]);
   });
 
-  it("taken by a thief: the woken writer changes nothing more on any node, and the thief's resume finishes the run", async () => {
+  it("fence out the previous holder on every node after a takeover, and the new holder's resume completes the run", async () => {
     const scene = manyScene({ expired: false });
     const { many, plan } = scene;
     let stolen = false;
     const sleeper = many.spawn({
       onHit: async (point) => {
-        // It pauses between two files of its second node; a colleague takes over meanwhile.
+        // It pauses between two files of its second node while another operator takes over.
         if (
           stolen ||
           point !== "file.before-rename" ||
@@ -84,7 +85,7 @@ describe("the locks of a cluster", () => {
   });
 });
 
-/** The run of a cluster that was killed with files staged on every node. */
+/** A cluster run that was killed with files staged on every node. */
 async function interrupted(): Promise<ManyScene> {
   const scene = manyScene({ expired: false });
   const victim: MemoryProcess = scene.many.spawn({
@@ -97,11 +98,11 @@ async function interrupted(): Promise<ManyScene> {
   return scene;
 }
 
-/** A node's own plan has its own names. */
+/** A node-local plan uses different names. */
 const ownPlan = ({ many }: ManyScene) => planFor(many.world("m2"));
 
-describe("an open run of a cluster", () => {
-  it("keeps a run of the node itself out, which names it and sweeps nothing; afterwards the cluster's is resumed", async () => {
+describe("an open cluster run", () => {
+  it("blocks a node-local run, which names it and sweeps nothing, and can still be resumed", async () => {
     const scene = await interrupted();
     const { many } = scene;
     const staged = many.temporaries();
@@ -127,7 +128,7 @@ describe("an open run of a cluster", () => {
     });
   });
 
-  it("keeps nobody out on a machine that is none of its nodes, where only its journal is", async () => {
+  it("does not block a machine that only holds its journal and is not one of its nodes", async () => {
     const scene = await interrupted();
     const { many } = scene;
     const operators = many.world("m2").state;
@@ -137,7 +138,7 @@ describe("an open run of a cluster", () => {
     });
   });
 
-  it("that was rolled back keeps nobody out", async () => {
+  it("blocks nothing once it is rolled back", async () => {
     const scene = await interrupted();
     await rollbackRun(scene.many.spawn().ports, "last", { acceptExpired: false });
     expect(scene.many.trees()).toEqual(scene.before);
@@ -146,7 +147,7 @@ describe("an open run of a cluster", () => {
     });
   });
 
-  it("keeps out another operator, whose state directory does not know it", async () => {
+  it("blocks another operator whose state directory has no record of it", async () => {
     const scene = await interrupted();
     const { many } = scene;
     const mine = new Map(many.operator.state);
@@ -157,7 +158,7 @@ describe("an open run of a cluster", () => {
     });
   });
 
-  it("that ended while a node was away is ended there by a look from its own machine", async () => {
+  it("that ended while a node was unreachable is closed on that node when the original machine checks it", async () => {
     const scene = manyScene({ expired: false });
     const { many, plan } = scene;
     const process = many.spawn({
@@ -175,8 +176,8 @@ describe("an open run of a cluster", () => {
   });
 });
 
-describe("an open run of a node itself", () => {
-  it("keeps a cluster's run out, which names the node and writes on none", async () => {
+describe("an open node-local run", () => {
+  it("blocks a cluster run, which names the node and writes nothing", async () => {
     const scene = manyScene({ expired: false });
     const { many } = scene;
     const victim = many.spawnOnNode("m2");

@@ -1,4 +1,5 @@
-// Several nodes after an outage: order, workers in batches, enough kubelets before the controller-managers; and what each failure leaves.
+// Recovering several nodes from an outage: restart order, worker batches, enough kubelets before the
+// controller-managers, and the state after each failure.
 import { describe, expect, it } from "vitest";
 import type { RunEvent } from "../../src/core/model/event.ts";
 import type { ReadyCount } from "../../src/core/model/readiness.ts";
@@ -31,7 +32,7 @@ const controllers = ({ many }: ManyScene): readonly string[] =>
   many.log.filter((line) => line.endsWith("start kube-controller-manager"));
 
 describe("an outage", () => {
-  it("is brought back process by process over all masters, then workers, then controller-managers, and the nodes are counted", async () => {
+  it("is recovered process by process on all control-plane nodes, then workers, then controller-managers, counting ready nodes", async () => {
     const scene = outage({ workers: ["w1", "w2", "w3"], batch: 2 });
     const { many } = scene;
     const events: RunEvent[] = [];
@@ -68,7 +69,7 @@ describe("an outage", () => {
     expect(found).toEqual([["m1/ready/enough", 3, 3]]);
   });
 
-  it("keeps a controller-manager from its new kubeconfig until enough nodes report, since the kubelet starts it again and again", async () => {
+  it("withholds a controller-manager's new kubeconfig until enough nodes report, because the kubelet keeps restarting it", async () => {
     const scene = outage();
     const { many } = scene;
     const seen: boolean[] = [];
@@ -84,18 +85,22 @@ describe("an outage", () => {
   });
 });
 
-describe("too few kubelets that report", () => {
-  /** Three masters, two workers that are in no plan: their conditions say Ready, as old as the outage. */
+describe("too few reporting kubelets", () => {
+  /**
+   * Three control-plane nodes, and two workers outside the plan whose Ready conditions date from before the
+   * outage.
+   */
   function silentWorkers(options: ManyOptions = {}): ManyScene {
     const scene = outage({ ...options, workers: ["w1", "w2"] });
     return { ...scene, plan: manyScene({ order: "outage", ...options }).plan };
   }
 
-  it("keep the controller-managers from being started: the run stays open and says who is missing and how to go on", async () => {
+  it("block the controller-managers; the run stays open and reports the missing nodes and the next step", async () => {
     const made = outage({ workers: ["w1", "w2"] });
     for (const node of ["w1", "w2"]) made.many.live(node).behaviour("kubelet").canBeRevived = false;
     const result = await run(made);
-    // More workers failed than one in ten: the rest is not begun, and nobody judges them.
+    // More than one in ten workers failed, so the remaining steps are not started and no controller-manager
+    // runs.
     expect(result).toMatchObject({
       outcome: "interrupted",
       error: { code: "workers-failed", params: { of: 2 } },
@@ -103,7 +108,7 @@ describe("too few kubelets that report", () => {
     expect(controllers(made)).toEqual([]);
   });
 
-  it("are told by name, with the number that is needed; --min-ready 0 on a resume goes on, and is in the journal", async () => {
+  it("are reported by name with the required count; a resume with --min-ready 0 continues and is journaled", async () => {
     const scene = outage({ masters: ["m1", "m2", "m3"] });
     const { many } = scene;
     for (const node of ["m2", "m3"]) many.live(node).behaviour("kubelet").wellAfterMs = 800;
@@ -120,7 +125,7 @@ describe("too few kubelets that report", () => {
       params: { ready: 2, of: 3, needed: 3, silent: [{ node: "m3", why: "no-heartbeat" }], problem: "" },
     });
     expect(controllers(scene)).toEqual([]);
-    // Fewer are enough by the operator's word.
+    // The operator lowers the required count.
     const second = await resume(scene, { minReady: { form: "nodes", count: 2 } });
     expect(controllers(scene)).toHaveLength(3);
     expect(second.error).toMatchObject({ code: "live-proof-failed" });
@@ -131,7 +136,7 @@ describe("too few kubelets that report", () => {
     expect(resumed).toEqual([{ form: "nodes", count: 2 }]);
   });
 
-  it("count by what their kubelets say now, not by a condition that nobody took back", async () => {
+  it("are counted by current kubelet status, not by a stale Ready condition", async () => {
     const { many, plan } = silentWorkers({ minReady: { form: "share", percent: 100 } });
     const result = await runPlan(many.spawn().ports, plan);
     expect(result.error).toMatchObject({
@@ -148,21 +153,21 @@ describe("too few kubelets that report", () => {
     });
   });
 
-  it("are waited for, then as many as are needed will do", async () => {
+  it("are awaited, after which the required count is enough", async () => {
     const { many, plan } = silentWorkers({ minReady: { form: "nodes", count: 3 } });
     const begin = many.live("m1").elapsedMs;
     expect(await runPlan(many.spawn().ports, plan)).toMatchObject({ outcome: "succeeded" });
     expect(many.live("m1").elapsedMs - begin).toBeGreaterThan(45_000);
   });
 
-  it("hold nobody up where the plan waits for none", () => {
+  it("do not block a plan that waits for none", () => {
     const { plan } = outage({ minReady: null });
     expect(plan.phases.filter(({ id }) => id === "ready")).toEqual([]);
   });
 });
 
 describe("workers in batches", () => {
-  it("fail alone: told, taken back or left, the others of the batch and the next batch go on; resume tries them again", async () => {
+  it("fail individually: each is reported and rolled back or left, the others continue, and a resume retries it", async () => {
     const scene = outage({ workers, batch: 2 });
     const { many } = scene;
     many.live("w2").behaviour("kubelet").canBeRevived = false;
@@ -204,7 +209,7 @@ describe("workers in batches", () => {
     expect(await isStuck(first.run)).toBe(true);
   });
 
-  it("stop beyond what is tolerated: the batches that follow are not begun", async () => {
+  it("stop when failures exceed the tolerance, without starting later batches", async () => {
     const scene = outage({ workers, batch: 2 });
     for (const node of ["w1", "w2"]) scene.many.live(node).behaviour("kubelet").canBeRevived = false;
     const result = await run(scene);
@@ -212,7 +217,7 @@ describe("workers in batches", () => {
     for (const node of ["w3", "w4", "w5"]) expect(scene.many.trees()[node]).toEqual(scene.before[node]);
   });
 
-  it("follow the masters in a roll, and a valid one that fails has its old certificate again", async () => {
+  it("follow the control plane in a rolling renewal, and a failed one is restored to its valid old certificate", async () => {
     const scene = manyScene({ expired: false, workers: ["w1", "w2", "w3"], batch: 2 });
     const { many } = scene;
     many.live("w1").behaviour("kubelet").wellAfterMs = null;
@@ -232,7 +237,7 @@ describe("workers in batches", () => {
     expect(many.trees()).toEqual(scene.before);
   });
 
-  it("fail alone where one of them cannot be reached any more", async () => {
+  it("fail individually when one becomes unreachable", async () => {
     const scene = outage({ workers: ["w1", "w2"], batch: 2 });
     const { many } = scene;
     const process = many.spawn({
@@ -254,7 +259,7 @@ describe("workers in batches", () => {
 });
 
 describe("a rollback of an outage", () => {
-  it("to expired bytes restarts everything and gets to its end, though no quorum is left for a gate", async () => {
+  it("to expired certificates restarts everything and completes without quorum", async () => {
     const scene = outage({ workers: ["w1"], etcdReloads: false });
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     const undone = await rollbackRun(scene.many.spawn().ports, "last", { acceptExpired: true });
@@ -262,7 +267,7 @@ describe("a rollback of an outage", () => {
     expect(scene.many.trees()).toEqual(scene.before);
   });
 
-  it("is refused without the operator's word, with nothing changed", async () => {
+  it("is refused without the operator's confirmation, and changes nothing", async () => {
     const scene = outage();
     await run(scene);
     const after = scene.many.trees();

@@ -1,4 +1,5 @@
-// Several masters rolled: node by node through gates, the leader last; a node that fails is taken back alone; rollback in reverse.
+// Rolling renewal of several control-plane nodes: one at a time through health gates, the leader last. A
+// failed node is rolled back alone, and a rollback runs in reverse order.
 import { describe, expect, it } from "vitest";
 import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
@@ -22,23 +23,23 @@ const rollBack = ({ many }: ManyScene): Promise<RunResult> =>
 const words = ({ error }: RunResult): string =>
   error === null ? "" : formatError(error, "en", ["-f", "c.yaml"]);
 
-describe("etcd's data", () => {
-  it("comes from a member that is well when the plan's own is the one that is to be mended", async () => {
+describe("the etcd snapshot", () => {
+  it("comes from a healthy member when the planned member needs repair", async () => {
     const scene = manyScene({ expired: false });
     scene.many.sick.add("m1");
     await run(scene).catch(() => {});
     expect(scene.many.log.find((line) => line.endsWith(" snapshot"))).toBe("m2 snapshot");
   });
 
-  it("comes from the plan's own member while that is well", async () => {
+  it("comes from the planned member while it is healthy", async () => {
     const scene = manyScene({ expired: false });
     await run(scene);
     expect(scene.many.log.find((line) => line.endsWith(" snapshot"))).toBe("m1 snapshot");
   });
 });
 
-describe("a roll", () => {
-  it("takes the leader's node last, between two gates each, and stops no member that reads its files by itself", async () => {
+describe("a rolling renewal", () => {
+  it("renews the leader last, gates before and after each node, and stops no member that reloads its files", async () => {
     const scene = manyScene({ expired: false });
     scene.many.leader = "m2";
     const process = scene.many.spawn();
@@ -49,7 +50,7 @@ describe("a roll", () => {
     expectRunning(scene);
   });
 
-  it("moves leadership away before it stops the leader, and never loses the quorum", async () => {
+  it("transfers leadership before it stops the leader, and never loses quorum", async () => {
     const scene = manyScene({ expired: false, etcdReloads: false });
     scene.many.version = "3.3.25";
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
@@ -78,7 +79,7 @@ describe("a roll", () => {
     expect(scene.many.quorumLosses).toBe(0);
   });
 
-  it("stops members before 3.3, which cannot be told to hand over, one by one all the same", async () => {
+  it("stops members one by one before etcd 3.3, which has no leader transfer", async () => {
     const scene = manyScene({ expired: false, etcdReloads: false });
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     expect(scene.many.log.filter((line) => line.endsWith("stop etcd"))).toEqual([
@@ -91,7 +92,7 @@ describe("a roll", () => {
   });
 });
 
-describe("a gate", () => {
+describe("a health gate", () => {
   const learner = (status: MemberStatus): MemberStatus => ({
     ...status,
     members: [...status.members, { id: "9", name: "m9", isLearner: true }],
@@ -113,7 +114,7 @@ describe("a gate", () => {
     ["there is a learner", (scene: ManyScene) => (scene.many.twist = learner), "member m9 (9) is a learner"],
     ["terms differ", (scene: ManyScene) => (scene.many.twist = split), "different raft terms (2, 9)"],
   ])(
-    "before the first node stays shut where %s: nothing live is touched, and the run waits",
+    "blocks before the first node when %s: nothing is changed, and the run waits",
     async (_, spoil, text) => {
       const scene = manyScene({ expired: false });
       spoil(scene);
@@ -129,7 +130,7 @@ describe("a gate", () => {
     },
   );
 
-  it("before a node whose own member is down is open while the others are well: that member is to be mended", async () => {
+  it("passes before a node whose own member is down if the others are healthy, so that it can be repaired", async () => {
     const scene = manyScene({ expired: false });
     const { many } = scene;
     many.sick.add("m2");
@@ -143,9 +144,9 @@ describe("a gate", () => {
     expectRunning(scene);
   });
 
-  it("prints the arithmetic of the quorum where a member would have to be stopped", async () => {
+  it("prints the quorum calculation when a member would have to be stopped", async () => {
     const scene = manyScene({ expired: false, etcdReloads: false });
-    // It falls ill once the gate of m2 is behind.
+    // It becomes unhealthy after the gate of m2 has passed.
     scene.many.live("m2").onSleep = () => scene.many.sick.add("m3");
     const result = await run(scene);
     expect(result.error).toMatchObject({
@@ -166,7 +167,7 @@ describe("a gate", () => {
     expect(scene.many.trees()).toEqual(scene.before);
   });
 
-  it("between nodes leaves what is done, touches no other, and lets a resume go on once all are well", async () => {
+  it("between nodes keeps completed nodes, touches no others, and lets a resume continue once all are healthy", async () => {
     const scene = manyScene({ expired: false });
     const { many } = scene;
     const process = many.spawn({
@@ -177,7 +178,7 @@ describe("a gate", () => {
     });
     const result = await runPlan(process.ports, scene.plan);
     many.kill(process);
-    // m2 is done: what ails m3 is no reason to take m2 back.
+    // m2 is done. A problem on m3 is no reason to roll it back.
     expect(result).toMatchObject({ outcome: "interrupted", error: { code: "gate-refused" } });
     expect(nodesBegun(many)).toEqual(["m2"]);
     const trees = many.trees();
@@ -191,7 +192,7 @@ describe("a gate", () => {
   });
 });
 
-describe("a node that fails in mid-roll", () => {
+describe("a node that fails during a rolling renewal", () => {
   /** m3 comes second; its API server does not come back. */
   function spoiled(): ManyScene {
     const scene = manyScene({ expired: false });
@@ -199,7 +200,7 @@ describe("a node that fails in mid-roll", () => {
     return scene;
   }
 
-  it("is taken back alone, the roll stops, the others are untouched; resume goes on there, rollback takes all back in reverse", async () => {
+  it("is rolled back alone and stops the run; a resume continues there, and a rollback undoes all nodes in reverse", async () => {
     const scene = spoiled();
     const { many } = scene;
     const result = await run(scene);
@@ -222,10 +223,10 @@ describe("a node that fails in mid-roll", () => {
     expectRunning(scene);
   });
 
-  it("is left as it is when its old bytes have expired, and is never taken back by itself", async () => {
+  it("is not rolled back automatically when its old certificates have expired", async () => {
     const scene = spoiled();
     const { many } = scene;
-    // The old certificates end while it is worked on.
+    // The old certificates expire while the node is being renewed.
     many.live("m3").onSleep = () => (many.now = startOfTime);
     const result = await run(scene);
     expect(result.error).toMatchObject({
@@ -240,7 +241,7 @@ describe("a node that fails in mid-roll", () => {
     expectRunning(scene);
   });
 
-  it("that cannot be reached any more is told as stuck; no other is taken back for it", async () => {
+  it("is reported as stuck if it becomes unreachable, and no other node is rolled back", async () => {
     const scene = manyScene({ expired: false });
     const { many } = scene;
     many.live("m3").onSleep = () => many.cutOff.add("m3");
@@ -258,8 +259,8 @@ describe("a node that fails in mid-roll", () => {
   });
 });
 
-describe("a rollback of a roll", () => {
-  it("stops at a gate that stays shut, with the rest untouched, and goes on when it is resumed", async () => {
+describe("a rollback of a rolling renewal", () => {
+  it("stops at a failing gate, leaves the remaining nodes untouched, and continues when resumed", async () => {
     const scene = manyScene({ expired: false });
     const { many } = scene;
     await run(scene);
@@ -273,7 +274,7 @@ describe("a rollback of a roll", () => {
     expect(many.trees()).toEqual(scene.before);
   });
 
-  it("to expired bytes gets to its end: no gate could pass on the way", async () => {
+  it("to expired certificates completes although no gate can pass", async () => {
     const scene = manyScene({ expired: false });
     expect(await run(scene)).toMatchObject({ outcome: "succeeded" });
     scene.many.now = startOfTime;
@@ -283,10 +284,10 @@ describe("a rollback of a roll", () => {
 });
 
 describe("a member that a killed run had stopped", () => {
-  it("is started first by the resume, before any gate is asked, though nobody else starts it", async () => {
+  it("is started by the resume before any gate is checked, even without a supervisor", async () => {
     const scene = manyScene({ expired: false, etcdReloads: false });
     const { many } = scene;
-    // As a process with the operator's own commands: what is stopped stays stopped.
+    // Like a process managed by custom commands, it stays stopped once stopped.
     for (const node of many.masters) many.live(node).behaviour("etcd").returnsAfterMs = null;
     const victim = many.spawn({
       onHit: (point) => {
@@ -303,7 +304,7 @@ describe("a member that a killed run had stopped", () => {
     expectRunning(scene);
   });
 
-  it("is started first even when another is not well and no gate can pass", async () => {
+  it("is started first even when another member is unhealthy and no gate can pass", async () => {
     const scene = manyScene({ expired: false, etcdReloads: false });
     const { many } = scene;
     const victim = many.spawn({

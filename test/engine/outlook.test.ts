@@ -1,4 +1,4 @@
-// What a rollback would bring back, told before anybody is asked.
+// The preview of what a rollback would restore, shown before the confirmation prompt.
 import { describe, expect, it } from "vitest";
 import { outlookOf } from "../../src/engine/outlook.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
@@ -16,8 +16,8 @@ async function outlookOfLast(ports: EnginePorts): Promise<Outlook> {
   return outlookOf({ ports, plan, run: view.run }, view);
 }
 
-describe("the outlook of a rollback", () => {
-  it("names every certificate that has ended, when, and every process that cannot work with them", async () => {
+describe("the rollback preview", () => {
+  it("lists every expired certificate with its expiry date, and every process that cannot work with them", async () => {
     const { world, plan } = liveScene();
     const { run } = await runPlan(world.spawn().ports, plan);
     const after = world.tree();
@@ -38,13 +38,13 @@ describe("the outlook of a rollback", () => {
     expect(run).not.toBe("");
   });
 
-  it("is empty while what was replaced is still valid", async () => {
+  it("is empty while the replaced certificates are still valid", async () => {
     const { world, plan } = liveScene({ expired: false });
     const { run } = await runPlan(world.spawn().ports, plan);
     expect(await outlookOfLast(world.spawn().ports)).toEqual({ run, ended: [], dead: [] });
   });
 
-  it("is empty for a run that is undone already", async () => {
+  it("is empty for a run that is already rolled back", async () => {
     const { world, plan } = liveScene({ expired: false });
     await runPlan(world.spawn().ports, plan);
     const { ports } = world.spawn();
@@ -57,7 +57,7 @@ describe("the outlook of a rollback", () => {
     });
   });
 
-  it("names no process on a manager, which only has the certificates", async () => {
+  it("lists no process on a manager node, which only stores the certificates", async () => {
     const { many, plan } = manyScene({ order: "outage" });
     await many.once(({ ports }) => runPlan(ports, plan));
     const phases = plan.phases.map((phase) => ({
@@ -79,7 +79,7 @@ describe("the outlook of a rollback", () => {
     expect(new Set(dead.map(({ node }) => node))).toEqual(new Set(["m1", "m2"]));
   });
 
-  it("over several nodes speaks of each, and of those that lose their quorum", async () => {
+  it("covers each of several nodes, including those that lose quorum", async () => {
     const { many, plan } = manyScene({ order: "outage" });
     await many.once(({ ports }) => runPlan(ports, plan));
     const { dead } = await many.once(({ ports }) => outlookOfLast(ports));
@@ -94,7 +94,7 @@ describe("the outlook of a rollback", () => {
   });
 });
 
-it("of a kubelet whose rotated certificate the run renewed names the kubelet", async () => {
+it("lists the kubelet if the run renewed its rotated certificate", async () => {
   const root = await controlPlane({ issuedAt: today - 400 * day });
   expect((await runCli(["renew", "--yes", "--root", root])).code).toBe(0);
   const { out, err } = await runCli(["rollback", "last", "--yes", "--root", root]);

@@ -43,7 +43,7 @@ async function killedAt(failpoint: Failpoint): Promise<MemoryWorld> {
 const accept = { acceptExpired: true };
 
 describe("a rollback", () => {
-  it("restores bytes, mode, owner, time and labels, and says what it changed", async () => {
+  it("restores content, mode, owner, time and labels, and reports what it changed", async () => {
     const { world, run, before } = await renewed();
     const result = await rollbackRun(world.spawn().ports, run, accept);
     expect(result).toMatchObject({ run, outcome: "rolled-back", rolledBack: true, error: null });
@@ -55,7 +55,7 @@ describe("a rollback", () => {
     });
   });
 
-  it("leaves what has to stay, as the manifest of a process that runs again", async () => {
+  it("leaves files marked as kept, such as the manifest of a restored process", async () => {
     const world = new MemoryWorld();
     installTinyCluster(world);
     const [before, plan] = [world.tree(), planFor(world)];
@@ -75,7 +75,7 @@ describe("a rollback", () => {
     expect(names).toEqual([parseAddress(kept?.object ?? "").path]);
   });
 
-  it("asks before it goes back to expired certificates, and names them", async () => {
+  it("requires confirmation to restore expired certificates, and lists them", async () => {
     const { world, run } = await renewed();
     const after = world.tree();
     const error = await errorOf(rollbackRun(world.spawn().ports, "last", { acceptExpired: false }));
@@ -88,7 +88,7 @@ describe("a rollback", () => {
     expect((await showRun(world.spawn().ports.state, run)).view.state).toBe("succeeded");
   });
 
-  it("does not ask when nothing would be expired", async () => {
+  it("needs no confirmation when no restored certificate has expired", async () => {
     const { world } = await renewed();
     world.now = startOfTime - 2 * dayMs;
     expect(await rollbackRun(world.spawn().ports, "last", { acceptExpired: false })).toMatchObject({
@@ -96,7 +96,7 @@ describe("a rollback", () => {
     });
   });
 
-  it("refuses when others changed an object since, and changes nothing", async () => {
+  it("refuses and changes nothing when an object was modified after the run", async () => {
     const { world, run } = await renewed();
     world.put(paths.apiserver, { ...world.files.get(paths.apiserver)!, bytes: Uint8Array.of(1) });
     world.files.delete(paths.copy);
@@ -111,7 +111,7 @@ describe("a rollback", () => {
     expect([...world.temporaries.keys()]).toEqual([]);
   });
 
-  it("of an older run is refused with the later one that has to go first, and works behind it", async () => {
+  it("of an older run is refused, naming the later run, and works once that is rolled back", async () => {
     const { world, run, before } = await renewed();
     world.now += 60_000;
     const { run: second } = await runPlan(world.spawn().ports, planFor(world));
@@ -125,7 +125,7 @@ describe("a rollback", () => {
     expect(world.tree()).toEqual(before);
   });
 
-  it("refuses a before-image that is not what was backed up", async () => {
+  it("rejects a backup that has been modified", async () => {
     const { world, run } = await renewed();
     const after = world.tree();
     world.state.set(`runs/${run}/before/m1${paths.admin}`, Uint8Array.of(1));
@@ -134,7 +134,7 @@ describe("a rollback", () => {
     expect((await showRun(world.spawn().ports.state, run)).view.state).toBe("succeeded");
   });
 
-  it("with a full disk changes nothing and can be tried again", async () => {
+  it("changes nothing on a full disk and can be retried", async () => {
     const { world, run, before } = await renewed();
     const after = world.tree();
     world.fail = (operation, name) => {
@@ -164,7 +164,7 @@ describe("a rollback", () => {
     expect(world.tree()).toEqual(before);
   });
 
-  it("is done once, and never of a run that is not there", async () => {
+  it("is refused for a run that is already rolled back or does not exist", async () => {
     const { world, run } = await renewed();
     const { ports } = world.spawn();
     await rollbackRun(ports, run, accept);
@@ -175,7 +175,7 @@ describe("a rollback", () => {
     expect((await errorOf(resumeRun(ports, undefined))).params).toEqual({ run: "unfinished" });
   });
 
-  it("refused on an interrupted run leaves the run resumable", async () => {
+  it("leaves an interrupted run resumable when it is refused", async () => {
     const world = await killedAt("run.between-pair");
     const swapped = world.files.get(paths.apiserverKey)!;
     world.put(paths.apiserverKey, { ...swapped, bytes: Uint8Array.of(1) });
@@ -197,7 +197,7 @@ function byPlan(a: string, b: string): number {
 }
 
 describe("a resume before everything was staged", () => {
-  it("ends the run as abandoned when the world moved", async () => {
+  it("abandons the run when the files have changed", async () => {
     const world = await killedAt("run.before-verify-staged");
     world.put(paths.admin, { ...world.files.get(paths.admin)!, mode: 0o644 });
     const before = world.tree();
@@ -209,7 +209,7 @@ describe("a resume before everything was staged", () => {
   });
 });
 
-describe("a resume behind all-staged", () => {
+describe("a resume after everything was staged", () => {
   it.each(["lost", "changed"])(
     "stops without touching anything when a staged file is %s; rollback still works",
     async (how) => {
@@ -232,7 +232,7 @@ describe("a resume behind all-staged", () => {
     },
   );
 
-  it("stops when the authority on the disk is another one by now", async () => {
+  it("stops when the CA on disk has been replaced", async () => {
     const world = await killedAt("run.after-all-staged");
     world.put(paths.ca, { ...world.files.get(paths.ca)!, bytes: Uint8Array.of(1) });
     expect(await resumeRun(world.spawn().ports, undefined)).toMatchObject({
@@ -243,7 +243,7 @@ describe("a resume behind all-staged", () => {
 });
 
 describe("runs", () => {
-  it("are listed newest first, a damaged journal hides no other and stops new runs", async () => {
+  it("are listed newest first; a corrupt journal hides no other run but blocks new runs", async () => {
     const { world, run } = await renewed();
     world.now += 60_000;
     const second = await runPlan(world.spawn().ports, planFor(world));
@@ -261,7 +261,7 @@ describe("runs", () => {
     expect((await errorOf(runPlan(world.spawn().ports, planFor(world)))).code).toBe("journal-damaged");
   });
 
-  it("are pruned beyond the newest and the youngest, never an open one", async () => {
+  it("are pruned by count and age, except open runs", async () => {
     const { world, run } = await renewed();
     const ids = [run];
     for (let index = 0; index < 3; index++) {

@@ -46,7 +46,7 @@ function failOnce(world: MemoryWorld, operation: string, match: (name: string) =
 }
 
 describe("running a plan", () => {
-  it("gives up before the first live byte when its window has closed meanwhile", async () => {
+  it("aborts before the first live write when its window has closed", async () => {
     const { world, plan, before } = setUp();
     const { ports } = world.spawn();
     const window = { fromAt: startOfTime - 1, toAt: startOfTime - 1 };
@@ -58,7 +58,7 @@ describe("running a plan", () => {
   });
 
   it.each([-7_200_000, 730 * 86_400_000])(
-    "gives up before the first live byte when the clock was set meanwhile, by %i ms",
+    "aborts before the first live write when the clock has jumped by %i ms",
     async (byMs) => {
       const { world, plan, before } = setUp();
       const { ports } = world.spawn({
@@ -78,7 +78,7 @@ describe("running a plan", () => {
     },
   );
 
-  it("takes its time: an hour that both clocks saw go by is no step", async () => {
+  it("does not treat an hour that passed on both clocks as a clock jump", async () => {
     const { world, plan } = setUp();
     const { ports } = world.spawn({
       onHit: (point) => {
@@ -88,7 +88,7 @@ describe("running a plan", () => {
     expect(await runPlan(ports, plan)).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("begins every key before it looks at what the plan was made from, and each once", async () => {
+  it("starts generating each key once, before it checks the plan's inputs", async () => {
     const { world, plan } = setUp();
     const { ports } = world.spawn();
     const order: string[] = [];
@@ -138,7 +138,7 @@ describe("running a plan", () => {
     expect(await unfinishedRun(ports.state)).toBeNull();
   });
 
-  it("gives whole seconds, five minutes of backdating and a positive serial of 16 bytes", async () => {
+  it("uses whole seconds, five minutes of backdating and a positive 16-byte serial", async () => {
     const { world, plan } = setUp();
     world.now = startOfTime + 123;
     const { issued } = await runPlan(world.spawn().ports, plan);
@@ -155,7 +155,7 @@ describe("running a plan", () => {
     ]);
   });
 
-  it("keeps what stands around the blocks, the owner, the label and the link", async () => {
+  it("preserves the text around PEM blocks, the owner, the label and the symlink", async () => {
     const { world, plan } = setUp();
     const file = (path: string): string => Buffer.from(world.files.get(path)!.bytes).toString();
     const old = { ...world.files.get(paths.etcdServer)! };
@@ -185,7 +185,7 @@ describe("running a plan", () => {
     expect(world.files.get(paths.node)!.link).toBe("/var/lib/kubelet/pki/kubelet-client-2025.pem");
   });
 
-  it("writes no byte of a key into the plan, the journal or the lock", async () => {
+  it("writes no key material to the plan, the journal or the lock", async () => {
     const { world, plan } = setUp();
     await runPlan(world.spawn().ports, plan);
     expect(world.generated).toHaveLength(4);
@@ -194,7 +194,7 @@ describe("running a plan", () => {
     expect(leaks(world)).toEqual(["probe"]);
   });
 
-  it("journals intents of a pair together and effects after both", async () => {
+  it("journals both intents of a key pair together, and the effects after both", async () => {
     const { world, plan } = setUp();
     const { ports } = world.spawn();
     const { run } = await runPlan(ports, plan);
@@ -214,7 +214,7 @@ describe("running a plan", () => {
   });
 });
 
-describe("a plan that does not fit the world", () => {
+describe("a stale or invalid plan", () => {
   const changes = [
     ["bytes", (world: MemoryWorld) => ({ ...world.files.get(paths.admin)!, bytes: Uint8Array.of(1) })],
     ["mode", (world: MemoryWorld) => ({ ...world.files.get(paths.admin)!, mode: 0o644 })],
@@ -223,7 +223,7 @@ describe("a plan that does not fit the world", () => {
     ["link", (world: MemoryWorld) => ({ ...world.files.get(paths.admin)!, link: "/elsewhere" })],
   ] as const;
 
-  it.each(changes)("is stale when %s changed, with both values", async (what, change) => {
+  it.each(changes)("is stale when %s changed, and reports both values", async (what, change) => {
     const { world, plan } = setUp();
     world.put(paths.admin, change(world));
     const before = world.tree();
@@ -237,7 +237,7 @@ describe("a plan that does not fit the world", () => {
     expect([...world.state.keys()].filter((name) => name.startsWith("runs/"))).toEqual([]);
   });
 
-  it("is stale when objects vanished, and tells all of them", async () => {
+  it("is stale when objects have disappeared, and lists all of them", async () => {
     const { world, plan } = setUp();
     world.files.delete(paths.admin);
     world.files.delete(paths.ca);
@@ -252,7 +252,7 @@ describe("a plan that does not fit the world", () => {
     });
   });
 
-  it("holds when another version of the tool made it, with another text of the profile", async () => {
+  it("is accepted from another version of the tool with a different profile text", async () => {
     const { world, plan } = setUp();
     const profile = { ...plan.profile, digest: "sha256:1" };
     const older = { ...plan, toolVersion: "0.0.9", profile };
@@ -260,7 +260,7 @@ describe("a plan that does not fit the world", () => {
     expect(await runPlan(world.spawn().ports, older)).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("is told from one that was changed behind the run's back", async () => {
+  it("is detected when the stored plan was modified after the run", async () => {
     const { world, plan } = setUp();
     const { ports } = world.spawn();
     const { run } = await runPlan(ports, plan);
@@ -273,7 +273,7 @@ describe("a plan that does not fit the world", () => {
     }
   });
 
-  it("is invalid with a step that only a later version knows", async () => {
+  it("is invalid with a step that only a later version supports", async () => {
     const { world, plan } = setUp();
     const text = JSON.stringify(plan.phases).replace('"kind":"swap"', '"kind":"float"');
     const later = sealed({ ...plan, phases: JSON.parse(text) as Plan["phases"] });
@@ -281,7 +281,7 @@ describe("a plan that does not fit the world", () => {
     expect(error.params).toMatchObject({ reason: "this version of the tool does not know such a step" });
   });
 
-  it("is invalid when edited, and when a step relies on what is not guarded", async () => {
+  it("is invalid when edited, or when a step depends on an unguarded object", async () => {
     const { world, plan, before } = setUp();
     const { ports } = world.spawn();
     const edited = await errorOf(runPlan(ports, { ...plan, root: "/other" }));
@@ -302,7 +302,7 @@ describe("a plan that does not fit the world", () => {
     expect(world.state.size).toBe(0);
   });
 
-  it("has the same digest whatever the clock, the notices and the order of keys", () => {
+  it("has a digest that is independent of the clock, the notices and key order", () => {
     const { plan } = setUp();
     const { phases, guards, ...rest } = plan;
     const shuffled: Plan = { guards, ...rest, phases };
@@ -338,7 +338,7 @@ describe("a failure before everything is staged", () => {
     expect(await runPlan(world.spawn().ports, plan)).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("leaves no run folder when the run cannot begin", async () => {
+  it("leaves no run directory when the run cannot start", async () => {
     const { world, plan, before } = setUp();
     failOnce(world, "append", () => true);
     expect((await errorOf(runPlan(world.spawn().ports, plan))).code).toBe("store-write-failed");
@@ -346,7 +346,7 @@ describe("a failure before everything is staged", () => {
     expect(world.tree()).toEqual(before);
   });
 
-  it("stays open when the journal stays unwritable, and resumes once there is room", async () => {
+  it("leaves the run open while the journal is unwritable, and resumes once there is disk space", async () => {
     const { world, plan, before } = setUp();
     const process = world.spawn({
       onHit: (point) => {
@@ -373,7 +373,7 @@ describe("a failure before everything is staged", () => {
     expect(mismatches(world)).toEqual([]);
   });
 
-  it("is an abort signal: the run is abandoned", async () => {
+  it("abandons the run on an abort signal", async () => {
     const { world, plan, before } = setUp();
     const abort = new AbortController();
     const process = world.spawn({
@@ -388,7 +388,7 @@ describe("a failure before everything is staged", () => {
     expect(await unfinishedRun(process.ports.state)).toBeNull();
   });
 
-  it("is an authority whose key does not match its certificate", async () => {
+  it("occurs when the CA key does not match the CA certificate", async () => {
     const { world, before: _ } = setUp();
     world.put(paths.caKey, {
       ...world.files.get(paths.caKey)!,
@@ -402,7 +402,7 @@ describe("a failure before everything is staged", () => {
 });
 
 describe("a failure in the swap", () => {
-  it("rolls back to the old tree, times and labels included", async () => {
+  it("restores the original files, including times and labels", async () => {
     const { world, plan, before } = setUp();
     failOnce(world, "commit", (name) => name === paths.copy);
     const { ports, events } = world.spawn();
@@ -420,7 +420,7 @@ describe("a failure in the swap", () => {
   });
 
   it.each([paths.admin, paths.apiserver])(
-    "leaves %s alone when somebody else wrote it first, and rolls back the rest",
+    "leaves %s alone when another process wrote it first, and rolls back the rest",
     async (path) => {
       const { world, plan, before } = setUp();
       const foreign = { ...world.files.get(path)!, bytes: Uint8Array.from(Buffer.from("kubeadm was here")) };
@@ -440,7 +440,7 @@ describe("a failure in the swap", () => {
     },
   );
 
-  it("rolls back when the proof fails", async () => {
+  it("rolls back when verification fails", async () => {
     const { world, plan } = setUp();
     const { der } = newAuthority("impostor", 1);
     const process = world.spawn({
@@ -455,7 +455,7 @@ describe("a failure in the swap", () => {
     expect(parseCertificate(certificateAt(world, paths.apiserver).der).serialHex).toBe("0b");
   });
 
-  it("finishes the pair on an abort signal and stays open; resume finishes the run", async () => {
+  it("completes the key pair on an abort signal and leaves the run open for a resume", async () => {
     const { world, plan } = setUp();
     const abort = new AbortController();
     const process = world.spawn({
@@ -473,7 +473,7 @@ describe("a failure in the swap", () => {
     expect((await listRuns(process.ports.state)).map(({ view }) => view?.state)).toEqual(["succeeded"]);
   });
 
-  it("writes nothing more once the lock is taken away", async () => {
+  it("stops writing once the lock is lost", async () => {
     const { world, plan } = setUp();
     const thief = world.spawn();
     const taken: Promise<unknown>[] = [];
