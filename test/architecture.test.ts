@@ -1,4 +1,4 @@
-// Reads every import of src/ and web/ and holds it against the direction given in the architecture, section 2.
+// Checks every import in src/ and web/ against the layers in docs/development/architecture.md.
 import { readFileSync, readdirSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -8,7 +8,7 @@ import { isComposedReason, isReason } from "../src/core/model/reason.ts";
 const src = resolve(import.meta.dirname, "../src");
 const core = ["model", "pki", "kubeconfig", "codec", "profile", "policy", "plan"];
 
-/** Packages a folder may import besides its own code; everything else from outside is an offence. */
+/** The packages that each directory may import. Any other external import is a violation. */
 const packages: Record<string, readonly string[]> = {
   core: ["node:crypto", "node:buffer", "yaml", "valibot"],
   engine: [],
@@ -30,7 +30,7 @@ function importsOf(path: string): string[] {
   return [...text.matchAll(pattern)].map((m) => m[1] ?? m[2] ?? m[3] ?? "");
 }
 
-/** The folder names below src/ of a source file: ["core", "pki"], ["engine"], ["drivers", "store"]. */
+/** Returns the directories of a source file below src/: ["core", "pki"], ["engine"], ["drivers", "store"]. */
 function place(path: string): readonly string[] {
   return relative(src, dirname(path)).split("/");
 }
@@ -50,10 +50,10 @@ function isAllowed(from: readonly string[], to: readonly string[], target: strin
     return to[1] === "shared" || from.join("/") === to.join("/");
   }
   if (a === "app") return ["core", "engine", "drivers", "report", "app"].includes(b ?? "");
-  // One command of the line is the lab's, one the daemon's.
+  // The CLI has one command for the lab and one for the daemon.
   if (a === "cli" && (b === "lab" || b === "daemon")) return from.join("/") === "cli/commands";
   if (a === "cli" || a === "daemon") return ["app", "report", "core", a].includes(b ?? "");
-  // Its stand-ins speak gRPC and read /proc as the drivers do.
+  // Its simulators use gRPC and read /proc like the drivers.
   if (a === "lab" && b === "drivers") return to[1] === "shared";
   if (a === "lab") return ["app", "report", "core", "lab"].includes(b ?? "");
   return false;
@@ -65,14 +65,14 @@ function isFilledTemplate(text: string): boolean {
   return isComposedReason(reason) && [reason, ...reason.args].some(isReason);
 }
 
-describe("the direction of imports", () => {
+describe("the layering of imports", () => {
   const files = sources(src);
 
-  it("finds the sources it is meant to judge", () => {
+  it("finds the source files to check", () => {
     expect(files.length).toBeGreaterThan(5);
   });
 
-  it("is kept by every source file", () => {
+  it("is respected by every source file", () => {
     const offences = files.flatMap((file) =>
       importsOf(file).flatMap((name) => {
         const from = place(file);
@@ -93,7 +93,7 @@ describe("the direction of imports", () => {
     expect(offences).toEqual([]);
   });
 
-  it("leads in no circle while files are loaded", () => {
+  it("has no cycles at load time", () => {
     const done = new Set<string>();
     const circlesFrom = (file: string, way: readonly string[]): readonly string[] => {
       if (way.includes(file))
@@ -113,7 +113,7 @@ describe("the direction of imports", () => {
     expect(files.flatMap((file) => circlesFrom(file, []))).toEqual([]);
   });
 
-  it("lets the page know of the daemon the types of its documents, and nothing else", () => {
+  it("lets the dashboard import only the document types from the daemon", () => {
     const web = resolve(src, "../web");
     const pages = sources(web);
     expect(pages.length).toBeGreaterThan(5);
@@ -194,7 +194,7 @@ describe("the direction of imports", () => {
     ]);
   });
 
-  it("keeps advice and wording apart", () => {
+  it("keeps advice separate from wording", () => {
     const [advice, messages] = ["report/advice/", "report/messages/"].map((folder) => join(src, folder));
     const targets = (file: string): readonly string[] =>
       importsOf(file).map((name) => resolve(dirname(file), name));
@@ -209,7 +209,7 @@ describe("the direction of imports", () => {
     expect(crossing.map((file) => relative(src, file))).toEqual(["report/advice/action.ts"]);
   });
 
-  it("keeps the engine from taking apart a file's record or a content", () => {
+  it("keeps the engine from inspecting file records and contents", () => {
     const offences = files
       .filter((file) => place(file)[0] === "engine")
       .filter((file) =>
@@ -221,7 +221,7 @@ describe("the direction of imports", () => {
   it("keeps clocks and randomness out of core and engine", () => {
     const offences = files
       .filter((file) => ["core", "engine"].includes(place(file)[0] ?? ""))
-      // Data: profiles, and shell functions whose words are no TypeScript.
+      // Data files: profiles and shell functions, which are not TypeScript code.
       .filter((file) => !file.endsWith(".gen.ts"))
       .flatMap((file) =>
         readFileSync(file, "utf8")
