@@ -1,4 +1,5 @@
-// What the daemon of 4b34227 stored still opens, and what was written against its HTTP API and configuration still works.
+// State stored by the daemon of 4b34227 still opens, and clients of its HTTP API and its configuration files
+// still work.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -42,7 +43,10 @@ interface Expected {
   readonly history: readonly HistoryEntry[];
 }
 
-/** Starts today's daemon on the state of the release, at the time of the upgrade: plans and history are kept for a limited time only. */
+/**
+ * Starts the current daemon on the release's state, with the clock at the time of the upgrade, because plans
+ * and history expire.
+ */
 async function upgrade() {
   const directory = join(unpackRelease("4b34227", "daemon"), "daemon");
   const expected = JSON.parse(readFileSync(join(directory, "expected.json"), "utf8")) as Expected;

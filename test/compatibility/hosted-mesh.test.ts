@@ -35,7 +35,7 @@ describe("a hosted-mesh run of 4b34227", needs("api-server"), () => {
   const stored = (name: string): MeshObjects =>
     JSON.parse(readFileSync(join(released, `hosted-mesh/${name}.json`), "utf8")) as MeshObjects;
   const options = (): readonly string[] => [...meshOptions, "--kubeconfig", api.kubeconfig];
-  // The process that held the lock ran on another machine, so nothing here can tell that it is gone.
+  // The lock holder ran on another machine, so its death cannot be detected here.
   const run = (...args: readonly string[]): Promise<string> =>
     withRollouts(client, () => runIn(released, ...args, "--break-lock", ...options()));
 

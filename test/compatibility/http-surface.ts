@@ -10,8 +10,8 @@ export interface Listed {
 }
 
 /**
- * Sends a request to every route of a daemon that has two clusters with expired certificates, `one` and `two`.
- * The `exit` of an answer is its HTTP status, and `names` are the metrics.
+ * Sends a request to every route of a daemon that has two clusters with expired certificates, `one` and
+ * `two`. In each result, `exit` is the HTTP status and `names` are the metrics.
  */
 export async function recordHttpSurface(api: DaemonClient): Promise<Omit<Surface, "commands">> {
   const answers: Record<string, Answer> = {};

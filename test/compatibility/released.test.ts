@@ -1,6 +1,6 @@
-// The promise to the users of a release: what it wrote still opens, applies, resumes and rolls back, and what was written against it
-// still works. Each fixture was written by its release (scripts/released-fixture.mjs). If a test here fails, the change breaks
-// users: keep the old behaviour, or migrate the data.
+// Backward compatibility: data written by a release still opens, applies, resumes and rolls back, and scripts
+// written for it still work. Each fixture was written by its release (scripts/released-fixture.mjs). If a
+// test here fails, the change breaks users: keep the old behaviour, or migrate the data.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -25,7 +25,10 @@ import {
   type Surface,
 } from "./surface.ts";
 
-/** What the fixture's plans and answers were asked for: one stands in the node's folder, or beside the cluster file. */
+/**
+ * The targets of the fixture's plans and outputs. Commands run in the node's directory or next to the cluster
+ * file.
+ */
 const one = ["--root", "/proc/self/cwd"];
 const several = ["-f", "cluster.yaml", "--state-dir", "state"];
 const places = [
@@ -33,7 +36,7 @@ const places = [
   { place: "several", options: several },
 ];
 
-/** The nodes' files, without what the tool itself keeps there. */
+/** The nodes' files, excluding the tool's own state. */
 function nodesIn(folder: string): unknown {
   const isCluster = readdirSync(folder).includes("cluster.yaml");
   return isCluster ? ["m1", "m2"].map((name) => wholeTree(join(folder, name))) : wholeTree(folder);
@@ -45,9 +48,9 @@ function digestIn(plan: string): string {
 
 const asked: Run = (words) => runCli(words);
 
-describe("what was written against a release", () => {
+describe("the CLI surface of a release", () => {
   it.each(releases)(
-    "still works for %s: commands, options, exit codes, JSON fields, names",
+    "is preserved for %s: commands, options, exit codes, JSON fields, names",
     async (release) => {
       const released = unpackRelease(release);
       const then = surfaceIn(released);
@@ -58,13 +61,13 @@ describe("what was written against a release", () => {
         asked,
       );
       const names = await listNames(released, asked);
-      // Of a running node: test/lab/one-host.test.ts.
+      // test/lab/one-host.test.ts covers the output for a live node.
       const { verify: _, ...others } = then.answers;
       expect(brokenPromises({ ...then, answers: others }, { commands, answers, names })).toEqual([]);
     },
   );
 
-  it("is missed when it is gone", () => {
+  it("is reported as broken when part of it is removed", () => {
     const then: Surface = {
       names: ["--profile tos"],
       commands: { "": ["--root VALUE"], apply: ["argument 1", "--output json", "--yes"], lab: [] },
@@ -87,7 +90,8 @@ describe("what was written against a release", () => {
   });
 });
 
-// Plans and journals name root as the owner of every file, and a state directory of somebody else's is refused.
+// Plans and journals name root as the owner of every file, and a state directory owned by another user is
+// rejected.
 describe.each(releases)("what %s wrote", needs("root"), (release) => {
   let released = "";
   beforeAll(() => {
@@ -103,7 +107,7 @@ describe.each(releases)("what %s wrote", needs("root"), (release) => {
     }
   });
 
-  it("on a node that ran: snapshot, restarts and proofs are shown and reported", async () => {
+  it("on a live node: the snapshot, restarts and verifications are shown and reported", async () => {
     const folder = join(released, "one/live");
     const shown = await runIn(folder, "runs", "show", ...one);
     const reported = await runIn(folder, "runs", "report", ...one);
@@ -120,15 +124,15 @@ describe.each(releases)("what %s wrote", needs("root"), (release) => {
     expect(nodesIn(folder)).toEqual(before);
   });
 
-  it.each(places)("on $place: a run that was cut off is resumed", async ({ place, options }) => {
+  it.each(places)("on $place: an interrupted run is resumed", async ({ place, options }) => {
     const folder = copyOf(join(released, place, "cut-off"));
-    // Its holder may live on the machine that the fixture was made on, for all that is known here.
+    // The lock holder may still be alive on the machine that wrote the fixture; that cannot be checked here.
     await runIn(folder, "resume", "--break-lock", ...options);
     await runIn(folder, "rollback", "--yes", ...options);
     expect(nodesIn(folder)).toEqual(nodesIn(join(released, place, "before")));
   });
 
-  it.each(places)("on $place: runs are taken back to the byte", async ({ place, options }) => {
+  it.each(places)("on $place: runs are rolled back byte for byte", async ({ place, options }) => {
     for (const name of ["finished", "cut-off"]) {
       const folder = copyOf(join(released, place, name));
       await runIn(folder, "rollback", "--yes", "--break-lock", ...options);
@@ -200,7 +204,7 @@ describe.each(places)("a CA renewal of 4b34227 on $place", needs("root"), ({ pla
   });
 });
 
-/** Who has the key of the fixture's CA. */
+/** The holder of the fixture's CA key. */
 function caTeam(released: string, requests: string): CaTeam {
   const folder = freshFolder();
   const answers = join(folder, "answers");

@@ -1,4 +1,5 @@
-// Runs today's command line on what a release wrote. The fixtures name their root /proc/self/cwd, so each command needs a process of its own.
+// Runs the current CLI on data written by a release. The fixtures use /proc/self/cwd as their root, so each
+// command needs a separate process.
 import { spawn } from "node:child_process";
 import { expect } from "vitest";
 import { builtCli, finished } from "../support/cli.ts";
@@ -16,7 +17,7 @@ export async function runIn(cwd: string, ...args: readonly string[]): Promise<st
   return out;
 }
 
-/** Lists, shows and reports the only run of a place, and returns its state. */
+/** Lists, shows and reports the only run of a target, and returns its state. */
 export async function openOnlyRun(cwd: string, options: readonly string[]): Promise<string> {
   const runs = JSON.parse(await runIn(cwd, "runs", "list", ...options, "-o", "json")) as readonly {
     readonly run: string;

@@ -1,27 +1,31 @@
-// What others write programs against, as the tool itself tells it: commands, options, exit codes, and the fields of its JSON.
+// The CLI surface that scripts depend on, read from the tool's own output: commands, options, exit codes and
+// JSON fields.
 import { join } from "node:path";
 import { parse } from "yaml";
 
 export type Run = (words: readonly string[]) => Promise<{ readonly code: number; readonly out: string }>;
 
-/** Exit code and fields of one answer. */
+/** The exit code and JSON fields of one invocation. */
 export interface Answer {
   readonly exit: number;
   readonly fields: readonly string[];
 }
 
 export interface Surface {
-  /** By command (`runs list`, empty for the bare one): `--file VALUE`, `--output json`, `argument 1` for one that has to be given. */
+  /**
+   * By command (`runs list`; empty for the root command): `--file VALUE`, `--output json`, or `argument 1`
+   * for a required argument.
+   */
   readonly commands: Readonly<Record<string, readonly string[]>>;
   readonly answers: Readonly<Record<string, Answer>>;
   /** See {@link listNames}. The fixture of 3ac8961 has none. */
   readonly names?: readonly string[];
 }
 
-/** Options whose values are a closed list, which the help names. */
+/** Options that accept a fixed set of values, which the help lists. */
 const closed = new Set(["--output", "--format", "--lang"]);
 
-/** Every command that the help leads to. */
+/** Collects every command that is reachable from the help. */
 export async function commandsOf(
   run: Run,
   command: readonly string[] = [],
@@ -34,7 +38,7 @@ export async function commandsOf(
   return all;
 }
 
-/** The entries of a section; what is indented further goes on with the description above. */
+/** Returns the entries of a help section. Lines with deeper indentation continue the previous description. */
 function sectionOf(help: string, title: string): readonly string[] {
   const [, section = ""] = new RegExp(`^${title}:\\n((?: .*\\n?)+)`, "m").exec(help) ?? [];
   return section.split("\n").flatMap((line) => /^ {2}(\S.*)$/.exec(line)?.[1] ?? []);
@@ -56,7 +60,7 @@ function optionsIn(help: string): readonly string[] {
   });
 }
 
-/** The questions of which the fixture keeps the answers, for the folder that it is unpacked in. */
+/** The invocations whose output the fixture records, for the directory that it is unpacked in. */
 export function questionsIn(folder: string): Readonly<Record<string, readonly string[]>> {
   const at = (path: string): string => join(folder, path);
   const json = ["-o", "json"];
@@ -89,7 +93,7 @@ export function questionsIn(folder: string): Readonly<Record<string, readonly st
   };
 }
 
-/** The questions that were added with the fixture of 4b34227. */
+/** The invocations that were added with the fixture of 4b34227. */
 export function laterQuestionsIn(folder: string): Readonly<Record<string, readonly string[]>> {
   const at = (path: string): string => join(folder, path);
   const json = ["-o", "json"];
@@ -120,13 +124,16 @@ export async function answersTo(
   return answers;
 }
 
-/** One document, or one in each line. */
+/** Parses one JSON document, or one per line. */
 function dataIn(out: string): readonly unknown[] {
   if (/^[[{]\n/.test(out)) return [JSON.parse(out)];
   return out.split("\n").flatMap((line) => (line.startsWith("{") ? [JSON.parse(line)] : []));
 }
 
-/** `.findings[](certificate-expired).params.notAfter`: what differs by its code, type or kind is told apart by it. */
+/**
+ * Lists field paths such as `.findings[](certificate-expired).params.notAfter`. Variants are distinguished by
+ * their code, type or kind.
+ */
 export function fieldsOf(value: unknown, at = ""): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((item: unknown) => fieldsOf(item, `${at}[]`));
   if (typeof value !== "object" || value === null) return [];
@@ -138,7 +145,7 @@ export function fieldsOf(value: unknown, at = ""): readonly string[] {
   return [...fields].flatMap(([key, field]) => [`${here}.${key}`, ...fieldsOf(field, `${here}.${key}`)]);
 }
 
-/** What was promised and is no more, in sentences; empty when everything still holds. */
+/** Describes each part of the released surface that is missing. Returns an empty list if there is none. */
 export function brokenPromises(then: Partial<Surface>, now: Partial<Surface>): readonly string[] {
   const { commands = {}, answers = {}, names = [] } = then;
   return [
@@ -175,7 +182,10 @@ function goneFields(question: string, then: Answer, now: Answer | undefined): re
   ];
 }
 
-/** A finding that is no longer made of the same tree takes its fields with it: a better judgement breaks no promise. */
+/**
+ * If a finding is no longer reported for the same files, its fields disappear too. Better detection is not a
+ * breaking change.
+ */
 function isExpected(field: string, now: readonly string[]): boolean {
   const sorted = field.slice(0, field.lastIndexOf(")") + 1);
   return sorted === "" || now.some((each) => each.startsWith(sorted)) || !/findings|diagnoses/.test(field);

@@ -31,7 +31,7 @@ export async function loadDatabase(
   writeFileSync(join(root, managerSettings, "my.cnf"), `[client]\nsocket=${server.socket}\n`);
 }
 
-/** Dumps every table: a run keeps the old rows in a table of its own. */
+/** Dumps every table, because a run keeps the old rows in a separate table. */
 export async function dumpDatabase(server: DatabaseServer): Promise<readonly string[]> {
   const database = await server.connect("transwarp_manager");
   const query = async (sql: string) =>

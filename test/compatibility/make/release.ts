@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly killAt?: string | undefined;
 }
 
-/** Certificates that are valid for as long as anybody opens the fixture. */
+/** Certificates that stay valid for the lifetime of the fixture. */
 export const longLived = ["--validity", "90y", "--key-algorithm", "ECDSA-P256"];
 
 export const environment = { PATH: process.env["PATH"], LANG: "C" };
