@@ -1,4 +1,5 @@
-// The contract of `commitAll` (engine/ports/store.ts) as a suite: groups in order, back to back, ended by the first failure.
+// Contract tests for `commitAll` (engine/ports/store.ts): groups are committed in order, back to back, until
+// the first failure.
 import { beforeEach, describe, expect, it } from "vitest";
 import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
@@ -9,7 +10,7 @@ import { bytesOf, sha256, staging, type StoreHarness } from "./store-contract.ts
 const names = ["a.key", "a.crt", "b.key", "b.crt"];
 const fence = (): Promise<void> => Promise.resolve();
 
-/** What a contract suite asks of the store is its whole set of optional methods as well. */
+/** The suite also requires all optional methods of the store. */
 export function describeCommitAll(
   name: string,
   makeHarness: () => Promise<StoreHarness>,
@@ -48,14 +49,14 @@ export function describeCommitAll(
       return isAppError(failure.error) ? failure.error.code : String(failure.error);
     };
 
-    it("makes all of them live, and again changes nothing", async () => {
+    it("commits all objects, and is idempotent", async () => {
       expect(await commitAll()).toEqual({ committed: staged, failure: null });
       expect(await contents()).toEqual(["new 0\n", "new 1\n", "new 2\n", "new 3\n"]);
       expect(await commitAll()).toEqual({ committed: staged, failure: null });
     });
 
     it.each(names.map((each, index) => [each, index] as const))(
-      "ends at a conflict of %s: what came before is live, what comes behind is as it was",
+      "stops at a conflict on %s: earlier objects are committed, later ones unchanged",
       async (_, at) => {
         const address = addresses[at]!;
         await harness.seed(address, bytesOf("foreign\n"), 0o600);
@@ -71,14 +72,14 @@ export function describeCommitAll(
       },
     );
 
-    it("ends at a file that a thief has swept, and says which are live", async () => {
+    it("stops at a file swept by a new lock holder, and reports which objects are committed", async () => {
       await harness.store.discard(staged[2]!);
       const report = await commitAll();
       expect([codeOf(report), report.committed]).toEqual(["store-write-failed", staged.slice(0, 2)]);
       expect(await contents()).toEqual(["new 0\n", "new 1\n", "old\n", "old\n"]);
     });
 
-    it("touches nothing when the fence throws, or the signal is aborted before or in it", async () => {
+    it("changes nothing when the fence throws, or the signal is aborted before or during the fence", async () => {
       const lost = new Error("lost");
       const before = await contents();
       const refused = await commitAll({ fence: () => Promise.reject(lost) });
@@ -92,7 +93,7 @@ export function describeCommitAll(
       expect(await contents()).toEqual(before);
     });
 
-    it("is fenced with the node that is written to, once", async () => {
+    it("calls the fence once, with the target node", async () => {
       const fenced: string[] = [];
       await commitAll({
         fence: async (...nodes: readonly unknown[]) => {

@@ -1,4 +1,5 @@
-// The contract of Host (src/drivers/shared/ssh/host.ts) as a suite: every implementation runs it through a small harness.
+// Contract tests for Host (src/drivers/shared/ssh/host.ts). Every implementation runs them through a small
+// harness.
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
@@ -43,50 +44,51 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
 
     const sh = (script: string, options?: ShellOptions) => harness.host.sh(script, options);
 
-    it("gives both streams and the exit code of a script as they are", async () => {
+    it("returns the stdout, stderr and exit code of a script unchanged", async () => {
       const { code, stdout, stderr } = await sh("printf 'a\\n\\nb'; echo wrong >&2; exit 3");
       expect([code, text(stdout), stderr]).toEqual([3, "a\n\nb", "wrong\n"]);
     });
 
-    it("tells an empty output from a line end", async () => {
+    it("distinguishes empty output from a newline", async () => {
       expect(text((await sh(":")).stdout)).toBe("");
       expect(text((await sh("echo")).stdout)).toBe("\n");
     });
 
-    it("runs in the C locale, with umask 077 and / as its folder", async () => {
+    it("runs in the C locale, with umask 077 and / as the working directory", async () => {
       expect(text((await sh("echo $LC_ALL; umask; pwd")).stdout)).toBe("C\n0077\n/\n");
     });
 
-    it("keeps nothing of a script for the next one: folder, variables, umask, options", async () => {
+    it("isolates scripts from each other: directory, variables, umask, options", async () => {
       await sh("cd /tmp; umask 0; left=behind; set -e; set -u; exec 3</dev/null; exit 9");
       const now = 'case $- in *[eu]*) echo options;; esac; echo "${left-nothing}"; umask; pwd';
       expect(text((await sh(now)).stdout)).toBe("nothing\n0077\n/\n");
     });
 
-    it.each([0, 1, 57, 3000, 4096, 200_000])("hands %i bytes of any kind over as they are", async (size) => {
+    it.each([0, 1, 57, 3000, 4096, 200_000])("transfers %i arbitrary bytes unchanged", async (size) => {
       const input = Uint8Array.from({ length: size }, (_, index) => (index * 7 + (index >> 8)) & 255);
       expect(Buffer.from((await sh("cat", { input })).stdout).equals(Buffer.from(input))).toBe(true);
     });
 
-    it("gives a script without input an empty one", async () => {
+    it("provides empty stdin to a script without input", async () => {
       expect(text((await sh("read -r line; echo $?; cat")).stdout)).toBe("1\n");
     });
 
-    it("runs long scripts, scripts in several lines, with quotes, here-documents and comments", async () => {
+    it("runs long and multi-line scripts with quotes, here-documents and comments", async () => {
       const lines = Array.from({ length: 400 }, (_, index) => `line ${index} '"$(x)\`y\`\\`);
       const script = `cat <<'END'\n${lines.join("\n")}\nEND\n# a last comment`;
       expect(text((await sh(script)).stdout)).toBe(`${lines.join("\n")}\n`);
     });
 
-    it("takes a script with a syntax error for a failed one", async () => {
+    it("treats a script with a syntax error as failed", async () => {
       const { code, stderr } = await sh("if then");
       expect(code).toBeGreaterThan(0);
       expect(stderr.toLowerCase()).toContain("syntax error");
       expect((await sh("echo well")).code).toBe(0);
     });
 
-    it("keeps input out of every argument and environment", async () => {
-      // A word of this test alone: the machine's other processes, other tests among them, are looked at too.
+    it("keeps input out of process arguments and environments", async () => {
+      // A marker unique to this test, because all processes on the machine are scanned, including other
+      // tests.
       const word = `KEY-${randomBytes(12).toString("hex")}`;
       const input = Buffer.from(word);
       const encoded = input.toString("base64");
@@ -97,7 +99,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       expect(text((await sh(seen)).stdout)).not.toBe("0\n");
     });
 
-    it("runs twenty scripts at once, each with its own answer", async () => {
+    it("runs twenty scripts concurrently without mixing their output", async () => {
       const answers = await Promise.all(
         Array.from({ length: 20 }, async (_, index) => {
           const { code, stdout } = await sh(`cat; exit ${index}`, { input: Buffer.from(`input ${index}`) });
@@ -112,7 +114,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       expect(stderr).toBe("e".repeat(4096));
     });
 
-    it("stops a script that prints too much, and goes on", async () => {
+    it("stops a script that prints too much, and stays usable", async () => {
       const error = await sh("yes", { limitBytes: 100_000 }).catch((e: unknown) => e);
       expect(error).toMatchObject({
         code: "command-failed",
@@ -121,7 +123,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       expect(text((await sh("echo on")).stdout)).toBe("on\n");
     });
 
-    it("ends a script that takes too long, with its children, and runs others meanwhile", async () => {
+    it("kills a script and its children on timeout, and runs other scripts meanwhile", async () => {
       const file = join(folder, "late");
       const script = `echo begun >'${file}'; (sleep 2.5; echo child >>'${file}') & sleep 2.5; echo end >>'${file}'`;
       const late = codeOf(sh(script, { timeoutMs: 1000 }));
@@ -131,7 +133,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       expect(readFileSync(file, "utf8")).toBe("begun\n");
     });
 
-    it("ends a script that is no longer wanted, and rejects with the signal's reason", async () => {
+    it("kills an aborted script, and rejects with the signal's reason", async () => {
       const abort = new AbortController();
       const reason = new Error("no longer wanted");
       const running = sh("sleep 30", { signal: abort.signal });
@@ -140,12 +142,12 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       await expect(sh("echo", { signal: abort.signal })).rejects.toBe(reason);
     });
 
-    it("says host-lost when the shell is killed under a script, and goes on", async () => {
+    it("reports host-lost when the shell is killed during a script, and stays usable", async () => {
       expect(await codeOf(sh("kill -9 $$; sleep 0.2"))).toBe("host-lost");
       expect(text((await sh("echo on")).stdout)).toBe("on\n");
     });
 
-    it("has no output or input in its errors", async () => {
+    it("keeps input and output out of its errors", async () => {
       const input = Buffer.from("KEY-BYTES");
       const error = await sh("cat; yes KEY-BYTES", { input, limitBytes: 1000 }).catch((e: unknown) => e);
       expect(JSON.stringify(error) + String(error)).not.toContain("KEY-BYTES");
@@ -161,7 +163,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       });
     }
 
-    it("connects to listeners as the host sees them, several at once", async () => {
+    it("opens concurrent connections to listeners from the host's network", async () => {
       const tcp = { kind: "tcp", host: "127.0.0.1", port } as const;
       const answers = await Promise.all([
         readAll(tcp),
@@ -175,7 +177,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       ]);
     });
 
-    it("says why a listener cannot be reached", async () => {
+    it("reports why a listener is unreachable", async () => {
       const reasonOf = async (target: StreamTarget): Promise<unknown> => {
         const error: unknown = await harness.host.connect(target).catch((e: unknown) => e);
         expect(error).toMatchObject({ code: "endpoint-unreachable" });
@@ -186,7 +188,7 @@ export function describeHost(name: string, open: () => Promise<HostHarness>): vo
       expect(await reasonOf({ kind: "unix", path: join(folder, "none") })).toBe("no-socket");
     });
 
-    it("does not begin what is no longer wanted", async () => {
+    it("does not start an operation that is already aborted", async () => {
       const signal = AbortSignal.abort(new Error("stop"));
       const target = { kind: "tcp", host: "127.0.0.1", port } as const;
       await expect(harness.host.connect(target, signal)).rejects.toThrow("stop");

@@ -1,4 +1,4 @@
-// The contract of state directories as a suite: private, durable, whole files or none. Every kind runs it.
+// Contract tests for state directories: private, durable, with atomic writes. Every implementation runs them.
 import {
   chmodSync,
   chownSync,
@@ -46,14 +46,14 @@ export function describeStateDirectory(
       xattrs: {},
     };
 
-    it("is not made by looking", async () => {
+    it("is not created by reads", async () => {
       expect(await state.read("lock")).toBeNull();
       expect(await state.list("runs")).toEqual([]);
       await state.remove("lock");
       expect(readdirSync(folder)).toEqual([]);
     });
 
-    it("is made 0700 by the first write, its folders 0700, its files 0600", async () => {
+    it("is created by the first write with mode 0700 for directories and 0600 for files", async () => {
       expect(await state.create("runs/r1/plan.json", bytesOf("{}"))).toBe(true);
       await state.append("runs/r1/journal.jsonl", bytesOf("1\n"));
       expect(["", "runs", "runs/r1", "runs/r1/plan.json", "runs/r1/journal.jsonl"].map(modeOf)).toEqual([
@@ -65,7 +65,7 @@ export function describeStateDirectory(
       ]);
     });
 
-    it("is closed to other readers by the first write when an earlier hand left it open", async () => {
+    it("has overly open permissions tightened by the first write", async () => {
       mkdirSync(path, { recursive: true, mode: 0o755 });
       expect(await state.read("a")).toBeNull();
       expect(modeOf("")).toBe("755");
@@ -73,13 +73,13 @@ export function describeStateDirectory(
       expect(modeOf("")).toBe("700");
     });
 
-    it("reads what was written, to the byte", async () => {
+    it("reads back exactly what was written", async () => {
       const bytes = Uint8Array.from({ length: 10_000 }, (_, index) => index & 0xff);
       await state.create("a", bytes);
       expect(await state.read("a")).toEqual(bytes);
     });
 
-    it("creates only what does not exist, whole, and once among many", async () => {
+    it("creates a file atomically, only if it is absent, and once among concurrent callers", async () => {
       const tries = Array.from({ length: rivals }, (_, index) =>
         state.create("lock", bytesOf(`holder ${index}`)),
       );
@@ -90,13 +90,13 @@ export function describeStateDirectory(
       expect(readdirSync(path)).toEqual(["lock"]);
     });
 
-    it("appends, also across folders that are not there yet", async () => {
+    it("appends, creating missing directories", async () => {
       await state.append("runs/r1/journal.jsonl", bytesOf("1\n"));
       await state.append("runs/r1/journal.jsonl", bytesOf("2\n"));
       expect(textOf("runs/r1/journal.jsonl")).toBe("1\n2\n");
     });
 
-    it("renames over what is there", async () => {
+    it("renames over an existing file", async () => {
       await state.create("lock.new", bytesOf("new"));
       await state.create("runs/lock", bytesOf("old"));
       await state.rename("lock.new", "runs/lock");
@@ -104,7 +104,7 @@ export function describeStateDirectory(
       expect(await state.list("")).toEqual(["runs"]);
     });
 
-    it("removes files and whole folders, and does not mind absence", async () => {
+    it("removes files and directory trees, and ignores missing ones", async () => {
       await state.create("runs/r1/plan.json", bytesOf("{}"));
       await state.create("runs/r2/plan.json", bytesOf("{}"));
       await state.remove("runs/r1");
@@ -113,7 +113,7 @@ export function describeStateDirectory(
       await expect((async () => state.remove(""))()).rejects.toThrow(TypeError);
     });
 
-    it("lists names sorted", async () => {
+    it("lists names in sorted order", async () => {
       for (const name of ["c", "a", "b"]) await state.create(`runs/${name}`, bytesOf(""));
       expect(await state.list("runs")).toEqual(["a", "b", "c"]);
     });
@@ -131,7 +131,7 @@ export function describeStateDirectory(
       });
     });
 
-    it("leaves an identical copy alone and replaces another", async () => {
+    it("leaves an identical copy alone and replaces a different one", async () => {
       await state.keep("k", bytesOf("one"), { ...ours, mode: 0o600 });
       const { ino } = statSync(join(path, "k"));
       await state.keep("k", bytesOf("one"), { ...ours, mode: 0o600 });
@@ -141,7 +141,7 @@ export function describeStateDirectory(
       expect(readdirSync(path)).toEqual(["k"]);
     });
 
-    it("replaces a file that is there or not, 0600, and leaves identical bytes alone", async () => {
+    it("replaces or creates a file with mode 0600, and leaves identical content alone", async () => {
       await state.replace("runs/r1/journal.jsonl", bytesOf("one"));
       expect([textOf("runs/r1/journal.jsonl"), modeOf("runs/r1/journal.jsonl")]).toEqual(["one", "600"]);
       const { ino } = statSync(join(path, "runs/r1/journal.jsonl"));
@@ -152,14 +152,14 @@ export function describeStateDirectory(
       expect(readdirSync(join(path, "runs/r1"))).toEqual(["journal.jsonl"]);
     });
 
-    it("refuses paths that lead out", async () => {
+    it("rejects paths that escape the directory", async () => {
       for (const bad of ["../x", "/etc/passwd", "a//b", "a/./b", "a/../../b", "a\0b"]) {
         await expect((async () => state.read(bad))()).rejects.toThrow(TypeError);
         await expect((async () => state.create(bad, bytesOf("x")))()).rejects.toThrow(TypeError);
       }
     });
 
-    it("does not follow a link among its files", async () => {
+    it("does not follow symlinks inside the directory", async () => {
       await state.create("a", bytesOf("a"));
       symlinkSync("/etc/hostname", join(path, "link"));
       expect((await failure(state.read("link"))).code).toBe("store-unreadable");
@@ -170,15 +170,15 @@ export function describeStateDirectory(
       return failure((async () => open(path).read("a"))());
     }
 
-    describe("that is not safe", () => {
-      it.each([0o770, 0o777, 0o707])("because others may write to it (%o) is refused", async (mode) => {
+    describe("when unsafe", () => {
+      it.each([0o770, 0o777, 0o707])("is rejected if others can write to it (%o)", async (mode) => {
         mkdirSync(path, { recursive: true });
         chmodSync(path, mode);
         const params = { path, fault: "unsafe", reason: `mode 0${mode.toString(8)}` };
         expect(await reasonOf()).toEqual({ code: "state-unsafe", params });
       });
 
-      it("because it or its parent is a link is refused", async () => {
+      it("is rejected if it or its parent is a symlink", async () => {
         mkdirSync(join(folder, "var/lib"), { recursive: true });
         mkdirSync(join(folder, "elsewhere"));
         symlinkSync(join(folder, "elsewhere"), path);
@@ -203,7 +203,7 @@ export function describeStateDirectory(
         });
       });
 
-      it("since it was opened is refused at the next use, and nothing is written", async () => {
+      it("is rejected at the next use if it became unsafe after opening, and nothing is written", async () => {
         await state.create("a", bytesOf("a"));
         chmodSync(path, 0o777);
         expect((await failure(state.append("a", bytesOf("b")))).code).toBe("state-unsafe");

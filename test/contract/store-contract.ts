@@ -1,4 +1,4 @@
-// The store contract (architecture, section 4) as a suite: every writable store runs it through a small harness.
+// Contract tests for stores. Every writable store runs them through a small harness.
 import { createHash } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { StoredAddress } from "../../src/core/model/address.ts";
@@ -7,17 +7,20 @@ import type { Present, StageOptions, WritableStore } from "../../src/engine/port
 
 export interface StoreHarness {
   readonly store: WritableStore;
-  /** An object inside the store that does not exist yet; different for different names. */
+  /** Returns the address of an object that does not exist yet. Different names give different addresses. */
   address(name: string): StoredAddress;
-  /** Puts bytes there, past the store. */
+  /** Writes bytes directly, bypassing the store. */
   seed(address: StoredAddress, bytes: Uint8Array, mode: number): Promise<void>;
-  /** What anyone else sees: null when absent. */
+  /** Returns what an outside reader sees, or null if the object is absent. */
   peek(address: StoredAddress): Promise<Uint8Array | null>;
-  /** Everything beside the object that must survive, as one comparable value (names, bytes, attributes). */
+  /**
+   * Returns everything next to the object that must be preserved (names, bytes, attributes) as one comparable
+   * value.
+   */
   neighbours(address: StoredAddress): Promise<unknown>;
-  /** Makes the object something that cannot be looked at (a directory, a denied request). */
+  /** Makes the object unreadable (a directory, a denied request). */
   spoil(address: StoredAddress): Promise<void>;
-  /** A reader elsewhere (another process, another connection) that reads in a loop until it is stopped. */
+  /** Starts an outside reader (another process or connection) that reads in a loop until it is stopped. */
   startReader(address: StoredAddress): Promise<{ stop(): Promise<readonly Uint8Array[]> }>;
   close(): Promise<void>;
 }
@@ -38,7 +41,7 @@ export function staging(expected: string, more: Partial<StageOptions> = {}): Sta
   return { expect: expected, attributes: { mode: 0o600 }, run, token: 7, ...more };
 }
 
-/** The AppError an action ends with, as code and parameters. */
+/** Returns the code and parameters of the AppError that an action fails with. */
 export async function failure(action: Promise<unknown>): Promise<{ code: string; params: unknown }> {
   try {
     await action;
@@ -51,12 +54,18 @@ export async function failure(action: Promise<unknown>): Promise<{ code: string;
 
 /** How much of the contract a store runs. */
 export interface ContractScope {
-  /** How often the tests of rare interleavings try; stores that start processes for every step try less often. */
+  /**
+   * The number of attempts in tests of rare interleavings. Stores that spawn processes for every step use
+   * fewer.
+   */
   readonly rivals: number;
   readonly commits: number;
-  /** Only the points in which a shell or its programs could differ, for a store that runs whole with another one. */
+  /**
+   * Runs only the tests that depend on the shell or its utilities, for a store that is fully tested with
+   * another shell.
+   */
   readonly isOfShell?: boolean;
-  /** True for a store whose objects have no modes, owners and times of their own. */
+  /** True for a store whose objects have no mode, owner or timestamps. */
   readonly hasOnlyBytes?: boolean;
 }
 
@@ -65,7 +74,7 @@ export function describeStore(
   makeHarness: () => Promise<StoreHarness>,
   rounds: ContractScope = { rivals: 100, commits: 200 },
 ): void {
-  /** What all shells share: our own reasoning around the scripts. */
+  /** Tests of our logic around the scripts, which is the same for all shells. */
   const itOnce = (title: string, test: () => Promise<void>): void => {
     if (rounds.isOfShell !== true) it(title, test);
   };
@@ -97,18 +106,18 @@ export function describeStore(
       expect({ link: found.link, leaves: found.linkLeavesTree }).toEqual({ link: null, leaves: false });
     });
 
-    it("1: absent is a value", async () => {
+    it("1: reports a missing object as absent, not as an error", async () => {
       const address = harness.address("nothing");
       expect(await harness.store.read(address)).toEqual({ state: "absent", address, danglingLink: null });
     });
 
-    it("1: what cannot be looked at is an error and not absent", async () => {
+    it("1: reports an unreadable object as an error, not as absent", async () => {
       const address = harness.address("spoiled");
       await harness.spoil(address);
       expect((await failure(harness.store.read(address))).code).toMatch(/^store-(unreadable|not-regular)$/);
     });
 
-    it("1: more than the limit is an error", async () => {
+    it("1: rejects an object above the size limit", async () => {
       const address = await seeded("12345678");
       expect(await failure(harness.store.read(address, { limitBytes: 7 }))).toMatchObject({
         code: "store-too-large",
@@ -118,7 +127,7 @@ export function describeStore(
       expect(whole.state).toBe("present");
     });
 
-    it("a file becomes a link to itself, and is staged, committed and put back through it", async () => {
+    it("converts a file to a symlink, and stages, commits and restores through it", async () => {
       const { store } = harness;
       if (store.link === undefined) return;
       const address = await seeded();
@@ -165,7 +174,7 @@ export function describeStore(
       },
     );
 
-    it("2: commit refuses when the object changed after staging, and keeps the other's bytes", async () => {
+    it("2: commit refuses when the object changed after staging, and keeps the other writer's content", async () => {
       const address = await seeded();
       const staged = await harness.store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       await harness.seed(address, bytesOf("theirs\n"), 0o600);
@@ -189,7 +198,7 @@ export function describeStore(
       },
     );
 
-    it("2: a creation refuses when somebody created meanwhile", async () => {
+    it("2: a creation is refused when another writer created the object first", async () => {
       const address = harness.address("created");
       const staged = await harness.store.stage(address, bytesOf("new\n"), staging("absent"));
       const interfere = (): Promise<void> => harness.seed(address, bytesOf("theirs\n"), 0o600);
@@ -240,7 +249,7 @@ export function describeStore(
       expect(mixed).toEqual([]);
     });
 
-    it("4: after commit anyone reads exactly the staged bytes, nothing added, nothing re-encoded", async () => {
+    it("4: after commit, readers see exactly the staged bytes", async () => {
       const address = await seeded();
       const bytes = Uint8Array.from({ length: 70_000 }, (_, index) => (index * 31) & 0xff);
       const staged = await harness.store.stage(address, bytes, staging(sha256("old\n")));
@@ -250,7 +259,7 @@ export function describeStore(
       expect((await present(address)).sha256).toBe(staged.sha256);
     });
 
-    it("4: creates where nothing was, also an empty object", async () => {
+    it("4: creates a missing object, including an empty one", async () => {
       const address = harness.address("empty");
       const staged = await harness.store.stage(address, new Uint8Array(), staging("absent"));
       expect(await harness.peek(address)).toBeNull();
@@ -269,7 +278,7 @@ export function describeStore(
     });
 
     if (rounds.hasOnlyBytes !== true)
-      it("5: identical bytes with another mode are a change", async () => {
+      it("5: treats identical bytes with a different mode as a change", async () => {
         const address = await seeded("same\n", 0o644);
         const staged = await harness.store.stage(address, bytesOf("same\n"), staging(sha256("same\n")));
         expect(staged.unchanged).toBe(false);
@@ -285,7 +294,7 @@ export function describeStore(
       expect(await harness.peek(address)).toEqual(bytesOf("new\n"));
     });
 
-    it("6: neighbours survive a change, a creation and a removal, and nothing is left lying", async () => {
+    it("6: preserves neighbouring objects on change, creation and removal, and leaves no temporary objects", async () => {
       const address = await seeded();
       await harness.seed(harness.address("b"), bytesOf("neighbour\n"), 0o644);
       const before = await harness.neighbours(address);
@@ -296,7 +305,7 @@ export function describeStore(
       expect(await harness.neighbours(address)).toEqual(before);
     });
 
-    it("6: discard leaves the object and its neighbours as they were, and may be repeated", async () => {
+    it("6: discard leaves the object and its neighbours unchanged, and is idempotent", async () => {
       const address = await seeded();
       const before = await harness.neighbours(address);
       const staged = await harness.store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
@@ -314,7 +323,7 @@ export function describeStore(
       expect(await harness.peek(address)).toEqual(bytesOf("old\n"));
     });
 
-    it("6: sweep removes what older tokens left and nothing else, and their writers cannot commit any more", async () => {
+    it("6: sweep removes only the leftovers of older tokens, whose writers can no longer commit", async () => {
       const address = await seeded();
       const before = await harness.neighbours(address);
       const old = await harness.store.stage(
@@ -334,7 +343,7 @@ export function describeStore(
       expect(await harness.neighbours(address)).toEqual(before);
     });
 
-    it("8: what read returned is enough to undo", async () => {
+    it("8: the result of read is enough to undo a change", async () => {
       const address = await seeded("old\n", 0o644);
       const before = await present(address);
       const staged = await harness.store.stage(address, bytesOf("new\n"), staging(before.sha256));
@@ -346,7 +355,7 @@ export function describeStore(
       expect(await present(address)).toEqual(before);
     });
 
-    it("8: the undo of a creation removes exactly what was created; absent already is fine", async () => {
+    it("8: undoing a creation removes exactly the created object, and tolerates its absence", async () => {
       const address = harness.address("created");
       const staged = await harness.store.stage(address, bytesOf("new\n"), staging("absent"));
       await harness.store.commit(staged, { fence });
@@ -390,7 +399,7 @@ export function describeStore(
       await harness.store.discard(staged);
     });
 
-    it("11: no error holds bytes of the object", async () => {
+    it("11: errors never contain the object's content", async () => {
       const address = await seeded(secret);
       const { store } = harness;
       const spoiled = harness.address("spoiled");

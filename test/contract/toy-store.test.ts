@@ -1,4 +1,5 @@
-// The smallest store that keeps the contract: objects in a map. It shows what a new store needs, and that the suite asks for no files.
+// A minimal store that meets the contract, with objects in a map. It shows what a new store needs, and that
+// the suite does not depend on files.
 import {
   fileAddress,
   formatAddress,
@@ -80,7 +81,7 @@ function toyStore(toy: Toy): WritableStore {
       if (change.unchanged) return "unchanged";
       expectRevision(toy, address, change.expect);
       const kept = staged(toy, change);
-      // A real medium takes time, in which readers read.
+      // Simulates the latency of real storage, so that readers get to run.
       await new Promise((done) => setImmediate(done));
       await fence();
       signal?.throwIfAborted();
