@@ -1,6 +1,5 @@
-// Our own parsers on files that were damaged on their way: each reads them or says what is wrong, soon and without growing.
-//
-// PERENNIAL_FUZZ_SECONDS=600 goes on for so long with each parser, from another seed every time.
+// Fuzzes our parsers with corrupted files. Each must parse the input or report an error, in bounded time and
+// memory. PERENNIAL_FUZZ_SECONDS=600 runs each parser for that long, with a new seed every time.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
@@ -68,7 +67,7 @@ async function frames(bytes: Uint8Array): Promise<void> {
     if ("message" in frame) decodeMessage(frame.message);
 }
 
-/** What is damaged, and who reads it. */
+/** The samples to corrupt, and their parsers. */
 const parsers: readonly (readonly [string, readonly Uint8Array[], (bytes: Uint8Array) => unknown])[] = [
   [
     "certificates",
@@ -145,7 +144,7 @@ function damaged(bytes: Uint8Array, [kind, at, length, value]: Damage): Uint8Arr
     bytes.subarray(start, start + length),
     bytes.subarray(start + length),
   ];
-  // Cut off, left out, twice, many times, something else there, something more there.
+  // Mutations: truncate, delete, duplicate, repeat, overwrite and insert.
   const parts = [
     [head],
     [head, tail],
@@ -169,8 +168,8 @@ async function readsOrSays(parse: (bytes: Uint8Array) => unknown, bytes: Uint8Ar
   expect(after.heapUsed + after.arrayBuffers - heapUsed - arrayBuffers).toBeLessThan(mostBytes);
 }
 
-describe("damaged", () => {
-  it.each(parsers)("%s are read, or it is said what is wrong", async (_, samples, parse) => {
+describe("corrupted input", () => {
+  it.each(parsers)("%s are parsed, or rejected with a descriptive error", async (_, samples, parse) => {
     for (const sample of samples) await parse(sample);
     const property = fc.asyncProperty(fc.constantFrom(...samples), damages, (sample, all) =>
       readsOrSays(parse, all.reduce(damaged, sample)),

@@ -1,4 +1,5 @@
-// An encrypted backup killed by SIGKILL at every place; then resumed, and taken back, also when its place is gone.
+// An encrypted backup killed with SIGKILL at every failpoint, then resumed and rolled back, also when its
+// destination is gone.
 import { lstatSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -35,7 +36,7 @@ async function cutOff(at: string) {
 
 describe.concurrent("an encrypted backup killed with SIGKILL", () => {
   it.each(archiveFailpoints)(
-    "at %s is written by resume, whole and once, and the run taken back",
+    "at %s is written completely and once by a resume, and the run is rolled back",
     async (at) => {
       const { root, out, reader, original, keys, killed } = await cutOff(at);
       const resumed = await on(root, "resume");
@@ -52,7 +53,7 @@ describe.concurrent("an encrypted backup killed with SIGKILL", () => {
   );
 
   it.each(["archive.after-first-bytes", "run.after-archive"] as const)(
-    "at %s is taken back although its place is gone; going on there changes nothing",
+    "at %s is rolled back although its destination is gone, while a resume changes nothing",
     async (at) => {
       const { root, out, original } = await cutOff(at);
       rmSync(out, { recursive: true });

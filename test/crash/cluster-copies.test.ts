@@ -1,4 +1,5 @@
-// The first operator's machine is gone in the middle of a run over three masters: a colleague goes on, or back, from the nodes' copies.
+// The operator's machine is lost during a run on three control-plane nodes. Another operator resumes or rolls
+// back from the journal copies on the nodes.
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -35,7 +36,7 @@ function setUp(): Scene {
   };
 }
 
-/** Killed at the failpoint, as a machine that loses its power. */
+/** Kills the run at the failpoint, as if the machine lost power. */
 async function killed(words: readonly string[], point: string): Promise<void> {
   const { signal, err }: ProcessResult = await spawnCli(words, { PERENNIAL_FAILPOINT: point });
   expect({ signal, err }).toMatchObject({ signal: "SIGKILL" });
@@ -50,13 +51,13 @@ async function isRenewed({ at }: Scene): Promise<boolean> {
 
 const points = ["run.after-all-staged", "run.after-swap:20", "run.after-effect:2", "run.before-ended"];
 
-describe("a run whose first machine is gone", { timeout: 900_000 }, () => {
+describe("a run whose original machine is lost", { timeout: 900_000 }, () => {
   it.each(points)(
-    "goes on from the copies when it was killed at %s, and is taken back to equality",
+    "resumes from the journal copies after a kill at %s, and rolls back to the original files",
     async (point) => {
       const scene = setUp();
       await killed([...renew, ...scene.at("first")], point);
-      // A colleague does not begin another run over the one that is half done.
+      // Another operator cannot start a new run over the incomplete one.
       const second = await runCli([...renew, "--all", ...scene.at("second")]);
       expect([second.code, second.err]).toEqual([6, expect.stringContaining("perennial resume -f")]);
       const resumed = await runCli(["resume", ...scene.at("second")]);
@@ -71,7 +72,7 @@ describe("a run whose first machine is gone", { timeout: 900_000 }, () => {
   );
 
   it.each(["run.after-all-staged", "run.after-swap:20", "run.after-effect:2"])(
-    "goes back from the copies when it was killed at %s",
+    "rolls back from the journal copies after a kill at %s",
     async (point) => {
       const scene = setUp();
       await killed([...renew, ...scene.at("first")], point);
@@ -82,7 +83,7 @@ describe("a run whose first machine is gone", { timeout: 900_000 }, () => {
     },
   );
 
-  it("finishes a rollback that was begun elsewhere; the first machine learns of it", async () => {
+  it("completes a rollback started on another machine, and the original machine detects it", async () => {
     const scene = setUp();
     const first = await runCli([...renew, ...scene.at("first")]);
     expect(first.err).toBe("");
@@ -95,7 +96,7 @@ describe("a run whose first machine is gone", { timeout: 900_000 }, () => {
     expect(scene.trees()).toEqual(scene.before);
   });
 
-  it("has changed nothing when no copy was made yet: there is nothing to go on with", async () => {
+  it("has changed nothing and cannot be resumed if no journal copy was made yet", async () => {
     const scene = setUp();
     await killed([...renew, ...scene.at("first")], "run.after-started");
     const resumed = await runCli(["resume", ...scene.at("second")]);

@@ -1,4 +1,5 @@
-// A renewal as a real process, dead at every failpoint: what SIGKILL leaves there is resumed and taken back, or taken back at once.
+// A renewal in a real process, killed with SIGKILL at every failpoint. It is then resumed and rolled back, or
+// rolled back directly.
 import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
 import type { CliResult } from "../support/cli.ts";
@@ -22,10 +23,10 @@ import {
 } from "../support/operator.ts";
 import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
 
-/** Only a rollback comes here: test/crash/rollback.test.ts. */
+/** Only a rollback hits these: see test/crash/rollback.test.ts. */
 const ofRollback: readonly Failpoint[] = fileFailpoints.filter((point) => point.startsWith("rollback."));
 
-/** Dead before the journal's first entry: no run. */
+/** Killed before the journal's first entry, so no run exists. */
 const beforeRun = new Set<string>([
   "lock.before-claim",
   "lock.after-claim",
@@ -38,7 +39,10 @@ const beforeRun = new Set<string>([
   "state.after-create:2",
 ]);
 
-/** Exactly between the renames of key and certificate: the one place where a pair may differ, until resume or rollback. */
+/**
+ * Between the renames of key and certificate. This is the only point at which a pair may mismatch, until a
+ * resume or rollback.
+ */
 const betweenHalves = new Set<string>([
   "run.between-pair",
   "run.after-swap",
@@ -79,7 +83,7 @@ async function renewalCopied(): Promise<Wrecks & { readonly original: Record<str
 describe.concurrent("a renewal killed with SIGKILL", () => {
   const wrecks = renewalCopied();
 
-  it.each(points)("at %s is resumed, and taken back to equality", async (failpoint) => {
+  it.each(points)("at %s is resumed, and rolled back to the original files", async (failpoint) => {
     const { original, whole, at } = await wrecks;
     const root = at(failpoint);
     expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
@@ -100,7 +104,7 @@ describe.concurrent("a renewal killed with SIGKILL", () => {
   });
 });
 
-/** `resume`; where no run had begun it says so and changes nothing, and the renewal is done anew. */
+/** Runs `resume`. If no run had started, it reports that and changes nothing, and the renewal is repeated. */
 async function goOn(root: string, failpoint: string, original: Record<string, string>): Promise<CliResult> {
   const result = await on(root, "resume");
   expect(result).toMatchObject({ code: 0, err: "" });
@@ -113,8 +117,8 @@ async function goOn(root: string, failpoint: string, original: Record<string, st
   return again;
 }
 
-describe("the failpoints of this folder", () => {
-  it("are all of the closed list, none left out", () => {
+describe("the failpoints tested in this directory", () => {
+  it("cover the complete list", () => {
     expect(new Set([...points.map(pointOf), ...ofRollback])).toEqual(new Set(fileFailpoints));
     expect(ofRollback).toHaveLength(4);
   });
@@ -122,7 +126,7 @@ describe("the failpoints of this folder", () => {
 
 describe.concurrent("a renewal of every certificate killed with SIGKILL", () => {
   it.each(["run.after-issue", "run.after-all-staged", "run.after-swap:9", "run.before-prove"])(
-    "at %s is resumed, and taken back to equality",
+    "at %s is resumed, and rolled back to the original files",
     async (failpoint) => {
       const root = expiredMaster();
       const original = wholeTree(root);
@@ -139,7 +143,7 @@ describe.concurrent("a renewal of every certificate killed with SIGKILL", () => 
     },
   );
 
-  it("keeps its keys where that is asked for", async () => {
+  it("keeps the existing keys when requested", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const killed = await killedAt(root, "run.after-swap:5", "renew", "--yes", "--keep-key");

@@ -1,5 +1,5 @@
-// A resume as a real process, dead wherever it can be killed, and resumed again: from before the first live change, from
-// the middle of a pair, and from the middle of a rollback.
+// A resume in a real process, killed at every failpoint and resumed again. It starts before the first live
+// change, in the middle of a key pair, or in the middle of a rollback.
 import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
 import {
@@ -20,7 +20,7 @@ import {
 } from "../support/operator.ts";
 import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
 
-/** A master on which the process died at the failpoint; each is made once. */
+/** A control-plane node on which the process was killed at the failpoint. Each is created once. */
 function copyOfWreck(failpoint: string): Promise<Master> {
   return masterAfter(failpoint, async (root) => {
     expect((await killedAt(root, failpoint, ...renewal)).signal).toBe("SIGKILL");
@@ -31,7 +31,7 @@ function without(...prefixes: readonly string[]): readonly Failpoint[] {
   return fileFailpoints.filter((point) => !prefixes.some((prefix) => point.startsWith(prefix)));
 }
 
-/** Everything is staged: nothing is issued, backed up or written any more, only renamed and proved. */
+/** Everything is staged, so only renames and verification remain. */
 const goingForward: readonly string[] = [
   ...without("run.", "rollback.", "file.", "state.after-keep"),
   "file.before-rename",
@@ -48,7 +48,7 @@ const goingForward: readonly string[] = [
   "run.after-ended",
 ];
 
-/** What only a resume from before that does; the run exists already, and no rollback is begun. */
+/** Hit only by a resume from before staging completed. The run already exists, and no rollback starts. */
 const startingAgain = without("run.after-plan-saved", "run.after-started", "rollback.").filter(
   (point) => !goingForward.includes(point),
 );
@@ -58,7 +58,7 @@ interface Resume extends Wrecks {
   readonly keys: ReadonlySet<string>;
 }
 
-/** A resume of the wreck, copied wherever it may be killed. */
+/** Resumes the interrupted run, and copies the node at every failpoint. */
 async function resumeCopied(wreckAt: string, points: readonly string[]): Promise<Resume> {
   const { root, original } = await copyOfWreck(wreckAt);
   const keys = keyPieces(root);
@@ -80,13 +80,13 @@ async function expectResumable(resume: Promise<Resume>, failpoint: string): Prom
   expectNoKeys(root, [whole, resumed, undone], keys);
 }
 
-describe.concurrent("a resume that starts its steps again, killed with SIGKILL", () => {
+describe.concurrent("a resume that repeats its steps, killed with SIGKILL", () => {
   const resume = resumeCopied("file.after-first-bytes:2", startingAgain);
 
   it.each(startingAgain)("at %s is resumed again", (failpoint) => expectResumable(resume, failpoint));
 });
 
-describe.concurrent("a resume that goes forward, killed with SIGKILL", () => {
+describe.concurrent("a resume that rolls forward, killed with SIGKILL", () => {
   const resume = resumeCopied("run.after-swap-intent", goingForward);
 
   it.each(goingForward)("at %s is resumed again", (failpoint) => expectResumable(resume, failpoint));
@@ -94,12 +94,12 @@ describe.concurrent("a resume that goes forward, killed with SIGKILL", () => {
   const fromPair = ["journal.before-append", "file.after-rename", "run.after-effect"];
   const resumeFromPair = resumeCopied("run.between-pair", fromPair);
 
-  it.each(fromPair)("at %s is resumed again although it began in the middle of a pair", (failpoint) =>
+  it.each(fromPair)("at %s is resumed again although it started in the middle of a key pair", (failpoint) =>
     expectResumable(resumeFromPair, failpoint),
   );
 
   it.each(["rollback.before-ended", "rollback.after-undo", "rollback.after-started"])(
-    "leaves a run that a rollback killed at %s takes back",
+    "leaves a run that can be rolled back, even if the rollback is killed at %s",
     async (failpoint) => {
       const { root, original } = await copyOfWreck("run.between-pair");
       expect((await killedAt(root, failpoint, "rollback", "last", "--yes")).signal).toBe("SIGKILL");

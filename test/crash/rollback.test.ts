@@ -1,4 +1,5 @@
-// A rollback as a real process, dead wherever it can be killed: `rollback` again, or `resume`, ends with the tree of before.
+// A rollback in a real process, killed at every failpoint. Another `rollback` or a `resume` restores the
+// original files.
 import { describe, expect, it } from "vitest";
 import { fileFailpoints } from "../../src/engine/failpoints.ts";
 import {
@@ -23,10 +24,10 @@ function renewed(): Promise<Master> {
   });
 }
 
-/** Everything but what only a renewal does. */
+/** All failpoints except those that only a renewal hits. */
 const points = fileFailpoints.filter((point) => !point.startsWith("run.") && point !== "state.after-keep");
 
-/** Not begun: the run still is the one that succeeded. */
+/** The rollback has not started, so the run still counts as succeeded. */
 const beforeBegin = new Set<string>([
   ...points.filter((point) => point.startsWith("file.") && !/rename$|directory/.test(point)),
   "lock.before-claim",
@@ -37,10 +38,12 @@ const beforeBegin = new Set<string>([
   "state.torn-append",
 ]);
 
-/** Over: the run is rolled back. */
+/** The rollback has finished. */
 const behind = new Set<string>(["lock.before-release", "lock.after-release"]);
 
-/** The certificate is put back first: behind the third rename (kubeconfigs first) the pair differs. */
+/**
+ * The certificate is restored first, so the pair mismatches after the third rename (kubeconfigs come first).
+ */
 const later = [
   "file.after-rename:3",
   "file.after-rename:4",
@@ -61,7 +64,7 @@ describe.concurrent("a rollback killed with SIGKILL", () => {
   const wrecks = rollbackCopied();
 
   it.each([...points, ...later])(
-    "at %s ends in the tree of before, by rollback or resume",
+    "at %s restores the original files through rollback or resume",
     async (failpoint) => {
       const { master, whole, at } = await wrecks;
       const { original } = master;
@@ -91,7 +94,7 @@ describe.concurrent("a rollback killed with SIGKILL", () => {
   );
 });
 
-/** Without temporaries, which the next one sweeps. */
+/** Ignores temporary files, which the next run sweeps. */
 function liveOf(tree: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(tree).filter(([path]) => !path.includes("/.perennial-")));
 }

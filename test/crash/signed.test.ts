@@ -1,4 +1,5 @@
-// Requests and the installation of answers as real processes, killed by SIGKILL; then done again, resumed, taken back.
+// Generating CSRs and installing signed certificates in real processes that are killed with SIGKILL, then
+// repeated, resumed and rolled back.
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -52,7 +53,7 @@ const asking = [
   "state.after-create:2",
 ] as const;
 
-describe.concurrent("requests killed with SIGKILL", () => {
+describe.concurrent("CSR generation killed with SIGKILL", () => {
   it.each(asking)(
     "at %s are made by the same command again; what was handed out stays good",
     needs("openssl"),
@@ -108,7 +109,7 @@ describe.concurrent("an installation killed with SIGKILL", needs("openssl"), () 
     wrecks = await installationCopied();
   });
 
-  it.each(installing)("at %s is resumed, and taken back to equality", async (failpoint) => {
+  it.each(installing)("at %s is resumed, and rolled back to the original files", async (failpoint) => {
     const { team, original, whole, at } = wrecks;
     const root = at(failpoint);
     expect(await unfinishedBy(root)).not.toBeNull();
@@ -124,7 +125,7 @@ describe.concurrent("an installation killed with SIGKILL", needs("openssl"), () 
     expectNoKeys(root, [whole, resumed], keys);
   });
 
-  it("behind the staging needs neither the answers nor their folder; before it, it changes nothing", async () => {
+  it("resumes without the signed certificates after staging, and changes nothing if killed before staging", async () => {
     for (const [at, code] of [
       ["run.after-all-staged", 0],
       ["run.after-issue", 4],
