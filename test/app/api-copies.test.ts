@@ -1,4 +1,4 @@
-// Runs whose second stage updates copies in a real API server: what is selected, what is written, and what happens when it goes wrong.
+// Runs whose second stage updates certificate copies in a real API server: selection, writes and failure handling.
 import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
@@ -44,7 +44,7 @@ function verdicts(survey: Survey | undefined): Readonly<Record<string, string>> 
   return Object.fromEntries((survey?.copies ?? []).map(({ object, verdict }) => [object.name, verdict]));
 }
 
-/** A node, and two Secrets with copies of its etcd client. */
+/** A node, and two Secrets with copies of its etcd client certificate. */
 async function setUp(): Promise<{ readonly root: string; readonly old: Json }> {
   const root = await controlPlane();
   const old = { ...storedPair(root, client), password: base64("untouched") };
@@ -86,7 +86,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     await made.server.stop();
   });
 
-  it("updates named copies, lists the others, and rolls back to equality", async () => {
+  it("updates the named copies, lists the others, and restores the original state on rollback", async () => {
     const { root, old } = await setUp();
     const planned = await planWithApi(root, made.server.kubeconfig, {
       all: true,
@@ -156,7 +156,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     ]);
   });
 
-  it("follows a renewed CA into cluster-info, a webhook, a custom resource and a kubeconfig", async () => {
+  it("propagates a renewed CA to cluster-info, a webhook, a custom resource and a kubeconfig", async () => {
     const root = await controlPlane();
     const ca = (): string => readFileSync(pki(root, "ca.crt"), "base64");
     const admin = (): string => readFileSync(join(root, "etc/kubernetes/admin.conf"), "base64");
@@ -223,7 +223,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect(await read()).toEqual(before);
   });
 
-  it("gives no key to an object that appears after --copies all was approved", async () => {
+  it("writes no key to an object that appears after --copies all was approved", async () => {
     const { root, old } = await setUp();
     const plan = await planWithApi(root, made.server.kubeconfig, { all: true, copies: "all" });
     await create(secrets, "late", { data: old });
@@ -237,7 +237,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
   });
 
   it.each([true, false])(
-    "states its rule while the API is down, and asks when it is back (answer: %s)",
+    "prints the selection rule while the API is down, and prompts when it is back (answer: %s)",
     async (answer) => {
       const { root, old } = await setUp();
       const kubeconfig = join(freshFolder(), "kubeconfig");
@@ -281,7 +281,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect(await dataOf("first")).toEqual(state === "closed" ? old : renewed);
   });
 
-  it("remembers --yes for the question of --copies all when the run is resumed", async () => {
+  it("remembers --yes for the --copies all prompt when the run is resumed", async () => {
     const { root, old } = await setUp();
     const kubeconfig = join(freshFolder(), "kubeconfig");
     const plan = await planWithApi(root, kubeconfig, { all: true, copies: "all" });

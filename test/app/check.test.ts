@@ -1,4 +1,4 @@
-// `check` on the real trees: kubeadm's own table, kubeadm's own JSON fields, exit codes that tell the truth.
+// `check` on fixtures from real nodes: kubeadm-compatible tables and JSON fields, and exit codes.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -8,7 +8,7 @@ import { fixture, unpackFixtures } from "../support/fixtures.ts";
 
 const now = Date.UTC(2026, 10, 22, 15, 40);
 
-/** kubeadm before 1.24 leaves the CA of a kubeconfig out; ours names it, as later ones do. */
+/** Before 1.24, kubeadm omits the CA of a kubeconfig. Perennial prints it, as later versions do. */
 function withAuthorities(table: string): string {
   return table
     .split("\n")
@@ -19,7 +19,7 @@ function withAuthorities(table: string): string {
 }
 
 describe("check of a valid node", () => {
-  it("prints kubeadm's two tables to the letter, but for the CA of kubeconfigs", async () => {
+  it("prints kubeadm's two tables exactly, except for the CA column of kubeconfigs", async () => {
     const root = fixture("kubeadm-valid/m1");
     const expected = readFileSync(join(unpackFixtures(), "kubeadm-valid/check-expiration.txt"), "utf8");
     const { out, code } = await runCli(["check", "--root", root], { now });
@@ -29,7 +29,7 @@ describe("check of a valid node", () => {
     expect(out.startsWith(tables)).toBe(true);
   });
 
-  it("gives arrays with exactly kubeadm's fields", async () => {
+  it("returns arrays with exactly kubeadm's JSON fields", async () => {
     const { out } = await runCli(["check", "--root", fixture("kubeadm-valid/m1"), "-o", "json"], { now });
     const json = JSON.parse(out) as Record<
       "certificates" | "certificateAuthorities",
@@ -59,14 +59,14 @@ describe("check of a valid node", () => {
 });
 
 describe("exit codes", () => {
-  it("is 3 for an expired node, and 3 for one that is about to expire", async () => {
+  it("exits with 3 if certificates have expired or are about to expire", async () => {
     expect((await runCli(["check", "--root", fixture("kubeadm-ha-expired/m1")], { now })).code).toBe(3);
     const root = await controlPlane();
     expect((await runCli(["check", "--root", root], { now: today })).code).toBe(0);
     expect((await runCli(["check", "--root", root, "--within", "400d"], { now: today })).code).toBe(3);
   });
 
-  it("--at answers for another day, without a change of clock", async () => {
+  it("--at evaluates another date without changing the clock", async () => {
     const root = fixture("kubeadm-valid/m1");
     const at = async (day: string): Promise<number> =>
       (await runCli(["check", "--root", root, "--at", day], { now })).code;
@@ -76,7 +76,7 @@ describe("exit codes", () => {
   });
 
   it.each(["hosted-mesh-expired", "tos-expired"])(
-    "%s is no node: the message says so and what to do",
+    "reports that %s is not a node and suggests a next step",
     async (name) => {
       const { code, out, err } = await runCli(["check", "--root", fixture(name)], { now });
       expect([code, out]).toEqual([1, ""]);

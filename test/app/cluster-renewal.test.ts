@@ -1,4 +1,4 @@
-// Three masters as trees of files: one plan, one run, one rollback over all of them.
+// Plans, runs and rollbacks across three control-plane nodes, each represented by a directory tree.
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { applyPlan } from "../../src/app/run/apply.ts";
@@ -29,22 +29,22 @@ function setUp(environment: Readonly<Record<string, string>> = {}): Scene {
 
 function plan({ session }: Scene): Promise<Plan> {
   return planFor(session, {
-    // Ten RSA keys per node take their time.
+    // Generating ten RSA keys per node is slow.
     request: { ...renewRequest, keyAlgorithm: "ECDSA-P256" },
-    // New certificates begin with the machine's clock.
+    // The validity of new certificates starts at the system time.
     at: Date.now(),
     acceptOutage: false,
     skipsUnreachable: false,
   });
 }
 
-/** Without what the tool keeps for itself. */
+/** Excludes Perennial's own state. */
 function trees({ roots }: Scene): readonly unknown[] {
   return roots.map((root) => snapshotTree(root));
 }
 
-describe("a plan for three masters", () => {
-  it("stages everything everywhere before the first node is touched, then goes node by node", async () => {
+describe("a plan for three control-plane nodes", () => {
+  it("stages files on all nodes before changing any, then proceeds node by node", async () => {
     const made = await plan(setUp());
     expect(made.refusals).toEqual([]);
     expect(made.nodes).toMatchObject({ members: [], acceptOutage: false });
@@ -60,15 +60,15 @@ describe("a plan for three masters", () => {
     );
   });
 
-  it("has one digest, whoever is asked first", async () => {
+  it("has the same digest regardless of node order", async () => {
     const scene = setUp();
     const [first, second] = [await plan(scene), await plan(scene)];
     expect(second.digest).toBe(first.digest);
   });
 });
 
-describe("a run over three masters", () => {
-  it("renews all of them, keeps old keys on their nodes, copies the journal, and is taken back to equality", async () => {
+describe("a run on three control-plane nodes", () => {
+  it("renews all nodes, keeps old keys on their nodes, replicates the journal, and rolls back to the original state", async () => {
     const scene = setUp();
     const before = trees(scene);
     const made = await plan(scene);
@@ -90,7 +90,7 @@ describe("a run over three masters", () => {
     expect(trees(scene)).toEqual(before);
   });
 
-  it("is kept out by a lock on any node, and leaves no claim behind on the others", async () => {
+  it("is blocked by a lock on any node, and leaves no lock on the others", async () => {
     const scene = setUp();
     const made = await plan(scene);
     const [, second] = scene.session.places;
@@ -105,7 +105,7 @@ describe("a run over three masters", () => {
     expect(await applyPlan(scene.session, made, {})).toMatchObject({ outcome: "succeeded" });
   });
 
-  it("refuses on every node before it writes on any when one cannot be written", async () => {
+  it("writes to no node if one node is not writable", async () => {
     const scene = setUp();
     const made = await plan(scene);
     const before = trees(scene);
@@ -117,7 +117,7 @@ describe("a run over three masters", () => {
     expect(trees(scene)).toEqual(before);
   });
 
-  it("is not resumed as a run of another cluster", async () => {
+  it("cannot be resumed against another cluster", async () => {
     const scene = setUp();
     await applyPlan(scene.session, await plan(scene), {});
     const other = {

@@ -1,4 +1,4 @@
-// etcd on hosts of its own: what is found there and on the masters, in which order a plan goes, who signs.
+// External etcd hosts: discovery on etcd and control-plane nodes, plan order, and the choice of signing key.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -22,7 +22,7 @@ import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession } from "../support/sessions.ts";
 import { snapshotTree } from "../support/tree.ts";
 
-/** Everything ends twelve days later: it is due, and nothing has expired. */
+/** All certificates expire twelve days later, so they are due but still valid. */
 const before = Date.parse("2025-10-20T00:00:00Z");
 
 async function checkOf(root: string): Promise<CheckResult> {
@@ -30,8 +30,8 @@ async function checkOf(root: string): Promise<CheckResult> {
   return checkResult(facts, { withinMs: 0, root });
 }
 
-describe("a host with etcd alone", () => {
-  it("has etcd's certificates and CA, and misses nothing of a master", async () => {
+describe("an etcd-only host", () => {
+  it("lists etcd's certificates and CA, and reports no control-plane certificate as missing", async () => {
     const result = await checkOf(etcdHost("m1"));
     expect(result.nodes).toEqual(["m1"]);
     expect(result.certificates.map(({ name }) => name)).toEqual([
@@ -45,7 +45,7 @@ describe("a host with etcd alone", () => {
     expect(result.findings.filter(({ severity }) => severity !== "info")).toEqual([]);
   });
 
-  it("is a master that lost its manifests when the rest of one is there", async () => {
+  it("is treated as a control-plane node with missing manifests if other control-plane files exist", async () => {
     const { rmSync } = await import("node:fs");
     const { fixture } = await import("../support/fixtures.ts");
     const root = fixture("kubeadm-ha-expired/m1");
@@ -57,14 +57,14 @@ describe("a host with etcd alone", () => {
   });
 });
 
-describe("a master whose etcd is elsewhere", () => {
-  it("has the client pair of another's CA, which is no row of kubeadm's", async () => {
+describe("a control-plane node with external etcd", () => {
+  it("lists the etcd client certificate as externally managed and not in kubeadm's table", async () => {
     const result = await checkOf(masterWithout("cp1"));
     const row = result.certificates.find(({ name }) => name === "apiserver-etcd-client");
     expect(row).toMatchObject({ isKubeadm: false, externallyManaged: true, management: "renew" });
     expect(
       result.findings.filter(
-        // Twelve days before its end the kubelet's certificate should have been rotated long ago.
+        // Twelve days before expiry, the rotation of the kubelet's certificate is overdue.
         ({ severity, code }) =>
           severity !== "info" && code !== "common-name-unexpected" && code !== "rotation-overdue",
       ),
@@ -80,7 +80,7 @@ interface Scene {
   readonly roots: ReadonlyMap<string, string>;
 }
 
-/** The master stands first in the file. */
+/** The control-plane node is listed first in the cluster file. */
 function setUp(names: readonly string[] = ["cp1", "m1", "m2", "m3"], host = etcdHost): Scene {
   const roots = new Map(
     names.map((name) => [
@@ -102,8 +102,8 @@ function plan({ session }: Scene): Promise<Plan> {
   return planFor(session, { request, ...options });
 }
 
-describe("a plan over hosts of etcd and masters", () => {
-  it("signs everything of etcd with the key that is on one of its hosts, the API servers' clients too", async () => {
+describe("a plan for etcd hosts and control-plane nodes", () => {
+  it("signs all etcd certificates, including the API servers' clients, with the CA key from one etcd host", async () => {
     const made = await plan(setUp());
     expect(made.refusals).toEqual([]);
     const keys = allSteps(made).flatMap((step) =>
@@ -117,7 +117,7 @@ describe("a plan over hosts of etcd and masters", () => {
   });
 
   it(
-    "is carried out and taken back to equality, and what it made belongs to its CA",
+    "issues certificates signed by the right CA, and rolls back to the original state",
     needs("openssl"),
     async () => {
       const scene = setUp();
@@ -141,7 +141,7 @@ describe("a plan over hosts of etcd and masters", () => {
     },
   );
 
-  it("leaves the client pair out where no node has the CA's key, and says what of etcd it cannot see", async () => {
+  it("skips the etcd client certificate if no node has the CA key, and lists the etcd servers outside the plan", async () => {
     const made = await plan(setUp(["cp1"]));
     expect(made.decisions.find(({ slot }) => slot === "cp1/apiserver-etcd-client")).toEqual({
       slot: "cp1/apiserver-etcd-client",
@@ -152,12 +152,12 @@ describe("a plan over hosts of etcd and masters", () => {
   });
 });
 
-/** One pair for clients and peers. */
+/** An etcd host with one key pair for both clients and peers. */
 const unitHost = (name: "m1" | "m2" | "m3"): string => etcdUnitHost(name, "flags");
 
-describe("a plan over hosts whose etcd systemd runs, and masters", () => {
+describe("a plan for systemd-managed etcd hosts and control-plane nodes", () => {
   it(
-    "renews each host's one pair once, and the API server's client with the key that is on one of them",
+    "renews each host's shared certificate once, and the API server's client with the CA key from one host",
     needs("openssl"),
     async () => {
       const scene = setUp(undefined, unitHost);
@@ -189,7 +189,7 @@ describe("a plan over hosts whose etcd systemd runs, and masters", () => {
   );
 });
 
-/** What runs on the nodes was looked at, and everything is well. */
+/** A plan for nodes whose processes were probed and found healthy. */
 async function runningPlan({ roots }: Scene): Promise<Plan> {
   const all = await Promise.all([...roots].map(([name, root]) => seen(root, before, name)));
   const facts = mergeFacts(
@@ -210,8 +210,8 @@ async function runningPlan({ roots }: Scene): Promise<Plan> {
   });
 }
 
-describe("running hosts whose etcd systemd runs", () => {
-  it("are gated like others, and restarted through the unit only where the new pair is not presented", async () => {
+describe("running systemd-managed etcd hosts", () => {
+  it("get the usual health gates, and a unit restart only if the new certificate is not served", async () => {
     const made = await runningPlan(setUp(undefined, unitHost));
     expect(made.refusals).toEqual([]);
     expect(made.nodes?.order).toBe("rolling");
@@ -224,7 +224,7 @@ describe("running hosts whose etcd systemd runs", () => {
     expect(bounces.map(({ id, unit, when }) => [id, unit, when])).toEqual(
       ["m1", "m2", "m3"].map((node) => [`${node}/bounce/etcd`, "etcd.service", "if-needed"]),
     );
-    // Clients' and peers' listeners have to present what is issued for the pair they share.
+    // Both the client and the peer listener must serve the renewed shared certificate.
     expect(bounces[0]?.demands.map(({ slot }) => slot)).toEqual([
       "m1/etcd-peer",
       "m1/etcd-peer",
@@ -240,14 +240,14 @@ describe("running hosts whose etcd systemd runs", () => {
   });
 });
 
-describe("running hosts of etcd and masters", () => {
+describe("running etcd hosts and control-plane nodes", () => {
   const made = {} as { plan: Plan };
 
   beforeAll(async () => {
     made.plan = await runningPlan(setUp());
   });
 
-  it("are gated by the members on the hosts of etcd, each asked with a certificate signed by the key of one", () => {
+  it("are gated on the etcd members, each queried with a certificate signed by the CA key from one host", () => {
     const { refusals, nodes } = made.plan;
     expect(refusals).toEqual([]);
     expect(nodes?.order).toBe("rolling");
@@ -256,7 +256,7 @@ describe("running hosts of etcd and masters", () => {
     );
   });
 
-  it("go etcd first, the API servers behind all of it, gates around each node", () => {
+  it("are renewed etcd first and API servers last, with health gates around each node", () => {
     const rolls = made.plan.phases.filter(({ id }) => id === "roll");
     expect(rolls.map(({ nodes }) => nodes.map(({ node }) => node))).toEqual([["m1", "m2", "m3"], ["cp1"]]);
     for (const { steps } of rolls.flatMap(({ nodes }) => nodes))

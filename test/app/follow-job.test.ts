@@ -1,4 +1,4 @@
-// A Job is followed through what its API answers, question after question.
+// Following a Job by polling the API.
 import { describe, expect, it } from "vitest";
 import { followJob, type JobEnd } from "../../src/app/job/follow-job.ts";
 import type { Json } from "../../src/core/model/foreign-json.ts";
@@ -7,11 +7,11 @@ import { memoryCluster, refusal } from "../support/memory-cluster.ts";
 
 const job = { metadata: { name: "renew", namespace: "mesh" } };
 
-/** What is there at one look. */
+/** The API's state at one poll. */
 interface Look {
   readonly conditions?: readonly Json[];
   readonly pods: readonly Json[];
-  /** By pod; absent while the kubelet has none. */
+  /** Logs by pod name. Absent until the kubelet has a log. */
   readonly logs?: Readonly<Record<string, string>>;
 }
 
@@ -54,8 +54,8 @@ const running = { running: {} };
 const ended = (exitCode: number): Json => ({ terminated: { exitCode } });
 const complete = [{ type: "Complete", status: "True" }];
 
-describe("a Job that is followed", () => {
-  it("tells each line once, also of the pod that goes on for a dead one", async () => {
+describe("following a Job", () => {
+  it("prints each log line once, including those of a replacement pod", async () => {
     const { end, text } = await follow([
       { pods: [pod("a1", { waiting: { reason: "ContainerCreating" } })] },
       { pods: [pod("a1", running)] },
@@ -71,7 +71,7 @@ describe("a Job that is followed", () => {
     expect(end).toEqual({ isComplete: true, exitCode: 0, reason: "" });
   });
 
-  it("ends as its last pod did", async () => {
+  it("returns the result of the last pod", async () => {
     const failed = [{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }];
     const pods = [pod("a1", ended(1)), pod("a2", ended(4))];
     const { end } = await follow([{ conditions: failed, pods, logs: { a1: "", a2: "" } }]);
@@ -89,7 +89,7 @@ describe("a Job that is followed", () => {
       { waiting: { reason: "CreateContainerConfigError" } },
       "CreateContainerConfigError",
     ],
-  ])("is given up at once for %s", async (_, state, reason) => {
+  ])("fails immediately for %s", async (_, state, reason) => {
     const error = await errorOf(follow([{ pods: [pod("a1", state)] }]));
     expect(error).toMatchObject({
       code: "job-not-started",
@@ -97,7 +97,7 @@ describe("a Job that is followed", () => {
     });
   });
 
-  it("is given up after a minute without a pod", async () => {
+  it("fails after a minute without a pod", async () => {
     expect(await errorOf(follow([{ pods: [] }]))).toMatchObject({
       code: "job-not-started",
       params: { namespace: "mesh", reason: "NoPod" },

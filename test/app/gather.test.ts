@@ -1,4 +1,4 @@
-// Gathering looks at a node once: one store, every file read once, and what was read before the node's name was known has that name.
+// `gather` scans a node once: it opens one store, reads each file once, and labels all results with the node name.
 import { describe, expect, it } from "vitest";
 import { gather } from "../../src/app/read/gather.ts";
 import type { Place } from "../../src/app/session/place.ts";
@@ -35,7 +35,7 @@ function counted(local: Place): Counted {
   };
 }
 
-describe("gathering", () => {
+describe("gather", () => {
   it("opens the node's files once, reads each once and closes them", async () => {
     const local = counted(nodeAt(await controlPlane()));
     await gather(local, choice, today);
@@ -45,7 +45,7 @@ describe("gathering", () => {
     expect(local.read.toSorted()).toEqual([...new Set(local.read)].toSorted());
   });
 
-  it("gives everything the node's own name, what it was found out from included", async () => {
+  it("labels every object with the node name, including those read before the name was known", async () => {
     const { facts, inventory } = await gather(nodeAt(await controlPlane()), choice, today);
     expect(inventory.nodes.map(({ node }) => node)).toEqual(["m1"]);
     const objects = [...facts.slots.values(), ...facts.authorities.values()].flatMap((slot) => slot.objects);

@@ -1,4 +1,4 @@
-// A hosted mesh in the memory of a cluster: a Secret that somebody deleted comes back, and the API is asked no more than it takes.
+// A hosted mesh in an in-memory cluster: recreating deleted Secrets, and the number of API requests.
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
@@ -32,7 +32,7 @@ function clusterOf(cluster: MemoryCluster): string {
   return `clusters:\n- cluster:\n    certificate-authority-data: ${ca}\n    server: ${server}\n  name: kubernetes`;
 }
 
-it("makes a deleted Secret again after a copy of its kubeconfig, as somebody else's object", async () => {
+it("recreates a deleted Secret from a copy of its kubeconfig, without claiming ownership", async () => {
   const cluster = hostedMesh();
   cluster.objects.delete(adminKubeconfig);
   const login = valueIn(cluster, copiedKubeconfig, "toy").replace("clusters: []", clusterOf(cluster));
@@ -45,7 +45,7 @@ it("makes a deleted Secret again after a copy of its kubeconfig, as somebody els
   expect(objectOf(cluster.objects.get(adminKubeconfig)?.["metadata"])["labels"]).toEqual({});
 });
 
-it("gives a server whose pair is gone the names that its clients dial", async () => {
+it("recreates a missing server certificate with the names that its clients connect to", async () => {
   const cluster = hostedMesh();
   await cluster.client.patch(kubeCerts, { data: { "apiserver.crt": null, "apiserver.key": null } });
   expect(await renew(cluster)).toBe("succeeded");
@@ -54,7 +54,7 @@ it("gives a server whose pair is gone the names that its clients dial", async ()
   expect(made.checkHost("toy-hosted-apiserver.istio-system.svc")).toBeDefined();
 });
 
-it("asks for each object seven times at most, tries its write once and writes it once", async () => {
+it("reads each object at most seven times, with one dry run and one write", async () => {
   const cluster = hostedMesh();
   expect(await renew(cluster)).toBe("succeeded");
   for (const path of [kubeCerts, adminKubeconfig, copiedKubeconfig]) {

@@ -1,4 +1,4 @@
-// The objects with which a cluster renews a hosted mesh by itself, made and applied in memory.
+// The manifests of the Job that renews a hosted mesh, generated and applied to an in-memory cluster.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
 import { openApiPlace, type ReachedApi } from "../../src/app/session/api-place.ts";
@@ -51,7 +51,7 @@ function rulesOf({ rights }: JobManifests): readonly Rule[] {
   return arrayOf(rights.find(({ kind }) => kind === "Role")?.["rules"]) as readonly Rule[];
 }
 
-/** What may be changed, as `RESOURCE/NAME`. */
+/** The writable objects, as `RESOURCE/NAME`. */
 function writable(manifests: JobManifests): readonly string[] {
   return rulesOf(manifests)
     .filter(({ verbs }) => verbs.includes("patch"))
@@ -62,7 +62,7 @@ function writable(manifests: JobManifests): readonly string[] {
 }
 
 describe("the manifests of a Job", () => {
-  it("let it write what a renewal of everything writes and starts anew, and nothing else", async () => {
+  it("grant write access only to the objects that a full renewal updates or restarts", async () => {
     const cluster = hostedMesh(["istiod", "newcomer"]);
     const others = { secrets: "/api/v1", deployments: "/apis/apps/v1" };
     for (const [kind, version] of Object.entries(others))
@@ -90,7 +90,7 @@ describe("the manifests of a Job", () => {
     expect(verbs).toEqual(new Set(["get", "patch", "list"]));
   });
 
-  it("give it every right that a renewal needs", async () => {
+  it("grant every permission that a renewal needs", async () => {
     const cluster = hostedMesh(["istiod"]);
     const manifests = await manifestsOf(cluster);
     await applyObjects(cluster.client, all(manifests));
@@ -121,7 +121,7 @@ describe("the manifests of a Job", () => {
     expect(result.issued.length).toBe(4);
   });
 
-  it("are the same when they are made again, but for the name of a Job that is wanted later", async () => {
+  it("are reproducible, except for the name of a Job generated later", async () => {
     const cluster = hostedMesh(["istiod"]);
     const [first, same, later] = [
       await manifestsOf(cluster),
@@ -134,7 +134,7 @@ describe("the manifests of a Job", () => {
     expect(later.job["spec"]).toEqual(first.job["spec"]);
   });
 
-  it("can be applied again: nothing is made twice, and what runs have kept stays", async () => {
+  it("can be reapplied without creating duplicates or losing run state", async () => {
     const cluster = hostedMesh();
     const manifests = await manifestsOf(cluster);
     await applyObjects(cluster.client, all(manifests));
@@ -148,7 +148,7 @@ describe("the manifests of a Job", () => {
     expect(cluster.objects.get(state)?.["data"]).toEqual({ lock: "bG9jaw==" });
   });
 
-  it("are read from their YAML as they are", async () => {
+  it("survive a YAML round trip", async () => {
     const objects = all(await manifestsOf(hostedMesh(["istiod"])));
     const documents = parseAllDocuments(objects.map(renderYaml).join("---\n"));
     expect(documents.map((document) => document.toJS() as unknown)).toEqual(objects);
@@ -156,7 +156,7 @@ describe("the manifests of a Job", () => {
     expect(new Set(paths).size).toBe(objects.length);
   });
 
-  it("take an account that exists, and make none then", async () => {
+  it("use an existing service account instead of creating one", async () => {
     const { rights, job } = await manifestsOf(hostedMesh(), { serviceAccount: "mspider-mcpc" });
     expect(rights.map(({ kind }) => kind)).toEqual(["Role", "RoleBinding"]);
     expect(rights[1]?.["subjects"]).toEqual([

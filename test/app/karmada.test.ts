@@ -1,4 +1,4 @@
-// Karmada in the memory of a cluster: one pair in four Secrets, whose key signs tokens as well.
+// Karmada in an in-memory cluster: one key pair is stored in four Secrets, and its key also signs tokens.
 import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
@@ -88,8 +88,8 @@ function valueIn({ objects }: MemoryCluster, name: string, key: string): Buffer 
   return Buffer.from(String(objectOf(objects.get(`${secrets}/${name}`)?.["data"])[key]), "base64");
 }
 
-describe("the profile karmada", () => {
-  it("renews what has expired, brings every copy along, and keeps the key that signs tokens", async () => {
+describe("the karmada profile", () => {
+  it("renews expired certificates, updates every copy, and keeps the token-signing key", async () => {
     const cluster = karmada();
     const [key, old] = ["karmada.key", "karmada.crt"].map((name) => valueIn(cluster, "karmada-cert", name));
     const plan = await planFor(open(cluster), { request: renewRequest, at: Date.now() });
@@ -106,7 +106,7 @@ describe("the profile karmada", () => {
     expect(held?.der).toEqual(parsePem(renewed).blocks[0]?.der);
   });
 
-  it("brings a pair up to date that was put back after a renewal, and leaves its original alone", async () => {
+  it("updates a copy that was reverted after a renewal, and leaves its original unchanged", async () => {
     const cluster = karmada();
     const renew = async (): Promise<string> => {
       const plan = await planFor(open(cluster), { request: renewRequest, at: Date.now() });
@@ -121,7 +121,7 @@ describe("the profile karmada", () => {
     expect(valueIn(cluster, "karmada-webhook-cert", "tls.crt")).toEqual(renewed);
   });
 
-  it("renews etcd's certificates with the CA that has signed them, where etcd has none of its own", async () => {
+  it("renews etcd's certificates with their issuing CA if etcd has no dedicated CA", async () => {
     const cluster = karmada({ hasEtcdAuthority: false });
     const plan = await planFor(open(cluster), { request: renewRequest, at: Date.now() });
     expect((await applyPlan(open(cluster), plan, {})).outcome).toBe("succeeded");

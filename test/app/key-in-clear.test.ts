@@ -1,4 +1,4 @@
-// A private key outside Secrets is told with the place that it lies in.
+// A private key stored outside a Secret is reported with its location.
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { checkPlaces } from "../../src/app/check/check-places.ts";
@@ -6,7 +6,7 @@ import { openPlace } from "../../src/app/session/session.ts";
 import { checkToJson } from "../../src/report/check-json.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 
-it("tells the administrator's key in a ConfigMap, and none in a Secret", async () => {
+it("reports an admin key in a ConfigMap, but not in a Secret", async () => {
   const cluster = hostedMesh();
   const place = openApiPlace({ client: cluster.client, namespace: "istio-system", name: "toy", live: null });
   const choice = { id: "hosted-mesh", params: { mesh: "toy" } };

@@ -1,4 +1,4 @@
-// Keys that are begun before the plan: each goes to one step, and none is begun that the request does not want.
+// Keys generated ahead of the plan: each is used by one step, and only requested keys are generated.
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
 import { keysAhead } from "../../src/app/plan/keys-ahead.ts";
@@ -21,7 +21,7 @@ async function begun(request: Partial<RenewRequest> = {}) {
   return { keys, generate };
 }
 
-it("gives each key once, of the kind that is asked for, and makes none twice", async () => {
+it("returns each key once, with the requested type, and generates no duplicates", async () => {
   const { keys, generate } = await begun();
   expect(generate).toHaveBeenCalledTimes(2);
   const specs = ["ECDSA-P256", "RSA-2048", "RSA-2048", "RSA-2048"].map(parseKeySpec);
@@ -31,7 +31,7 @@ it("gives each key once, of the kind that is asked for, and makes none twice", a
   expect(generate).toHaveBeenCalledTimes(4);
 });
 
-it("begins no further key once it is closed", async () => {
+it("generates no more keys after it is closed", async () => {
   const { keys, generate } = await begun();
   keys.close();
   await expect.poll(() => generate.mock.settledResults.every(({ type }) => type === "fulfilled")).toBe(true);
@@ -40,7 +40,7 @@ it("begins no further key once it is closed", async () => {
 });
 
 it.each([{ keepKey: true }, { names: ["apiserver"] }, { keyAlgorithm: "ECDSA-P256" }])(
-  "begins none for %o",
+  "generates no keys for %o",
   async (request) => {
     expect((await begun(request)).generate).not.toHaveBeenCalled();
   },

@@ -1,4 +1,4 @@
-// How long a running node is looked at: what hangs is waited for, unless nothing that it has loaded is valid any more.
+// Probe timeouts on a running node: a hung process gets a shorter timeout if all its certificates have expired.
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,11 +13,13 @@ const day = 86_400_000;
 
 afterAll(closeServers);
 
-/** ms that `plan --probe` takes on a node whose API server accepts connections and says nothing. */
+/**
+ * Returns the duration of `plan --probe` in ms, on a node whose API server accepts connections but never responds.
+ */
 async function planning(validitySeconds: number): Promise<number> {
   const directory = join(mkdtempSync(join(tmpdir(), "look-")), "m1");
   const { port } = await silent();
-  // Nobody listens there.
+  // Nothing listens on this port.
   const ports = {
     ...usualPorts,
     etcd: 9,
@@ -42,11 +44,11 @@ async function planning(validitySeconds: number): Promise<number> {
   return performance.now() - before;
 }
 
-it("waits less for a process whose certificates have all ended", { retry: 2 }, async () => {
-  // The first one loads the modules, too.
+it("uses a shorter timeout for a process whose certificates have all expired", { retry: 2 }, async () => {
+  // The first call also loads the modules.
   expect(await planning(300 * 86_400)).toBeGreaterThan(2900);
   const hurried = await planning(3600);
   expect(hurried).toBeGreaterThan(450);
-  // Three seconds are the usual deadline: whoever waited for it is above.
+  // The default timeout is three seconds, so waiting for it would exceed this bound.
   expect(hurried).toBeLessThan(2900);
 });

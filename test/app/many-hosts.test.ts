@@ -1,4 +1,4 @@
-// Many hosts: few questions to each, few of them at a time, and nothing of what was read is left in memory but the facts.
+// Scanning many hosts: few requests per host, limited concurrency, and no file contents left in memory.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -17,14 +17,14 @@ import { clusterSession, farPlace } from "../support/sessions.ts";
 
 const count = 40;
 
-/** A control plane that says nowhere what it is called. */
+/** A control plane whose files do not contain its node name. */
 let tree: string;
 beforeAll(() => {
   tree = fixture("kubeadm-ha-expired/m1");
   for (const name of ["manifests/etcd.yaml", "kubelet.conf"]) rmSync(join(tree, "etc/kubernetes", name));
 });
 
-/** What was handed out and not overwritten since, by node; who is open; the most of both at any time. */
+/** Tracks the buffers that are not yet zeroed and the open stores, by node, and the peak of each. */
 class Watch {
   readonly handed = new Map<string, Uint8Array[]>();
   readonly open = new Set<string>();
@@ -68,7 +68,7 @@ class Watch {
 const names = Array.from({ length: count }, (_, index) => `n${index}`);
 
 describe("forty hosts", () => {
-  it("are read thirty-two at a time, left as soon as they were read, and leave nothing but facts", async () => {
+  it("are read 32 at a time, closed right after reading, and leave no file contents in memory", async () => {
     const watch = new Watch();
     const session = watch.session();
     const places = await readStored(session, today);
@@ -82,7 +82,7 @@ describe("forty hosts", () => {
     expect(watch.holders()).toBe(0);
   });
 
-  it("of which some cannot be reached are told one by one, and the others are read and left", async () => {
+  it("are reported individually if unreachable, while the others are read and closed", async () => {
     const watch = new Watch();
     const isBroken = (name: string): boolean => Number(name.slice(1)) % 4 === 0;
     const { read, unread } = await readStored(watch.session(isBroken), today);
@@ -92,11 +92,11 @@ describe("forty hosts", () => {
   });
 });
 
-describe("a host behind a shell", () => {
+describe("a host accessed through a shell", () => {
   const host = openLocalShell();
   afterAll(() => host.close());
 
-  it("is asked twice, and what comes of it is what a local look finds", async () => {
+  it("is scanned with two scripts and gives the same result as a local scan", async () => {
     const node = {
       root: "/",
       nodeName: "n1",

@@ -1,4 +1,4 @@
-// Which run is the newest, where ids cannot say it.
+// Ordering of runs whose IDs have the same timestamp.
 import { expect, it } from "vitest";
 import { findRuns } from "../../src/app/run/run-copies.ts";
 import { withEntry } from "../../src/engine/choose-journal.ts";
@@ -18,7 +18,7 @@ function journal(run: string, at: number): string {
   return withEntry([], { at, token: 1, body });
 }
 
-it("of two runs that began in the same second the later one is the newest", async () => {
+it("picks the later of two runs that started in the same second", async () => {
   const second = Date.UTC(2026, 4, 1, 12, 0, 0);
   const journals = new Map([
     ["20260501T120000Z-aaaaaa", journal("20260501T120000Z-aaaaaa", second + 900)],

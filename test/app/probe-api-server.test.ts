@@ -1,4 +1,5 @@
-// The probe behind "the API server is down", against local listeners. test/e2e/single-node.test.ts has it on a real cluster.
+// The probe that detects a down API server, against local listeners. test/e2e/single-node.test.ts runs it on a real
+// cluster.
 import { afterEach, describe, expect, it } from "vitest";
 import { checkResult } from "../../src/app/check/check.ts";
 import { withNextStep } from "../../src/app/check/with-next-step.ts";

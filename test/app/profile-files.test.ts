@@ -1,4 +1,4 @@
-// Loading profile files: `extends`, the faults of a bad file, and paths in cluster files.
+// Loading profile files: `extends`, validation errors, and paths in cluster files.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -143,7 +143,7 @@ describe("a profile file", () => {
       "consumers[lb].health",
       "fixed-in-api",
     ],
-  ])("is refused with its fault and line: %j", async (text, line, at, code) => {
+  ])("is rejected with the error and its line: %j", async (text, line, at, code) => {
     const path = write({ "mine.yaml": text });
     await expect(loadProfile(path)).rejects.toMatchObject({
       code: "profile-file-invalid",
@@ -164,7 +164,7 @@ describe("a profile file", () => {
     });
   });
 
-  it("that is missing does not select the runs of another profile", async () => {
+  it("does not select the runs of another profile if it is missing", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     expect((await runCli(["renew", "--yes", "--root", root])).code).toBe(0);
     const words = ["rollback", "last", "--yes", "-o", "json", "--root", root, "--profile", "./mesh.yaml"];
@@ -179,7 +179,7 @@ describe("a cluster file that names a profile file", () => {
     expect((await findClusterFiles(dirname(path))).paths).toEqual([path]);
   });
 
-  it("has nodes unless the profile is of a control plane in an API", async () => {
+  it("lists nodes unless the profile describes a control plane stored in an API", async () => {
     const read = (parent: string, rest?: string) =>
       readClusterFile(
         write({ "prod.yaml": cluster("mine.yaml", rest), "mine.yaml": `id: mine\nextends: ${parent}\n` }),
@@ -193,7 +193,7 @@ describe("a cluster file that names a profile file", () => {
     });
   });
 
-  it("is written by init with a path that leads to the same file", async () => {
+  it("is written by init with a path that resolves to the same file", async () => {
     const [profile, out] = [write({ "mine.yaml": head }), join(freshFolder(), "prod.yaml")];
     const root = fixture("kubeadm-ecdsa-expired/m1");
     expect(

@@ -1,4 +1,4 @@
-// Missing certificates, kubeconfigs and authorities are made again: after old ones, from flags, by explicit word; and undone.
+// Recreating missing certificates, kubeconfigs and CAs from old certificates or from flags, and rolling that back.
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -32,7 +32,7 @@ import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
 import { snapshotTree } from "../support/tree.ts";
 
-/** Quicker than RSA; the first test makes keys like the old ones. */
+/** Faster than RSA. The first test keeps the old key type. */
 const request: RenewRequest = { ...renewRequest, keyAlgorithm: "ECDSA-P256" };
 
 const kubernetes = "etc/kubernetes";
@@ -55,7 +55,7 @@ async function renew(root: string, changes: Partial<RenewRequest> = {}): Promise
   return plan;
 }
 
-/** The kubelet's client pair, signed by an authority of the same name that is not the cluster's. */
+/** A kubelet client certificate and key, signed by a foreign CA with the same name as the cluster CA. */
 async function strangersKubelet(notAfter: number): Promise<LabPair> {
   const stranger = await makeAuthority("kubernetes", "ECDSA-P256", {
     notBefore: issuedAt,
@@ -74,7 +74,7 @@ function openssl(...words: readonly string[]): string {
   return execFileSync("openssl", words, { encoding: "utf8" }).trim();
 }
 
-/** Every chain and every pair, as openssl sees them; throws when one is wrong. */
+/** Verifies every chain and key pair with openssl. Throws if one is invalid. */
 function verifyAll(root: string, authorities: readonly string[] = Object.keys(below)): void {
   for (const authority of authorities) {
     for (const name of below[authority] ?? []) {
@@ -123,16 +123,16 @@ function namesIn(path: string): readonly string[] {
 
 const withoutBackups = ["etc/kubernetes/pki.bak", "etc/kubernetes/conf_bak", "root/.kube"];
 
-/** The half-done node with nothing left that an old certificate could be read from. */
+/** The kubeadm-half-done node without any old certificate to use as a template. */
 function bareNode(): string {
   const root = fixture("kubeadm-half-done/m1");
   for (const path of withoutBackups) rmSync(join(root, path), { recursive: true });
   return root;
 }
 
-describe("a runbook half done (kubeadm-half-done)", () => {
+describe("a half-finished manual renewal (kubeadm-half-done)", () => {
   it(
-    "is made whole with the old certificates as templates; the front-proxy CA is left out without the word",
+    "is repaired with the old certificates as templates, skipping the front-proxy CA unless requested",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-half-done/m1");
@@ -153,7 +153,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
     },
   );
 
-  it("gets the old front-proxy CA back, byte for byte, with the word", needs("openssl"), async () => {
+  it("restores the old front-proxy CA byte for byte on request", needs("openssl"), async () => {
     const root = fixture("kubeadm-half-done/m1");
     const before = snapshotTree(root);
     const words = [
@@ -177,7 +177,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
   });
 
   it(
-    "gets a new front-proxy CA only when a new one is asked for, or no old one is found",
+    "creates a new front-proxy CA only on request, or if no old one is found",
     needs("openssl", "root"),
     async () => {
       for (const anew of [true, false]) {
@@ -199,7 +199,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
     },
   );
 
-  it("keeps every byte of an old kubeconfig but certificate and key", async () => {
+  it("preserves every byte of an old kubeconfig except the certificate and key", async () => {
     const root = fixture("kubeadm-half-done/m1");
     edit(root, "etc/kubernetes/conf_bak/scheduler.conf", "apiVersion: v1\n", "# ours\napiVersion: v1\n");
     await renew(root);
@@ -209,7 +209,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
     expect(strip("scheduler.conf")).toContain("# ours\n");
   });
 
-  it("names where every name comes from, and the digest covers the names", async () => {
+  it("reports the source of every name, and includes the names in the digest", async () => {
     const plan = await planAt(fixture("kubeadm-half-done/m1"));
     const step = issueSteps(plan).find(({ name }) => name === "apiserver");
     expect(step?.recreates?.names).toContainEqual({
@@ -230,7 +230,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
     expect(plan.notices.map(({ code }) => code)).not.toContain("reconstructed");
   });
 
-  it("adds a name that today's flags ask for and the old certificate lacks", async () => {
+  it("adds a name that the current flags require and the old certificate lacks", async () => {
     const root = fixture("kubeadm-half-done/m1");
     edit(
       root,
@@ -245,7 +245,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
   });
 
   it(
-    "takes no old certificate of another CA as a template, whatever its name says",
+    "does not use a certificate from another CA as a template, regardless of its name",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-half-done/m1");
@@ -270,7 +270,7 @@ describe("a runbook half done (kubeadm-half-done)", () => {
 });
 
 describe("without any old certificate", () => {
-  it("everything is put together from flags, and rolled back", needs("openssl", "root"), async () => {
+  it("derives all certificates from flags, and can roll back", needs("openssl", "root"), async () => {
     const root = bareNode();
     const before = snapshotTree(root);
     const plan = await renew(root, { recreateAuthorities: [{ name: "front-proxy-ca", anew: false }] });
@@ -305,7 +305,7 @@ describe("without any old certificate", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  it("a person is asked about what was put together, and nothing is written without a yes", async () => {
+  it("prompts for the derived identities, and writes nothing without confirmation", async () => {
     const root = bareNode();
     const before = snapshotTree(root);
     const { code, err } = await runCli(["renew", "--root", root], { answer: "no" });
@@ -329,7 +329,7 @@ describe("without any old certificate", () => {
     ["1.35.5", []],
     ["1.36.0", ["kubeadm:cluster-admins"]],
     ["1.37.0", []],
-  ])("an API server of %s gets the organizations that its kubeadm writes", async (version, kubeletClient) => {
+  ])("uses the same organizations as kubeadm for an API server of %s", async (version, kubeletClient) => {
     const root = bareNode();
     edit(
       root,
@@ -344,7 +344,7 @@ describe("without any old certificate", () => {
     expect(sets).toEqual([kubeletClient, [], []]);
   });
 
-  it("what no manifest uses and what nothing names is left out", async () => {
+  it("skips certificates that no manifest uses or whose identity is unknown", async () => {
     const root = bareNode();
     rmSync(join(root, "etc/kubernetes/manifests/kube-apiserver.yaml"));
     const plan = await planAt(root);
@@ -362,8 +362,8 @@ describe("without any old certificate", () => {
   });
 });
 
-describe("authorities and the service account pair", () => {
-  it("a missing CA refuses, and says where an old one lies", async () => {
+describe("CAs and the service account key pair", () => {
+  it("refuses to run if a CA is missing, and reports where an old copy is stored", async () => {
     const root = fixture("kubeadm-half-done/m1");
     rmSync(pki(root, "ca.crt"));
     const plan = await planAt(root);
@@ -380,7 +380,7 @@ describe("authorities and the service account pair", () => {
     expect(err).toContain(`cp -p ${root}/etc/kubernetes/pki.bak/ca.crt ${root}/etc/kubernetes/pki/ca.crt`);
   });
 
-  it.each(["ca", "etcd-ca"])("%s is never made again", async (name) => {
+  it.each(["ca", "etcd-ca"])("never recreates %s", async (name) => {
     const root = fixture("kubeadm-half-done/m1");
     const plan = await planAt(root, { recreateAuthorities: [{ name, anew: true }] });
     expect(plan.refusals.map(encodeRefusal)).toMatchObject([
@@ -389,7 +389,7 @@ describe("authorities and the service account pair", () => {
     expect(plan.phases).toEqual([]);
   });
 
-  it("a CA that is there is not made again, and a lone key is not overwritten", async () => {
+  it("does not recreate an existing CA or overwrite a key that has no certificate", async () => {
     const recreateAuthorities = [{ name: "front-proxy-ca", anew: false }];
     const there = await controlPlane();
     expect((await planAt(there, { recreateAuthorities }, today)).refusals.map(encodeRefusal)).toMatchObject([
@@ -401,7 +401,7 @@ describe("authorities and the service account pair", () => {
     ]);
   });
 
-  it("a client whose CA was made anew is signed again, although it is valid by itself", async () => {
+  it("reissues an unexpired client certificate if its CA was recreated", async () => {
     const root = await controlPlane();
     for (const half of ["crt", "key"]) rmSync(pki(root, `front-proxy-ca.${half}`));
     const plan = await planAt(
@@ -422,7 +422,7 @@ describe("authorities and the service account pair", () => {
     ]);
   });
 
-  it("a missing sa pair is told with the way back and never made", async () => {
+  it("reports a missing service account key pair with recovery steps, and never recreates it", async () => {
     const root = fixture("kubeadm-half-done/m1");
     rmSync(pki(root, "sa.key"));
     const plan = await renew(root);
@@ -440,7 +440,7 @@ describe("the kubelet", () => {
   const current = "var/lib/kubelet/pki/kubelet-client-current.pem";
 
   it(
-    "gets the file again that kubelet.conf names, behind the link that leads nowhere",
+    "gets the file that kubelet.conf references recreated at the target of a dangling symlink",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-valid/m1");
@@ -461,7 +461,7 @@ describe("the kubelet", () => {
   );
 
   it(
-    "gets a valid kubelet.conf with its certificate in it when that is missing",
+    "gets a valid kubelet.conf with an embedded certificate if the file is missing",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-valid/m1");
@@ -480,7 +480,7 @@ describe("the kubelet", () => {
     },
   );
 
-  it("is rid of one that lies beside a kubelet.conf with its own certificate, too", async () => {
+  it("has a certificate from another CA renewed even if kubelet.conf embeds its own", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const leaf = await strangersKubelet(issuedAt + 3000 * day);
     mkdirSync(join(root, "var/lib/kubelet/pki"), { recursive: true });
@@ -492,7 +492,7 @@ describe("the kubelet", () => {
     });
   });
 
-  it("is rid of a left-over certificate of another CA, which would win over kubelet.conf", async () => {
+  it("has a leftover certificate from another CA replaced, because it would override kubelet.conf", async () => {
     const root = await controlPlane();
     const leaf = await strangersKubelet(issuedAt + 365 * day);
     mkdirSync(join(root, "var/lib/kubelet/pki"), { recursive: true });
@@ -511,8 +511,8 @@ describe("the kubelet", () => {
   });
 });
 
-describe("a pair of which one half is left", () => {
-  it("gets a new key in the place of the old one", needs("openssl"), async () => {
+describe("a key pair with one half missing", () => {
+  it("gets a new key that replaces the old one", needs("openssl"), async () => {
     const root = await controlPlane();
     const old = readFileSync(pki(root, "apiserver.key"), "utf8");
     rmSync(pki(root, "apiserver.crt"));

@@ -1,4 +1,4 @@
-// A running node behind a real sshd: everything it runs listens on loopback only, as this machine's sshd sees it.
+// A running node behind a real sshd. All its processes listen on loopback only.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -79,7 +79,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       stateDirectory: state,
       runs: state,
     });
-    // The first look must not pay for the login.
+    // Log in first, so that the login does not count against the first probe's timeout.
     await made.host.sh(":");
   });
   afterAll(async () => {
@@ -88,7 +88,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     rmSync(runtimeFolder, { recursive: true, force: true });
   });
 
-  describe("etcd with TLS, whose certificate has expired", needs("etcd", "etcdctl"), () => {
+  describe("etcd with an expired TLS certificate", needs("etcd", "etcdctl"), () => {
     const etcd = {} as { server: TlsPair; client: TlsPair; process: EtcdProcess };
     beforeAll(async () => {
       const ca = await etcdAuthority({ notBefore: now - 9 * day, notAfter: now + 9 * day });
@@ -105,7 +105,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       ...more,
     });
 
-    it("is read, linearizably too, by who knows its key, and by nobody else", async () => {
+    it("serves reads, including linearizable ones, only to a client that pins its key", async () => {
       dialled.length = 0;
       expect(await made.live.etcd.ailment(target())).toBeNull();
       expect(dialled).toEqual([{ kind: "tcp", host: "127.0.0.1", port: etcd.process.port }]);
@@ -116,7 +116,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(await made.live.etcd.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
     });
 
-    it("says where nobody listens what a direct look says, and is asked at the next endpoint", async () => {
+    it("reports a refused connection like a direct probe, and falls back to the next endpoint", async () => {
       const [port = 0] = await freePorts(1);
       const nobody = { scheme: "https", host: "127.0.0.1", port, serverName: null } as const;
       const file = join(freshFolder(), "s.db");
@@ -127,7 +127,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(await made.live.etcd.ailment(target({ endpoints: [nobody, ...target().endpoints] }))).toBeNull();
     });
 
-    it("streams its snapshot into a file here that etcd takes for one", async () => {
+    it("streams a snapshot into a local file that etcd accepts", async () => {
       const file = join(freshFolder(), "etcd-snapshot.db");
       const saved = await made.live.etcd.snapshot(target(), file);
       expect(saved).toMatchObject({ bytes: statSync(file).size, hasV2Data: false });
@@ -136,7 +136,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(status["totalSize"]).toBeGreaterThan(1000);
     });
 
-    it("that is stopped is copied on the node, byte for byte what a local copy is", async () => {
+    it("is copied on the node when stopped, identical to a local copy", async () => {
       await etcd.process.stop();
       const { dataDir } = etcd.process;
       const folder = "/elsewhere/var/lib/perennial/clusters/c/runs/r1/etcd-data";
@@ -152,7 +152,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       expect(existsSync(`${there}.new`)).toBe(false);
     });
 
-    it("that is not whole is refused, and the older copy stays", async () => {
+    it("is not copied if its data is incomplete, and the older copy is kept", async () => {
       const data = freshFolder();
       mkdirSync(join(data, "member/snap"), { recursive: true });
       const folder = "/var/lib/perennial/runs/r1/etcd-data";
@@ -200,7 +200,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       serverKeys: [pair.server.spkiSha256],
     });
 
-    it("hand leadership over", async () => {
+    it("transfer leadership", async () => {
       const read = async (index: number) => {
         const answer = await made.live.etcd.reading(target(index));
         if ("unreachable" in answer) throw new Error(String(answer.unreachable));
@@ -227,27 +227,23 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     });
     afterAll(closeServers);
 
-    it(
-      "show the same certificate as to a direct look, and the same words where there is none",
-      needs("openssl"),
-      async () => {
-        const direct = openProbes();
-        const [free = 0, one = 0, two = 0] = await freePorts(3);
-        const endpoints: readonly Endpoint[] = [
-          await https(pairs.expired, (_, answer) => void answer.end("ok")),
-          await mutualTls(pairs.valid, "tls1_2", one),
-          await mutualTls(pairs.valid, "tls1_3", two),
-          { scheme: "https", host: "127.0.0.1", port: free, serverName: null },
-        ];
-        for (const endpoint of endpoints) {
-          dialled.length = 0;
-          expect(await made.live.probes.served(endpoint)).toEqual(await direct.served(endpoint));
-          expect(dialled).toEqual([{ kind: "tcp", host: "127.0.0.1", port: endpoint.port }]);
-        }
-      },
-    );
+    it("return the same certificate or error as with a direct probe", needs("openssl"), async () => {
+      const direct = openProbes();
+      const [free = 0, one = 0, two = 0] = await freePorts(3);
+      const endpoints: readonly Endpoint[] = [
+        await https(pairs.expired, (_, answer) => void answer.end("ok")),
+        await mutualTls(pairs.valid, "tls1_2", one),
+        await mutualTls(pairs.valid, "tls1_3", two),
+        { scheme: "https", host: "127.0.0.1", port: free, serverName: null },
+      ];
+      for (const endpoint of endpoints) {
+        dialled.length = 0;
+        expect(await made.live.probes.served(endpoint)).toEqual(await direct.served(endpoint));
+        expect(dialled).toEqual([{ kind: "tcp", host: "127.0.0.1", port: endpoint.port }]);
+      }
+    });
 
-    it("are well or not as they are to a direct look", async () => {
+    it("return the same health result as with a direct probe", async () => {
       const direct = openProbes();
       const [free = 0] = await freePorts(1);
       const endpoints: readonly Endpoint[] = [
@@ -268,7 +264,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       }
     });
 
-    it("that say nothing are not waited for longer than the deadline", async () => {
+    it("time out at the deadline if they do not respond", async () => {
       const quick = openProbes({ deadlineMs: 300, dial: dialThrough(made.host) });
       expect(await quick.served(await silent())).toEqual({
         state: "unreachable",
@@ -282,7 +278,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
       });
     });
 
-    it("are written to as the administrator, when the authority is the kubeconfig's", async () => {
+    it("accept an admin write if they are signed by the kubeconfig's CA", async () => {
       const asked: string[] = [];
       const endpoint = await https(
         pairs.valid,
@@ -303,7 +299,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     });
   });
 
-  it("has containers that its runtime tells of, over the socket there", async () => {
+  it("lists containers through the node's runtime socket", async () => {
     const socket = join(runtimeFolder, "containerd.sock");
     const stopped: string[] = [];
     await serveGrpc(socket, fakeRuntime(stopped));
@@ -328,7 +324,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
     expect((await processes.look("etcd")).instances).toEqual([]);
   });
 
-  it("is one node of a cluster: its name, its clock, its files and its state", async () => {
+  it("provides the name, clock, files and state of a cluster node", async () => {
     const options = { environment: {}, allowLinksTo: [], live: { runtime: null } };
     const ssh = { sshConfig: made.sshd.config, runtimeFolder };
     const place = openSshPlace(node, { ...options, ssh });
@@ -353,8 +349,8 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
 });
 
 describe("the holder of a lock on a node", () => {
-  it("is looked up on that node, which knows its own processes", async () => {
-    // A shell of this machine that says it is another one.
+  it("is looked up among the processes of that node", async () => {
+    // A local shell that reports a different hostname.
     const host = openLocalShell({ tamper: (script, input) => [script.replace("$(uname -n)", "m9"), input] });
     const place = placeThrough(host, node, { environment: {}, allowLinksTo: [], live: null });
     const self = systemProcesses({}).self();
@@ -383,7 +379,7 @@ users:
   return new TextEncoder().encode(text);
 }
 
-/** One etcd pod; what is stopped or removed is gone. */
+/** One etcd pod, which disappears when it is stopped or removed. */
 function fakeRuntime(stopped: string[]): Parameters<typeof serveGrpc>[1] {
   const labels = {
     "io.kubernetes.container.name": "etcd",

@@ -1,4 +1,5 @@
-// Whole renewals in this process, on real trees: what is kept byte for byte, what follows, and that nothing critical is left.
+// Complete in-process renewals of fixtures from real nodes: preserved bytes, updated copies, and no remaining
+// critical findings.
 import { execFileSync } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { lstatSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -65,7 +66,7 @@ const pemFiles = [
 const kubeconfigs = ["admin", "controller-manager", "scheduler"].map((name) => `etc/kubernetes/${name}.conf`);
 const keyPathOf = (path: string): string => path.replace(/\.crt$/, ".key");
 
-/** Everything that must not change: subject and every extension but the two that name keys. */
+/** Returns the fields that must not change: the subject and all extensions except the two key identifiers. */
 function identityOf(certificate: Certificate): unknown {
   const hex = (der: Uint8Array): string => Buffer.from(der).toString("hex");
   return {
@@ -80,7 +81,10 @@ function identityOf(certificate: Certificate): unknown {
 const kubeletLink = "var/lib/kubelet/pki/kubelet-client-current.pem";
 const kubeletTarget = "var/lib/kubelet/pki/kubelet-client-2024-11-01-00-00-00.pem";
 
-/** Everything in the tree that is not in `written`, nor behind the kubelet's link: links stay links. */
+/**
+ * Returns the tree without the files in `written` and the target of the kubelet's symlink. Symlinks are not
+ * followed.
+ */
 function untouched(root: string, written: ReadonlySet<string>): Record<string, string> {
   const all = snapshotTree(root);
   const own = [...written].filter((path) => !path.endsWith(kubeletLink)).map((path) => relative(root, path));
@@ -99,9 +103,9 @@ function expectSameIdentity(path: string, old: Certificate): void {
   expect(publicKeyFingerprint(readPrivateKey(keyIn(keyPathOf(path))).spkiDer)).toBe(spki);
 }
 
-describe("a renewal of everything that expired", () => {
+describe("renewing all expired certificates", () => {
   it.each(["ha-expired/m1", "ha-expired/m2", "ha-expired/m3", "ecdsa-expired/m1"])(
-    "leaves nothing critical on kubeadm-%s, keeps every identity byte for byte and touches nothing else",
+    "leaves no critical finding on kubeadm-%s, preserves every identity byte for byte and changes nothing else",
     async (name) => {
       const root = fixture(`kubeadm-${name}`);
       expect(await criticalOf(root)).toHaveLength(12);
@@ -120,7 +124,7 @@ describe("a renewal of everything that expired", () => {
     },
   );
 
-  it("leaves nothing critical on a valid node either, when everything is renewed", async () => {
+  it("leaves no critical finding after renewing everything on a valid node", async () => {
     const root = fixture("kubeadm-valid/m1");
     const plan = await renew(root, { all: true });
     expect(actionsOf(plan, "renew")).toHaveLength(10);
@@ -130,7 +134,7 @@ describe("a renewal of everything that expired", () => {
   });
 
   it(
-    "stays with ECDSA and with the EC PARAMETERS before a key, and openssl agrees",
+    "preserves ECDSA and the EC PARAMETERS block before a key, as verified by openssl",
     needs("openssl"),
     async () => {
       const root = await controlPlane();
@@ -155,7 +159,7 @@ describe("a renewal of everything that expired", () => {
     },
   );
 
-  it("renews below the authorities whose keys are here and leaves the rest with its reason", async () => {
+  it("renews certificates whose CA key is available, and skips the others with a reason", async () => {
     const root = fixture("kubeadm-external-ca-expired/m1");
     const plan = await renew(root);
     expect(actionsOf(plan, "renew").toSorted()).toEqual([
@@ -173,8 +177,8 @@ describe("a renewal of everything that expired", () => {
   });
 });
 
-describe("a leaf with things that kubeadm does not know", () => {
-  it("keeps odd extensions, their order, a chain and text around it", async () => {
+describe("a leaf certificate with non-kubeadm content", () => {
+  it("keeps unusual extensions, their order, the chain and surrounding text", async () => {
     const root = await controlPlane();
     const odd = [
       encodeExtension("1.2.3.4.5.6", true, Uint8Array.of(0x04, 0x02, 0xca, 0xfe)),
@@ -203,7 +207,7 @@ describe("a leaf with things that kubeadm does not know", () => {
     expect(text.endsWith(`# its CA\n${Buffer.from(chain).toString()}`)).toBe(true);
   });
 
-  it("gets the names asked for, after its own", async () => {
+  it("gets the requested names appended to its existing ones", async () => {
     const root = await controlPlane();
     const path = pki(root, "apiserver.crt");
     const old = subjectAltNames(certificateIn(path)).map(({ value }) => value);
@@ -252,7 +256,7 @@ describe("kubeconfigs", () => {
   });
 });
 
-/** An older sibling of admin.conf's identity with another key, as last year's copy in a home. */
+/** Writes an older copy of admin.conf with a different key, like last year's copy in a home directory. */
 async function oldCopy(root: string, commonName = "kubernetes-admin"): Promise<string> {
   const ca = authorityIn(root, "ca");
   const leaf = await makeLeaf(ca, "ECDSA-P256", {
@@ -283,7 +287,7 @@ async function oldCopy(root: string, commonName = "kubernetes-admin"): Promise<s
 describe("copies", () => {
   const live = { issuedAt: Date.now() - day };
 
-  it("that are stale take the certificate and key of a valid original, which stays as it is", async () => {
+  it("receive the certificate and key of a valid original, which stays unchanged", async () => {
     const root = await controlPlane(live);
     const path = await oldCopy(root);
     const conf = join(root, "etc/kubernetes/admin.conf");
@@ -304,7 +308,7 @@ describe("copies", () => {
     expect(await findingsOf(root, Date.now())).toHaveLength(1);
   });
 
-  it("get the original's kept key when they hold an older one", async () => {
+  it("receive the original's reused key if they hold an older one", async () => {
     const root = await controlPlane(live);
     const path = await oldCopy(root);
     const conf = join(root, "etc/kubernetes/admin.conf");
@@ -317,7 +321,7 @@ describe("copies", () => {
     );
   });
 
-  it("in other homes follow with the original in one run", async () => {
+  it("in other home directories are updated in the same run as the original", async () => {
     const root = await controlPlane(live);
     const home = join(root, "home/ops/.kube/config");
     mkdirSync(join(root, "home/ops/.kube"), { recursive: true });
@@ -327,33 +331,30 @@ describe("copies", () => {
     expect(certificateIn(home).der).toEqual(certificateIn(join(root, "etc/kubernetes/super-admin.conf")).der);
   });
 
-  it.each(["drop", "change"])(
-    "are not written by a plan with the guard of their original %sd",
-    async (how) => {
-      const root = await controlPlane(live);
-      const path = await oldCopy(root);
-      const before = readFileSync(path, "utf8");
-      const plan = await planFor(nodeSession(root), { request: renewRequest, at: Date.now() });
-      const original = "file:m1:/etc/kubernetes/admin.conf";
-      expect(plan.guards.find(({ address }) => address === original)?.use).toBe("read");
-      if (how === "drop") {
-        const changed = { ...plan, guards: plan.guards.filter(({ address }) => address !== original) };
-        const attempt = applyPlan(nodeSession(root), { ...changed, digest: digestOfPlan(changed) }, {});
-        await expect(attempt).rejects.toMatchObject({ code: "plan-invalid", params: { path: original } });
-      } else {
-        writeFileSync(
-          join(root, "etc/kubernetes/admin.conf"),
-          `${readFileSync(join(root, "etc/kubernetes/admin.conf"), "utf8")}# touched\n`,
-        );
-        await expect(applyPlan(nodeSession(root), plan, {})).rejects.toSatisfy((error) =>
-          isAppError(error, "plan-stale"),
-        );
-      }
-      expect(readFileSync(path, "utf8")).toBe(before);
-    },
-  );
+  it.each(["drop", "change"])("are not written if the plan's guard on their original is %sd", async (how) => {
+    const root = await controlPlane(live);
+    const path = await oldCopy(root);
+    const before = readFileSync(path, "utf8");
+    const plan = await planFor(nodeSession(root), { request: renewRequest, at: Date.now() });
+    const original = "file:m1:/etc/kubernetes/admin.conf";
+    expect(plan.guards.find(({ address }) => address === original)?.use).toBe("read");
+    if (how === "drop") {
+      const changed = { ...plan, guards: plan.guards.filter(({ address }) => address !== original) };
+      const attempt = applyPlan(nodeSession(root), { ...changed, digest: digestOfPlan(changed) }, {});
+      await expect(attempt).rejects.toMatchObject({ code: "plan-invalid", params: { path: original } });
+    } else {
+      writeFileSync(
+        join(root, "etc/kubernetes/admin.conf"),
+        `${readFileSync(join(root, "etc/kubernetes/admin.conf"), "utf8")}# touched\n`,
+      );
+      await expect(applyPlan(nodeSession(root), plan, {})).rejects.toSatisfy((error) =>
+        isAppError(error, "plan-stale"),
+      );
+    }
+    expect(readFileSync(path, "utf8")).toBe(before);
+  });
 
-  it("named alone bring their expired original with them", async () => {
+  it("cause their expired original to be renewed even if only the copy is selected", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const plan = await renew(root, { names: ["root/.kube/config"] });
     expect(actionsOf(plan, "renew")).toEqual(["m1/admin.conf"]);
@@ -363,7 +364,7 @@ describe("copies", () => {
   });
 });
 
-describe("the set that is verified", () => {
+describe("verification of the staged files", () => {
   const parts = async (): Promise<{
     plan: Plan;
     admin: string;
@@ -386,12 +387,12 @@ describe("the set that is verified", () => {
   const failed = (reason: string): unknown =>
     expect.objectContaining({ code: "proof-failed", params: { slot: "m1/admin.conf", reason } });
 
-  it("passes a copy with its original's certificate and key", async () => {
+  it("accepts a copy with its original's certificate and key", async () => {
     const { plan, admin, objects } = await parts();
     expect(verify(plan, objects(admin))).not.toThrow();
   });
 
-  it("fails a copy that still holds the old certificate, and one that got the certificate without the key", async () => {
+  it("rejects a copy with the old certificate, or with the new certificate but not its key", async () => {
     const { plan, admin, stale, objects } = await parts();
     expect(verify(plan, objects(stale))).toThrow(
       failed("a copy does not hold the certificate of its original"),
@@ -401,7 +402,7 @@ describe("the set that is verified", () => {
     expect(verify(plan, objects(half))).toThrow(failed("the key of a copy does not match the certificate"));
   });
 
-  it("fails when another original lies there than was planned", async () => {
+  it("fails if the original differs from the planned one", async () => {
     const { plan, stale, objects } = await parts();
     const swapped = objects(stale).set("file:m1:/etc/kubernetes/admin.conf", Buffer.from(stale));
     expect(verify(plan, swapped)).toThrow(failed("the original is not the one that was planned"));
@@ -409,7 +410,7 @@ describe("the set that is verified", () => {
 });
 
 describe("damaged and shared keys", () => {
-  it("a key that was cut off is written anew with its certificate", async () => {
+  it("regenerates a truncated key together with its certificate", async () => {
     const root = await controlPlane();
     writeFileSync(pki(root, "apiserver.key"), "-----BEGIN EC PRIVATE KEY-----\nMHc");
     await renew(root, { names: ["apiserver"] });
@@ -420,7 +421,7 @@ describe("damaged and shared keys", () => {
     expect(lstatSync(pki(root, "apiserver.key")).mode & 0o777).toBe(0o600);
   });
 
-  it("a key that is gone is made anew, 0600, and the pair fits", async () => {
+  it("regenerates a missing key with mode 0600 and a matching certificate", async () => {
     const root = await controlPlane({ issuedAt: Date.now() - day });
     rmSync(pki(root, "apiserver.key"));
     const plan = await renew(root);
@@ -432,7 +433,7 @@ describe("damaged and shared keys", () => {
     );
   });
 
-  it("etcd that serves clients and peers with one pair gets one new pair", async () => {
+  it("issues one new key pair if etcd shares a pair between clients and peers", async () => {
     const root = await controlPlane({ issuedAt: Date.now() - day });
     edit(root, "etc/kubernetes/manifests/etcd.yaml", "/etcd/peer.", "/etcd/server.");
     const plan = await renew(root, { all: true });

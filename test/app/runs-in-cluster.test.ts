@@ -1,4 +1,4 @@
-// Runs that a cluster keeps are read together: each question is a way there and back.
+// Runs stored in a cluster are read in one batch, because each request costs a round trip.
 import { expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { applyPlan } from "../../src/app/run/apply.ts";
@@ -8,7 +8,7 @@ import { newestEntry } from "../../src/engine/runs.ts";
 import { hostedMesh } from "../support/hosted-mesh.ts";
 import { renewRequest } from "../support/renew-request.ts";
 
-it("finds the youngest entry of several runs with as many questions as of one", async () => {
+it("finds the newest entry of several runs with as many requests as for one run", async () => {
   const cluster = hostedMesh();
   const place = openApiPlace({ client: cluster.client, namespace: "istio-system", name: "toy", live: null });
   const choice = { id: "hosted-mesh", params: { mesh: "toy" } };

@@ -1,4 +1,5 @@
-// Installing answers of a CA elsewhere on a node that runs: the same live steps as a renewal, the pending keys go last.
+// Installing certificates from an external CA on a running node: the same live steps as a renewal, then removal of
+// the pending keys.
 import { mkdirSync, readFileSync, readdirSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -38,7 +39,7 @@ interface Situation {
   readonly ageDays?: number;
 }
 
-/** The API server's certificate asked for, signed and planned, on a node whose processes all run. */
+/** Requests, signs and plans the API server's certificate on a node whose processes are all running. */
 async function planned({
   name = "apiserver",
   authority = "ca",
@@ -82,7 +83,10 @@ function serves(path: string): ServedFacts {
   return presenting(certificateIn(path));
 }
 
-/** Processes that load their files as they start; `apiserver` says what the API server presents after its bounce. */
+/**
+ * Fake processes that load their files at startup. `apiserver` selects what the API server presents after its
+ * restart.
+ */
 function liveOver(root: string, apiserver: () => ServedFacts): Live {
   const lives = new Map<string, number>();
   const saved = { sha256: "00", bytes: 1, hasV2Data: false };
@@ -149,8 +153,8 @@ function pendingOf(root: string): readonly string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-describe("answers installed on a running node", needs("openssl"), () => {
-  it("get the live steps of a renewal, and the pending keys go last", async () => {
+describe("installing externally signed certificates on a running node", needs("openssl"), () => {
+  it("uses the live steps of a renewal, and removes the pending keys last", async () => {
     const { plan } = await planned();
     checkPlan(plan);
     expect(plan.refusals).toEqual([]);
@@ -164,7 +168,7 @@ describe("answers installed on a running node", needs("openssl"), () => {
     expect(plan.notices.filter(({ code }) => code === "restart-needed")).toEqual([]);
   });
 
-  it("serve for the snapshot of an etcd whose stored client has expired", async () => {
+  it("uses the new client certificate for the etcd snapshot if the stored one has expired", async () => {
     const site = await planned({ name: "etcd-healthcheck-client", authority: "etcd/ca", ageDays: 400 });
     expect(site.plan.refusals).toEqual([]);
     checkPlan(site.plan);
@@ -186,7 +190,7 @@ describe("answers installed on a running node", needs("openssl"), () => {
     expect(pendingOf(site.root)).toEqual([]);
   });
 
-  it("are done when the process presents what was installed", async () => {
+  it("succeeds if the process presents the installed certificate", async () => {
     const site = await planned();
     const path = pki(site.root, "apiserver.crt");
     const old = serves(path);
@@ -199,7 +203,7 @@ describe("answers installed on a running node", needs("openssl"), () => {
     expect(pendingOf(site.root)).toEqual([]);
   });
 
-  it("are taken back when the process presents another, and can be tried again", async () => {
+  it("rolls back if the process presents another certificate, and can be retried", async () => {
     const site = await planned();
     const path = pki(site.root, "apiserver.crt");
     const old = serves(path);

@@ -1,4 +1,4 @@
-// Whether there is room for a run, etcd's data included, before anything is written.
+// The free-space check before a run, which includes etcd's data.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const session = { cluster: null, places: [], stateDirectory: folder } as unknown as Session;
 const endless = 2 ** 60;
 
-/** The running node of the world in memory, whose etcd has this much data. */
+/** An in-memory running node whose etcd data has the given sizes. */
 function portsWith(size: { readonly database: number; readonly all: number }, isRunning = true) {
   const { world, live, plan } = liveScene();
   if (!isRunning) live.end("etcd");
@@ -25,8 +25,8 @@ function portsWith(size: { readonly database: number; readonly all: number }, is
   return { plan, ports: { store: ports.store, live: sized } };
 }
 
-describe("room for a run", () => {
-  it("counts the database of a member that runs, and not what only a copy of its files would take", async () => {
+describe("the disk space check for a run", () => {
+  it("counts only the database of a running etcd member", async () => {
     const small = portsWith({ database: 1000, all: endless });
     await preflightState(session, small.plan, small.ports);
     const large = portsWith({ database: endless, all: endless });
@@ -37,7 +37,7 @@ describe("room for a run", () => {
     });
   });
 
-  it("counts all files of one that is stopped", async () => {
+  it("counts all files of a stopped etcd member", async () => {
     const { plan, ports } = portsWith({ database: 1000, all: endless }, false);
     expect((await errorOf(preflightState(session, plan, ports))).code).toBe("state-full");
   });

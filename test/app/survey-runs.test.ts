@@ -1,9 +1,9 @@
-// Runs are judged by what was read of the nodes while the way to them was open.
+// Runs are evaluated from the data that was read while the connections to the nodes were open.
 import { expect, it } from "vitest";
 import { surveyRuns } from "../../src/app/run/run-copies.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 
-it("does not ask a node for the journal of a run that it had no part in", async () => {
+it("does not query a node for the journal of a run that it was not part of", async () => {
   const closed = new AppError("host-lost", { host: "m2", reason: "it was closed" });
   const { faults } = await surveyRuns([
     {

@@ -1,4 +1,4 @@
-// A place of a kind of its own: objects in a map and one process. Everything above the drivers works on it as it does on a node.
+// A custom kind of place, with objects in a map and one process. The layers above the drivers treat it like a node.
 import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { applyPlan } from "../../src/app/run/apply.ts";
@@ -16,12 +16,12 @@ import { copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
 
-/** The one process: it presents what it read when it started. */
+/** The only process. It presents the certificate that it loaded at startup. */
 interface Toy {
   readonly cluster: MemoryCluster;
   starts: number;
   loaded: ServedFacts;
-  /** The tool's own life; another one finds the last one dead. */
+  /** Identifies the current Perennial process. A process with another value sees the previous one as dead. */
   life: number;
 }
 
@@ -52,7 +52,7 @@ function toyPlace(toy: Toy): Place {
         returnsByItself: () => false,
         startability: async () => ({ state: "can" }),
         look: async (consumer) => {
-          // As every driver does.
+          // Every driver rejects an unknown consumer.
           if (!processes.some((each) => each.consumer === consumer)) throw new TypeError(consumer);
           return {
             consumer,
@@ -90,7 +90,7 @@ function start(): Toy {
   return { cluster, starts: 1, loaded: servedIn(cluster), life: 1 };
 }
 
-/** Everything but what runs keep there. */
+/** Returns all stored data except run state. */
 function stored({ cluster: { objects } }: Toy): unknown {
   const others = [...objects].filter(
     ([path, { data }]) => data !== undefined && !path.includes("/perennial-"),
@@ -105,8 +105,8 @@ async function expiredIn(toy: Toy): Promise<readonly string[]> {
   return certificates.flatMap(({ name, notAfter }) => ((notAfter ?? now()) < now() ? [name] : []));
 }
 
-describe("a place of another kind", () => {
-  it.each(["stays", "goes"])("is renewed, proved and taken back, while its workload %s", async (fate) => {
+describe("a custom kind of place", () => {
+  it.each(["stays", "goes"])("is renewed, verified and rolled back while its workload %s", async (fate) => {
     const toy = start();
     const before = stored(toy);
     const copy = structuredClone(toy.cluster.objects.get(copiedKubeconfig)?.["data"]);
@@ -122,7 +122,7 @@ describe("a place of another kind", () => {
     expect([back.outcome, toy.starts, stored(toy)]).toEqual(["rolled-back", 3, before]);
   });
 
-  it("is brought to its end by the next process, wherever the first one is killed", async () => {
+  it("has its run completed by the next process, wherever the first one is killed", async () => {
     for (let dieAt = 1; ; dieAt += 7) {
       const toy = start();
       const plan = await planFor(open(toy), { request: renewRequest, at: now() });

@@ -1,4 +1,4 @@
-// A node's store leads through a file of the node to the values of its database: read, written in one transaction, put back.
+// Database values addressed through a configuration file on the node: reading, transactional writes and restoring.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -14,7 +14,7 @@ import { needs } from "../support/prerequisites.ts";
 const fence = async (): Promise<void> => {};
 const at = (key: string) => addressAt({ node: "manager" }, `/etc/db.properties!/shop/info/key=${key}/value`);
 
-it("cannot read a value of a database that is down, and does not blame the node", async () => {
+it("fails to read a value if the database is down, without reporting the node as failed", async () => {
   const root = freshFolder();
   mkdirSync(join(root, "etc"));
   writeFileSync(
@@ -62,7 +62,7 @@ describe("a node with a database", needs("mariadbd"), () => {
     await server.stop();
   });
 
-  it("has files and values in one commit", async () => {
+  it("commits files and database values together", async () => {
     const store = open();
     const file = fileAddress("manager", "/etc/a");
     const staged = [
@@ -77,7 +77,7 @@ describe("a node with a database", needs("mariadbd"), () => {
     store.close();
   });
 
-  it("has no values where the file is missing, and says why it asks none where nothing may be dialled", async () => {
+  it("reports values as absent if the file is missing, and as unreadable if connections are disabled", async () => {
     const store = open({ isDialled: false });
     const other = addressAt({ node: "manager" }, "/etc/none!/shop/info/key=a/value");
     expect((await store.read(other)).state).toBe("absent");
@@ -85,7 +85,7 @@ describe("a node with a database", needs("mariadbd"), () => {
     store.close();
   });
 
-  it("takes the login from the environment where one is there, and never repeats a password", async () => {
+  it("prefers credentials from the environment, and never includes a password in errors", async () => {
     const store = open({ environment: { PERENNIAL_DATABASE_PASSWORD: "not-this-one" } });
     const { code, params } = await failure(store.read(at("a")));
     expect(code).toBe("store-unreadable");
