@@ -1,4 +1,5 @@
-// The shell functions of core/shell, read by shellcheck; where they run is tested with what uses them.
+// Runs shellcheck on the shell functions of core/shell. Their behaviour is tested with the code that uses
+// them.
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,4 +1,4 @@
-// Several kubeconfigs as one: expected values are those of kubectl config view --minify with the same files.
+// Merging kubeconfigs. The expected values come from `kubectl config view --minify` with the same files.
 import { describe, expect, it } from "vitest";
 import { readClusterAccess } from "../../../src/core/kubeconfig/cluster-access.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -44,7 +44,7 @@ function faultOf(context: string | null, ...files: Parameters<typeof readCluster
 }
 
 describe("several kubeconfigs", () => {
-  it("are one, in which the first file that has a name has all of its entry", () => {
+  it("are merged, and the first file that defines a name supplies its whole entry", () => {
     const access = readClusterAccess([first, second], null);
     expect(access).toMatchObject({ context: "two", namespace: "default" });
     expect(access.cluster).toMatchObject({
@@ -59,18 +59,18 @@ describe("several kubeconfigs", () => {
     });
   });
 
-  it("have the context that is asked for, from the first file that has it", () => {
+  it("use the requested context from the first file that defines it", () => {
     expect(readClusterAccess([first, second], "one")).toMatchObject({ context: "one", namespace: "shop" });
   });
 
-  it("may be empty, all but one", () => {
+  it("may all be empty except one", () => {
     const empty = [file("/e", ""), file("/c", "# nothing\n")];
     expect(readClusterAccess([...empty, second], null).context).toBe("two");
     expect(faultOf(null, ...empty)).toEqual({ path: "/e", entry: "", fault: "no-context", detail: "" });
   });
 });
 
-describe("a kubeconfig that leads nowhere", () => {
+describe("an unusable kubeconfig", () => {
   const user = (fields: string) =>
     file(
       "/k",
@@ -117,7 +117,7 @@ describe("a kubeconfig that leads nowhere", () => {
       [user("exec: {command: p, apiVersion: client.authentication.k8s.io/v1, interactiveMode: Always}")],
       { fault: "plugin-interactive", detail: "p" },
     ],
-  ] as const)("says where and why: %s", (_, context, files, expected) => {
+  ] as const)("is reported with the location and cause: %s", (_, context, files, expected) => {
     expect(faultOf(context, ...files)).toMatchObject(expected);
   });
 });

@@ -1,4 +1,4 @@
-// Reading kubeconfigs: the files of kubeadm, other people's files, and broken ones.
+// Parsing kubeconfigs: those of kubeadm, those of other tools, and malformed ones.
 import { X509Certificate } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -110,7 +110,7 @@ describe("parseKubeconfig", () => {
     expect(read(text).users).toEqual([{ name: "u", certificate: embedded, key: undefined, other: [] }]);
   });
 
-  it("takes empty data for none and falls back to the path, as client-go does", () => {
+  it("treats empty data as unset and falls back to the path, as client-go does", () => {
     expect(
       read(oneUser('client-certificate-data: ""', "client-certificate: a.crt")).users[0]?.certificate,
     ).toEqual({ form: "file", path: "a.crt" });
@@ -119,13 +119,13 @@ describe("parseKubeconfig", () => {
     ).toBeUndefined();
   });
 
-  it("models a certificate by value with a key by file", () => {
+  it("supports an embedded certificate with a key file", () => {
     expect(read(oneUser(`client-certificate-data: ${base64(leaf)}`, "client-key: u.key")).users).toEqual([
       { name: "u", certificate: embedded, key: { form: "file", path: "u.key" }, other: [] },
     ]);
   });
 
-  it("lists other ways to authenticate without their secrets", () => {
+  it("lists other authentication methods without their secrets", () => {
     const text = oneUser(
       "token: s3cret",
       "tokenFile: /t",
@@ -140,7 +140,7 @@ describe("parseKubeconfig", () => {
     expect(read(oneUser("token: ''", "exec: null")).users[0]?.other).toEqual([]);
   });
 
-  it("keeps names that YAML takes for numbers, and names of any characters", () => {
+  it("preserves names that look like YAML numbers or contain arbitrary characters", () => {
     const names = ["1e3", "'a: b'", '"quoted \\" \\u00e9"', "system:node:m1", "'#'", "中文", "a@b/c"];
     const text = `users:\n${names.map((name) => `- {name: ${name}, user: {}}`).join("\n")}\n`;
     expect(read(text).users.map(({ name }) => name)).toEqual([
@@ -206,7 +206,7 @@ describe("parseKubeconfig", () => {
     });
   });
 
-  it("throws nothing but its own errors on damaged files", () => {
+  it("throws only its own errors on corrupted files", () => {
     const original = sample("admin.conf");
     const damage = fc.record({
       at: fc.nat(original.length - 1),
@@ -227,7 +227,7 @@ describe("parseKubeconfig", () => {
     );
   });
 
-  it("throws nothing but its own errors on any JSON", () => {
+  it("throws only its own errors on arbitrary JSON", () => {
     const key = fc.constantFrom(
       "users",
       "user",
@@ -276,7 +276,7 @@ describe("currentUser", () => {
     expect(currentUser(read(`current-context: ${context}\n${contexts}${users}`))?.name).toBe(name);
   });
 
-  it("is none without a current context", () => {
+  it("returns no user without a current context", () => {
     expect(currentUser(read(`${contexts}${users}`))).toBeUndefined();
   });
 });

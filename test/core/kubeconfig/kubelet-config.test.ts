@@ -83,7 +83,7 @@ describe("parseKubeletFlags", () => {
     ).toEqual({ a: "b", c: "d" });
   });
 
-  it("expands the variables of kubeadm's drop-in, unknown ones to nothing", () => {
+  it("expands the variables of kubeadm's drop-in, and unknown ones to an empty string", () => {
     expect(Object.fromEntries(parseKubeletFlags(dropIn))).toEqual({
       "bootstrap-kubeconfig": "/etc/kubernetes/bootstrap-kubelet.conf",
       kubeconfig: "/etc/kubernetes/kubelet.conf",
@@ -102,7 +102,7 @@ describe("parseKubeletFlags", () => {
     expect([flags.get("a"), flags.get("kubeconfig"), flags.has("unused")]).toEqual(["2", "/b.conf", false]);
   });
 
-  it("takes all variables of a drop-in that starts nothing", () => {
+  it("uses all variables of a drop-in without a start command", () => {
     expect(Object.fromEntries(parseKubeletFlags("[Service]\nEnvironment='A=--x=1' B=--y=2\n"))).toEqual({
       x: "1",
       y: "2",

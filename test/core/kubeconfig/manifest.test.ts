@@ -147,7 +147,7 @@ describe("parseManifest", () => {
         "# start\nset -o pipefail; if test -f x; then\n GOMAXPROCS=2 exec kube-apiserver --a=b --c=d\\ e --f 'g h' > /dev/null; fi",
       ],
     ],
-  ])("takes a shell wrapper off: %s", (_, command) => {
+  ])("unwraps a shell wrapper: %s", (_, command) => {
     expect(flagsOf(command)).toEqual({ a: ["b"], c: ["d e"], f: ["g h"] });
     expect(podOf({ command }).containers[0]?.command[0]).toBe("kube-apiserver");
   });
@@ -210,7 +210,7 @@ describe("parseManifest", () => {
     expect(faultOf(() => read(text))).toEqual({ code: "manifest-malformed", params: { reason } });
   });
 
-  it("throws nothing but its own errors on damaged manifests", () => {
+  it("throws only its own errors on corrupted manifests", () => {
     const originals = ["kube-apiserver.yaml", "etcd.yaml", "tos-etcd.manifest"].map(sample);
     const damage = fc.record({
       at: fc.nat(4000),
@@ -285,7 +285,7 @@ describe("hostPathOf", () => {
     expect(hostPathOf(whole, "/")).toBe("/host");
   });
 
-  it("looks only at the mounts of the container that is asked for", () => {
+  it("uses only the mounts of the requested container", () => {
     expect(hostPathOf(pod, "/pki/ca.crt", "c")).toBe("/etc/kubernetes/pki/ca.crt");
     expect(hostPathOf(pod, "/pki/ca.crt", "other")).toBe("/pki/ca.crt");
   });

@@ -1,4 +1,4 @@
-// Holds the reader of plain YAML against the yaml package: the same tree, or no answer.
+// Compares the plain YAML reader with the yaml package: it must return the same tree or decline the input.
 import { readFileSync, readdirSync } from "node:fs";
 import { join, relative } from "node:path";
 import * as fc from "fast-check";
@@ -11,7 +11,7 @@ import { decodeYaml, parseYaml } from "../../../src/core/kubeconfig/yaml-source.
 import { unpackFixtures } from "../../support/fixtures.ts";
 import { hostileMs, sample, spentMs } from "./support.ts";
 
-/** Everything a tree says, the order of its keys included. */
+/** The full content of a tree, including key order. */
 function written(node: unknown): string {
   return JSON.stringify(node, (_, value: unknown) => (value instanceof Map ? [...value] : value));
 }
@@ -25,7 +25,9 @@ function byLibrary(text: string): string {
   }
 }
 
-/** Whether the plain reader answered; its answer must be that of the package. */
+/**
+ * Returns whether the plain reader accepted the input, and asserts that its result matches the yaml package.
+ */
 function answersAlike(text: string): boolean {
   const node = readPlainYaml(text, defaultBounds);
   if (node === undefined) return false;
@@ -63,7 +65,10 @@ const root = fc.oneof(
   fc.array(shape, { minLength: 1, maxLength: 4 }),
 );
 
-/** Writes a shape as Go does; `listIndent` 2 is how people often write it. A list within a list does not belong to the shape. */
+/**
+ * Serializes a shape as Go does. `listIndent` 2 is the common handwritten style. Nested lists are not part of
+ * the shape.
+ */
 function write(node: Shape, indent: string, listIndent: string): readonly string[] {
   if (typeof node === "string") return [`${indent}${node}`];
   if (Array.isArray(node)) {
@@ -98,7 +103,10 @@ const document = fc
     return `${start}${body.join("")}${end}`;
   });
 
-/** What is inserted: every indicator, breaks and blanks of all kinds, and what changes the meaning of a line. */
+/**
+ * Strings to insert: every YAML indicator, all kinds of line breaks and blanks, and tokens that change the
+ * meaning of a line.
+ */
 const characters =
   "# : - { } [ ] & * ! | > ' \" % @ ` \\ ? , ~ = . \0 \u007f \u{feff} \u0085 \u2028 \u2029 \u00a0 \u0002 \u0018 \u001f é \u{1f600}";
 const blanks = [
@@ -144,7 +152,7 @@ function applyChange(text: string, { at, removed, inserted, atLine }: Change): s
   return text.slice(0, place) + inserted + text.slice(place + removed);
 }
 
-/** Kubeconfigs and manifests of the real trees, by their path there. */
+/** The kubeconfigs and manifests of the real control-plane fixtures, by path. */
 function realFiles(): readonly (readonly [string, string])[] {
   const dir = unpackFixtures();
   return readdirSync(dir, { recursive: true, withFileTypes: true })
@@ -155,7 +163,7 @@ function realFiles(): readonly (readonly [string, string])[] {
 }
 
 describe("readPlainYaml", () => {
-  it("reads every document of its shape, and reads it as the yaml package does", () => {
+  it("parses every document in its subset like the yaml package", () => {
     fc.assert(
       fc.property(document, (text) => {
         expect(answersAlike(text), text).toBe(true);
@@ -164,7 +172,7 @@ describe("readPlainYaml", () => {
     );
   });
 
-  it("reads whatever becomes of such a document as the yaml package does, or not at all", () => {
+  it("parses a mutated document like the yaml package, or declines it", () => {
     const answered = { yes: 0, no: 0 };
     fc.assert(
       fc.property(document, fc.array(change, { minLength: 1, maxLength: 4 }), (text, changes) => {
@@ -176,7 +184,7 @@ describe("readPlainYaml", () => {
     expect(answered.no).toBeGreaterThan(500);
   });
 
-  it("reads lines in any order and indentation as the yaml package does, or not at all", () => {
+  it("parses lines in any order and indentation like the yaml package, or declines them", () => {
     const indented = fc.tuple(
       fc.constantFrom("", "", " ", "  ", "  ", "    "),
       fc.constantFrom("", "- ", "- ", "-  ", "-", "- - "),
@@ -211,7 +219,7 @@ describe("readPlainYaml", () => {
     expect(others.filter((path) => !/^tos-expired\/.*\.manifest$/.test(path))).toEqual([]);
   });
 
-  it("reads a damaged kubeconfig as the yaml package does, or not at all", () => {
+  it("parses a corrupted kubeconfig like the yaml package, or declines it", () => {
     const text = decodeYaml(sample("admin.conf")).replaceAll(/([A-Za-z0-9+/]{40})[A-Za-z0-9+/]+/g, "$1");
     fc.assert(
       fc.property(fc.array(change, { minLength: 1, maxLength: 3 }), (changes) => {
@@ -231,11 +239,11 @@ describe("readPlainYaml", () => {
     "a: 0644\nb: 1e3\nc: yes\nd: 2024-01-01\ne: https://x:1\nf: --x=y\n",
     "a: b c  d\ne-f.g/h_i: 'it is'\n",
     "a: xé\u00a0\nb: c\u2028d\u2029\nc: d\u0085\n",
-  ])("answers for %j", (text) => {
+  ])("accepts %j", (text) => {
     expect(answersAlike(text)).toBe(true);
   });
 
-  it("answers for base64 of any length", () => {
+  it("accepts base64 of any length", () => {
     expect(answersAlike(`a: ${"QUJD".repeat(100_000)}=\n`)).toBe(true);
   });
 
@@ -273,7 +281,7 @@ describe("readPlainYaml", () => {
     expect(texts.filter((text) => readPlainYaml(text, defaultBounds) !== undefined)).toEqual([]);
   });
 
-  it("leaves what is beyond the bounds to the yaml package", () => {
+  it("leaves input that exceeds the limits to the yaml package", () => {
     const text = "a:\n- b: c\n  d: e\n";
     const bounds = { sizeBytes: 100, depth: 12, tokens: 48, nodes: 8 };
     const [node] = readWithLibrary(text, bounds);
@@ -284,7 +292,7 @@ describe("readPlainYaml", () => {
     expect(readPlainYaml(text, { ...bounds, nodes: 7 })).toBeUndefined();
   });
 
-  it("answers within any bounds only what the yaml package accepts within them", () => {
+  it("accepts only what the yaml package accepts under the same limits", () => {
     const bounds = fc.record({
       sizeBytes: fc.constant(defaultBounds.sizeBytes),
       depth: fc.integer({ min: 1, max: 24 }),
@@ -318,7 +326,7 @@ describe("readPlainYaml", () => {
 });
 
 describe("parseYaml", () => {
-  it("takes the plain reader's answer, and the yaml package's where there is none", () => {
+  it("uses the plain reader and falls back to the yaml package", () => {
     expect(written(parseYaml("a: b\n"))).toBe(written([readPlainYaml("a: b\n", defaultBounds)]));
     expect(written(parseYaml("a: b # c\n"))).toBe(byLibrary("a: b # c\n"));
   });

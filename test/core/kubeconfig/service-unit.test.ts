@@ -1,4 +1,4 @@
-// Units of systemd, and what etcd is told by them.
+// Parsing systemd units and the etcd settings in them.
 import { describe, expect, it } from "vitest";
 import { etcdConfiguration, etcdSettings } from "../../../src/core/kubeconfig/etcd-settings.ts";
 import {
@@ -12,13 +12,13 @@ const service = (lines: string): string =>
   `[Unit]\nDescription=etcd\n\n[Service]\n${lines}\n\n[Install]\nAlias=x\n`;
 
 describe("parseServiceUnit", () => {
-  it("joins lines that end in a backslash, comments between them left out", () => {
+  it("joins lines that end in a backslash, skipping comments between them", () => {
     const text = "ExecStart=-/usr/bin/etcd \\\n  --name=a \\\n# --name=b \\\n  --data-dir=/d\nRestart=always";
     const { start } = parseServiceUnit([service(text)], "etcd.service");
     expect(start.split(/\s+/)).toEqual(["/usr/bin/etcd", "--name=a", "--data-dir=/d"]);
   });
 
-  it("lays drop-ins over it: an empty value forgets what was said, others are added", () => {
+  it("applies drop-ins: an empty value resets a setting, and other values are appended", () => {
     const texts = [
       'Environment="A=1 2" B=3\nEnvironmentFile=/etc/one\nExecStart=/usr/bin/etcd',
       "EnvironmentFile=\nEnvironmentFile=-/etc/two\nExecStart=\nExecStart=/opt/etcd\nEnvironment=B=4",
@@ -35,7 +35,7 @@ describe("parseServiceUnit", () => {
     });
   });
 
-  it("fills in what the unit's name says, and leaves what only a running systemd knows", () => {
+  it("expands specifiers derived from the unit name, and leaves runtime specifiers unexpanded", () => {
     const lines = "EnvironmentFile=/etc/%N/%p-%i.env\nExecStart=/usr/bin/etcd --name=%H --log=%n";
     const { start, environmentFiles } = parseServiceUnit([service(lines)], "etcd@m1.service");
     expect(start).toBe("/usr/bin/etcd --name=%H --log=etcd@m1.service");
@@ -59,7 +59,7 @@ describe("commandOf", () => {
     '# [member]\nETCD_NAME=a\nETCD_CERT_FILE="/etc/etcd/etcd.pem"\nARGS=--x=1 --y=2\n;\n',
   );
 
-  it("fills in variables: split as words of their own, whole inside others", () => {
+  it("expands variables, splitting standalone ones into arguments but not embedded ones", () => {
     const start = "/usr/bin/etcd --cert-file=${ETCD_CERT_FILE} $ARGS --z=${ARGS} $NOTHING";
     expect(commandOf({ start }, environment)).toEqual([
       "/usr/bin/etcd",
@@ -70,7 +70,7 @@ describe("commandOf", () => {
     ]);
   });
 
-  it("looks through a shell, as in the unit of CentOS 7", () => {
+  it("unwraps a shell, as in the CentOS 7 unit", () => {
     const start =
       '/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\\"${ETCD_NAME}\\" --cert-file=$ETCD_CERT_FILE"';
     expect(commandOf({ start }, environment)).toEqual([
@@ -82,7 +82,7 @@ describe("commandOf", () => {
 });
 
 describe("etcd's settings", () => {
-  it("are its flags and, where they are silent, its environment", () => {
+  it("come from its flags, falling back to its environment", () => {
     const environment = new Map([
       ["ETCD_CERT_FILE", "/env.pem"],
       ["ETCD_PEER_KEY_FILE", "/peer-key.pem"],
@@ -96,7 +96,7 @@ describe("etcd's settings", () => {
     );
   });
 
-  it("of a file of configuration get the names of flags", () => {
+  it("from a configuration file are mapped to flag names", () => {
     const text =
       "name: a\nclient-transport-security:\n  cert-file: /c.pem\n  client-cert-auth: true\npeer-transport-security: {cert-file: /p.pem}\n";
     expect(etcdConfiguration(bytesOf(text))).toMatchObject(
@@ -109,7 +109,7 @@ describe("etcd's settings", () => {
     );
   });
 
-  it.each(["/opt/etcd/run.sh", "/usr/bin/docker", "/usr/bin/etcdctl"])("are not known of %s", (program) => {
+  it.each(["/opt/etcd/run.sh", "/usr/bin/docker", "/usr/bin/etcdctl"])("are unknown for %s", (program) => {
     expect(faultOf(() => etcdSettings([program, "--cert-file=/c.pem"], new Map()))).toEqual({
       code: "manifest-malformed",
       params: { reason: `it starts ${program}, which is not etcd` },

@@ -1,4 +1,4 @@
-// Splicing: exactly the wanted scalars change, every other byte stays.
+// Splicing changes only the requested scalars and preserves every other byte.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -21,7 +21,7 @@ function replaced(text: string, values: readonly (readonly [string, string])[]):
 }
 
 describe("spliceKubeconfig on real files", () => {
-  it("changes the certificate and key of admin.conf and nothing else, and back again", () => {
+  it("changes only the certificate and key of admin.conf, reversibly", () => {
     const bytes = sample("admin.conf");
     const { users } = parseKubeconfig(bytes);
     const [old] = users;
@@ -37,7 +37,7 @@ describe("spliceKubeconfig on real files", () => {
     expect(spliceKubeconfig(spliced, { users: [back] })).toEqual(bytes);
   });
 
-  it("changes the authority of scheduler.conf alone", () => {
+  it("changes only the CA of scheduler.conf", () => {
     const bytes = sample("scheduler.conf");
     const before = parseKubeconfig(bytes);
     const after = parseKubeconfig(
@@ -57,7 +57,7 @@ describe("spliceKubeconfig on real files", () => {
     });
   });
 
-  it("keeps a bundle of two authorities when only a user is edited", () => {
+  it("keeps a bundle of two CAs when only a user is edited", () => {
     const bundle = new Uint8Array([...pem("one"), ...pem("two")]);
     const bytes = spliceKubeconfig(sample("admin.conf"), {
       clusters: [{ name: "kubernetes", authorityPem: bundle }],
@@ -67,7 +67,7 @@ describe("spliceKubeconfig on real files", () => {
     expect(after.users[0]?.certificate).toEqual({ form: "embedded", pem: certificate });
   });
 
-  it("returns the same bytes when they hold the wanted values already, however they are written", () => {
+  it("returns the same bytes when the values already match, in any notation", () => {
     const lines = base64(certificate)
       .match(/.{1,30}/g)!
       .map((line) => `      ${line}\n`)
@@ -196,7 +196,7 @@ describe("spliceKubeconfig refuses", () => {
     });
   });
 
-  it("two users of one name", () => {
+  it("two users with the same name", () => {
     const user = "{name: u, user: {client-certificate-data: QUJD, client-key-data: QUJD}}";
     expect(faultOf(() => spliceKubeconfig(bytesOf(`users: [${user}, ${user}]`), userEdit("u")))).toEqual({
       code: "kubeconfig-malformed",
@@ -204,7 +204,7 @@ describe("spliceKubeconfig refuses", () => {
     });
   });
 
-  it("new bytes that are no PEM, and a field named twice, as mistakes of the caller", () => {
+  it("non-PEM values and duplicate fields, as caller errors", () => {
     const bytes = sample("admin.conf");
     const edit = { name: "kubernetes-admin", certificatePem: certificate };
     expect(() => spliceKubeconfig(bytes, { users: [{ ...edit, certificatePem: bytesOf("null") }] })).toThrow(
@@ -391,7 +391,7 @@ function editsOf(pieces: readonly Piece[], change: (slot: Slot) => Uint8Array | 
 }
 
 describe("spliceKubeconfig on files of any layout", () => {
-  it("replaces exactly the content of the wanted scalars, reads back the new values, and undoes it", () => {
+  it("replaces only the requested scalars, reads back the new values, and is reversible", () => {
     fc.assert(
       fc.property(
         files,
@@ -424,7 +424,7 @@ describe("spliceKubeconfig on files of any layout", () => {
     );
   });
 
-  it("throws nothing but its own errors on damaged files, and what it returns has the new values", () => {
+  it("throws only its own errors on corrupted files, and otherwise returns the new values", () => {
     const damage = fc.record({
       at: fc.nat(2000),
       remove: fc.nat(6),

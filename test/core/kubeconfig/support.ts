@@ -24,7 +24,7 @@ export function base64(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("base64");
 }
 
-/** The AppError that `action` throws; anything else thrown, or nothing, fails the test. */
+/** Returns the AppError that `action` throws. Fails the test if it throws anything else or nothing. */
 export function faultOf(action: () => unknown): Pick<AppError, "code" | "params"> {
   try {
     action();
@@ -35,10 +35,12 @@ export function faultOf(action: () => unknown): Pick<AppError, "code" | "params"
   throw new Error("nothing was thrown");
 }
 
-/** The longest any hostile input may take of a core, in milliseconds: others may be at work on it. */
+/**
+ * The CPU time limit for any hostile input, in milliseconds. Wall time would depend on the machine's load.
+ */
 export const hostileMs = 3000;
 
-/** What this process has taken of a core so far, in milliseconds. */
+/** Returns the CPU time of this process so far, in milliseconds. */
 export function spentMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;

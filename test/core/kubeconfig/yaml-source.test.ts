@@ -1,4 +1,4 @@
-// Bounds and errors of the YAML reader.
+// Limits and errors of the YAML reader.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -63,7 +63,7 @@ describe("parseYaml", () => {
     ]);
   });
 
-  it("marks what stands behind an anchor, an alias or a merge key as shared", () => {
+  it("marks values behind an anchor, an alias or a merge key as shared", () => {
     const [root] = parseYaml("a: &a {x: 1}\nb: {<<: *a, y: 2}\nc: *a\n");
     if (root?.kind !== "map") throw new Error("not a map");
     const b = child(root, "b");
@@ -152,7 +152,7 @@ describe("parseYaml", () => {
     expect(spentMs() - before).toBeLessThan(hostileMs);
   });
 
-  it("throws nothing but yaml-malformed on any text made of YAML's own characters", () => {
+  it("throws only yaml-malformed on arbitrary text made of YAML syntax characters", () => {
     const part = fc.constantFrom(
       "a",
       "- ",
@@ -217,13 +217,13 @@ describe("scalars by the rules of YAML 1.1", () => {
     ).toEqual([true, true, true, false, false, false, undefined, undefined]);
   });
 
-  it("reads whole numbers, octal with a leading zero", () => {
+  it("reads integers, as octal with a leading zero", () => {
     expect(
       ["0", "6443", "0644", "0x1F", "'1'", "1.5", "http"].map((text) => toInteger(scalar(text))),
     ).toEqual([0, 6443, 420, 31, undefined, undefined, undefined]);
   });
 
-  it("takes an empty value, a tilde and null for null, but not in quotes", () => {
+  it("treats an empty value, a tilde and null as null unless quoted", () => {
     expect(["", "~", "null", "''", '"null"', "nil"].map((text) => isNull(scalar(text)))).toEqual([
       true,
       true,
@@ -235,8 +235,8 @@ describe("scalars by the rules of YAML 1.1", () => {
   });
 });
 
-describe("a text as people type it", () => {
-  it("may end its lines with carriage returns alone", () => {
+describe("handwritten YAML", () => {
+  it("may use CR line endings", () => {
     expect(read("a: b\rc:\r  d: e\r")).toEqual([{ a: "b", c: { d: "e" } }]);
   });
 
@@ -247,7 +247,7 @@ describe("a text as people type it", () => {
     ["```yaml\na: 1\n```\n", "a line of ``` is left of the page it was copied from", 1],
     ["a:\n\tb: 1\n", "tab-as-indent", 2],
     ["a: [1\n- http://b:1\n", "bad-indent", 2],
-  ])("is refused with the key that slipped: %j", (text, reason, line) => {
+  ])("is rejected with the name of the misindented key: %j", (text, reason, line) => {
     expect(faultOf(() => parseYaml(text))).toMatchObject({ params: { reason, line } });
   });
 });

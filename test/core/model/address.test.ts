@@ -1,4 +1,4 @@
-// Addresses get their kind from their place, and keep their released spelling.
+// The kind of an address depends on its location, and its released spelling is preserved.
 import { describe, expect, it } from "vitest";
 import {
   addressAt,
@@ -12,7 +12,7 @@ const node = { node: "m1" };
 const hosted = { node: "demo", storesObjects: true } as const;
 
 describe("the kind of an address", () => {
-  it("depends on the place, not on what the path looks like", () => {
+  it("depends on the location, not on the form of the path", () => {
     const path = "/mesh/secrets/certs/tls.crt";
     expect(addressAt(node, path).kind).toBe("file");
     expect(addressAt(hosted, path)).toMatchObject({
@@ -40,7 +40,7 @@ describe("the kind of an address", () => {
     expect(addressAt(hosted, path)).toMatchObject({ kind: "object", object: null, field: null });
   });
 
-  it("is a row behind the file with the connection settings", () => {
+  it("is a database row below the file with the connection settings", () => {
     const row = { database: "shop", table: "info", keyColumn: "key", key: "a/b=c%", column: "value" };
     expect(formatRowPath(row)).toBe("/shop/info/key=a%2fb%3dc%25/value");
     const address = addressAt(node, `/etc/db.properties!${formatRowPath(row)}`);
@@ -49,7 +49,7 @@ describe("the kind of an address", () => {
     expect(addressAt(node, "/etc/db.properties!/shop")).toMatchObject({ kind: "row", row: null });
   });
 
-  it("is a file for the operator's own files, in any place", () => {
+  it("is a file for the operator's own files, in any location", () => {
     expect(decodeAddress("answer::/home/signed!/a.crt").kind).toBe("file");
     expect(decodeAddress("answer:demo:/mesh/secrets/certs/tls.crt", hosted).kind).toBe("file");
   });

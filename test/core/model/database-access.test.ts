@@ -1,12 +1,12 @@
-// Where a manager's files say that its database is.
+// Reading the database connection settings from a manager's files.
 import { describe, expect, it } from "vitest";
 import { loginIn, socketIn } from "../../../src/core/model/database-access.ts";
 import { bytesOf } from "../../contract/store-contract.ts";
 
 const login = (...lines: readonly string[]) => loginIn(bytesOf(lines.join("\n")), "/etc/db.properties");
 
-describe("the login of a database", () => {
-  it("is read from Java's properties, whatever they are called", () => {
+describe("database credentials", () => {
+  it("are read from Java properties under any name", () => {
     expect(
       login(
         "# io.db.user=nobody",
@@ -31,11 +31,11 @@ describe("the login of a database", () => {
     });
   });
 
-  it("is missed without a word of the password where no URL is", () => {
+  it("are reported as missing without leaking the password when there is no URL", () => {
     expect(() => login("password=secret")).toThrow(/^(?!.*secret).*input-unreadable/);
   });
 
-  it("has MySQL's socket where its options name one", () => {
+  it("include the MySQL socket when the options specify one", () => {
     expect(socketIn(bytesOf("[client]\nport=1\n socket = /run/db.sock\n"))).toBe("/run/db.sock");
     expect(socketIn(bytesOf("[client]\n#socket=/x\n"))).toBeNull();
   });

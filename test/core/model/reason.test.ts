@@ -90,7 +90,7 @@ describe("a reason as data", () => {
     expect(hasReason(String(immutable), "{} is immutable")).toBe(false);
   });
 
-  it("counts as a lack of permission by its cause, not by a path", () => {
+  it("counts as a permission error by its cause, not by a path", () => {
     expect(isForbidden(makeReason("its key {} cannot be read: {}", "/a.key", "EACCES"))).toBe(true);
     expect(isForbidden(makeReason("its key {} cannot be read: {}", "EACCES", "EIO"))).toBe(false);
   });

@@ -116,7 +116,7 @@ const cases: { readonly [C in RefusalCode]: readonly [Omit<Refusal<C>, "code">, 
 };
 
 describe("the released form of a refusal", () => {
-  it.each(Object.entries(cases))("is written and read back: %s", (code, [fields, ...released]) => {
+  it.each(Object.entries(cases))("round-trips: %s", (code, [fields, ...released]) => {
     const refusal = { code, ...fields } as Refusal;
     const stored = { code, slot: released[0], address: released[1], detail: released[2], ...released[3] };
     const text = JSON.stringify(encodeRefusal(refusal));

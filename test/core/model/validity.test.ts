@@ -1,16 +1,16 @@
-// When a certificate holds, to the second.
+// Certificate validity boundaries, to the second.
 import { expect, it } from "vitest";
 import { endsWithin, isExpired, isNotYetValid } from "../../../src/core/model/validity.ts";
 
 const notBefore = Date.UTC(2026, 0, 1);
 const notAfter = Date.UTC(2027, 0, 1);
 
-it("holds from notBefore through notAfter, both included", () => {
+it("is valid from notBefore through notAfter, inclusive", () => {
   expect([notBefore - 1, notBefore].map((at) => isNotYetValid({ notBefore }, at))).toEqual([true, false]);
   expect([notAfter, notAfter + 1].map((at) => isExpired({ notAfter }, at))).toEqual([false, true]);
 });
 
-it("ends within a time that is longer than what is left, and when it has ended", () => {
+it("expires within a period longer than the remaining time, or if already expired", () => {
   expect([1000, 1001].map((ms) => endsWithin({ notAfter }, notAfter - 1000, ms))).toEqual([false, true]);
   expect(endsWithin({ notAfter }, notAfter + 1, 0)).toBe(true);
 });

@@ -1,4 +1,5 @@
-// Reading certificates: compared with @peculiar/x509 and node, odd ones judged as Go does, mutations survived.
+// Parsing certificates: compared with @peculiar/x509 and Node.js, unusual ones validated as in Go, and
+// fuzzed.
 import * as fc from "fast-check";
 import { sign, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
@@ -43,7 +44,7 @@ interface Parts {
 
 const v3 = [encodeTlv(0xa0, encodeInteger(2n))];
 
-/** A certificate of given parts, right or wrong, with a right signature. */
+/** Builds a correctly signed certificate from the given parts, which may be invalid. */
 function handmade(parts: Parts = {}): Uint8Array {
   const tbs = encodeSequence(
     ...(parts.version ?? v3),
@@ -83,11 +84,11 @@ function hex(value: Uint8Array | ArrayBuffer | undefined): string {
 }
 
 describe("every certificate of the control planes", () => {
-  it("is there to be compared", () => {
+  it("is available for comparison", () => {
     expect(certificates.length).toBeGreaterThan(30);
   });
 
-  it("reads as node reads it", () => {
+  it("is parsed as by Node.js", () => {
     for (const der of certificates) {
       const [ours, node] = [parseCertificate(der), new X509Certificate(der)];
       expect(ours.serialHex.toUpperCase()).toBe(node.serialNumber.padStart(2, "0"));
@@ -102,7 +103,7 @@ describe("every certificate of the control planes", () => {
     }
   });
 
-  it("reads as @peculiar/x509 reads it", () => {
+  it("is parsed as by @peculiar/x509", () => {
     for (const der of certificates) {
       const [ours, theirs] = [parseCertificate(der), new peculiar.X509Certificate(Buffer.from(der))];
       expect(ours.extensions.map((e) => [e.oid, e.critical, hex(e.valueDer)])).toEqual(
@@ -128,7 +129,7 @@ describe("every certificate of the control planes", () => {
     }
   });
 
-  it("has the key usages kubeadm gives", () => {
+  it("has the key usages that kubeadm sets", () => {
     const pki = join(unpackFixtures(), "kubeadm-valid/m1/etc/kubernetes/pki");
     const read = (file: string) => parseCertificate(parsePem(readFileSync(join(pki, file))).blocks[0]!.der);
     expect(keyUsage(read("apiserver.crt"))).toEqual({
@@ -150,7 +151,7 @@ function withSerial(serial: bigint) {
   return parseCertificate(handmade({ serial: encodeInteger(serial) }));
 }
 
-describe("odd certificates", () => {
+describe("unusual certificates", () => {
   const twice = [encodeKeyUsage(["cRLSign"]), encodeKeyUsage(["cRLSign"])];
   it.each<[string, Parts, readonly string[]]>([
     ["nothing odd", {}, []],
@@ -171,7 +172,7 @@ describe("odd certificates", () => {
       { validity: [encodeTime(0), ascii(0x18, "20300101000000Z")] },
       ["time-not-der"],
     ],
-  ])("%s: read, and told", (_, parts, anomalies) => {
+  ])("%s: parsed, with the anomaly reported", (_, parts, anomalies) => {
     const certificate = parseCertificate(handmade(parts));
     expect(certificate.anomalies).toEqual(anomalies);
     expect(certificate.notBefore).toBeGreaterThanOrEqual(0);
@@ -206,13 +207,13 @@ describe("odd certificates", () => {
       "an extension of four parts",
       { extensions: [encodeSequence(encodeOid("1.2.3"), ascii(4, "a"), ascii(4, "b"))] },
     ],
-  ])("%s: refused", (_, parts) => {
+  ])("%s: rejected", (_, parts) => {
     expect(() => parseCertificate(handmade(parts))).toThrowError(
       expect.objectContaining({ code: "certificate-malformed" }),
     );
   });
 
-  it("refuses trailing bytes, emptiness, truncation at every byte", () => {
+  it("rejects trailing bytes, empty input and truncation at any byte", () => {
     const der = handmade();
     const cases = [Buffer.concat([der, Buffer.of(0)]), ...Array.from(der, (_, i) => der.subarray(0, i))];
     for (const bytes of cases) {
@@ -222,14 +223,14 @@ describe("odd certificates", () => {
     }
   });
 
-  it("gives serials in hex and decimal", () => {
+  it("returns serials in hex and decimal", () => {
     expect(withSerial(0xabcn)).toMatchObject({ serialHex: "0abc", serialDecimal: "2748" });
     expect(withSerial(0xffn)).toMatchObject({ serialHex: "ff", serialDecimal: "255" });
     expect(withSerial(-5n)).toMatchObject({ serialHex: "-05", serialDecimal: "-5" });
     expect(withSerial(1n << 160n).serialDecimal).toBe((1n << 160n).toString());
   });
 
-  it("reads year 9999 and orders it", () => {
+  it("parses and orders dates in year 9999", () => {
     const end = Date.UTC(9999, 11, 31, 23, 59, 59);
     const read = parseCertificate(handmade({ validity: [encodeTime(0), ascii(0x18, "99991231235959Z")] }));
     expect(read.notAfter).toBe(end);
@@ -258,7 +259,7 @@ describe("names", () => {
     expect(formatName(parseName(named(value)))).toBe(text);
   });
 
-  it("may be empty, multi-valued, long, of unknown type", () => {
+  it("may be empty, multi-valued, long or of unknown type", () => {
     expect(parseName(encodeName([]))).toEqual({ rdns: [] });
     const attribute = (oid: string, value: string) => encodeSequence(encodeOid(oid), ascii(0x0c, value));
     const multi = encodeSequence(encodeTlv(0x31, attribute("2.5.4.10", "o"), attribute("1.2.3.4", "v")));
@@ -267,7 +268,7 @@ describe("names", () => {
     expect(commonName(parseName(named(ascii(0x0c, "x".repeat(200)))))).toHaveLength(200);
   });
 
-  it("are written as Go writes them", () => {
+  it("are formatted as in Go", () => {
     const der = encodeName([
       { type: "C", value: "CN" },
       { type: "O", value: "system:masters" },
@@ -293,7 +294,7 @@ describe("fingerprints", () => {
   });
 });
 
-/** Bytes overwritten, cut out, doubled: as a broken disk or a hostile file would have them. */
+/** Overwrites, deletes and duplicates bytes, as in a corrupted or hostile file. */
 const mutation = fc.array(fc.tuple(fc.constantFrom("set", "cut", "insert"), fc.nat(), fc.nat(255)), {
   minLength: 1,
   maxLength: 4,
@@ -310,7 +311,7 @@ function mutate(der: Uint8Array, changes: readonly (readonly [string, number, nu
 }
 
 describe("a mutated certificate", () => {
-  it("is read or is malformed, and nothing else", () => {
+  it("is either parsed or rejected as malformed", () => {
     let read = 0;
     fc.assert(
       fc.property(fc.constantFrom(...certificates, handmade()), mutation, (der, changes) => {
@@ -327,11 +328,11 @@ describe("a mutated certificate", () => {
       }),
       { numRuns: 5000 },
     );
-    // About a tenth of them: enough that reading is tried, too few to be sure of five hundred.
+    // About a tenth of them parse: enough to exercise the parser, but too few to require five hundred.
     expect(read).toBeGreaterThan(300);
   });
 
-  it("is no problem when it is no certificate at all", () => {
+  it("is rejected as malformed when it consists of random bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(() => parseCertificate(bytes)).toThrowError(

@@ -1,4 +1,5 @@
-// Certification requests: read by openssl and @peculiar/x509, and theirs by us; every byte of the identity kept.
+// CSRs interoperate with openssl and @peculiar/x509 in both directions, and preserve the identity byte for
+// byte.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -50,7 +51,7 @@ describe("a request of ours", needs("openssl"), () => {
     },
   );
 
-  it.each(kinds)("with a key of kind %s reads back to the byte", (kind) => {
+  it.each(kinds)("with a key of kind %s round-trips byte for byte", (kind) => {
     const { certificate } = leafs.get(kind)!;
     const request = parseRequest(requestOf(kind));
     expect(request.subjectDer).toEqual(certificate.subjectDer);
@@ -59,7 +60,7 @@ describe("a request of ours", needs("openssl"), () => {
     for (const { oid, der } of request.extensions) expect(der).toEqual(findExtension(certificate, oid)?.der);
   });
 
-  it("asks for names that are added, and is then another request", () => {
+  it("includes added names, which makes it a different request", () => {
     const { certificate } = leafs.get("ECDSA-P256")!;
     const plain = { subjectDer: certificate.subjectDer, extensionsDer: requestedExtensions(certificate) };
     const more = parseRequest(requestOf("ECDSA-P256", [{ kind: "dns", value: "lb.example" }]));
@@ -91,7 +92,7 @@ describe("a request of openssl's", needs("openssl"), () => {
 });
 
 describe("a damaged request", needs("openssl"), () => {
-  it("is never taken for a good one", () => {
+  it("never verifies after a byte is changed", () => {
     const der = requestOf("ECDSA-P256");
     fc.assert(
       fc.property(fc.nat(der.length - 1), fc.integer({ min: 1, max: 255 }), (at, change) => {
@@ -109,7 +110,7 @@ describe("a damaged request", needs("openssl"), () => {
     );
   });
 
-  it("cut off, empty or huge is malformed", () => {
+  it("is malformed if truncated, empty or oversized", () => {
     const der = requestOf("ECDSA-P256");
     for (const bytes of [der.subarray(0, -1), new Uint8Array(), new Uint8Array(70_000)]) {
       expect(() => parseRequest(bytes)).toThrow(expect.objectContaining({ code: "certificate-malformed" }));

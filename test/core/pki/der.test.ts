@@ -1,4 +1,4 @@
-// Strict DER: every value survives the round trip, everything that is not DER is refused by name.
+// Strict DER: every value round-trips, and anything that is not DER is rejected with a specific reason.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { checkDer, encodeTlv, readChildren, readTlv, readWhole, tags } from "../../../src/core/pki/der.ts";
@@ -44,13 +44,13 @@ describe("readTlv", () => {
     expect(() => readTlv(bytes(text), 0)).toThrowError(malformed(reason));
   });
 
-  it("reads long lengths and gives offsets", () => {
+  it("reads long-form lengths and returns offsets", () => {
     const der = encodeTlv(0x04, new Uint8Array(300));
     expect(hex(der.subarray(0, 4))).toBe("0482012c");
     expect(readTlv(der, 0)).toEqual({ tag: 4, start: 0, contentStart: 4, end: 304 });
   });
 
-  it("keeps within its container", () => {
+  it("does not read past its container", () => {
     const der = bytes("30 03 04 02 00 00");
     expect(() => readChildren(der, readTlv(der, 0))).toThrowError(
       malformed("value reaches beyond its container", 2),
@@ -113,7 +113,7 @@ describe("integers", () => {
     );
   });
 
-  it("take unsigned bytes with and without leading zeros", () => {
+  it("accept unsigned bytes with and without leading zeros", () => {
     expect(hex(encodeUnsignedInteger(bytes("000080")))).toBe("02020080");
     expect(hex(encodeUnsignedInteger(bytes("007f")))).toBe("02017f");
     expect(hex(encodeUnsignedInteger(new Uint8Array(0)))).toBe("020100");
@@ -223,7 +223,7 @@ describe("bit strings and booleans", () => {
     );
   });
 
-  it("knows two booleans", () => {
+  it("accepts only the two DER booleans", () => {
     expect(decodeBoolean(bytes("0101ff"), readTlv(bytes("0101ff"), 0))).toBe(true);
     expect(decodeBoolean(bytes("010100"), readTlv(bytes("010100"), 0))).toBe(false);
     expect(() => decodeBoolean(bytes("010101"), readTlv(bytes("010101"), 0))).toThrowError(

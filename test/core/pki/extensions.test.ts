@@ -1,4 +1,4 @@
-// Extensions written by us, read by others; IP addresses as RFC 5952 wants them.
+// Our encoded extensions are read by other libraries. IP addresses are formatted according to RFC 5952.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodeSequence, encodeTlv } from "../../../src/core/pki/der.ts";
@@ -60,19 +60,19 @@ describe("IP addresses", () => {
     ":1:2:3:4:5:6:7",
     "10.0.0.0/8",
     "localhost",
-  ])("'%s' is none", (text) => {
+  ])("'%s' is invalid", (text) => {
     expect(tryParseIpAddress(text)).toBeUndefined();
     expect(() => parseIpAddress(text)).toThrowError(expect.objectContaining({ code: "value-invalid" }));
   });
 
-  it("survive the round trip, as node's URL writes them", () => {
+  it("round-trip in the format of Node.js URL", () => {
     const group = fc.oneof(fc.constant(0), fc.nat(0xffff));
     fc.assert(
       fc.property(fc.array(group, { minLength: 8, maxLength: 8 }), (groups) => {
         const bytes = Uint8Array.from(groups.flatMap((g) => [g >> 8, g & 0xff]));
         const text = formatIpAddress(bytes);
         expect(parseIpAddress(text)).toEqual(bytes);
-        // URL knows no mixed notation; everything else is RFC 5952.
+        // URL does not support mixed notation. Everything else follows RFC 5952.
         if (!text.includes(".")) expect(new URL(`http://[${text}]/`).hostname).toBe(`[${text}]`);
       }),
       { numRuns: 500 },
@@ -83,7 +83,7 @@ describe("IP addresses", () => {
 describe("encoders", () => {
   const keyId = Uint8Array.of(1, 2, 3);
 
-  it("write the bytes of @peculiar/x509", () => {
+  it("produce the same bytes as @peculiar/x509", () => {
     const theirs = (extension: peculiar.Extension) => hex(new Uint8Array(extension.rawData));
     const names = [
       { type: "dns", value: "*.a.b" },
@@ -115,17 +115,17 @@ describe("encoders", () => {
     );
   });
 
-  it("keep every set of key usage bits", () => {
+  it("preserve every combination of key usage bits", () => {
     fc.assert(
       fc.property(fc.subarray([...keyUsageBits]), (bits) => {
         const der = encodeKeyUsage(bits, false);
-        // SEQUENCE, OID (5 bytes), OCTET STRING: the value begins behind them.
+        // The value starts after SEQUENCE, OID (5 bytes) and OCTET STRING.
         expect(decodeKeyUsage(der.subarray(9))).toEqual(bits);
       }),
     );
   });
 
-  it("refuse names that are not ASCII or no addresses", () => {
+  it("reject non-ASCII names and invalid addresses", () => {
     for (const name of [
       { kind: "dns", value: "主" },
       { kind: "dns", value: "" },
@@ -137,7 +137,7 @@ describe("encoders", () => {
 });
 
 describe("other kinds of names", () => {
-  it("are shown as well as can be, and never stop the reading", () => {
+  it("are displayed on a best-effort basis and never fail parsing", () => {
     const names = [
       encodeTlv(0xa4, encodeName([{ type: "CN", value: "x" }])),
       encodeTlv(0x88, encodeOid("1.2.3").subarray(2)),

@@ -1,4 +1,4 @@
-// Renewal changes what it must and nothing else: compared byte for byte, judged by openssl.
+// Renewal changes only the required fields. Results are compared byte for byte and verified with openssl.
 import { execFileSync } from "node:child_process";
 import { createHash, createPrivateKey } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -77,7 +77,9 @@ function extensionsOf(certificate: Certificate, wanted?: string): [string, strin
   return found.map(({ oid, der }) => [oid, hex(der)]);
 }
 
-/** SHA-1 of the key's bits, taken from the last bytes of the SPKI by other means than the code under test. */
+/**
+ * Computes the SHA-1 of the key bits from the last bytes of the SPKI, independently of the code under test.
+ */
 function keyIdOf(spkiDer: Uint8Array): string {
   const [, key] = readChildren(spkiDer, readTlv(spkiDer, 0));
   return createHash("sha1").update(decodeBitString(spkiDer, key!).bytes).digest("hex");
@@ -111,13 +113,13 @@ describe.each(Object.keys(keyKinds))("a leaf renewed under a %s authority", need
     expect(opensslVerify(ca.path, path, renewed.notBefore + dayMs)).toBe(`${path}: OK`);
   });
 
-  it("keeps every extension with the key kept", () => {
+  it("keeps every extension when the key is reused", () => {
     const renewed = renew(old.certificate, ca, { publicKeySpki: old.certificate.spkiDer });
     expect(extensionsOf(renewed)).toEqual(extensionsOf(old.certificate));
     expect(keyMatches(renewed, old.key)).toBe(true);
   });
 
-  it("is accepted by the authority renewed with the same key, and the old leaf too", () => {
+  it("verifies against the CA renewed with the same key, as does the old leaf", () => {
     const { notBefore } = ca.certificate;
     const validity = { notBefore, notAfter: notBefore + 20 * 365 * dayMs };
     const caDer = renewAuthority({ old: ca.certificate, key: ca.key, ...validity });
@@ -138,12 +140,12 @@ describe("renewing", needs("openssl"), () => {
     old = makeLeaf(dir, "leaf", ca, { kind: "RSA-2048", digest: "-sha384" });
   });
 
-  it("stays with SHA-384 under RSA and takes the curve's hash under ECDSA", () => {
+  it("keeps SHA-384 with RSA and uses the curve's hash with ECDSA", () => {
     expect(renew(old.certificate, ca).signatureAlgorithm).toBe("1.2.840.113549.1.1.12");
     expect(renew(old.certificate, other).signatureAlgorithm).toBe("1.2.840.10045.4.3.3");
   });
 
-  it("gives the AKI the values of another authority in the forms it had", () => {
+  it("updates the AKI for a different CA, keeping the same fields", () => {
     const renewed = renew(old.certificate, other);
     const aki = authorityKeyId(renewed)!;
     expect(hex(aki.keyId)).toBe(keyIdOf(other.certificate.spkiDer));
@@ -153,12 +155,12 @@ describe("renewing", needs("openssl"), () => {
     expect(opensslVerify(other.path, path, renewed.notBefore + dayMs)).toBe(`${path}: OK`);
   });
 
-  it("keeps an AKI of the key id alone that way", () => {
+  it("keeps an AKI that has only a key ID in that form", () => {
     const keyIdOnly = makeLeaf(dir, "keyid", ca, { aki: "keyid:always" });
     expect(Object.keys(authorityKeyId(renew(keyIdOnly.certificate, other))!)).toEqual(["keyId"]);
   });
 
-  it("computes the AKI of an authority without SKI", () => {
+  it("computes the AKI for a CA without an SKI", () => {
     const plain = makeAuthority(dir, "no-ski", {
       extensions: "basicConstraints=critical,CA:TRUE\nsubjectKeyIdentifier=none\n",
     });
@@ -168,7 +170,7 @@ describe("renewing", needs("openssl"), () => {
     );
   });
 
-  it("appends the names that are missing and leaves the others as they stand", () => {
+  it("appends missing names and leaves the others unchanged", () => {
     const added = [
       { kind: "ip", value: "fd00:0:0::100" },
       { kind: "dns", value: "lb.example.internal" },
@@ -191,7 +193,7 @@ describe("renewing", needs("openssl"), () => {
     expect(extensionsOf(renewed, "2.5.29.17")).toEqual(extensionsOf(old.certificate, "2.5.29.17"));
   });
 
-  it("gives a version 1 certificate a successor of version 3 with a leaf's extensions", () => {
+  it("renews a version 1 certificate as version 3 with leaf extensions", () => {
     const plain = makeLeaf(dir, "version1", ca, { isVersion1: true });
     expect(plain.certificate.version).toBe(1);
     const renewed = renew(plain.certificate, ca, {
@@ -212,7 +214,7 @@ describe("renewing", needs("openssl"), () => {
     expect(opensslVerify(ca.path, path, renewed.notBefore + dayMs)).toBe(`${path}: OK`);
   });
 
-  it("corrects what the role asks for: usages, subject, names left out; all else stays", () => {
+  it("corrects usages, subject and omitted names as the role requires, and keeps everything else", () => {
     const subjectDer = encodeName([{ type: "CN", value: "system:node:m1" }]);
     const [first] = subjectAltNames(old.certificate);
     const renewed = renew(old.certificate, ca, {
@@ -240,7 +242,7 @@ describe("renewing", needs("openssl"), () => {
     },
   );
 
-  it("writes a name that Go cannot read as one that it can", () => {
+  it("re-encodes a name that Go cannot parse", () => {
     const email = encodeSequence(encodeOid("2.5.4.3"), encodeTlv(0x13, Buffer.from("ops@example")));
     const subjectDer = encodeSequence(encodeTlv(0x31, email));
     const faulty = oddOne({ subjectDer, extensionsDer: [] });
@@ -265,7 +267,7 @@ describe("renewing", needs("openssl"), () => {
     );
   }
 
-  it("leaves `critical FALSE` out, as DER has it, and keeps an empty subject", () => {
+  it("omits `critical FALSE` as DER requires, and keeps an empty subject", () => {
     const oddEku = encodeSequence(
       encodeOid("2.5.29.37"),
       encodeTlv(0x01, Uint8Array.of(0)),
@@ -309,7 +311,7 @@ describe("renewing", needs("openssl"), () => {
     );
   });
 
-  it("is refused under an authority whose key usage lacks keyCertSign", () => {
+  it("is refused under a CA whose key usage lacks keyCertSign", () => {
     const mute = makeAuthority(dir, "mute", {
       extensions: "basicConstraints=critical,CA:TRUE\nkeyUsage=critical,cRLSign\n",
     });
@@ -321,7 +323,7 @@ describe("renewing", needs("openssl"), () => {
     );
   });
 
-  it("gives an authority a new key, SKI and AKI in a rollover, and the old one's names", () => {
+  it("gives a CA a new key, SKI and AKI in a rollover, and keeps its names", () => {
     const rolled = parseCertificate(
       renewAuthority({ old: ca.certificate, key: newKey, serial, notBefore: 0, notAfter: 1000 * dayMs }),
     );
@@ -365,7 +367,7 @@ describe("the control planes made by kubeadm", () => {
     expect(hex(authorityKeyId(renewed)?.keyId)).toBe(hex(authorityKeyId(old)?.keyId));
   });
 
-  it("keep serial 0 of an authority renewed with its key, as their leafs may name it", () => {
+  it("keep serial 0 of a CA renewed with the same key, because leaf certificates may refer to it", () => {
     const ca = authority("ca");
     expect(ca.certificate.anomalies).toEqual(["serial-zero"]);
     const renewed = parseCertificate(

@@ -1,4 +1,4 @@
-// Private keys in every form found on a node; what cannot be read says why, without a byte of the key.
+// Private keys in every format found on a node. Errors state the cause and contain no key material.
 import * as fc from "fast-check";
 import { createPrivateKey } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -71,14 +71,14 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(spkiPem(key.spkiDer)).toBe(fingerprintByOpenssl("rsa.pem"));
   });
 
-  it("reads SEC1 behind EC PARAMETERS", () => {
+  it("reads SEC1 after EC PARAMETERS", () => {
     expect(Buffer.from(ec).toString()).toMatch(/^-----BEGIN EC PARAMETERS-----/);
     const key = readPrivateKey(ec);
     expect([key.format, formatKeySpec(key.spec)]).toEqual(["sec1", "ECDSA-P256"]);
     expect(spkiPem(key.spkiDer)).toBe(fingerprintByOpenssl("ec.pem"));
   });
 
-  it("reads SEC1 that leaves its curve to EC PARAMETERS", () => {
+  it("reads SEC1 whose curve is only in EC PARAMETERS", () => {
     const [parameters, block] = parsePem(ec).blocks;
     const parts = readChildren(block!.der, readTlv(block!.der, 0)).filter(({ tag }) => tag !== 0xa0);
     const bare = encodeSequence(...parts.map(({ start, end }) => block!.der.subarray(start, end)));
@@ -114,7 +114,7 @@ describe("readPrivateKey", needs("openssl"), () => {
     });
   });
 
-  it("reads PKCS#8 under the label of PKCS#1, CRLF, and a key behind certificates", () => {
+  it("reads PKCS#8 with a PKCS#1 label, CRLF, and a key after certificates", () => {
     const der = createPrivateKey(Buffer.from(rsa)).export({ type: "pkcs8", format: "der" });
     const mislabelled = Buffer.from(encodePem("RSA PRIVATE KEY", der)).toString().replaceAll("\n", "\r\n");
     const file = Buffer.from(
@@ -124,7 +124,7 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(readPrivateKey(file).spkiDer).toEqual(readPrivateKey(rsa).spkiDer);
   });
 
-  it("asks for the passphrase of PBES2, and reads with it", () => {
+  it("requires the passphrase for PBES2, and decrypts with it", () => {
     const pem = make("enc.pem", [
       "pkcs8",
       "-topk8",
@@ -141,7 +141,7 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(() => readPrivateKey(parsePem(pem).blocks[0]!.der)).toThrowError(error("key-encrypted"));
   });
 
-  it.each(["rsa.pem", "ec.pem"])("asks for the passphrase of DEK-Info, and reads with it: %s", (name) => {
+  it.each(["rsa.pem", "ec.pem"])("requires the passphrase for DEK-Info, and decrypts with it: %s", (name) => {
     const args = name === "rsa.pem" ? ["rsa", "-traditional"] : ["ec"];
     const pem = make(`dek-${name}`, [...args, "-aes128", "-in", join(dir, name), "-passout", "pass:secret"]);
     expect(Buffer.from(pem).toString()).toContain("DEK-Info");
@@ -154,7 +154,7 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(() => readPrivateKey(pem, { passphrase: "wrong" })).toThrowError(error("key-malformed"));
   });
 
-  it("says what is wrong with everything else", () => {
+  it("reports the cause for any other input", () => {
     expect(read("")).toThrowError(error("key-malformed"));
     expect(read("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")).toThrowError(
       error("key-malformed", { reason: "no private key in the file" }),
@@ -175,7 +175,7 @@ describe("readPrivateKey", needs("openssl"), () => {
     expect(readPrivateKey(readFileSync(join(pki, "ca.key"))).format).toBe("sec1");
   });
 
-  it("survives mutations with coded errors alone, and never shows the key", () => {
+  it("throws only coded errors on mutated input, and never leaks the key", () => {
     const ders = [parsePem(rsa).blocks[0]!.der, parsePem(ec).blocks[1]!.der];
     fc.assert(
       fc.property(fc.constantFrom(...ders), fc.nat(), fc.nat(255), fc.boolean(), (der, where, value, cut) => {
@@ -195,7 +195,7 @@ describe("readPrivateKey", needs("openssl"), () => {
 });
 
 describe("encodePrivateKey", needs("openssl"), () => {
-  it("writes what it read, byte for byte", () => {
+  it("round-trips a key byte for byte", () => {
     const rsaKey = readPrivateKey(rsa);
     expect(Buffer.from(encodePrivateKey(rsaKey.keyObject, rsaKey.format)).equals(rsa)).toBe(true);
     const ecKey = readPrivateKey(ec);
@@ -207,7 +207,7 @@ describe("encodePrivateKey", needs("openssl"), () => {
     ).toBe(true);
   });
 
-  it("takes kubeadm's format for the kind when the old one does not fit", () => {
+  it("uses kubeadm's format for the key type when the old format does not apply", () => {
     const ecKey = readPrivateKey(ec).keyObject;
     expect(label(encodePrivateKey(ecKey, "pkcs1"))).toBe("EC PRIVATE KEY");
     expect(label(encodePrivateKey(readPrivateKey(rsa).keyObject, "sec1"))).toBe("RSA PRIVATE KEY");
@@ -222,17 +222,17 @@ describe("encodePrivateKey", needs("openssl"), () => {
 
 describe("key specs", needs("openssl"), () => {
   it.each(["RSA-2048", "RSA-3072", "RSA-4096", "ECDSA-P256", "ECDSA-P384", "ECDSA-P521", "Ed25519"])(
-    "%s has one spelling",
+    "%s has one canonical spelling",
     (text) => {
       expect(formatKeySpec(parseKeySpec(text.toLowerCase()))).toBe(text);
     },
   );
 
-  it.each(["RSA-1024", "P-256", "", "ed448"])("'%s' is none", (text) => {
+  it.each(["RSA-1024", "P-256", "", "ed448"])("'%s' is invalid", (text) => {
     expect(() => parseKeySpec(text)).toThrowError(error("value-invalid"));
   });
 
-  it("come out of public keys, odd modulus sizes included", () => {
+  it("are derived from public keys, including unusual modulus sizes", () => {
     expect(keySpecOfSpki(spki(newKeyPair("rsa", { modulusLength: 1023 })))).toEqual({
       kind: "rsa",
       bits: 1023,

@@ -1,4 +1,5 @@
-// The openssl command as an oracle: makes authorities and leafs no library of ours had a hand in, and judges ours.
+// Uses the openssl command as an oracle: it creates CAs and leaf certificates independently of our code, and
+// verifies ours.
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -92,7 +93,7 @@ subjectAltName=DNS:kubernetes.default.svc,DNS:*.example.internal,IP:10.96.0.1,IP
 export interface LeafOptions {
   readonly kind?: string;
   readonly digest?: string;
-  /** What the AKI holds: openssl's words. */
+  /** The content of the AKI, in openssl syntax. */
   readonly aki?: string;
   /** Without extensions: version 1. */
   readonly isVersion1?: boolean;
@@ -115,7 +116,7 @@ export function makeLeaf(dir: string, name: string, ca: Issued, options: LeafOpt
   return issued(`${base}.crt`, `${base}.key`);
 }
 
-/** `openssl verify` at an instant; returns its "OK" line or throws with its reason. */
+/** Runs `openssl verify` at the given time. Returns its "OK" line or throws with its reason. */
 export function opensslVerify(
   caPath: string,
   leafPath: string,

@@ -1,4 +1,4 @@
-// PEM files in every state of disrepair: what is there is found, what is not touched stays.
+// Malformed PEM files: every block is found, and unmodified bytes are preserved.
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { encodePem, parsePem, replacePemBlocks, type PemFile } from "../../../src/core/pki/pem.ts";
@@ -28,7 +28,7 @@ describe("encodePem", () => {
 });
 
 describe("parsePem", () => {
-  it("lists blocks with their bytes, range and line among comments and rubbish", () => {
+  it("lists blocks with their bytes, range and line among comments and garbage", () => {
     const content = `# my CA\n\nsubject=x\n${pemOne}\n\nBag Attributes\n${pemTwo}trailing \x00\xff rubbish`;
     const file = parse(content);
     expect(file.faults).toEqual([]);
@@ -41,14 +41,14 @@ describe("parsePem", () => {
     expect(content.slice(file.blocks[1]!.start, file.blocks[1]!.end)).toBe(pemTwo);
   });
 
-  it("reads CRLF, a BOM and blanks behind lines", () => {
+  it("reads CRLF, a BOM and trailing whitespace", () => {
     const file = parse(`\xef\xbb\xbf${pemOne.replaceAll("\n", "\r\n")}${pemTwo.replaceAll("\n", " \t\r\n")}`);
     expect(file).toMatchObject({ hasBom: true, lineEnding: "\r\n", faults: [] });
     expect(file.blocks.map(({ der }) => der)).toEqual([one, two]);
     expect(file.blocks[0]!.start).toBe(3);
   });
 
-  it("reads a file without a last newline, and one without line breaks in the body", () => {
+  it("reads a file without a final newline, and one without line breaks in the body", () => {
     expect(parse(pemOne.trimEnd()).blocks[0]).toMatchObject({ der: one, end: pemOne.length - 1 });
     const body = Buffer.from(one).toString("base64");
     expect(parse(`-----BEGIN A-----\n${body}\n-----END A-----\n`).blocks[0]?.der).toEqual(one);
@@ -62,7 +62,7 @@ describe("parsePem", () => {
     });
   });
 
-  it("names what is wrong and goes on with the next block", () => {
+  it("reports a malformed block and continues with the next one", () => {
     expect(parse(`${pemTwo}${pemOne.slice(0, 60)}`).faults).toEqual([{ kind: "truncated", line: 4 }]);
     const nested = parse(`${pemOne.slice(0, 60)}\n${pemTwo}`);
     expect(nested.faults).toEqual([{ kind: "nested-begin", line: 1 }]);
@@ -78,13 +78,13 @@ describe("parsePem", () => {
     expect(file.blocks).toHaveLength(1);
   });
 
-  it("reads both blocks when a missing newline glued them, and says so", () => {
+  it("reads two blocks joined by a missing newline, and reports it", () => {
     const file = parse(`${pemOne.trimEnd()}${pemTwo}`);
     expect(file.blocks.map(({ der }) => der)).toEqual([one, two]);
     expect(file.faults).toEqual([{ kind: "nested-begin", line: 5 }]);
   });
 
-  it("takes no words inside a line for a block", () => {
+  it("ignores markers in the middle of a line", () => {
     expect(labels(`see -----BEGIN CERTIFICATE----- below\n-----BEGIN nothing\n${pemTwo}`)).toEqual([
       "X509 CRL",
     ]);
@@ -92,7 +92,7 @@ describe("parsePem", () => {
     expect(parse("")).toMatchObject({ blocks: [], faults: [] });
   });
 
-  it("stays linear with 10,000 blocks, with 100 MB, and with BEGINs alone", () => {
+  it("takes linear time for 10,000 blocks, 100 MB, and BEGIN lines without END", () => {
     const many = Buffer.from(pemOne.repeat(10_000));
     expect(parsePem(many).blocks).toHaveLength(10_000);
     const begins = parsePem(Buffer.from("-----BEGIN A-----\n".repeat(100_000)));
@@ -117,7 +117,7 @@ describe("replacePemBlocks", () => {
     expect(text(replacePemBlocks(content, new Map()))).toBe(text(content));
   });
 
-  it("takes over CRLF and a missing last newline", () => {
+  it("preserves CRLF and a missing final newline", () => {
     const content = Buffer.from(pemOne.trimEnd().replaceAll("\n", "\r\n"));
     const changed = replacePemBlocks(content, new Map([[parsePem(content).blocks[0]!, replacement]]));
     expect(text(changed)).toBe(text(replacement).trimEnd().replaceAll("\n", "\r\n"));
@@ -130,7 +130,7 @@ describe("replacePemBlocks", () => {
     );
   });
 
-  it("keeps arbitrary rubbish between blocks", () => {
+  it("preserves arbitrary garbage between blocks", () => {
     const junk = fc
       .string({ unit: "binary-ascii" })
       .map((s) => (s === "" ? "" : `${s.replaceAll("-----", "")}\n`));
@@ -158,7 +158,7 @@ describe("replacePemBlocks", () => {
     );
   });
 
-  it("never throws on anything", () => {
+  it("never throws on arbitrary input", () => {
     const pieces = fc.constantFrom(
       "-----BEGIN A-----",
       "-----END A-----",

@@ -1,4 +1,4 @@
-// The public half that is read without OpenSSL is OpenSSL's, and a key that Go would refuse is told.
+// The public key derived without OpenSSL matches OpenSSL's, and keys that Go would reject are reported.
 import { expect, it } from "vitest";
 import { attempt } from "../../../src/core/model/errors.ts";
 import { makeKey } from "../../../src/lab/lab-issuer.ts";
@@ -6,7 +6,7 @@ import { encodePem } from "../../../src/core/pki/pem.ts";
 import { encodePrivateKey } from "../../../src/core/pki/keys.ts";
 import { readPublicHalf } from "../../../src/core/pki/public-half.ts";
 
-it.each(["RSA-2048", "ECDSA-P256", "ECDSA-P384"])("is that of OpenSSL for %s", async (algorithm) => {
+it.each(["RSA-2048", "ECDSA-P256", "ECDSA-P384"])("matches OpenSSL for %s", async (algorithm) => {
   const { keyObject, spec, spkiDer } = await makeKey(algorithm);
   expect(readPublicHalf(encodePrivateKey(keyObject, "pkcs1"))).toEqual({ spec, spkiDer });
 });

@@ -26,13 +26,13 @@ describe("a public key", () => {
     expect(isSamePublicKey(written(one), written(other))).toBe(false);
   });
 
-  it("with leading zeros in a coordinate keeps them", () => {
+  it("keeps leading zeros in a coordinate", () => {
     let key = curve("P-256");
     while (written(key).at(-64) !== 0) key = curve("P-256");
     expect(spkiOf(key)).toEqual(written(key));
   });
 
-  it("is the same one with its point in the short form", () => {
+  it("equals the same key with a compressed point", () => {
     const long = written(curve("P-256"));
     const [x, y] = [long.subarray(-64, -32), long.subarray(-32)];
     const compressed = 2 + ((y.at(-1) ?? 0) % 2);
@@ -42,7 +42,7 @@ describe("a public key", () => {
     expect(isSamePublicKey(written(curve("P-256")), short)).toBe(false);
   });
 
-  it("of another kind is another one, and the next private key can be read", () => {
+  it("differs from a key of another type, and the comparison does not break reading the next private key", () => {
     const { privateKey } = newKeyPair("ec", { namedCurve: "P-256" });
     const der = privateKey.export({ type: "pkcs8", format: "der" });
     const keys = Object.values(kinds).map((make) => written(make()));
@@ -54,7 +54,7 @@ describe("a public key", () => {
     }
   });
 
-  it("that OpenSSL cannot read is none", () => {
+  it("is invalid if OpenSSL cannot read it", () => {
     expect(readPublicKey(Uint8Array.of(0x30, 0))).toBeUndefined();
   });
 });

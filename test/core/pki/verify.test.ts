@@ -1,4 +1,5 @@
-// Chains by signature: same subjects, rollovers, expired doubles; every fault has its name.
+// Building chains by signature: identical subjects, rollovers and expired duplicates. Every failure has a
+// specific reason.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -83,17 +84,17 @@ const leafOf = (issuerKey: PrivateKey, more: Partial<Make> = {}) =>
 const leafA = leafOf(keyA);
 
 describe("isSignedBy", () => {
-  it("tells two authorities of the same subject apart", () => {
+  it("distinguishes two CAs with the same subject", () => {
     expect([isSignedBy(leafA, caA), isSignedBy(leafA, caB)]).toEqual([true, false]);
     expect(isSignedBy(caA, caA)).toBe(true);
     expect(isSignedBy(leafA, leafA)).toBe(false);
   });
 
-  it("wants the name as well as the signature", () => {
+  it("requires both the issuer name and the signature to match", () => {
     expect(isSignedBy(leafA, make({ subject: "other", key: keyA }))).toBe(false);
   });
 
-  it("sees a changed byte", () => {
+  it("detects a changed byte", () => {
     const changed = Uint8Array.from(leafA.der);
     const at = Buffer.from(changed).indexOf("leaf");
     changed[at] = "L".charCodeAt(0);
@@ -159,7 +160,7 @@ describe("keyMatches", () => {
 });
 
 describe("verifyChain", () => {
-  it("finds the right authority among doubles, in either order", () => {
+  it("finds the right CA among duplicates, in either order", () => {
     for (const anchors of [
       [caA, caB],
       [caB, caA],
@@ -169,7 +170,7 @@ describe("verifyChain", () => {
     expect(verifyChain({ leaf: leafA, anchors: [caB], atMs: now })).toEqual({ ok: false, reason: "no-path" });
   });
 
-  it("takes the authority renewed with the same key, wherever the expired one stands", () => {
+  it("prefers the CA renewed with the same key, wherever the expired one is listed", () => {
     const expired = make({ subject: "kubernetes", key: keyA, from: start - 400 * dayMs, days: 365 });
     for (const anchors of [
       [expired, caA],
@@ -184,7 +185,7 @@ describe("verifyChain", () => {
     });
   });
 
-  it("walks the four ways of a rollover (RFC 4210 section 4.4)", () => {
+  it("verifies the four cases of a rollover (RFC 4210 section 4.4)", () => {
     const oldWithNew = make({ subject: "kubernetes", key: keyA, issuer: "kubernetes", issuerKey: keyB });
     const newWithOld = make({ subject: "kubernetes", key: keyB, issuer: "kubernetes", issuerKey: keyA });
     const leafB = leafOf(keyB);
@@ -225,7 +226,7 @@ describe("verifyChain", () => {
     expect(openssl(["verify", ...args, leafPath]).trim()).toBe(`${leafPath}: OK`);
   });
 
-  it("names times, and looks past them when told to", () => {
+  it("reports validity errors, and ignores them on request", () => {
     const early = leafOf(keyA, { from: start + 10 * dayMs });
     expect(verifyChain({ leaf: early, anchors: [caA], atMs: now })).toMatchObject({
       reason: "not-yet-valid",
@@ -247,7 +248,7 @@ describe("verifyChain", () => {
     ["not-a-ca", { more: [encodeKeyUsage(["cRLSign"])] }],
     ["name-constraints-unchecked", { more: [encodeExtension("2.5.29.30", true, Uint8Array.of(0x30, 0))] }],
     ["unhandled-critical-extension", { more: [encodeExtension("1.2.3.4", true, Uint8Array.of(5, 0))] }],
-  ])("says %s of the authority", (reason, change) => {
+  ])("reports %s for the CA", (reason, change) => {
     const anchor = make({ subject: "kubernetes", key: keyA, ...change });
     expect(verifyChain({ leaf: leafA, anchors: [anchor], atMs: now })).toMatchObject({
       ok: false,
@@ -274,8 +275,8 @@ describe("verifyChain", () => {
     expect(verifyChain({ leaf: leafA, anchors: [leafA], atMs: now })).toEqual({ ok: true, path: [leafA] });
   });
 
-  it("stays bounded with authorities that all sign each other", () => {
-    // Without a limit, thirty of them have more paths than anyone could walk.
+  it("takes bounded time with CAs that all sign each other", () => {
+    // Without a limit, thirty of them have too many paths to search.
     const doubles = Array.from({ length: 30 }, (_, i) =>
       make({ subject: "kubernetes", key: keyA, days: i + 1 }),
     );
@@ -286,7 +287,7 @@ describe("verifyChain", () => {
     });
   });
 
-  it("tells the authorities of the control planes apart", () => {
+  it("distinguishes the CAs of the control planes", () => {
     const pki = join(unpackFixtures(), "kubeadm-ha-expired/m1/etc/kubernetes/pki");
     const read = (name: string) => readCertificate(join(pki, name));
     const anchors = [read("ca.crt"), read("etcd/ca.crt"), read("front-proxy-ca.crt")];

@@ -1,4 +1,5 @@
-// What a CA hands back, as mails, tickets and Windows hand it on: the certificate is found, or the file says what it is.
+// Signed certificates from an external CA, as delivered by email, tickets and Windows. The certificate is
+// found, or the file type is reported.
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -28,7 +29,7 @@ const forms: readonly (readonly [string, () => Buffer])[] = [
   ["base64 of PEM", () => Buffer.from(Buffer.from(pem).toString("base64"))],
 ];
 
-describe("an answer", () => {
+describe("a signed certificate", () => {
   it.each(forms)("is read from %s", (_, saved) => {
     const { certificates, faults } = answerCertificates(saved());
     expect(faults).toEqual([]);
@@ -47,7 +48,7 @@ describe("an answer", () => {
     ]);
   });
 
-  it("is not looked for in a note or a picture beside it", () => {
+  it("is not searched for in a note or an image next to it", () => {
     for (const note of [Buffer.from("signed today\n"), Buffer.from("\u0089PNG\r\n\u001a\n", "latin1")])
       expect(answerCertificates(note)).toEqual({ certificates: [], faults: [] });
   });

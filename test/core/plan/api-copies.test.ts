@@ -75,17 +75,17 @@ describe("a leaf certificate in an object", () => {
     ["other usages", { usages: ["serverAuth"] }],
     ["other alternative names", { sans: [{ kind: "dns", value: "a.example" }] }],
     ["a later expiry date", { notAfter: now + 5 * day }],
-  ])("is no copy with %s", async (_, change) => {
+  ])("is not a copy with %s", async (_, change) => {
     expect(select(pairOf(await leaf(change)))).toBeUndefined();
   });
 
-  it("is no copy if another CA of the same name signed it", async () => {
+  it("is not a copy if another CA of the same name signed it", async () => {
     expect(
       select(pairOf(await leaf({}, await makeAuthority("etcd-ca", "ECDSA-P256", years)))),
     ).toBeUndefined();
   });
 
-  it("gets no key without its own key, or with a key that only states its public half", async () => {
+  it("gets no private key unless the object holds its key, not just a matching public part", async () => {
     const { crt } = pairOf(made.old);
     const stranger = await leaf({});
     const sec1 = (pair: LabPair): Buffer => pair.key.keyObject.export({ type: "sec1", format: "der" });
@@ -131,7 +131,7 @@ describe("a leaf certificate in an object", () => {
   });
 });
 
-it("bounds a survey, except for what the run changes", () => {
+it("limits the copies listed in a survey, except those that the run changes", () => {
   const found = (data: Json) => selectCopy(configMap(data), made.sources, { isNamed: true, others: "list" })!;
   const [keyless, updated] = [found({ crt: pairOf(made.old).crt }), found(pairOf(made.old))];
   const copies = [keyless, updated].flatMap((one) => Array.from({ length: 600 }, () => one));
@@ -188,7 +188,7 @@ describe("a pod that holds the old CA", () => {
     );
   });
 
-  it("is not concerned if it mounts no token, or was created after the renewal", () => {
+  it("is not affected if it mounts no token, or was created after the renewal", () => {
     expect(decide({}, { oldCa: "all" }, { mountsCa: false })).toBeUndefined();
     expect(decide({}, { oldCa: "all" }, { createdAt: now, caLoadedAt: now })).toBeUndefined();
   });

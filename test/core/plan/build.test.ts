@@ -1,4 +1,4 @@
-// What is planned and why: selection with its reasons, refusals with theirs, notices, and what the digest covers.
+// Building a plan: selection and its reasons, refusals, notices, and what the digest covers.
 import { createPrivateKey } from "node:crypto";
 import { cpSync, readFileSync, rmSync, writeFileSync, mkdirSync } from "node:fs";
 import * as fc from "fast-check";
@@ -35,7 +35,7 @@ async function planOf(root: string, changes: Partial<RenewRequest> = {}, at = to
   return buildPlan(await factsOf(root, at), { ...renewRequest, ...changes }, frame);
 }
 
-/** `apiserver: expired` for each slot that is not kept for being healthy. */
+/** Returns entries like `apiserver: expired` for each slot, except those kept as healthy. */
 function toldBy(plan: Plan): readonly string[] {
   return plan.decisions.flatMap(({ slot, action, reasons }) => {
     const codes = reasons.map(({ code }) => code);
@@ -81,7 +81,7 @@ describe("the default selection", () => {
       },
     ],
   ] as readonly (readonly [string, (root: string) => void | Promise<void>])[])(
-    "takes what is %s, and says so",
+    "selects certificates that are %s, and reports the reason",
     async (reason, defect) => {
       const root = await controlPlane();
       await defect(root);
@@ -89,14 +89,14 @@ describe("the default selection", () => {
     },
   );
 
-  it("leaves what ends just after the threshold, and moves with --within", async () => {
+  it("skips certificates that expire just after the threshold, which --within changes", async () => {
     const root = await controlPlane();
     await leaf(root, { notAfter: today + 30 * day });
     expect(toldBy(await planOf(root))).toEqual([]);
     expect(toldBy(await planOf(root, { withinSeconds: 31 * 86_400 }))).toEqual(["apiserver: renew expiring"]);
   });
 
-  it("leaves a linked kubelet certificate to the kubelet until its rotation is overdue, and an embedded one not", async () => {
+  it("leaves a symlinked kubelet certificate to the kubelet until rotation is overdue, but not an embedded one", async () => {
     const withinSeconds = 60 * 86_400;
     const kubelet = async (kind: "linked" | "embedded", age: number): Promise<unknown> =>
       (
@@ -114,7 +114,7 @@ describe("the default selection", () => {
     expect(await kubelet("embedded", 320)).toEqual(renewed);
   });
 
-  it("says externally managed for what expired below a CA whose key is elsewhere", async () => {
+  it("reports expired certificates of an external CA as externally managed", async () => {
     const plan = await planOf(fixture("kubeadm-external-ca-expired/m1"), {}, Date.UTC(2026, 10, 22));
     expect(toldBy(plan).filter((line) => line.endsWith("keep externally-managed"))).toEqual(
       [
@@ -130,7 +130,7 @@ describe("the default selection", () => {
   });
 });
 
-describe("a fault of one CA or one key, and the rest of what is due", () => {
+describe("a problem with one CA or key while other certificates are due", () => {
   const at = issuedAt + 364 * day;
   const etcd = ["apiserver-etcd-client", "etcd-healthcheck-client", "etcd-peer", "etcd-server"];
   const encrypt = (root: string, path: string): void => {
@@ -151,7 +151,7 @@ describe("a fault of one CA or one key, and the rest of what is due", () => {
     ["authority-not-usable", (root: string) => writeFileSync(pki(root, "etcd/ca.crt"), "x")],
     ["authority-not-usable", (root: string) => writeFileSync(pki(root, "etcd/ca.key"), "x")],
     ["key-encrypted", (root: string) => encrypt(root, "etcd/ca.key")],
-  ])("%s: all that this CA signed stays out together, the others are renewed", async (code, damage) => {
+  ])("%s: skips all certificates of that CA and renews the others", async (code, damage) => {
     const root = await controlPlane();
     damage(root);
     const plan = await planOf(root, {}, at);
@@ -162,7 +162,7 @@ describe("a fault of one CA or one key, and the rest of what is due", () => {
     expect(plan.guards.filter(({ address }) => address.includes("/etcd/ca."))).toEqual([]);
   });
 
-  it("an encrypted key leaves out its own certificate alone", async () => {
+  it("an encrypted key excludes only its own certificate", async () => {
     const root = await controlPlane();
     encrypt(root, "apiserver.key");
     const plan = await planOf(root, {}, at);
@@ -171,13 +171,16 @@ describe("a fault of one CA or one key, and the rest of what is due", () => {
     expect(toldBy(plan)).toContain("etcd-server: renew expiring");
   });
 
-  it.each([{ names: ["apiserver", "etcd-peer"] }, { all: true }])("%o is refused whole", async (changes) => {
-    const root = await controlPlane();
-    encrypt(root, "apiserver.key");
-    const plan = await planOf(root, changes, at);
-    expect(refusalsOf(plan)).toEqual(["key-encrypted m1/apiserver"]);
-    expect([plan.phases, plan.guards]).toEqual([[], []]);
-  });
+  it.each([{ names: ["apiserver", "etcd-peer"] }, { all: true }])(
+    "%o is refused entirely",
+    async (changes) => {
+      const root = await controlPlane();
+      encrypt(root, "apiserver.key");
+      const plan = await planOf(root, changes, at);
+      expect(refusalsOf(plan)).toEqual(["key-encrypted m1/apiserver"]);
+      expect([plan.phases, plan.guards]).toEqual([[], []]);
+    },
+  );
 
   it("when nothing else is due the plan is refused, not empty", async () => {
     const root = await controlPlane();
@@ -196,7 +199,7 @@ describe("a copy whose original", () => {
   it.each([
     ["is broken", (root: string) => writeFileSync(`${root}/etc/kubernetes/admin.conf`, "{")],
     ["is gone", (root: string) => rmSync(`${root}/etc/kubernetes/admin.conf`)],
-  ])("%s is not called another identity", async (_, damage) => {
+  ])("%s is not reported as a different identity", async (_, damage) => {
     const root = await controlPlane();
     damage(root);
     expect(reasonsOf(await planOf(root))).toEqual([
@@ -206,7 +209,7 @@ describe("a copy whose original", () => {
     expect(refusal).toMatchObject({ reason: "its original admin.conf cannot be read" });
   });
 
-  it("stays as it is, stays too: due, and for that reason", async () => {
+  it("is not renewed is skipped too, and reported as due with that reason", async () => {
     const root = await controlPlane();
     rmSync(pki(root, "ca.key"));
     expect(reasonsOf(await planOf(root, {}, issuedAt + 364 * day))).toEqual([
@@ -215,8 +218,8 @@ describe("a copy whose original", () => {
   });
 });
 
-describe("named and asked for", () => {
-  it("names narrow the selection to themselves", async () => {
+describe("explicit selection and options", () => {
+  it("names limit the selection", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const plan = await planOf(root, { names: ["etcd-peer", "m1/scheduler.conf"] }, Date.UTC(2026, 10, 22));
     expect(toldBy(plan)).toEqual([
@@ -225,7 +228,7 @@ describe("named and asked for", () => {
     ]);
   });
 
-  it("--all takes everything that kubeadm takes, copies behind it, and never the kubelet's own", async () => {
+  it("--all selects what kubeadm renews plus the copies, but never the kubelet's own certificates", async () => {
     const told = toldBy(await planOf(await controlPlane(), { all: true }));
     expect(told).toHaveLength(12);
     expect(told.filter((line) => line.endsWith("renew requested"))).toHaveLength(11);
@@ -233,7 +236,7 @@ describe("named and asked for", () => {
   });
 
   it.each([["api-server"], ["admin"], ["m2/apiserver"]])(
-    "an unknown name %s is told with the known ones",
+    "an unknown name %s is reported with the known names",
     async (name) => {
       const error: unknown = await planOf(await controlPlane(), { names: [name] }).catch(
         (thrown: unknown) => thrown,
@@ -276,13 +279,13 @@ describe("named and asked for", () => {
       },
       today,
     ],
-  ])("%s refuses the one that was named", async (code, defect, at) => {
+  ])("%s refuses the named certificate", async (code, defect, at) => {
     const root = await controlPlane();
     defect(root);
     expect(refusalsOf(await planOf(root, { names: ["apiserver"] }, at))).toEqual([`${code} m1/apiserver`]);
   });
 
-  it("a copy that follows nothing is refused when it is named, not left out", async () => {
+  it("a named copy without an original is refused, not skipped", async () => {
     const root = await controlPlane();
     rmSync(`${root}/etc/kubernetes/admin.conf`);
     expect(refusalsOf(await planOf(root, { names: ["root/.kube/config"] }))).toEqual([
@@ -290,7 +293,7 @@ describe("named and asked for", () => {
     ]);
   });
 
-  it("a key that two certificates share is kept or refused, never replaced under one of them", async () => {
+  it("a key shared by two certificates is kept or refused, never replaced for only one of them", async () => {
     const root = await controlPlane();
     edit(root, "etc/kubernetes/manifests/etcd.yaml", "/etcd/peer.key", "/etcd/server.key");
     const names = ["etcd-server"];
@@ -298,7 +301,7 @@ describe("named and asked for", () => {
     expect(refusalsOf(await planOf(root, { names, keepKey: true }))).toEqual([]);
   });
 
-  it("--keep-key is refused where the key is not the certificate's", async () => {
+  it("--keep-key is refused when the key does not match the certificate", async () => {
     const root = await controlPlane();
     cpSync(pki(root, "front-proxy-client.key"), pki(root, "apiserver.key"));
     expect(refusalsOf(await planOf(root, { names: ["apiserver"], keepKey: true }))).toEqual([
@@ -306,7 +309,7 @@ describe("named and asked for", () => {
     ]);
   });
 
-  it("--keep-key and --key-algorithm are in the step, and a kept key's file is not written", async () => {
+  it("--keep-key and --key-algorithm are recorded in the step, and a kept key's file is not written", async () => {
     const root = await controlPlane();
     const step = (plan: Plan): unknown => plan.phases.find(({ id }) => id === "issue")?.nodes[0]?.steps[0];
     const names = ["apiserver"];
@@ -323,7 +326,7 @@ describe("named and asked for", () => {
     ).toEqual(["written apiserver.crt", "read apiserver.key", "read ca.crt", "read ca.key"]);
   });
 
-  it("a validity past the CA's end is capped, and the plan says to what", async () => {
+  it("a validity beyond the CA's expiry is capped, and the plan reports the limit", async () => {
     const plan = await planOf(await controlPlane({ caValiditySeconds: 200 * 86_400 }), {
       names: ["apiserver"],
     });
@@ -340,7 +343,7 @@ describe("named and asked for", () => {
     });
   });
 
-  it("says which processes have to start again, and where a window opens", async () => {
+  it("reports which processes need a restart, and which have a swap window", async () => {
     const plan = await planOf(await controlPlane(), { names: ["etcd-server", "scheduler.conf"] });
     expect(plan.notices).toEqual([
       { code: "swap-window", consumers: ["etcd"] },
@@ -349,8 +352,8 @@ describe("named and asked for", () => {
   });
 });
 
-describe("the order of restarts by hand", () => {
-  it("is the engine's: the kubelet, what others need, what judges others last", async () => {
+describe("the order of manual restarts", () => {
+  it("matches the engine's: the kubelet, then dependencies, and the controller-manager last", async () => {
     const plan = await planOf(fixture("kubeadm-ha-expired/m1"), { all: true });
     const notice = plan.notices.find(({ code }) => code === "restart-needed");
     expect(notice).toEqual({
@@ -363,7 +366,7 @@ describe("the order of restarts by hand", () => {
 describe("the digest", () => {
   const dueOf = async (): Promise<string> => fixture("kubeadm-ha-expired/m1");
 
-  it("does not move with the clock", async () => {
+  it("does not depend on the clock", async () => {
     const root = await dueOf();
     const [one, other] = [
       await planOf(root, {}, Date.UTC(2026, 10, 22)),
@@ -373,7 +376,7 @@ describe("the digest", () => {
     expect(one.digest).toBe(other.digest);
   });
 
-  it("moves with every value of every guard and step, with profile and root, not with the tool", async () => {
+  it("changes with every guard and step value, the profile and the root, but not the tool version", async () => {
     const plan = await planOf(await dueOf(), { names: ["apiserver", "admin.conf"] }, Date.UTC(2026, 10, 22));
     const { digest, ...base } = plan;
     const changed = [
@@ -390,7 +393,7 @@ describe("the digest", () => {
     expect(digestOfPlan({ ...base, toolVersion: "1.2.4", profile })).toBe(digest);
   });
 
-  it("of version 0.1.0 holds for what it was given for, and for nothing else", async () => {
+  it("of version 0.1.0 is accepted only for the content that it was computed from", async () => {
     const plan = await planOf(await dueOf(), { names: ["apiserver"] }, Date.UTC(2026, 10, 22));
     const { format, toolVersion, root, profile, guards, phases } = plan;
     const covered = { format, toolVersion, root, profile, guards, phases };
@@ -399,7 +402,7 @@ describe("the digest", () => {
     const changed = leavesOf(covered).map((each) => ({ ...plan, ...each, digest }));
     expect(changed.length).toBeGreaterThan(50);
     expect(changed.filter(isIntact)).toEqual([]);
-    // Without what only the older content has, the newer digest is no older one's.
+    // A new-format digest must not pass as an old one when the fields of the old format are missing.
     const { toolVersion: _, ...bare } = plan;
     const stripped = `sha256:${sha256Hex(Buffer.from(canonicalJson({ ...covered, toolVersion: undefined })))}`;
     expect(isIntact({ ...bare, digest: stripped } as Plan)).toBe(false);
@@ -413,7 +416,7 @@ describe("the digest", () => {
   });
 });
 
-/** The value once for each of its leaves, with that leaf changed. */
+/** Returns one variant of the value per leaf, with that leaf changed. */
 function leavesOf<T>(value: T): readonly T[] {
   const variants = (node: unknown): readonly unknown[] => {
     if (Array.isArray(node))
@@ -437,15 +440,15 @@ describe("a saved plan", () => {
     ["cut short", '{"format":"perennial/plan/v1"}', makeReason("{} is missing", "toolVersion")],
     ["not UTF-8", Buffer.from([0x7b, 0xff, 0x7d]), "not a JSON object"],
     ["huge", Buffer.alloc(4 * 1024 * 1024 + 1), makeReason("larger than {} bytes", 4194304)],
-  ])("that is %s is told", (_, bytes, reason) => {
+  ])("that is %s is rejected", (_, bytes, reason) => {
     expect(() => parsePlan("p.json", Buffer.from(bytes))).toThrow(
       expect.objectContaining({ code: "plan-invalid", params: { path: "p.json", reason } }),
     );
   });
 });
 
-describe("whatever the facts are", () => {
-  /** Turns one slot's stored state into something else. */
+describe("for arbitrary facts", () => {
+  /** Mutates the stored state of one slot. */
   const defect = fc.record({
     at: fc.nat(),
     certificate: fc.constantFrom("as it is", "missing", "unreadable", "broken"),

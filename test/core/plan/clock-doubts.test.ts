@@ -1,4 +1,4 @@
-// What speaks against a clock, and what a plan makes of it.
+// Detecting clock skew, and its effect on a plan.
 import { describe, expect, it } from "vitest";
 import type { ClockWitness } from "../../../src/core/model/clock.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
@@ -31,7 +31,7 @@ const peer = (instant: number): ClockWitness => ({
 });
 
 describe("a clock", () => {
-  it("is doubted when files or journals are more than five minutes younger than it", () => {
+  it("is suspect when files or journals are more than five minutes in the future", () => {
     expect(codes(file(at + 5 * minute), run(at + 5 * minute))).toEqual([]);
     expect(codes(file(at + 5 * minute + 1), run(at + 5 * minute + 1))).toEqual([
       "clock-behind-file",
@@ -39,16 +39,16 @@ describe("a clock", () => {
     ]);
   });
 
-  it("is not doubted for old files: a node may have been off for years", () => {
+  it("is not suspect because of old files: a node may have been off for years", () => {
     expect(codes(file(at - 3000 * day), run(at - 3000 * day))).toEqual([]);
   });
 
-  it("is doubted when another machine says another time, earlier or later", () => {
+  it("is suspect when another machine reports an earlier or later time", () => {
     expect(codes(peer(at + 5 * minute), peer(at - 5 * minute))).toEqual([]);
     expect(codes(peer(at - 730 * day), peer(at + 6 * minute))).toEqual(["clock-differs", "clock-differs"]);
   });
 
-  it("is told with the object and the instant", () => {
+  it("is reported with the object and the timestamp", () => {
     expect(clockDoubts([file(at + day), run(at + day), peer(at + day)], { node: "m1", at })).toEqual([
       {
         code: "clock-behind-file",
@@ -86,7 +86,7 @@ describe("a plan on a clock that is behind", () => {
     expect(refused(buildPlan({ ...facts, clock: [file(today)] }, renewRequest, frame))).toEqual([]);
   });
 
-  it("goes on by explicit word, and names what was overruled", async () => {
+  it("proceeds with --accept-clock, and lists the overridden evidence", async () => {
     const facts = await factsOf(await controlPlane(), issuedAt + 366 * day);
     const clock = [file(facts.at + day)];
     const request = { ...renewRequest, acceptClock: true };
@@ -99,16 +99,16 @@ describe("a plan on a clock that is behind", () => {
     expect(plan.digest).toBe(buildPlan(facts, renewRequest, frame).digest);
   });
 
-  it("says nothing of a word that was not needed", async () => {
+  it("does not mention an override that was not needed", async () => {
     const facts = await factsOf(await controlPlane());
     const plan = buildPlan({ ...facts, clock: [] }, { ...renewRequest, acceptClock: true }, frame);
     expect(plan.notices.map(({ code }) => code)).not.toContain("clock-accepted");
   });
 
-  it("is refused before the CA begins, and not for one certificate that begins later", async () => {
+  it("is refused when the CA is not yet valid, but not when a single certificate is not yet valid", async () => {
     const root = await controlPlane();
     const before = await factsOf(root, issuedAt - day);
-    // CA and leafs alike were made a day later than it is.
+    // The CA and the leaf certificates were all issued one day in the future.
     expect(new Set(refused(buildPlan({ ...before, clock: [] }, renewRequest, frame)))).toContain(
       "clock-behind-certificate",
     );

@@ -23,7 +23,7 @@ function issued(keyKept: boolean): ReadonlyMap<string, IssuedMaterial> {
 const filler = fc.stringMatching(/^[a-z# \t]{0,20}$/).map((line) => `${line}\n`);
 
 describe("composing a certificate file", () => {
-  it("replaces the certificate of that number and nothing else, whatever stands around it", () => {
+  it("replaces only the certificate at the given index, whatever surrounds it", () => {
     fc.assert(
       fc.property(
         fc.array(fc.tuple(filler, fc.nat({ max: 7 })), { minLength: 1, maxLength: 4 }),
@@ -57,7 +57,7 @@ describe("composing a certificate file", () => {
   it.each([
     `Certificate:\n    Data:\n        Version: 3 (0x2)\n        Not After : Dec  1 2026\n    Signature Value:\n        6a:55\n`,
     `Bag Attributes\n    localKeyID: 01 02\nsubject=CN = old\nissuer=CN = ca\n`,
-  ])("drops what openssl says of the old certificate, and no comment: %j", (told) => {
+  ])("drops openssl's text dump of the old certificate, but keeps comments: %j", (told) => {
     const old = Buffer.from(`# mine\n${told}${pem("CERTIFICATE", 1)}# tail\n`);
     const content = { form: "pem-certificate", slot, index: 0 } as const;
     expect(text(composeObject({ old, content, issued: issued(false) }))).toBe(
@@ -65,7 +65,7 @@ describe("composing a certificate file", () => {
     );
   });
 
-  it("keeps a missing last newline missing", () => {
+  it("does not add a missing final newline", () => {
     const old = Buffer.from(pem("CERTIFICATE", 1).trimEnd());
     const composed = composeObject({
       old,
@@ -101,7 +101,7 @@ describe("composing a key file", () => {
     );
   };
 
-  it("replaces the key and keeps the parameters before it where they are the new key's, too", () => {
+  it("replaces the key and keeps the preceding parameters if they match the new key", () => {
     const key = keyOf("prime256v1");
     expect(renewed(`# mine\n${parameters}${pem("EC PRIVATE KEY", 1)}`, key)).toBe(
       `# mine\n${parameters}${text(key)}`,
@@ -109,14 +109,14 @@ describe("composing a key file", () => {
   });
 
   // https://github.com/kubernetes/kubernetes/issues/40589
-  it("leaves the key alone where the parameters are of another curve, or of none", () => {
+  it("keeps only the key when the parameters are for another curve or for none", () => {
     const { privateKey } = newKeyPair("rsa", { modulusLength: 2048 });
     const rsa = Buffer.from(privateKey.export({ type: "pkcs1", format: "pem" }).toString());
     const old = `${parametersOf("1.3.132.0.34")}${pem("EC PRIVATE KEY", 1)}`;
     for (const key of [rsa, keyOf("prime256v1")]) expect(renewed(old, key)).toBe(text(key));
   });
 
-  it("does not leave the old key standing as text", () => {
+  it("does not leave a text dump of the old key", () => {
     const key = keyOf("prime256v1");
     const told = `Private-Key: (256 bit)\npriv:\n    de:ad:be:ef\nASN1 OID: prime256v1\nNIST CURVE: P-256\n`;
     const old = pem("EC PRIVATE KEY", 1);
@@ -127,7 +127,7 @@ describe("composing a key file", () => {
   });
 
   it.each(["", "-----BEGIN EC PRIVATE KEY-----\nMHc", "junk"])(
-    "writes a whole new one over %j",
+    "writes a complete new file over %j",
     (damaged) => {
       expect(
         text(
@@ -153,7 +153,7 @@ describe("composing a combined file", () => {
   const old = Buffer.from(`${pem("PRIVATE KEY", 1)}${pem("CERTIFICATE", 2)}${pem("CERTIFICATE", 3)}`);
   const content = { form: "pem-combined", slot, index: 0 } as const;
 
-  it("replaces key and certificate in their places", () => {
+  it("replaces the key and the certificate in place", () => {
     expect(text(composeObject({ old, content, issued: issued(false) }))).toBe(
       `${newKey}${newCertificate}${pem("CERTIFICATE", 3)}`,
     );
@@ -175,7 +175,7 @@ describe("composing a kubeconfig", () => {
   const content = { form: "kubeconfig", users: [{ user: "a", slot }] } as const;
   const chain = pem("CERTIFICATE", 4);
 
-  it("replaces the user's embedded leaf and key; the chain behind the leaf stays", () => {
+  it("replaces the user's embedded leaf and key, and keeps the chain after the leaf", () => {
     const old = Buffer.from(kubeconfigOf(pem("CERTIFICATE", 1) + chain, pem("EC PRIVATE KEY", 1)));
     expect(text(composeObject({ old, content, issued: issued(false) }))).toBe(
       kubeconfigOf(newCertificate + chain, newKey),
@@ -198,7 +198,7 @@ describe("composing a kubeconfig", () => {
   it.each([
     ["another key", realKey("sec1")],
     ["a key that nobody can read", pem("EC PRIVATE KEY", 1)],
-  ])("gives a copy that holds %s the kept one", (_, oldKey) => {
+  ])("writes the kept key to a copy that holds %s", (_, oldKey) => {
     const kept = realKey("sec1");
     const old = Buffer.from(kubeconfigOf(pem("CERTIFICATE", 1), oldKey));
     expect(text(composeObject({ old, content, issued: keptKey(kept) }))).toBe(

@@ -83,7 +83,7 @@ describe("a new consumer", () => {
     expect(restarted(plan(await seenWith(root, [gateway]), authority))).not.toContain("gateway");
   });
 
-  it("is not expected to be healthy while what it needs stays expired", async () => {
+  it("is not expected to be healthy while a certificate that it needs stays expired", async () => {
     const consumer = { ...gateway, health: "http://127.0.0.1:8080/ready" };
     const [root, at] = [await nodeWithGateway(), issuedAt + 366 * day];
     const healthWith = async (more: object) =>
@@ -95,7 +95,7 @@ describe("a new consumer", () => {
     expect(await healthWith({ needs: "kube-apiserver" })).toEqual({ form: "none" });
   });
 
-  it("is expected where its certificate is, or if it is optional, where its unit is", async () => {
+  it("is expected on nodes with its certificate or, if optional, on nodes with its unit", async () => {
     const root = await nodeWithGateway();
     const optional = { ...gateway, optional: true };
     expect(consumersOf(await seenWith(root, [gateway]))).toContain("gateway");

@@ -1,4 +1,4 @@
-// Which processes cannot live with certificates that have ended.
+// Which processes cannot work with expired certificates.
 import { describe, expect, it } from "vitest";
 import { diesWith, type EndedOnNode } from "../../../src/core/plan/dies-with.ts";
 import { builtinProfile } from "../../../src/core/profile/builtin.ts";
@@ -15,37 +15,37 @@ const dead = (names: readonly string[], more: Partial<EndedOnNode> = {}): readon
     ...more,
   });
 
-describe("processes that die with a certificate", () => {
-  it("are those that load it, and those that need them", () => {
+describe("processes that fail when a certificate expires", () => {
+  it("include those that load it and those that depend on them", () => {
     expect(dead(["etcd-server"])).toEqual(all.slice(1));
     expect(dead(["apiserver"])).toEqual(all.slice(2));
     expect(dead(["scheduler.conf"])).toEqual(["kube-scheduler"]);
   });
 
-  it("are those that load what an ended CA has signed", () => {
+  it("include those that load a certificate signed by an expired CA", () => {
     expect(dead(["etcd-ca"])).toEqual(all.slice(1));
     expect(dead(["ca"])).toEqual(["kubelet", ...all.slice(2)]);
     expect(dead(["front-proxy-ca"])).toEqual([]);
   });
 
-  it("are none for what only others are shown, or only people use", () => {
+  it("are none for certificates that are only presented to others or used by people", () => {
     expect(
       dead(["admin.conf", "front-proxy-client", "apiserver-kubelet-client", "etcd-healthcheck-client"]),
     ).toEqual([]);
   });
 
-  it("are the kubelet only where it has no valid pair of its own", () => {
+  it("include the kubelet only if it has no valid key pair of its own", () => {
     expect(dead(["kubelet.conf"])).toEqual([]);
     expect(dead(["kubelet.conf"], { hasRotatedClient: false })).toEqual(["kubelet"]);
     expect(dead(["kubelet-client"])).toEqual(["kubelet"]);
   });
 
-  it("are all of a master whose etcd has lost its quorum elsewhere", () => {
+  it("include the whole control plane of a node whose etcd lost quorum because of other nodes", () => {
     expect(dead([], { lacksQuorum: true })).toEqual(all.slice(1));
     expect(dead([], { lacksQuorum: true, known: ["kubelet"] })).toEqual([]);
   });
 
-  it("are the clients in a cluster's pods, with what they hold or with their API server", () => {
+  it("include clients in pods, through their own certificate or their API server", () => {
     const inPods = new Map([
       ["etcd", ["etcd-server"]],
       ["kube-apiserver", ["apiserver"]],

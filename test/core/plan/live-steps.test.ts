@@ -1,4 +1,5 @@
-// The steps around the files of a live node: which, in which order, what they read and demand, and what the digest covers of them.
+// The live steps of a plan: which are included, their order, what they read and require, and what the digest
+// covers.
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { encodeRefusal } from "../../../src/core/model/encode-refusal.ts";
 import { attempt } from "../../../src/core/model/errors.ts";
@@ -73,7 +74,7 @@ describe("a manifest that was moved away", () => {
     return seen(root, late);
   }
 
-  it("is put back by the plan, before its process is started and proved", async () => {
+  it("is restored by the plan before its process is started and verified", async () => {
     const plan = planOf(
       withProcess(await without("/root/kept/etcd.off"), { consumer: "etcd", state: "absent" }),
     );
@@ -99,7 +100,7 @@ describe("a manifest that was moved away", () => {
   const swapOf = (plan: Plan, path: string): unknown =>
     allSteps(plan).find(({ id }) => id === `m1/swap${path}`);
 
-  it("and lies nowhere is a refusal while its API server is dead", async () => {
+  it("and cannot be found causes a refusal while the API server is down", async () => {
     const lost = await without(null);
     expect(planOf(lost).refusals).toEqual([]);
     const dead = withProcess(lost, { consumer: "kube-apiserver", state: "exited" });
@@ -108,11 +109,11 @@ describe("a manifest that was moved away", () => {
   });
 });
 
-describe("a process that nobody could start", () => {
+describe("a process that cannot be started", () => {
   const dead = (startability: Startability): Seen =>
     withProcess(base.expired, { consumer: "kubelet", state: "absent", startability });
 
-  it("refuses the whole plan before anything is written, with its name and why", () => {
+  it("causes the plan to be refused before any write, with its name and the reason", () => {
     for (const why of ["not-known", "unit-masked", "ambiguous", "launch-unreadable"] as const) {
       const plan = planOf(dead({ state: "cannot", why }));
       const [node] = base.expired.facts.inventory.nodes;
@@ -126,7 +127,7 @@ describe("a process that nobody could start", () => {
     }
   });
 
-  it("is no matter where nothing is restarted", () => {
+  it("is ignored when nothing is restarted", () => {
     const well = withProcess(base.healthy, {
       consumer: "kubelet",
       startability: { state: "cannot", why: "launch-unreadable" },
@@ -134,7 +135,7 @@ describe("a process that nobody could start", () => {
     expect(planOf(well).refusals).toEqual([]);
   });
 
-  it("is started as it was recorded, which is said with the command line and the day", () => {
+  it("is started from its recorded command line, which is reported with the date", () => {
     const plan = planOf(dead({ state: "recorded", command: "kubelet --config=/c", recordedAt: startedAt }));
     expect(plan.refusals).toEqual([]);
     expect(plan.notices).toContainEqual({
@@ -146,7 +147,7 @@ describe("a process that nobody could start", () => {
   });
 });
 
-describe("the processes of a plan over several nodes", () => {
+describe("the processes of a multi-node plan", () => {
   function planOfMany({ facts, live }: Seen, changes: Partial<RenewRequest> = {}): Plan {
     const part = { members: [], unreachable: [], skipsUnreachable: false };
     const many = { ...part, live: [live], takesSnapshot: true, acceptOutage: true };
@@ -160,7 +161,7 @@ describe("the processes of a plan over several nodes", () => {
     expect(commandsInPlan(plan)).toEqual(processes);
   });
 
-  it("are refused when nobody could start one, with nothing left to do", () => {
+  it("cause a refusal without steps when one cannot be started", () => {
     const startability = { state: "cannot", why: "unit-masked" } as const;
     const plan = planOfMany(
       withProcess(base.expired, { consumer: "kubelet", state: "absent", startability }),
@@ -171,7 +172,7 @@ describe("the processes of a plan over several nodes", () => {
     expect(hasChanges(plan)).toBe(false);
   });
 
-  it("are told of when one is started as it was recorded", () => {
+  it("cause a notice when one is started from its recorded command line", () => {
     const startability = {
       state: "recorded",
       command: "kubelet --config=/c",
@@ -186,7 +187,7 @@ describe("the processes of a plan over several nodes", () => {
 });
 
 describe("the plan of a live node whose certificates have expired", () => {
-  it("saves etcd first, writes, proves the files, restarts, proves what runs", () => {
+  it("backs up etcd, writes and verifies the files, restarts, then verifies the running processes", () => {
     const plan = planOf(base.expired);
     expect(phaseIds(plan)).toEqual(livePhases);
     expect(() => checkPlan(plan)).not.toThrow();
@@ -195,7 +196,7 @@ describe("the plan of a live node whose certificates have expired", () => {
   it.each([
     ["bounce/kube-scheduler", "kube-scheduler", "bounce"],
     ["prove/apiserver", "m1/apiserver", "prove"],
-  ])("is refused when it decides something and lacks the step %s", (lost, path, kind) => {
+  ])("is rejected when it has decisions but lacks the step %s", (lost, path, kind) => {
     const whole = planOf(base.expired);
     const phases = whole.phases.map(({ id, nodes }) => ({
       id,
@@ -212,7 +213,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     expect(() => checkSteps(plan)).not.toThrow();
   });
 
-  it("restarts in order: what others need first, the controller-manager last", () => {
+  it("restarts dependencies first and the controller-manager last", () => {
     expect(bouncesOf(planOf(base.expired)).map(({ consumer, when }) => `${consumer} ${when}`)).toEqual([
       "kubelet always",
       "etcd if-needed",
@@ -222,7 +223,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     ]);
   });
 
-  it("gives each process its time: grace, reload, and to become well", () => {
+  it("sets the grace, reload and health timeouts of each process", () => {
     const times = bouncesOf(planOf(base.expired)).map((step) => [
       step.consumer,
       step.graceSeconds,
@@ -238,7 +239,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     ]);
   });
 
-  it("demands the new certificate where one is issued, and just a valid one where the process makes its own", () => {
+  it("requires the new certificate where one is issued, and any valid one where the process generates its own", () => {
     const [own, loopback] = bouncesOf(planOf(base.expired)).find(
       ({ consumer }) => consumer === "kube-apiserver",
     )!.demands;
@@ -250,13 +251,13 @@ describe("the plan of a live node whose certificates have expired", () => {
     ]);
   });
 
-  it("takes no snapshot when the operator keeps one elsewhere", () => {
+  it("takes no snapshot when the operator has a separate backup", () => {
     const plan = planOf(base.expired, { noSnapshot: true });
     expect(snapshotOf(plan)).toBeUndefined();
     expect(phaseIds(plan)[0]).toBe("back-up");
   });
 
-  it("says how etcd is reached: loopback first, its key, a fresh client signed by its authority", () => {
+  it("specifies the etcd connection: loopback first, its key, and a new client certificate signed by its CA", () => {
     const { access, dataDirectory } = snapshotOf(planOf(base.expired))!;
     expect(dataDirectory).toBe("/var/lib/etcd");
     expect(access).toMatchObject({
@@ -269,14 +270,14 @@ describe("the plan of a live node whose certificates have expired", () => {
     expect(access.serverKeys).toEqual([expect.stringMatching(/^[0-9a-f]{64}$/)]);
   });
 
-  it("writes as the user of the kubeconfig that the run makes, where it was deleted", async () => {
+  it("writes to the API with the recreated kubeconfig if it had been deleted", async () => {
     const root = await controlPlane();
     rmSync(join(root, "etc/kubernetes/admin.conf"));
     const { api } = proofOf(planOf(await seen(root, late)));
     expect(api).toMatchObject({ kubeconfig: "file:m1:/etc/kubernetes/admin.conf", user: "kubernetes-admin" });
   });
 
-  it("writes with no kubeconfig that trusts another cluster's CA and is left as it is", async () => {
+  it("does not write to the API with an unchanged kubeconfig that trusts another cluster's CA", async () => {
     const root = await controlPlane();
     const stranger = await makeAuthority("kubernetes", "ECDSA-P256", {
       notBefore: issuedAt,
@@ -287,7 +288,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     );
     edit(root, "etc/kubernetes/admin.conf", from!, to!);
     const found = await seen(root);
-    // super-admin.conf is as good.
+    // super-admin.conf works too.
     expect(proofOf(planOf(found, { names: ["apiserver"] })).api?.user).toBe("kubernetes-super-admin");
     expect(proofOf(planOf(found)).api?.user).toBe("kubernetes-admin");
   });
@@ -301,7 +302,7 @@ describe("the plan of a live node whose certificates have expired", () => {
     });
   });
 
-  it("leaves out what cannot be looked at, and says that it needs a restart", () => {
+  it("skips a process that cannot be inspected, and reports that it needs a restart", () => {
     const unknown = withProcess(base.expired, { consumer: "kube-scheduler", state: "unknown" });
     const plan = planOf(unknown);
     expect(bouncesOf(plan).map(({ consumer }) => consumer)).not.toContain("kube-scheduler");
@@ -311,13 +312,13 @@ describe("the plan of a live node whose certificates have expired", () => {
 });
 
 describe("a live node on which nothing is due", () => {
-  it("gives no steps at all", () => {
+  it("gets no steps", () => {
     const plan = planOf(base.healthy);
     expect([plan.phases, plan.guards, hasChanges(plan)]).toEqual([[], [], false]);
     expect(plan.restarts?.map(({ action }) => action)).toEqual(["keep", "keep", "keep", "keep", "keep"]);
   });
 
-  it("gives a restart of what is dead, with etcd saved before and everything proved after", () => {
+  it("gets a restart of dead processes, with an etcd backup before and verification after", () => {
     const plan = planOf(withProcess(base.healthy, { consumer: "kube-scheduler", state: "exited" }));
     expect(phaseIds(plan)).toEqual(["snapshot", "restart", "prove-live"]);
     expect(bouncesOf(plan).map(({ consumer }) => consumer)).toEqual(["kube-scheduler"]);
@@ -329,10 +330,10 @@ describe("a live node on which nothing is due", () => {
   });
 });
 
-describe("a plan that leaves something expired as it is", () => {
+describe("a plan that leaves a certificate expired", () => {
   const only = (name: string): Plan => planOf(base.expired, { names: [name] });
 
-  it("does not demand that it is presented, nor that those are well who load it, nor writes with it", () => {
+  it("does not require it to be served or its consumers to be healthy, and does not write with it", () => {
     const proof = proofOf(only("etcd-server"));
     expect(proof.api).toBeNull();
     expect(proof.demands.map(({ slot }) => slot)).not.toContain("m1/apiserver");
@@ -345,7 +346,7 @@ describe("a plan that leaves something expired as it is", () => {
     });
   });
 
-  it("says so: what stays expired, and what is therefore not proved", () => {
+  it("reports what stays expired and is therefore not verified", () => {
     const notice = only("etcd-server").notices.find(({ code }) => code === "stays-expired");
     expect(notice).toMatchObject({
       unproven: ["kubelet", "etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"],
@@ -360,7 +361,7 @@ describe("a plan that leaves something expired as it is", () => {
     );
   });
 
-  it("still demands what it can: etcd renewed as a whole, the API server not", () => {
+  it("still verifies the rest: a fully renewed etcd, but not the API server", () => {
     const plan = planOf(base.expired, { names: ["etcd-server", "etcd-peer"] });
     const proof = proofOf(plan);
     expect(proof.health.find(({ consumer }) => consumer === "etcd")?.check).toEqual({ form: "etcd" });
@@ -368,7 +369,7 @@ describe("a plan that leaves something expired as it is", () => {
     expect(proof.health.find(({ consumer }) => consumer === "kube-apiserver")?.check.form).toBe("none");
   });
 
-  it("does not ask for a kubelet's serving certificate that nobody renews", async () => {
+  it("does not check a kubelet serving certificate that is not renewed", async () => {
     const root = await controlPlane({ kubelet: "embedded" });
     const situation = await seen(root);
     const kubelet = situation.live.inventory.processes.find(({ consumer }) => consumer === "kubelet")!;
@@ -415,7 +416,7 @@ describe("guards of a plan with live steps", () => {
       plan.guards.map(({ address, use }) => [address.replace("file:m1:/etc/kubernetes/", ""), use]),
     );
 
-  it("hold what the steps read: etcd's authority with its key, the administrator's kubeconfig", () => {
+  it("cover what the steps read: the etcd CA and key, and the admin kubeconfig", () => {
     const plan = planOf(base.expired, { names: ["scheduler.conf"] });
     expect(guarded(plan)).toMatchObject({
       "pki/etcd/ca.crt": "read",
@@ -430,7 +431,7 @@ describe("guards of a plan with live steps", () => {
     });
   });
 
-  it("hold the stored etcd client where there is no key to sign another with", async () => {
+  it("cover the stored etcd client certificate when there is no CA key to sign a new one", async () => {
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
     const situation = withProcess(await seen(root), { consumer: "kube-scheduler", state: "exited" });
@@ -446,7 +447,7 @@ describe("guards of a plan with live steps", () => {
   });
 });
 
-describe("etcd whose CA signs elsewhere and whose client has expired", () => {
+describe("etcd with an external CA and an expired client certificate", () => {
   const external = async (): Promise<Seen> => {
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
@@ -455,7 +456,7 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
   const refusals = (plan: Plan): readonly object[] =>
     plan.refusals.map(encodeRefusal).map(({ code, slot, address }) => ({ code, slot, address }));
 
-  it("is refused while it runs, before anything begins: nobody could take the snapshot", async () => {
+  it("is refused up front while it runs, because no snapshot can be taken", async () => {
     const plan = planOf(await external());
     expect(refusals(plan)).toEqual([
       {
@@ -468,7 +469,7 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
     expect(hasChanges(plan)).toBe(false);
   });
 
-  it("is refused together with a process that nobody could start", async () => {
+  it("is refused together with a process that cannot be started", async () => {
     const startability = { state: "cannot", why: "not-known" } as const;
     const plan = planOf(
       withProcess(await external(), { consumer: "kubelet", state: "absent", startability }),
@@ -482,13 +483,13 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
     expect(snapshotOf(plan)?.dataDirectory).toBe("/var/lib/etcd");
   });
 
-  it("is planned when the operator has a copy", async () => {
+  it("is planned when the operator has a backup", async () => {
     const plan = planOf(await external(), { noSnapshot: true });
     expect(refusals(plan)).toEqual([]);
     expect(snapshotOf(plan)).toBeUndefined();
   });
 
-  it("is planned where the key is there and fits, or the client is valid", async () => {
+  it("is planned when a matching CA key exists or the client certificate is valid", async () => {
     expect(refusals(planOf(base.expired))).toEqual([]);
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
@@ -497,7 +498,7 @@ describe("etcd whose CA signs elsewhere and whose client has expired", () => {
 });
 
 describe("the digest", () => {
-  it("does not move with start times, served certificates and who answers, while they change no step", () => {
+  it("ignores start times, served certificates and reachability unless they change a step", () => {
     const { digest } = planOf(base.expired);
     const endpoint = base.expired.live.inventory.processes.find(
       ({ consumer }) => consumer === "kube-apiserver",
@@ -513,7 +514,7 @@ describe("the digest", () => {
     expect(others.map((each) => planOf(each).digest)).toEqual(others.map(() => digest));
   });
 
-  it("moves with the operator's commands, which the steps hold and nothing else does", () => {
+  it("changes with custom commands, which are stored only in the steps", () => {
     const commands = {
       kubelet: { stop: "sv down kubelet", start: "sv up kubelet" },
       etcd: { status: "pidof etcd" },
@@ -529,18 +530,18 @@ describe("the digest", () => {
     expect(planOf(base.expired, { processes: other }).digest).not.toBe(own.digest);
     expect(planOf(base.expired, { processes: {} }).digest).toBe(plain.digest);
     expect(() => checkPlan(own)).not.toThrow();
-    // What is not restarted has no use for its command.
+    // The command of a process that is not restarted is unused.
     expect(planOf(base.healthy, { processes: commands }).digest).toBe(planOf(base.healthy).digest);
   });
 
-  it("moves when a process is restarted that was not, and with a snapshot", () => {
+  it("changes with an additional restart and with a snapshot", () => {
     const { digest } = planOf(base.expired);
     const older = withVersion(base.expired, "etcd", "3.1.18");
     expect(planOf(older).digest).not.toBe(digest);
     expect(planOf(base.expired, { noSnapshot: true }).digest).not.toBe(digest);
   });
 
-  it("and all of the plan is as before where only files are looked at", async () => {
+  it("is unchanged, like the rest of the plan, in file-only mode", async () => {
     const { facts } = base.expired;
     const plan = buildPlan(facts, renewRequest, frame);
     expect(phaseIds(plan)).toEqual(["back-up", "issue", "stage", "swap", "prove"]);

@@ -1,4 +1,4 @@
-// A plan whose nodes can never agree is refused before anything is renewed.
+// A plan whose nodes cannot reach quorum is refused before anything is renewed.
 import { describe, expect, it } from "vitest";
 import type { ManyPart } from "../../../src/core/plan/arrange.ts";
 import { quorumReach } from "../../../src/core/plan/quorum-reach.ts";
@@ -30,25 +30,25 @@ const part = (live: ManyPart["live"], away: readonly string[], more: Partial<Man
 
 const outage = { order: "outage", members: [], acceptOutage: false } as const;
 
-describe("masters that can be reached", () => {
-  it("and are too few for a quorum refuse the plan, with who is missing and how many it takes", () => {
-    // kubeadm tells the first member of itself alone.
+describe("reachable control-plane nodes", () => {
+  it("cause a refusal if too few for quorum, naming the missing nodes and the required count", () => {
+    // kubeadm configures the first member with only itself as the initial cluster.
     expect(quorumReach(outage, part([host("m1", 1)], ["m2", "m3"]))).toEqual([
       { code: "quorum-out-of-reach", nodes: ["m2", "m3"], coveredNodes: ["m1"], needed: 2, voters: 3 },
     ]);
   });
 
-  it("and are enough, or have a quorum now, refuse nothing", () => {
+  it("cause no refusal if there are enough or they currently have quorum", () => {
     expect(quorumReach(outage, part([host("m1", 1), host("m2", 2)], ["m3"]))).toEqual([]);
     expect(quorumReach({ ...outage, order: "rolling" }, part([host("m1", 3)], ["m2", "m3"]))).toEqual([]);
   });
 
-  it("are enough where the nodes that are away are workers, or have no member", () => {
+  it("are enough when the unreachable nodes are workers or run no etcd member", () => {
     expect(quorumReach(outage, part([host("m1", 1)], ["w1", "w2"], { workers: ["w1", "w2"] }))).toEqual([]);
     expect(quorumReach(outage, part([host("e1", 1, ["etcd"])], ["m2", "m3"]))).toEqual([]);
   });
 
-  it("are believed to be enough by the operator's word", () => {
+  it("are assumed to be enough when the operator overrides the check", () => {
     expect(quorumReach({ ...outage, acceptOutage: true }, part([host("m1", 3)], ["m2", "m3"]))).toEqual([]);
   });
 });

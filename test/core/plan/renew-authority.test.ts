@@ -1,4 +1,4 @@
-// Renewing authorities as a plan: who signs for several nodes, what is written, what is restarted, and what is refused.
+// Planning a CA renewal: which node signs, what is written, what is restarted, and what is refused.
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -31,8 +31,8 @@ async function planOf(root: string, request: RenewRequest): Promise<Plan> {
   return buildPlan(await factsOf(root), request, frame);
 }
 
-describe("authorities of three masters", () => {
-  it("are signed where the key is, once, and every node gets that certificate", async () => {
+describe("the CAs of three control-plane nodes", () => {
+  it("are signed once, on a node with the key, and distributed to every node", async () => {
     const nodes = ["m1", "m2", "m3"];
     const roots = nodes.map((node) => fixture(`kubeadm-ha-expired/${node}`));
     for (const index of [0, 2]) rmSync(pki(roots[index] ?? "", "etcd/ca.key"));
@@ -45,7 +45,7 @@ describe("authorities of three masters", () => {
       ["m2/etcd-ca", undefined],
       ["m3/etcd-ca", "m2/etcd-ca"],
     ]);
-    // What hangs on it is signed by the new one, on each node by the file that lies there.
+    // Dependent certificates are signed by the renewed CA, using the local file on each node.
     const peers = issueSteps(plan).filter(({ name }) => name === "etcd-peer");
     expect(peers.map((step) => [step.authorityCertificate, step.authoritySha256])).toEqual(
       nodes.map((node) => [`file:${node}:/etc/kubernetes/pki/etcd/ca.crt`, "issued"]),
@@ -57,8 +57,8 @@ describe("authorities of three masters", () => {
   });
 });
 
-describe("what a renewed authority touches", () => {
-  it("is every file that holds it, each once, through whatever path", async () => {
+describe("the effects of a CA renewal", () => {
+  it("include every file that holds the CA, once each, whatever path leads to it", async () => {
     const root = await controlPlane();
     symlinkSync("ca.crt", pki(root, "same.crt"));
     const plan = await planOf(root, asked("ca"));
@@ -80,7 +80,7 @@ describe("what a renewed authority touches", () => {
     ["etcd-ca", ["etcd", "kube-apiserver"]],
     ["ca", ["kubelet", "kube-apiserver", "kube-scheduler", "kube-controller-manager"]],
     ["front-proxy-ca", ["kube-apiserver", "kube-controller-manager"]],
-  ] as const)("of %s are the processes that have it in memory", async (name, expected) => {
+  ] as const)("for %s include the processes that have it in memory", async (name, expected) => {
     const { live, ...situation } = await seen(fixture("kubeadm-valid/m1"));
     const { facts } = renewAuthorities(situation.facts, asked(name));
     const decisions = decideRestarts({ facts, live, changed: new Set([`m1/${name}`]) });
@@ -91,7 +91,7 @@ describe("what a renewed authority touches", () => {
     );
   });
 
-  it("is still to be restarted when somebody else has put the new certificate there", async () => {
+  it("include the restarts even if the new certificate was installed by other means", async () => {
     const { live, facts } = await seen(fixture("kubeadm-valid/m1"));
     const authority = facts.authorities.get("m1/etcd-ca");
     const signing = authority?.signing && { ...authority.signing, notBefore: startedAt + 1000 };
@@ -108,7 +108,7 @@ describe("what a renewed authority touches", () => {
     ]);
   });
 
-  it("is said, as are a life for a century and what only the API holds", async () => {
+  it("are reported, as are a 100-year validity and copies that exist only in the API", async () => {
     const root = await controlPlane();
     const century = { ...asked("ca"), authorityValiditySeconds: 36_500 * 86_400 };
     const codes = (await planOf(root, century)).notices.map(({ code }) => code);
@@ -126,8 +126,8 @@ describe("what a renewed authority touches", () => {
   });
 });
 
-describe("an authority is refused", () => {
-  it("when another one signed it", async () => {
+describe("a CA renewal is refused", () => {
+  it("when another CA signed it", async () => {
     const root = await controlPlane();
     const validity = { notBefore: issuedAt, notAfter: today + 900 * day };
     const above = await makeAuthority("company root", "ECDSA-P256", validity);
@@ -147,7 +147,7 @@ describe("an authority is refused", () => {
     expect(refusals).toMatchObject([{ code: "authority-not-self-signed", issuer: "CN=company root" }]);
   });
 
-  it("when its file is a link out of the node's folders, but for an explicit word", async () => {
+  it("when its file is a symlink out of the node's directories, unless explicitly allowed", async () => {
     const root = await controlPlane();
     const elsewhere = join(root, "opt/secrets/ca.crt");
     mkdirSync(dirname(elsewhere), { recursive: true });
@@ -159,7 +159,7 @@ describe("an authority is refused", () => {
     expect(allowed.refusals).toEqual([]);
   });
 
-  it("by a name that no node has", async () => {
+  it("for a name that no node has", async () => {
     const root = await controlPlane();
     await expect(planOf(root, asked("etcd"))).rejects.toMatchObject({
       code: "name-unknown",

@@ -19,7 +19,7 @@ import {
 const base = {} as { healthy: Seen; expired: Seen };
 
 beforeAll(async () => {
-  // No process is older than the cluster's CAs.
+  // No process started before the cluster's CAs were created.
   const root = await controlPlane({ kubelet: "embedded", caIssuedAt: issuedAt - 400 * day });
   base.healthy = await seen(root);
   base.expired = await seen(root, issuedAt + 366 * day);
@@ -39,7 +39,7 @@ const reasonsOf = (consumer: string, decisions: readonly RestartDecision[]) =>
   decisions.find((decision) => decision.consumer === consumer)?.reasons;
 
 describe("restarts", () => {
-  it("are not needed where nothing changes: one decision per process, in the order of restarts", () => {
+  it("are not needed when nothing changes, with one decision per process in restart order", () => {
     expect(decide(base.healthy)).toEqual(
       ["kubelet", "etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"].map((consumer) => ({
         consumer,
@@ -49,32 +49,32 @@ describe("restarts", () => {
     );
   });
 
-  it.each(["exited", "absent"] as const)("are needed for what is dead (%s)", (state) => {
+  it.each(["exited", "absent"] as const)("are needed for a dead process (%s)", (state) => {
     const decisions = decide(withProcess(base.healthy, { consumer: "etcd", state }));
     expect(reasonsOf("etcd", decisions)).toEqual([{ code: "dead", state }]);
     expect(of("etcd", decisions)).toBe("bounce dead");
   });
 
-  it("are never of one etcd member among several, however its files change; the notice stays", () => {
+  it("never include one etcd member of several, even if its files change, and the notice remains", () => {
     const { facts, live } = withVersion(base.healthy, "etcd", "3.1.18");
     const etcd = live.inventory.etcd && { ...live.inventory.etcd, members: 3 };
     const several = { facts, live: { ...live, inventory: { ...live.inventory, etcd } } };
     expect(reasonsOf("etcd", decide(several, ["etcd-server"]))).toEqual([
       { code: "several-members", members: 3 },
     ]);
-    // A member that is dead takes nothing from the quorum.
+    // Restarting a dead member does not affect quorum.
     expect(of("etcd", decide(withProcess(several, { consumer: "etcd", state: "exited" })))).toBe(
       "bounce dead",
     );
   });
 
-  it("are needed for what says that it is unwell", () => {
+  it("are needed for a process that reports itself unhealthy", () => {
     const ailment = "/readyz is answered with 500: [-]etcd failed";
     const decisions = decide(withProcess(base.healthy, { consumer: "kube-apiserver", ailment }));
     expect(reasonsOf("kube-apiserver", decisions)).toEqual([{ code: "unwell", ailment }]);
   });
 
-  it("call a late answer an illness only where nothing else asks for one", () => {
+  it("give a health check timeout as the reason only if there is no other reason", () => {
     const late = withProcess(base.healthy, {
       consumer: "kube-scheduler",
       ailment: makeReason("{} is not answered: {}", "/healthz", "no answer in time"),
@@ -83,7 +83,7 @@ describe("restarts", () => {
     expect(of("kube-scheduler", decide(late, ["scheduler.conf"]))).toBe("bounce reads-once");
   });
 
-  it("are needed for what reads once what the plan changes", () => {
+  it("are needed for a process that does not reload a changed file", () => {
     const decisions = decide(base.healthy, ["scheduler.conf", "kubelet.conf"]);
     expect(of("kube-scheduler", decisions)).toBe("bounce reads-once");
     expect(of("kubelet", decisions)).toBe("bounce reads-once");
@@ -101,7 +101,7 @@ describe("restarts", () => {
     expect(of("etcd", decisions)).toBe("await reloads");
   });
 
-  it("are needed for what began before its file was written, by whomever", () => {
+  it("are needed for a process that started before its file was last written", () => {
     const decisions = decide(rewritten(base.healthy, "m1/scheduler.conf", startedAt + 1));
     expect(reasonsOf("kube-scheduler", decisions)).toEqual([
       { code: "started-before", slot: "m1/scheduler.conf", startedAt },
@@ -111,7 +111,7 @@ describe("restarts", () => {
     );
   });
 
-  it("are not needed for a file that is newer than a process which reloads it, nor where the start is unknown", () => {
+  it("are not needed for a newer file if the process reloads it or its start time is unknown", () => {
     expect(of("etcd", decide(rewritten(base.healthy, "m1/etcd-server", startedAt + 1)))).toBe(
       "keep nothing-changes",
     );
@@ -121,7 +121,7 @@ describe("restarts", () => {
     );
   });
 
-  it("are needed where another serial is served than is stored", () => {
+  it("are needed when the served serial differs from the stored one", () => {
     const endpoint = base.healthy.live.inventory.processes.find(
       ({ consumer }) => consumer === "kube-apiserver",
     )!.endpoints[0]!.id;
@@ -129,13 +129,13 @@ describe("restarts", () => {
     expect(reasonsOf("kube-apiserver", decide(other))).toEqual([
       { code: "serves-other", endpoint, serialHex: "0abc" },
     ]);
-    // What the plan changes is compared after it.
+    // Certificates that the plan changes are compared after the run.
     expect(of("kube-apiserver", decide(other, ["apiserver"]))).toBe("await reloads");
     const silent = withServed(base.healthy, endpoint, { state: "unreachable", reason: "ECONNREFUSED" });
     expect(of("kube-apiserver", decide(silent))).toBe("keep nothing-changes");
   });
 
-  it("are not decided for what cannot be looked at", () => {
+  it("are not decided for a process that cannot be inspected", () => {
     const through = "process-unknowable";
     const decisions = decide(withProcess(base.healthy, { consumer: "etcd", state: "unknown", through }), [
       "etcd-server",
@@ -148,12 +148,12 @@ describe("restarts", () => {
   });
 });
 
-describe("the API server's certificate for itself", () => {
+describe("the API server's loopback certificate", () => {
   const id = "m1/kube-apiserver/127.0.0.1:6443@apiserver-loopback-client";
   const at = (situation: Seen, notAfter: number) => withServed(situation, id, { notAfter });
   const unseen = (situation: Seen) => withServed(situation, id, { state: "unreachable", reason: "x" });
 
-  it("is renewed by a restart when it ends within 30 days", () => {
+  it("is renewed by a restart when it expires within 30 days", () => {
     const decisions = decide(at(base.healthy, today + 30 * day));
     expect(reasonsOf("kube-apiserver", decisions)).toEqual([
       { code: "loopback-certificate", startedAt, notAfter: today + 30 * day },
@@ -161,7 +161,7 @@ describe("the API server's certificate for itself", () => {
     expect(of("kube-apiserver", decide(at(base.healthy, today + 30 * day + 1)))).toBe("keep nothing-changes");
   });
 
-  it("is taken to live a year from the start before 1.33, and for ever from there, when it is not seen", () => {
+  it("is assumed, if not observed, to last a year from startup before 1.33 and indefinitely since", () => {
     const old = withProcess(base.healthy, { consumer: "kube-apiserver", startedAt: today - 336 * day });
     expect(of("kube-apiserver", decide(unseen(withVersion(old, "kube-apiserver", "1.32.9"))))).toBe(
       "bounce loopback-certificate",
@@ -175,14 +175,14 @@ describe("the API server's certificate for itself", () => {
     );
   });
 
-  it("is believed when it is seen, whatever the version", () => {
+  it("uses the observed expiry in any version", () => {
     const seenSoon = at(withVersion(base.healthy, "kube-apiserver", "1.34.0"), today + day);
     expect(of("kube-apiserver", decide(seenSoon))).toBe("bounce loopback-certificate");
   });
 });
 
 describe("the kubelet", () => {
-  it("does not look at kubelet.conf while its rotated pair is valid", () => {
+  it("does not use kubelet.conf while its rotated pair is valid", () => {
     const valid = withRotatedPair(base.healthy, "m1/kubelet.conf", today + day);
     expect(of("kubelet", decide(valid, ["kubelet.conf"]))).toBe("keep nothing-changes");
     expect(of("kubelet", decide(valid, ["kubelet-client"]))).toBe("bounce reads-once");
@@ -190,7 +190,7 @@ describe("the kubelet", () => {
     expect(of("kubelet", decide(expired, ["kubelet.conf"]))).toBe("bounce reads-once");
   });
 
-  it("is not restarted because of pairs that it wrote itself since it began", async () => {
+  it("is not restarted for key pairs that it wrote itself after starting", async () => {
     const pair = withRotatedPair(base.healthy, "m1/kubelet.conf", today + day);
     expect(of("kubelet", decide(rewritten(pair, "m1/kubelet-client", startedAt + 1)))).toBe(
       "keep nothing-changes",

@@ -1,4 +1,4 @@
-// The upper bound of what a run takes where its state lies.
+// The upper bound of the disk space that a run needs in its state directory.
 import { describe, expect, it } from "vitest";
 import { gather } from "../../../src/app/read/gather.ts";
 import type { Plan } from "../../../src/core/model/plan.ts";
@@ -29,9 +29,10 @@ function sizesOf(plan: Plan, size: number): ReadonlyMap<string, number> {
 }
 
 describe("stateNeedOf", () => {
-  it("counts every file, folder, record and margin", async () => {
+  it("counts every file, directory, record and margin", async () => {
     const plan = await planOf(["apiserver"]);
-    // Two before-images and two staged files; before, m1, etc, kubernetes, pki; plan, journal; 16 for the rest.
+    // Two backups and two staged files; the directories before, m1, etc, kubernetes and pki; plan and
+    // journal; 16 for the rest.
     expect(stateNeedOf(plan, sizesOf(plan, 1000), 4096).files).toBe(4 + 5 + 2 + 16);
   });
 
@@ -39,12 +40,12 @@ describe("stateNeedOf", () => {
     const plan = await planOf(["apiserver"]);
     const need = (size: number, block: number): number => stateNeedOf(plan, sizesOf(plan, size), block).bytes;
     expect(need(4096, 4096)).toBe(need(1, 4096));
-    // One block more for each of two before-images and two staged files.
+    // One more block for each of the two backups and two staged files.
     expect(need(4097, 4096) - need(4096, 4096)).toBe(4 * 4096);
     expect(need(1, 65_536)).toBeGreaterThan(need(1, 4096));
   });
 
-  it("asks for more when more is renewed", async () => {
+  it("needs more space when more is renewed", async () => {
     const [one, two] = [await planOf(["apiserver"]), await planOf(["apiserver", "front-proxy-client"])];
     const need = (plan: Plan): number => stateNeedOf(plan, sizesOf(plan, 2000), 4096).bytes;
     expect(need(two)).toBeGreaterThan(need(one));

@@ -1,4 +1,5 @@
-// One defect at a time on a healthy control plane: which finding it gives, with what parameters, and that it gives no other.
+// Injects one defect at a time into a healthy control plane, and checks its finding, the parameters, and that
+// there are no others.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -37,7 +38,7 @@ import { needs, type Prerequisite } from "../../support/prerequisites.ts";
 const conf = "etc/kubernetes/admin.conf";
 const year = { notBefore: issuedAt, notAfter: issuedAt + 365 * day };
 
-/** A CA of the same subject as the tree's own, and of another. */
+/** One CA with the same subject as the fixture's CA, and one with a different subject. */
 const stranger = (name = "kubernetes") => makeAuthority(name, "ECDSA-P256", year);
 
 async function kubeconfigOf(
@@ -220,7 +221,7 @@ const defects: readonly (readonly [string, Defect, readonly string[]])[] = [
     (root) => clientWith(root, { commonName: "somebody" }),
     ["warning common-name-unexpected front-proxy-client"],
   ],
-  // https://github.com/kubernetes/minikube/issues/10726: clients look at a server's alternative names alone.
+  // https://github.com/kubernetes/minikube/issues/10726: clients check only the server's SANs.
   ["another common name of a server", (root) => leafWith(root, { commonName: "minikube" }), []],
   [
     "an organization too many",
@@ -324,7 +325,7 @@ const defects: readonly (readonly [string, Defect, readonly string[]])[] = [
     (root) => chownSync(pki(root, "apiserver.key"), 1000, 1000),
     ["warning owner-unexpected apiserver"],
   ],
-  // --- who can do what
+  // --- permissions
   [
     "a CA whose key is elsewhere",
     (root) => rmSync(pki(root, "front-proxy-ca.key")),
@@ -344,7 +345,7 @@ const defects: readonly (readonly [string, Defect, readonly string[]])[] = [
       ),
     ["info credential-without-certificate /etc/kubernetes/scheduler.conf"],
   ],
-  // --- authorities
+  // --- CAs
   [
     "a CA gone",
     (root) => rmSync(pki(root, "front-proxy-ca.crt")),
@@ -457,7 +458,7 @@ function home(root: string, user: string, text: string): void {
   writeFileSync(join(folder, "config"), text, { mode: 0o600 });
 }
 
-/** Another tree of the same authorities: its certificates are older siblings. */
+/** A second control plane with the same CAs and older certificates. */
 async function controlPlaneOfSameCa(root: string): Promise<string> {
   const copy = await controlPlane();
   const ca = authorityIn(root, "ca");
@@ -479,7 +480,7 @@ async function controlPlaneOfSameCa(root: string): Promise<string> {
 }
 
 describe("a healthy control plane", () => {
-  it("has nothing to say but who holds system:masters", async () => {
+  it("has no findings except the holder of system:masters", async () => {
     expect(await findingsOf(await controlPlane())).toEqual([
       {
         code: "holds-system-masters",
@@ -494,7 +495,7 @@ describe("a healthy control plane", () => {
   });
 });
 
-describe("one defect gives its finding and no other", () => {
+describe("each defect produces exactly its own finding", () => {
   const prerequisites: Readonly<Record<string, readonly Prerequisite[]>> = {
     "an encrypted key": ["openssl"],
     "a key of another user": ["root"],
@@ -508,11 +509,11 @@ describe("one defect gives its finding and no other", () => {
     });
 });
 
-describe("what a finding carries", () => {
+describe("a finding includes", () => {
   const paramsOf = async (root: string, code: string): Promise<unknown> =>
     (await findingsOf(root)).find((finding) => finding.code === code)?.params;
 
-  it("the two fingerprints of a pair that does not match", async () => {
+  it("both fingerprints of a mismatched key pair", async () => {
     const root = await controlPlane();
     cpSync(pki(root, "etcd/peer.key"), pki(root, "etcd/server.key"));
     expect(await paramsOf(root, "key-does-not-match")).toEqual({
@@ -524,13 +525,13 @@ describe("what a finding carries", () => {
   it.each([
     ["kubernetes", true],
     ["other-ca", false],
-  ])("whether the stranger that signed has our CA's name (%s)", async (name, sameName) => {
+  ])("whether the unknown issuer has the same name as our CA (%s)", async (name, sameName) => {
     const root = await controlPlane();
     await replacePair(root, "apiserver", { ...apiserverLeaf, authority: await stranger(name) });
     expect(await paramsOf(root, "wrong-issuer")).toEqual({ authority: "ca", issuer: `CN=${name}`, sameName });
   });
 
-  it("each missing name with who demands it", async () => {
+  it("each missing name and what requires it", async () => {
     const root = await controlPlane();
     await replacePair(root, "apiserver", {
       ...apiserverLeaf,
@@ -554,7 +555,7 @@ describe("what a finding carries", () => {
     });
   });
 
-  it("which certificate of a bundle signs", async () => {
+  it("which certificate of a bundle is the signer", async () => {
     const root = await controlPlane();
     writeFileSync(
       pki(root, "ca.crt"),
@@ -563,7 +564,7 @@ describe("what a finding carries", () => {
     expect(await paramsOf(root, "authority-bundle")).toEqual({ count: 2, signing: 2 });
   });
 
-  it("the CA's end beside that of a leaf that outlives it", async () => {
+  it("the expiry dates of both the CA and a leaf that outlives it", async () => {
     const root = await controlPlane({ caValiditySeconds: 100 * 86_400 });
     expect(await paramsOf(root, "outlives-authority")).toEqual({
       notAfter: issuedAt + 365 * day,
@@ -573,12 +574,12 @@ describe("what a finding carries", () => {
   });
 });
 
-describe("authorities in time", () => {
+describe("CA validity", () => {
   it.each([
     ["authority-expired", { caValiditySeconds: 86_400 }],
     ["authority-expiring", { caValiditySeconds: 20 * 86_400 }],
     ["authority-not-yet-valid", { caIssuedAt: today + day }],
-  ])("%s is told of each of the three", async (code, options) => {
+  ])("%s is reported for each of the three CAs", async (code, options) => {
     const lines = await linesOf(await controlPlane(options));
     expect(lines.filter((line) => line.includes(code))).toEqual([
       `critical ${code} ca`,
@@ -589,13 +590,13 @@ describe("authorities in time", () => {
 });
 
 describe("the kubelet's certificate", () => {
-  it("that is embedded says that rotation does not reach it, and is due like any other", async () => {
+  it("if embedded, is reported as not rotated and becomes due like any other", async () => {
     const root = await controlPlane({ kubelet: "embedded" });
     expect(await linesOf(root)).toEqual(["info kubelet-embedded kubelet.conf"]);
     expect(await linesOf(root, issuedAt + 350 * day)).toContain("warning certificate-expiring kubelet.conf");
   });
 
-  it("that is linked is the kubelet's business until a tenth of its time is left, critical once it is over", async () => {
+  it("if symlinked, is left to the kubelet until a tenth of its lifetime remains, and is critical once expired", async () => {
     const root = await controlPlane();
     const early = (await linesOf(root, issuedAt + 325 * day)).filter((line) =>
       line.endsWith(" kubelet.conf"),
@@ -611,7 +612,7 @@ describe("the kubelet's certificate", () => {
   });
 });
 
-describe("an end that a renewal by name would not mend says what stands in the way", () => {
+describe("an expiry finding names the obstacle to renewal", () => {
   const late = issuedAt + 366 * day;
   const obstacles = async (root: string): Promise<ReadonlyMap<string, unknown>> =>
     new Map(
@@ -620,13 +621,13 @@ describe("an end that a renewal by name would not mend says what stands in the w
       ),
     );
 
-  it("nothing on a whole node", async () => {
+  it("none on an intact node", async () => {
     const found = await obstacles(await controlPlane());
     expect(found.size).toBeGreaterThan(8);
     expect(new Set(found.values())).toEqual(new Set([undefined]));
   });
 
-  it("a CA whose key is elsewhere, also for its copies and for the kubelet's", async () => {
+  it("an external CA, also for copies and for the kubelet's certificate", async () => {
     const root = await controlPlane();
     rmSync(pki(root, "ca.key"));
     const found = await obstacles(root);
@@ -636,7 +637,7 @@ describe("an end that a renewal by name would not mend says what stands in the w
     expect(found.get("etcd-server")).toBeUndefined();
   });
 
-  it("a kubelet.conf that is gone, of which no request can be made", async () => {
+  it("a missing kubelet.conf, for which no CSR can be generated", async () => {
     const root = await controlPlane();
     rmSync(pki(root, "ca.key"));
     rmSync(`${root}/etc/kubernetes/kubelet.conf`);

@@ -1,4 +1,5 @@
-// Collected facts through everything that happens to text on its way: what is whole is read, what is damaged is named.
+// Collected facts after the ways text gets mangled in transit: intact sections are parsed, and corrupted ones
+// are reported.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -45,7 +46,7 @@ function damagesOf(text: string): readonly FactsDamage[] {
 }
 
 describe("cksum", () => {
-  it("is that of POSIX", () => {
+  it("matches POSIX", () => {
     // printf '' | cksum; printf 123456789 | cksum
     expect(cksum("")).toBe(4294967295);
     expect(cksum("123456789")).toBe(930766865);
@@ -55,7 +56,7 @@ describe("cksum", () => {
 describe("collected text", () => {
   const text = textOf(three);
 
-  it("gives its sections", () => {
+  it("is split into its sections", () => {
     expect(contents(text)).toEqual(whole);
   });
 
@@ -97,13 +98,13 @@ describe("collected text", () => {
     );
   });
 
-  it("names the section whose bytes were changed", () => {
+  it("reports the section whose bytes were changed", () => {
     expect(damagesOf(text.replace("Y2VydGlm", "Y2VydGlt"))).toEqual([
       { section: 2, title: "file /etc/kubernetes/pki/ca.crt", fault: "sum-differs" },
     ]);
   });
 
-  it("names a section that lost a line, one that lost its end, and one that is not there", () => {
+  it("reports sections that lost a line, are truncated or are missing", () => {
     const lines = text.split("\n");
     const at = lines.findIndex((line) => line.startsWith("@2 file"));
     expect(damagesOf(lines.toSpliced(at + 1, 1).join("\n"))[0]?.fault).toBe("sum-differs");
@@ -116,7 +117,7 @@ describe("collected text", () => {
     ]);
   });
 
-  it("names a missing beginning, a missing end, another version, and text that is something else", () => {
+  it("reports a missing header, a missing trailer, another version, and unrelated text", () => {
     const all = (fault: string): unknown => [{ section: null, title: "", fault }];
     expect(damagesOf(text.replace(/^.*\n/, ""))).toEqual(all("no-beginning"));
     expect(damagesOf(text.replace(/=== perennial facts end.*\n/, ""))).toEqual(all("no-end"));
@@ -124,18 +125,18 @@ describe("collected text", () => {
     expect(damagesOf("apiVersion: v1\n")).toEqual(all("no-beginning"));
   });
 
-  it("tells the end that was not copied from sections lost inside", () => {
+  it("distinguishes a truncated end from sections lost in the middle", () => {
     const cut = text.slice(0, text.indexOf("@3"));
     expect(damagesOf(cut)).toEqual([{ section: null, title: "", fault: "no-end" }]);
   });
 
-  it("never mixes two collections, and takes the same one twice", () => {
+  it("never mixes two collections, and accepts the same one pasted twice", () => {
     expect(contents(text + text)).toEqual(whole);
     const other = textOf([{ title: "node", bytes: Buffer.from("kind node2") }, ...three.slice(1)]);
     expect(damagesOf(text + other)).toEqual([{ section: 1, title: "node", fault: "two-contents" }]);
   });
 
-  it("takes a whole copy of a section wherever it was pasted, before a damaged one", () => {
+  it("prefers an intact copy of a section to a corrupted one, wherever it was pasted", () => {
     const damaged = text.replace("Y2VydGlm", "Y2VydGlt");
     const [, second] = three;
     if (!second) throw new TypeError("three sections");

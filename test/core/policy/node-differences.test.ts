@@ -1,4 +1,4 @@
-// What must be equal on all nodes: authorities and the service account pair, also in the middle of a rollover.
+// CAs and the service account key pair must be equal on all nodes, also during a rollover.
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -26,11 +26,11 @@ async function differences(
 }
 
 describe("nodes of one cluster", () => {
-  it("agree when they are made by kubeadm", async () => {
+  it("match when they are created by kubeadm", async () => {
     expect(await differences(() => {})).toEqual([]);
   });
 
-  it("tell the one whose front-proxy CA and etcd CA are others, and who agrees", async () => {
+  it("report the node with different front-proxy and etcd CAs, and the nodes that match", async () => {
     const found = await differences(([, m2 = ""], stranger) => {
       for (const file of ["front-proxy-ca.crt", "front-proxy-ca.key"])
         copyFileSync(join(stranger, file), join(m2, pki, file));
@@ -41,7 +41,7 @@ describe("nodes of one cluster", () => {
     ]);
   });
 
-  it("tell the one that signs tokens with another key", async () => {
+  it("report the node that signs tokens with a different key", async () => {
     const found = await differences(([, , m3 = ""], stranger) => {
       for (const file of ["sa.pub", "sa.key"]) copyFileSync(join(stranger, file), join(m3, pki, file));
     });
@@ -50,7 +50,7 @@ describe("nodes of one cluster", () => {
     ]);
   });
 
-  it("may sign with two keys as long as each believes both", async () => {
+  it("may sign with two keys as long as every node trusts both", async () => {
     const bundles = (roots: readonly string[], stranger: string, how: readonly number[]): void => {
       const other = readFileSync(join(stranger, "ca.crt"), "utf8");
       for (const index of how) {
@@ -60,14 +60,14 @@ describe("nodes of one cluster", () => {
       copyFileSync(join(stranger, "ca.key"), join(roots[0] ?? "", pki, "ca.key"));
     };
     expect(await differences((roots, stranger) => bundles(roots, stranger, [0, 1, 2]))).toEqual([]);
-    // m3 was forgotten: what m1 signs is refused there.
+    // m3 was not updated, so it rejects tokens signed by m1.
     const half = await differences((roots, stranger) => bundles(roots, stranger, [0, 1]));
     expect(half).toMatchObject([
       ["authority-differs-between-nodes", "m1", "ca", "critical", { others: ["m2", "m3"] }],
     ]);
   });
 
-  it("that have no key of a CA are told only where none of the others has it", async () => {
+  it("are reported as lacking a CA key only if no node has it", async () => {
     const without = (nodes: readonly string[]) => (roots: readonly string[]) =>
       roots
         .filter((_, index) => nodes.includes(names[index] ?? ""))

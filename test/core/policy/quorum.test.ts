@@ -1,4 +1,4 @@
-// The gate's logic: what keeps it shut, and 1,000 random schedules in which it never lets the quorum go.
+// The health gate: what blocks it, and 1,000 random schedules in which it never loses quorum.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/quorum.ts";
@@ -48,7 +48,7 @@ function codes(objections: readonly { readonly code: string }[]): readonly strin
 }
 
 describe("the quorum", () => {
-  it("is the table of etcd's documentation", () => {
+  it("matches the table in etcd's documentation", () => {
     expect([1, 2, 3, 4, 5, 6, 7].map((n) => [n, quorumOf(n), n - quorumOf(n)])).toEqual([
       [1, 1, 0],
       [2, 2, 0],
@@ -60,7 +60,7 @@ describe("the quorum", () => {
     ]);
   });
 
-  it("is there with two of three, and lacking with one", () => {
+  it("is met with two of three members, but not with one", () => {
     expect(quorumLack(cluster(3, { 2: "down" }))).toEqual([]);
     expect(quorumLack(cluster(3, { 2: "down", 3: "down" }))).toEqual([
       { code: "member-unreachable", node: "m2", reason: "refused" },
@@ -69,7 +69,7 @@ describe("the quorum", () => {
     ]);
   });
 
-  it("does not count a member that answers without a leader or without a read", () => {
+  it("does not count a member that responds but has no leader or cannot serve a read", () => {
     const without = { leaderId: null };
     expect(hasNothingToLose(cluster(3, { 1: without, 2: without, 3: without }))).toBe(true);
     expect(hasNothingToLose(cluster(3, { 1: { readFailure: "timed out" }, 2: without }))).toBe(true);
@@ -78,7 +78,7 @@ describe("the quorum", () => {
 });
 
 describe("stability", () => {
-  it("has nothing against three that agree", () => {
+  it("accepts three members that agree", () => {
     expect(instability(cluster(3))).toEqual([]);
   });
 
@@ -94,17 +94,17 @@ describe("stability", () => {
     ["behind", { 2: { appliedIndex: "1" }, 1: { raftIndex: "1002", appliedIndex: "1002" } }],
     ["alarm", { 2: { alarms: [{ memberId: "2", kind: "NOSPACE" }] } }],
     ["learner", { 1: { members: [{ id: "1", name: "m1", isLearner: true }] } }],
-  ] as const)("objects: %s", (code, changes) => {
+  ] as const)("reports a problem: %s", (code, changes) => {
     expect(codes(instability(cluster(3, changes)))).toContain(code);
   });
 
-  it("names the node of an alarm's member, and none when it is nobody's", () => {
+  it("names the node of an alarm's member, and no node for an unknown member", () => {
     const raised = (memberId: string) => cluster(3, { 1: { alarms: [{ memberId, kind: "NOSPACE" }] } });
     expect(instability(raised("2"))).toEqual([{ code: "alarm", memberId: "2", on: "m2", kind: "NOSPACE" }]);
     expect(instability(raised("7"))).toEqual([{ code: "alarm", memberId: "7", on: null, kind: "NOSPACE" }]);
   });
 
-  it("has the arithmetic of a voter that cannot be spared, once one is lost and only then", () => {
+  it("includes the quorum calculation only once a voter is lost", () => {
     const needed = { code: "no-spare-voter", voters: 3, healthy: 2, needed: 2 };
     expect(spareLack(cluster(3, { 2: "down" }))).toEqual([needed]);
     expect(spareLack(cluster(3))).toEqual([]);
@@ -112,17 +112,17 @@ describe("stability", () => {
     expect(spareLack(cluster(5, { 2: "down" }))).toEqual([]);
   });
 
-  it("says nothing of a lag that a member before 3.4 does not report", () => {
+  it("reports no lag for a member before 3.4, which does not expose it", () => {
     expect(instability(cluster(3, { 2: { appliedIndex: null } }))).toEqual([]);
   });
 
-  it("names a member that is on no node of the plan, once all answer", () => {
+  it("reports a member that is on no node of the plan, once all members respond", () => {
     const readings = cluster(4).slice(0, 3);
     expect(instability(readings)).toEqual([{ code: "member-unknown", memberId: "4", name: "m4" }]);
     expect(codes(instability(cluster(3, { 2: "down" })))).toEqual(["member-unreachable"]);
   });
 
-  it("notices members that list each other differently", () => {
+  it("detects inconsistent member lists", () => {
     const members = [
       { id: "1", name: "m1", isLearner: false },
       { id: "2", name: "m2", isLearner: false },
@@ -132,7 +132,7 @@ describe("stability", () => {
 });
 
 describe("stopping a member", () => {
-  it("is allowed with three that are well, and with nothing less", () => {
+  it("is allowed with three healthy members, but not when another is down", () => {
     expect(stopObjections(cluster(3), "m2")).toEqual([]);
     expect(codes(stopObjections(cluster(3, { 1: "down" }), "m2"))).toEqual([
       "too-few-voters",
@@ -149,11 +149,11 @@ describe("stopping a member", () => {
     expect(codes(stopObjections(cluster(5).slice(0, 3), "m2"))).toContain("too-few-voters");
   });
 
-  it("lets a member go that is down itself", () => {
+  it("is allowed if that member is already down", () => {
     expect(stopObjections(cluster(3, { 2: "down" }), "m2")).toEqual([]);
   });
 
-  it("finds the leader, and a successor that is done before one that is not", () => {
+  it("finds the leader, and prefers an already renewed successor", () => {
     expect(leaderNode(cluster(3))).toBe("m1");
     expect(leaderNode(cluster(3, { 2: { leaderId: "3" }, 3: { leaderId: "3" } }))).toBe("m3");
     expect(leaderNode(cluster(3, { 2: "down", 3: "down" }))).toBeNull();
@@ -165,7 +165,7 @@ describe("stopping a member", () => {
 
 type Act = "crash" | "return" | "hang" | "stop";
 
-/** A cluster as it really is, and what a reading of it shows. */
+/** The true state of a cluster, and what a status query reports. */
 function readingOf(state: readonly ("up" | "hung" | "down")[]): readonly MemberReading[] {
   const voters = state.length;
   const up = state.filter((each) => each === "up").length;
@@ -179,7 +179,7 @@ function readingOf(state: readonly ("up" | "hung" | "down")[]): readonly MemberR
 }
 
 describe("1,000 random schedules", () => {
-  it("never stop a member whose loss takes the quorum away", () => {
+  it("never stop a member whose loss would break quorum", () => {
     const act = fc.tuple(
       fc.constantFrom<Act>("crash", "return", "return", "hang", "stop", "stop"),
       fc.nat(6),

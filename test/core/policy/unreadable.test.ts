@@ -1,10 +1,10 @@
-// What a reason says of files that are closed to whoever asks.
+// Recognizing permission errors from the reason why a file is unreadable.
 import { describe, expect, it } from "vitest";
 import { isForbidden } from "../../../src/core/policy/unreadable.ts";
 
-describe("a file is closed to us", () => {
+describe("a file counts as permission denied", () => {
   it.each(["EACCES", "EPERM", "its key /etc/kubernetes/pki/apiserver.key cannot be read: EACCES"])(
-    "where the system says so: %s",
+    "when the system reports that: %s",
     (reason) => expect(isForbidden(reason)).toBe(true),
   );
 
@@ -15,5 +15,5 @@ describe("a file is closed to us", () => {
     "its key /srv/a.key is a link to /srv/EPERM, which is not there",
     "EACCESS",
     "",
-  ])("and not where it says another thing: %j", (reason) => expect(isForbidden(reason)).toBe(false));
+  ])("but not for other errors: %j", (reason) => expect(isForbidden(reason)).toBe(false));
 });

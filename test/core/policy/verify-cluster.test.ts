@@ -1,4 +1,4 @@
-// Etcd's members together, as `verify -f` tells them.
+// The etcd cluster as a whole, as reported by `verify -f`.
 import { describe, expect, it } from "vitest";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/quorum.ts";
 import {
@@ -41,7 +41,7 @@ function told(readings: readonly MemberReading[]): unknown {
 }
 
 describe("the members of one cluster", () => {
-  it("are proved when they agree", () => {
+  it("pass verification when they agree", () => {
     const all = [member("1"), member("2"), member("3")];
     expect(told(all)).toEqual([]);
     expect(etcdClusterProofs(all)).toMatchObject([
@@ -50,7 +50,7 @@ describe("the members of one cluster", () => {
     expect([told([]), etcdClusterProofs([])]).toEqual([[], []]);
   });
 
-  it("count one that is away as absent, which its own node tells", () => {
+  it("count an unreachable member as absent, which is reported for its own node", () => {
     expect(told([member("1"), member("2"), away])).toEqual([]);
     expect(etcdClusterProofs([member("1"), member("2"), away])).toMatchObject([
       { outcome: "failed", evidence: { healthy: 2, voters: 3 } },
@@ -58,7 +58,7 @@ describe("the members of one cluster", () => {
     expect(etcdReportOf([away], "m3")).toEqual({ state: "failed", reason: "no route" });
   });
 
-  it("are critical without a quorum or as two clusters, a warning when one lags", () => {
+  it("are critical without quorum or when split into two clusters, and a warning when one lags", () => {
     const lost = { leaderId: null, readFailure: "timeout" };
     expect(told([member("1"), member("2", lost), away])).toEqual([["critical", ["too-few-voters"]]]);
     expect(told([member("1"), member("2"), member("3", { clusterId: "8" })])).toEqual([
@@ -69,7 +69,7 @@ describe("the members of one cluster", () => {
     ]);
   });
 
-  it("are told node by node as etcd-unwell is", () => {
+  it("are reported per node in the form that etcd-unwell uses", () => {
     const alarm = { alarms: [{ kind: "NOSPACE", memberId: "255" }] };
     expect(etcdReportOf([member("2", alarm)], "m2")).toMatchObject({
       state: "seen",

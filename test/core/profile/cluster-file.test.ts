@@ -1,4 +1,4 @@
-// cluster.yaml: what is read from it, and every fault with its line.
+// Parsing cluster.yaml, and reporting every error with its line.
 import { defaultUpkeep } from "../../../src/core/model/upkeep.ts";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -42,7 +42,7 @@ const byDefault = {
 };
 
 describe("a cluster file", () => {
-  it("gives every key its default", () => {
+  it("applies the default of every key", () => {
     expect(parseCluster([...head, "nodes:", "- name: m1"].join("\n"), path)).toEqual({
       name: "prod",
       profile: null,
@@ -59,7 +59,7 @@ describe("a cluster file", () => {
     });
   });
 
-  it("names a kubeconfig in place of nodes for a control plane in pods", () => {
+  it("accepts a kubeconfig instead of nodes for a control plane that runs in pods", () => {
     const file = (...lines: readonly string[]) => [...head, "profile: hosted-mesh", ...lines].join("\n");
     expect(parseCluster(file("kubeconfig: kube/mgmt", "context: mgmt"), path)).toMatchObject({
       nodes: [],
@@ -71,7 +71,7 @@ describe("a cluster file", () => {
     ]);
   });
 
-  it("says how the daemon renews it", () => {
+  it("configures how the daemon renews the cluster", () => {
     const { upkeep } = parseCluster(
       [
         ...head,
@@ -100,7 +100,7 @@ describe("a cluster file", () => {
     });
   });
 
-  it("names every line of upkeep that it cannot take", () => {
+  it("reports every invalid line of upkeep", () => {
     expect(
       shortFaults(
         ...head,
@@ -121,7 +121,7 @@ describe("a cluster file", () => {
     ]);
   });
 
-  it("reaches a node at its address unless a host is named", () => {
+  it("connects to a node at its address unless a host is specified", () => {
     const [a, b, c] = nodesOf(
       "- {name: a, address: 10.0.0.1}",
       "- {name: b, address: 10.0.0.2, ssh: {host: bastion-b}}",
@@ -134,7 +134,7 @@ describe("a cluster file", () => {
     ]);
   });
 
-  it("takes profile, parameters and the defaults of ssh, which a node overrides", () => {
+  it("accepts a profile, parameters and ssh defaults, which a node can override", () => {
     const cluster = parseCluster(
       [
         ...head,
@@ -175,12 +175,12 @@ describe("a cluster file", () => {
     ["h:22", { host: "h", port: 22 }],
     ["fd00::9", { host: "fd00::9" }],
     ["ops@[fd00::9]:2222", { user: "ops", host: "fd00::9", port: 2222 }],
-    ["me@example.com@h", { user: "me@example.com", host: "h" }], // a login of a directory service,
+    ["me@example.com@h", { user: "me@example.com", host: "h" }], // A directory service login.
   ])("reads ssh: %s", (text, expected) => {
     expect(nodesOf(`- {name: a, ssh: "${text}"}`)[0]?.reach).toEqual({ ...byDefault, ...expected });
   });
 
-  it("resolves paths from its own folder", () => {
+  it("resolves paths relative to its own directory", () => {
     const roots = ["m1", "./m2", "../m3", "/abs/../m4", "../../../../m5"];
     const read = nodesOf(...roots.map((root, index) => `- {name: n${index}, root: ${root}}`));
     expect(read.map(({ reach }) => reach)).toEqual(
@@ -191,14 +191,14 @@ describe("a cluster file", () => {
     );
   });
 
-  it("takes one node as this machine, and each role once", () => {
+  it("accepts one node as the local machine, and each role once", () => {
     const [node] = nodesOf("- name: w1", "  local: true", "  roles: [worker, worker]");
     expect(node).toEqual({ name: "w1", address: null, roles: ["worker"], reach: { kind: "local" } });
   });
 });
 
-describe("a fault of a cluster file", () => {
-  it("is told together with all others, by line", () => {
+describe("an error in a cluster file", () => {
+  it("is reported together with all others, by line", () => {
     expect(
       shortFaults(
         "apiVersion: perennial/v2",
@@ -258,7 +258,7 @@ describe("a fault of a cluster file", () => {
     expect(shortFaults(text)).toEqual(expected);
   });
 
-  it("is two nodes that are one: by name, address, tree or login; and two that are this machine", () => {
+  it("is reported for duplicate nodes (by name, address, root or login) and for two local nodes", () => {
     expect(
       shortFaults(
         ...head,
@@ -292,7 +292,7 @@ describe("a fault of a cluster file", () => {
     );
   });
 
-  it("is found whatever the value is: every hostile host, user and jump is refused, and never taken for an option", () => {
+  it("is reported for every hostile host, user and jump value, which is never parsed as an option", () => {
     fc.assert(
       fc.property(fc.constantFrom("host", "user", "jump"), fc.string({ unit: "binary" }), (key, rest) => {
         const value = `-${rest}`;
@@ -303,7 +303,7 @@ describe("a fault of a cluster file", () => {
     );
   });
 
-  it("is an AppError for any text, and a line of the text", () => {
+  it("is always an AppError with a line number in the file", () => {
     const line = fc.oneof(
       fc.constantFrom(
         ...head,
@@ -334,7 +334,7 @@ describe("a fault of a cluster file", () => {
     );
   });
 
-  it("of one changed field is that field's, at its line", () => {
+  it("in one changed field is reported for that field, at its line", () => {
     const broken = {
       "name: a": ["name: a b", "nodes[0].name"],
       "address: 10.0.0.1": ["address: -x", "nodes[0].address"],

@@ -16,7 +16,7 @@ const parentOf = (sources: readonly ProfileSource[]) => (id: string) =>
   sources.find((source) => source["id"] === id);
 
 describe("a profile that extends another", () => {
-  it("takes over what it does not say, maps by key, named things by name, other lists whole", () => {
+  it("inherits unset values, merging maps by key and named items by name, and replacing other lists", () => {
     const child = {
       id: "child",
       extends: "base",
@@ -35,7 +35,7 @@ describe("a profile that extends another", () => {
     });
   });
 
-  it("is refused without its parent, and in a circle", () => {
+  it("is rejected if the parent is missing or the inheritance is cyclic", () => {
     const orphan = { id: "orphan", extends: "nobody" };
     const circle = { id: "circle", extends: "circle" };
     const invalid = expect.objectContaining({ code: "profile-invalid" });
@@ -44,8 +44,8 @@ describe("a profile that extends another", () => {
   });
 });
 
-describe("the profile tkestack", () => {
-  it("is kubeadm's with marks and copies of its own, and is tried before it", () => {
+describe("the tkestack profile", () => {
+  it("extends kubeadm with its own markers and copies, and is tried first", () => {
     const { profile, digest } = builtinProfile("tkestack");
     const kubeadm = builtinProfile("kubeadm");
     expect(profilesToTry().indexOf("tkestack")).toBeLessThan(profilesToTry().indexOf("kubeadm"));
@@ -59,7 +59,7 @@ describe("the profile tkestack", () => {
     ]);
   });
 
-  it("is valid when it is whole", () => {
+  it("is valid once merged", () => {
     const source = builtinProfileSource("tkestack") ?? {};
     expect(checkProfile(extendProfile(source, builtinProfileSource))).toMatchObject({
       definition: { id: "tkestack" },

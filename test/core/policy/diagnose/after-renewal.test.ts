@@ -1,4 +1,5 @@
-// What a renewal and its restarts leave in the logs is no alarm; a process that still holds the old certificate is one.
+// Log noise from a renewal and its restarts raises no alarm, but a process that still holds the old
+// certificate does.
 import { readdirSync, statSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -14,7 +15,7 @@ import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts"
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 import { fixture } from "../../../support/fixtures.ts";
 
-/** The certificates begin at 15:30; they were put there later, as from a backup. */
+/** The certificates are valid from 15:30 and were installed later, as if restored from a backup. */
 const renewedAt = Date.UTC(2026, 10, 22, 16);
 const names = ["kube-apiserver", "etcd", "kube-scheduler", "kube-controller-manager", "kubelet"];
 
@@ -57,8 +58,8 @@ function expiredAt(seconds: number): string {
   return `${at(seconds)} stderr F E1122 authentication.go:63] "Unable to authenticate the request" err="x509: certificate has expired or is not yet valid: current time ${at(seconds)} is after 2026-11-22T15:50:00Z"`;
 }
 
-describe("after a proven renewal", () => {
-  it("there is nothing to do, whatever was complained of before and during the restarts", async () => {
+describe("after a verified renewal", () => {
+  it("errors logged before and during the restarts need no action", async () => {
     const node = await knowledge({});
     const { diagnoses, next } = judged(
       node,
@@ -76,7 +77,7 @@ describe("after a proven renewal", () => {
     expect(next).toEqual({ code: "verify" });
   });
 
-  it("complaints from before the end of a run that was proved are past, though etcd was not restarted", async () => {
+  it("errors logged before the run ended count as resolved, even though etcd was not restarted", async () => {
     const node = await knowledge({ etcd: -86_400 });
     const proved = { from: renewedAt - 5000, until: renewedAt + 30_000 };
     const alarms = (known: NodeKnowledge, seconds: number): readonly string[] =>
@@ -86,13 +87,13 @@ describe("after a proven renewal", () => {
     expect(alarms(node, 20)).toEqual(["renewed-not-loaded"]);
     expect(alarms({ ...node, proved }, 20)).toEqual([]);
     expect(alarms({ ...node, proved }, 40)).toEqual(["renewed-not-loaded"]);
-    // Files that were written after that run are not what it proved.
+    // The run did not verify files that were written after it.
     expect(alarms({ ...node, proved: { from: renewedAt - 90_000, until: renewedAt - 60_000 } }, 20)).toEqual([
       "renewed-not-loaded",
     ]);
   });
 
-  it("a scheduler that was turned away until its restart means its own login, and that is well", async () => {
+  it("a scheduler's Unauthorized before its restart is attributed to its own credentials, which are now valid", async () => {
     const known = await knowledge({});
     const line = `${at(20)} stderr F E1122 leaderelection.go:325] error retrieving resource lock kube-system/kube-scheduler: Unauthorized`;
     const node = {
@@ -105,19 +106,19 @@ describe("after a proven renewal", () => {
     expect(judged(node, [late], "kube-scheduler").diagnoses).toMatchObject([{ certainty: "possible" }]);
   });
 
-  it("etcd's own first lines say nothing", async () => {
+  it("etcd's startup messages produce no diagnosis", async () => {
     const line = `{"level":"warn","ts":"${at(40)}","caller":"embed/serve.go:1","msg":"[core] grpc: addrConn.createTransport failed to connect to {127.0.0.1:2379}. Err: connection error: desc = \\"transport: Error while dialing dial tcp 127.0.0.1:2379: connect: connection refused\\""}`;
     expect(judged(await knowledge({}), [line], "etcd").diagnoses).toEqual([]);
   });
 
-  it("a scheduler that was not restarted is found, and the running processes are asked", async () => {
+  it("a scheduler that was not restarted is detected, and probing the running processes is suggested", async () => {
     const node = await knowledge({ "kube-scheduler": -86_400 });
     const { diagnoses, next } = judged(node, [expiredAt(50)], "kube-apiserver");
     expect(diagnoses[0]).toMatchObject({ cause: "renewed-not-loaded", certainty: "likely" });
     expect(next).toEqual({ code: "verify" });
   });
 
-  it("nobody who listens is said to be missing, and who does not is", async () => {
+  it("a refused connection is reported only if the process is still not listening", async () => {
     const node = await knowledge({});
     const refused = (port: number): string =>
       `${at(50)} stderr F dial tcp 127.0.0.1:${port}: connect: connection refused`;

@@ -1,4 +1,5 @@
-// A line that no stored file confirms gets a specific cause, a party and a next step. The lines are made up in the programs' form.
+// A log line that no stored file confirms gets a specific cause, a responsible party and a next step. The
+// lines are synthetic, in the programs' formats.
 import { describe, expect, it } from "vitest";
 import { diagnose } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
@@ -175,7 +176,7 @@ describe("log text alone", () => {
   });
 });
 
-describe("an error that was broken between words", () => {
+describe("an error that was wrapped between words", () => {
   it.each([
     `${kubectl} x509: certificate is valid for\n  10.96.0.1, 192.0.2.11,\n  not 203.0.113.7\n`,
     `${kubectl} x509: certificate is valid for 10.96.0.1,\n192.0.2.11, not\n203.0.113.7\n`,

@@ -1,4 +1,4 @@
-// Log lines as programs really wrap them, and what they are taken for.
+// Parsing and classifying log lines in the formats that programs really use.
 import { describe, expect, it } from "vitest";
 import type { LogLine } from "../../../../src/core/model/diagnosis.ts";
 import { createLineSplitter } from "../../../../src/core/policy/diagnose/line-splitter.ts";
@@ -14,7 +14,7 @@ function parseLog(text: string, of: Parameters<typeof parseLine>[2]): readonly L
   return text.split("\n").flatMap((raw, index) => parseLine(raw, index + 1, of) ?? []);
 }
 
-/** What the lines complain of; equal complaints as one. */
+/** Returns the errors found in the lines, with duplicates merged. */
 function recognise(lines: readonly LogLine[]) {
   const tally = createTally(recogniseLine);
   for (const line of lines) tally.add(line);
@@ -27,8 +27,8 @@ function one(text: string) {
   return line;
 }
 
-describe("a log whose lines end in CR alone", () => {
-  it.each([1, 4, 1000])("has its lines, %d characters at a time", (size) => {
+describe("a log with CR line endings", () => {
+  it.each([1, 4, 1000])("is split into lines when read %d characters at a time", (size) => {
     const [lines, text]: [string[], string] = [[], `one\rtwo ${expired}\rthree`];
     const splitter = createLineSplitter((line) => void lines.push(line));
     for (let at = 0; at < text.length; at += size) splitter.push(text.slice(at, at + size));
@@ -36,7 +36,7 @@ describe("a log whose lines end in CR alone", () => {
     expect(lines).toEqual(["one", `two ${expired}`, "three"]);
   });
 
-  it("is told from a line that was overwritten in a terminal", () => {
+  it("is distinguished from a line that was overwritten in a terminal", () => {
     const lines: string[] = [];
     const splitter = createLineSplitter((line) => void lines.push(line));
     for (const piece of ["10 %\r20 %\r\nnext\r", "\n"]) splitter.push(piece);
@@ -82,7 +82,7 @@ describe("a log line", () => {
     ],
     ["kubectl logs --timestamps", `2025-11-02T03:04:05.123456Z ${expired}`, null, "2025-11-02T03:04:05.123Z"],
     ["plain", expired, null, null],
-  ])("of %s is taken apart", (_, text, component, at) => {
+  ])("of %s is parsed", (_, text, component, at) => {
     const line = one(`\ufeff${text}\r`);
     expect(line?.component).toBe(component);
     expect(line?.at).toBe(at === null ? null : Date.parse(at));
@@ -92,12 +92,12 @@ describe("a log line", () => {
     expect(symptom?.params.notAfter).toBe(Date.UTC(2025, 10, 1));
   });
 
-  it("keeps its own name where a file's place says whose log it is", () => {
+  it("takes its component from the log file that it came from", () => {
     const [line] = parseLog(`2025-11-02T03:04:05Z stderr F ${expired}`, { source: "x", component: "etcd" });
     expect(line?.component).toBe("etcd");
   });
 
-  it("is matched with ASCII punctuation, and kept as it was but for its colours", () => {
+  it("is matched with ASCII punctuation, and preserved except for colour codes", () => {
     const raw = "\u001b[31mx509：certificate is valid for 10.96.0.1， 10.0.0.1，not 10.0.0.9\u001b[0m";
     const line = one(raw);
     expect(line?.message).toBe("x509:certificate is valid for 10.96.0.1, 10.0.0.1,not 10.0.0.9");
@@ -107,7 +107,7 @@ describe("a log line", () => {
   });
 });
 
-describe("complaints", () => {
+describe("logged errors", () => {
   it.each([
     [
       "unable to load bootstrap kubeconfig: stat /etc/kubernetes/bootstrap-kubelet.conf: no such file or directory",
@@ -161,21 +161,21 @@ describe("complaints", () => {
     expect(recognise(parseLog(text, source))).toEqual([]);
   });
 
-  it("that are alike are one, with the last of them", () => {
+  it("are merged when alike, keeping the last one", () => {
     const lines = ["03", "04", "05"].map((second) => `2025-11-02T03:04:${second}Z stderr F ${expired}`);
     const [symptom, ...more] = recognise(parseLog(lines.join("\n"), source));
     expect(more).toEqual([]);
     expect(symptom).toMatchObject({ count: 3, line: 3, lastAt: Date.UTC(2025, 10, 2, 3, 4, 5) });
   });
 
-  it("take the decimal serial that the API server names", () => {
+  it("capture the decimal serial that the API server logs", () => {
     const text = `Unable to authenticate the request due to an error: verifying certificate SN=255, SKID=, AKID= failed: ${expired}`;
     expect(recognise(parseLog(text, source))[0]?.params.serialHex).toBe("ff");
   });
 });
 
-describe("the memory of a long log", () => {
-  it("is one line, however pieces and lines fall", () => {
+describe("memory use for a long log", () => {
+  it("is limited to one line, wherever chunks are split", () => {
     const seen: string[] = [];
     const lines = createLineSplitter((line, number) => seen.push(`${number} ${line.length}`));
     for (const piece of ["a", "b\n", "c\nd\n", "x".repeat(50_000), "y".repeat(50_000), "\nlast"])
@@ -188,7 +188,7 @@ describe("the memory of a long log", () => {
     expect(seen[4]).toBe("5 4");
   });
 
-  it("does not grow with complaints that are all different", () => {
+  it("does not grow with the number of distinct errors", () => {
     const tally = createTally(({ number }) => ({ code: "file-missing", params: { path: `/${number}` } }));
     for (const line of parseLog("x\n".repeat(2000), source)) tally.add(line);
     expect(tally.lines).toBe(2000);

@@ -1,4 +1,5 @@
-// A running node's own logs keep failures that are over. They decide nothing, and the last error of a crashing process is shown.
+// The logs of a live node contain failures that are already resolved. They do not affect the diagnosis, and
+// the last error of a crashing process is shown.
 import { describe, expect, it } from "vitest";
 import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
@@ -64,7 +65,7 @@ function past(evidence: string) {
 describe("an Unauthorized from the node's join", () => {
   const refused = "failed to run Kubelet: cannot create certificate signing request: Unauthorized";
 
-  it("is ruled out by the certificate that the kubelet got afterwards", async () => {
+  it("is ruled out by a certificate that the kubelet obtained afterwards", async () => {
     const node = await runningNode();
     const issuedAt = changedAt(slotsNamed(node, ["kubelet.conf"])[0]!)!;
     expect(judge(node, { "kubelet/0.log": [lineAt(issuedAt - 2000, refused)] })).toMatchObject(
@@ -72,7 +73,7 @@ describe("an Unauthorized from the node's join", () => {
     );
   });
 
-  it("is no cause in the log of the API server that was starting then", async () => {
+  it("is not a cause in the log of an API server that was starting at the time", async () => {
     const node = await runningNode({ startedAt: new Map([["kube-apiserver", now - 5 * minute]]) });
     const rejected = '"Unable to authenticate the request" err="invalid bearer token"';
     expect(judge(node, { "kube-apiserver/0.log": [ago(4.9, rejected)] }).diagnoses).toEqual([]);
@@ -103,7 +104,7 @@ describe("a client that presents this node's peer certificate", () => {
     });
   });
 
-  it("is no reason for an alarm or a renewal if it is no member", async () => {
+  it("causes no alarm or renewal if it is not a member", async () => {
     const lines = [3, 2, 1].map((minutes) => ago(minutes, rejected("10.78.0.10")));
     expect(judge(await runningNode(), { "etcd/0.log": lines })).toMatchObject({
       diagnoses: [{ certainty: "possible", attribution: { owner: "host", host: "10.78.0.10" } }],
@@ -112,15 +113,20 @@ describe("a client that presents this node's peer certificate", () => {
     });
   });
 
-  it.each(["10.78.0.10", "192.0.2.12"])("decides nothing 45 minutes later: %s", async (address) => {
-    const { diagnoses, ...rest } = judge(await runningNode(), { "etcd/0.log": [ago(45, rejected(address))] });
-    expect(rest).toEqual({ next: "verify", isAlarm: false });
-    expect(diagnoses.map(({ isPast, evidence }) => [isPast, evidence[0]?.code])).toEqual([
-      [true, "not-repeated"],
-    ]);
-  });
+  it.each(["10.78.0.10", "192.0.2.12"])(
+    "does not affect the diagnosis 45 minutes later: %s",
+    async (address) => {
+      const { diagnoses, ...rest } = judge(await runningNode(), {
+        "etcd/0.log": [ago(45, rejected(address))],
+      });
+      expect(rest).toEqual({ next: "verify", isAlarm: false });
+      expect(diagnoses.map(({ isPast, evidence }) => [isPast, evidence[0]?.code])).toEqual([
+        [true, "not-repeated"],
+      ]);
+    },
+  );
 
-  it("decides nothing in the log of a dead container", async () => {
+  it("does not affect the diagnosis in the log of a dead container", async () => {
     const node = await runningNode({ startedAt: new Map([["etcd", now - 3 * minute]]) });
     expect(judge(node, { "etcd/0.log": [ago(5, rejected("10.78.0.10"))] })).toMatchObject(
       past("running-since"),
@@ -128,7 +134,7 @@ describe("a client that presents this node's peer certificate", () => {
   });
 });
 
-it("another member's expired certificate is over once a renewal has verified the cluster", async () => {
+it("another member's expired certificate counts as resolved once a renewal has verified the cluster", async () => {
   const message =
     'rejected connection from "192.0.2.12:5312" (error "x509: certificate has expired or is not yet valid")';
   const logs = { "etcd/0.log": [5, 4, 3].map((minutes) => ago(minutes, message)) };
@@ -137,7 +143,7 @@ it("another member's expired certificate is over once a renewal has verified the
   expect(judge(await runningNode({ proved }), logs)).toMatchObject(past("verified-since"));
 });
 
-it("an aggregated API server that rejects a client is not blamed, and a renewal ends its complaint", async () => {
+it("an aggregated API server that rejects a client is not blamed, and a renewal resolves its error", async () => {
   const logs = {
     "metrics-server/0.log": [
       ago(3, '"Unable to authenticate the request" err="x509: certificate has expired or is not yet valid"'),

@@ -1,4 +1,4 @@
-// Lines as they arrive from terminals, pagers and journals of other languages.
+// Log lines as pasted from terminals, pagers and localized journals.
 import { describe, expect, it } from "vitest";
 import { parseLine } from "../../../../src/core/policy/diagnose/log-lines.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
@@ -13,13 +13,13 @@ const localTime = ({ month, day, clock }: { month: number; day: number; clock: s
 function symptoms(text: string) {
   const tally = createTally(recogniseLine);
   const reader = createLogReader({ source: "-", component: null }, tally);
-  // Pieces that end anywhere.
+  // Chunks that end at arbitrary positions.
   for (let from = 0; from < text.length; from += 50) reader.push(text.slice(from, from + 50));
   reader.end();
   return tally.symptoms();
 }
 
-/** As a terminal of so many columns shows it. */
+/** Wraps the text like a terminal of the given width. */
 function wrapped(text: string, columns: number): string {
   return text.replace(new RegExp(`.{${columns}}`, "g"), "$&\n");
 }
@@ -80,7 +80,7 @@ describe("a line of the journal", () => {
       JSON.stringify({ ts: 1797560530123.4, v: 0, msg: "failed", err: message }),
       null,
     ],
-  ])("is taken apart as %s", (_, raw, component) => {
+  ])("is parsed as %s", (_, raw, component) => {
     const line = parseLine(raw, 1, { source: "-", component: null });
     expect(line?.component).toBe(component);
     expect(line && recogniseLine(line)?.code).toBe("expired");
@@ -91,19 +91,19 @@ describe("a line that a terminal wrapped", () => {
   const long =
     'E1218 17:34:05.877039   15599 reflector.go:138] factory.go:134: failed to list *v1.Node: Get "https://api.corp.example.org:6443/api/v1/nodes?limit=500": x509: certificate is valid for kubernetes, kubernetes.default, kubernetes.default.svc, lb.example.internal, m1, not api.corp.example.org';
 
-  it.each([80, 100, 120])("is whole again (%i columns)", (columns) => {
+  it.each([80, 100, 120])("is rejoined (%i columns)", (columns) => {
     expect(symptoms(`$ journalctl\n${wrapped(long, columns)}\n$ `)).toMatchObject([
       { code: "wrong-name", params: { wanted: "api.corp.example.org", port: 6443 } },
     ]);
   });
 
-  it("names nobody where half a name may be missing", () => {
+  it("reports no name when part of it may be missing", () => {
     const cut = long.slice(0, -"mple.org".length);
     const [symptom] = symptoms(`${cut}\nmple.org\n`);
     expect(symptom).toMatchObject({ params: { wanted: "api.corp.exa", isCut: true } });
   });
 
-  it("is understood where the complaint itself was broken", () => {
+  it("is recognized when the break is inside the error message", () => {
     const text = `E1218 17:34:05.877039   15599 a.go:1] Get "https://192.0.2.11:6443/api/v1/nodes": x509: certificate has exp\nired or is not yet valid\n`;
     expect(symptoms(text)).toMatchObject([{ code: "expired", params: { port: 6443 } }]);
   });
@@ -122,8 +122,8 @@ describe("a line that a terminal wrapped", () => {
   });
 });
 
-describe("a line that was shortened", () => {
-  it("is no line of a stack trace", () => {
+describe("a truncated line", () => {
+  it("is not confused with a line of a stack trace", () => {
     expect(symptoms("Dec 25 05:51:30 m1 kube-apiserver[71]: crypto/tls.(*Conn).readRecord(...)")).toEqual([]);
   });
 
@@ -131,17 +131,17 @@ describe("a line that was shortened", () => {
     "Dec 18 17:33:58 m1 kubelet[5785]: E1218 17:33:58.436269    5785 bootstrap.go:265] part of the existing bootstrap cl...00 UTC",
     "Dec 18 17:33:58 m1 kubelet[5785]: E1218 17:33:58.436269    5785 bootstrap.go:265] part of the existing bootstrap cl…00 UTC",
     "Dec 18 17:33:58 m1 kubelet[5785]: E1218 17:33:58.436269    5785 bootstrap.go:265] part of the existing bootstrap client cert>",
-  ])("is said to be: %s", (line) => {
+  ])("is reported as truncated: %s", (line) => {
     expect(symptoms(line)).toMatchObject([{ code: "shortened", params: { subject: "kubelet" } }]);
   });
 
-  it("never gives half a name", () => {
+  it("never yields a partial name", () => {
     const line =
       "Dec 18 17:33:58 m1 kubelet[5785]: x509: certificate is valid for kubernetes, m1, not api.corp.exa>";
     expect(symptoms(line)).toMatchObject([{ code: "wrong-name", params: { isCut: true } }]);
   });
 
-  it("is none where a program waits", () => {
+  it("is not confused with a progress message that ends in an ellipsis", () => {
     expect(symptoms("Dec 18 17:33:58 m1 kubelet[5785]: Waiting for caches to sync...")).toEqual([]);
   });
 });

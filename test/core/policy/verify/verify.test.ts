@@ -1,4 +1,4 @@
-// What runs, one fault at a time: which finding it gives, and that a well node gives none.
+// Injects one failure at a time into a live node, and checks its finding. A healthy node has none.
 import { beforeAll, describe, expect, it } from "vitest";
 import type { AnyFinding } from "../../../../src/core/model/finding.ts";
 import type { LiveFacts, ProcessFacts, ProcessSlot, ServedFacts } from "../../../../src/core/model/live.ts";
@@ -68,7 +68,7 @@ interface World {
   readonly sweep?: RunningState["sweep"];
 }
 
-/** Files of the tree were written at the time of the test: a process that began later is well. */
+/** The files were written at test time, so a process that started later is up to date. */
 const begun = Date.UTC(2100, 0, 1);
 
 function running(world: World = {}): RunningState {
@@ -140,7 +140,7 @@ describe("verify", () => {
     );
   });
 
-  it("names a listener that presents another certificate, and the process that holds it in memory", () => {
+  it("reports a listener that presents a different certificate, and the process that holds it in memory", () => {
     const end = today + 5 * day;
     const other = stored({ serialHex: "0a", certificateSha256: "other", notAfter: end });
     expect(told({ served: { "m1/kube-apiserver/6443": other } })).toEqual([
@@ -175,18 +175,18 @@ describe("verify", () => {
     ]);
   });
 
-  it("does not call older what is newer in memory, as after a rollback", () => {
+  it("does not describe a newer in-memory certificate as older, as after a rollback", () => {
     const notAfter = stored().notAfter + 300 * day;
     const served = {
       "m1/kube-apiserver/6443": stored({ serialHex: "0a", certificateSha256: "other", notAfter }),
     };
-    // It reads the older file by itself within a minute.
+    // It reloads the older file automatically within a minute.
     expect(told({ served }).map(([code, severity]) => `${severity} ${code}`)).toEqual([
       "warning served-differs",
     ]);
   });
 
-  it("names a served certificate that has ended, critical where peers look at it", () => {
+  it("reports an expired served certificate, as critical if peers verify it", () => {
     const old = stored({ serialHex: "0a", certificateSha256: "other", notAfter: today - day });
     const [first] = told({ served: { "m1/kube-apiserver/6443": old } });
     expect(first).toEqual([
@@ -218,7 +218,7 @@ describe("verify", () => {
     ]);
   });
 
-  it("takes the loopback certificate of an API server seriously", () => {
+  it("reports an expired loopback certificate of an API server as critical", () => {
     const codes = told({ served: { "m1/kube-apiserver/6443@loop": own({ notAfter: today - 1 }) } });
     expect(codes.map(([code, severity]) => `${severity} ${code}`)).toEqual([
       "critical served-expired",
@@ -228,7 +228,7 @@ describe("verify", () => {
     expect(codes[1]?.[3]).toMatchObject({ because: "loopback-certificate" });
   });
 
-  it("names a process that began before its file was written", () => {
+  it("reports a process that started before its file was written", () => {
     const startedAt = Date.UTC(2020, 0, 1);
     expect(told({ processes: { "kube-scheduler": { startedAt } } })).toEqual([
       [
@@ -250,7 +250,7 @@ describe("verify", () => {
     expect(evidence).toEqual({ code: "runs", startedAt, through: "cri", reads, old: reads });
   });
 
-  it("tells a listener that is away once when its process is known not to run", () => {
+  it("reports an unreachable listener once when its process is known to be down", () => {
     const away = { "m1/kube-scheduler/10259": { state: "unreachable", reason: "ECONNREFUSED" } } as const;
     expect(told({ served: away })).toEqual([
       [
@@ -270,7 +270,7 @@ describe("verify", () => {
     ]);
   });
 
-  it("tells a process that is not well", () => {
+  it("reports an unhealthy process", () => {
     expect(told({ processes: { "kube-apiserver": { ailment: "/readyz is answered with 500" } } })).toEqual([
       [
         "process-down",
@@ -281,7 +281,7 @@ describe("verify", () => {
     ]);
   });
 
-  it("never takes a process that nobody could ask about for one that is down", () => {
+  it("never reports a process with unknown state as down", () => {
     const unknown = { state: "unknown", through: "process-unknowable", startedAt: null } as const;
     expect(
       told({ processes: { "kube-scheduler": unknown } }).map(([code, severity]) => [code, severity]),
@@ -306,12 +306,12 @@ describe("verify", () => {
       { problem: "alarm", detail: "NOSPACE 8e9e05c52164694d" },
     ],
     [{ errors: ["slow"] }, "warning", { problem: "errors", detail: "slow" }],
-  ] as const)("tells what is wrong with etcd: %j", (change, severity, params) => {
+  ] as const)("reports etcd problems: %j", (change, severity, params) => {
     const etcd = { state: "seen", value: { ...report, ...change } } as const;
     expect(told({ etcd })).toEqual([["etcd-unwell", severity, "etcd", params]]);
   });
 
-  it("tells an etcd that cannot be asked, and an API that does not write", () => {
+  it("reports an etcd that cannot be queried, and a failed API write", () => {
     expect(told({ etcd: { state: "failed", reason: "refused" } })).toEqual([
       ["etcd-unwell", "critical", "etcd", { problem: "no-status", detail: "refused" }],
     ]);
@@ -320,7 +320,7 @@ describe("verify", () => {
     ]);
   });
 
-  it("sweeps the cluster: nodes, pods, logs, and what it could not look at", () => {
+  it("scans the cluster's nodes, pods and logs, and reports what it could not check", () => {
     const container = { pod: "kube-system/a", container: "c", node: "w1", restarts: 7 };
     const found: Sweep = {
       nodes: {
@@ -385,8 +385,8 @@ describe("verify", () => {
   });
 });
 
-describe("the proofs", () => {
-  it("say thing by thing what was seen", () => {
+describe("the verification results", () => {
+  it("list the evidence for each check", () => {
     const state = running({ etcd: { state: "seen", value: report }, sweep: { state: "seen", value: sweep } });
     const lines = [...nodeProofs(facts, state), ...sweepProofs(state.sweep, today)].map(
       ({ kind, subject, outcome }) => `${outcome} ${kind} ${subject}`,
@@ -399,14 +399,14 @@ describe("the proofs", () => {
       "proved served kube-scheduler 127.0.0.1:10259",
       "proved etcd etcd",
       "proved write kube-apiserver",
-      // Of nothing nothing is proved.
+      // With nothing to check, nothing is verified.
       "skipped nodes nodes",
       "skipped pods pods",
       "skipped logs logs",
     ]);
   });
 
-  it("fail where a finding is critical, and are skipped where nobody asked", () => {
+  it("fail on a critical finding, and are skipped for checks that did not run", () => {
     const state = running({
       served: { "m1/kube-apiserver/6443": stored({ certificateSha256: "other" }) },
       processes: { "kube-scheduler": { state: "unknown", through: "process-unknowable" } },
