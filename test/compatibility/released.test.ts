@@ -158,7 +158,7 @@ describe.each(releases)("what %s wrote", needs("root"), (release) => {
       },
     },
   ])(
-    "on $place: requests that waited get their answers",
+    "on $place: pending CSRs are completed with their signed certificates",
     needs("openssl"),
     async ({ place, options, installed }) => {
       const folder = copyOf(join(released, place, "waiting"));

@@ -194,7 +194,7 @@ export function describeStateDirectory(
         });
       });
 
-      it("because another owns it is refused", needs("root"), async () => {
+      it("is rejected if another user owns it", needs("root"), async () => {
         mkdirSync(path, { recursive: true });
         chownSync(path, 1234, 0);
         expect(await reasonOf()).toEqual({
@@ -213,31 +213,27 @@ export function describeStateDirectory(
       });
     });
 
-    it(
-      "a full disk leaves no half file, and of an append at most its beginning",
-      needs("mounts"),
-      async () => {
-        mkdirSync(path, { recursive: true });
-        mount("-t", "tmpfs", "-o", "size=64k,mode=700", "tmpfs", path);
-        try {
-          await state.append("journal", bytesOf("1\n"));
-          const cause = "ENOSPC";
-          for (const action of [
-            state.append("journal", new Uint8Array(100_000)),
-            state.create("plan", new Uint8Array(100_000)),
-            state.keep("before", new Uint8Array(100_000), { ...ours, mode: 0o600 }),
-          ]) {
-            expect(await failure(action)).toMatchObject({
-              code: "store-write-failed",
-              params: { operation: "write", cause },
-            });
-          }
-          expect(readdirSync(path)).toEqual(["journal"]);
-          expect(textOf("journal")).toMatch(/^1\n\0*$/);
-        } finally {
-          unmount(path);
+    it("a full disk leaves no partial file, and at most a prefix of an append", needs("mounts"), async () => {
+      mkdirSync(path, { recursive: true });
+      mount("-t", "tmpfs", "-o", "size=64k,mode=700", "tmpfs", path);
+      try {
+        await state.append("journal", bytesOf("1\n"));
+        const cause = "ENOSPC";
+        for (const action of [
+          state.append("journal", new Uint8Array(100_000)),
+          state.create("plan", new Uint8Array(100_000)),
+          state.keep("before", new Uint8Array(100_000), { ...ours, mode: 0o600 }),
+        ]) {
+          expect(await failure(action)).toMatchObject({
+            code: "store-write-failed",
+            params: { operation: "write", cause },
+          });
         }
-      },
-    );
+        expect(readdirSync(path)).toEqual(["journal"]);
+        expect(textOf("journal")).toMatch(/^1\n\0*$/);
+      } finally {
+        unmount(path);
+      }
+    });
   });
 }

@@ -9,7 +9,7 @@ import { needs } from "../support/prerequisites.ts";
 const folder = resolve(import.meta.dirname, "../../src/core/shell");
 const files = readdirSync(folder).filter((name) => name.endsWith(".sh"));
 
-it("has no fault that shellcheck knows, in any file", needs("shellcheck"), () => {
+it("passes shellcheck in every file", needs("shellcheck"), () => {
   expect(files.length).toBeGreaterThan(10);
   const { stdout, stderr } = spawnSync(
     "shellcheck",

@@ -55,7 +55,7 @@ const asking = [
 
 describe.concurrent("CSR generation killed with SIGKILL", () => {
   it.each(asking)(
-    "at %s are made by the same command again; what was handed out stays good",
+    "at %s is completed by repeating the command, and CSRs already written stay valid",
     needs("openssl"),
     async (at) => {
       const here = await site();

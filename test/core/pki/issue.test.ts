@@ -90,7 +90,7 @@ function untouched(certificate: Certificate): [string, string][] {
   return extensionsOf(certificate).filter(([oid]) => oid !== "2.5.29.14");
 }
 
-describe.each(Object.keys(keyKinds))("a leaf renewed under a %s authority", needs("openssl"), (kind) => {
+describe.each(Object.keys(keyKinds))("a leaf renewed under a %s CA", needs("openssl"), (kind) => {
   let ca: Issued;
   let old: Issued;
   beforeAll(() => {
@@ -380,7 +380,7 @@ describe("the control planes made by kubeadm", () => {
 });
 
 describe("issueCertificate", () => {
-  it("makes a throw-away authority and a leaf that openssl accepts", needs("openssl"), () => {
+  it("issues a temporary CA and a leaf that openssl accepts", needs("openssl"), () => {
     const key = asPrivateKey(newKeyPair("ed25519").privateKey);
     const subjectDer = encodeName([{ type: "CN", value: "throw-away" }]);
     const notBefore = Date.UTC(2026, 0, 1);

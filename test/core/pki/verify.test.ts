@@ -102,7 +102,7 @@ describe("isSignedBy", () => {
   });
 
   it.each(["-sha1", "-sha224", "-sha256", "-sha384", "-sha512"])(
-    "knows RSA and ECDSA with %s",
+    "supports RSA and ECDSA with %s",
     needs("openssl"),
     (digest) => {
       for (const [name, kind] of [

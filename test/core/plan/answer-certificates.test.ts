@@ -36,7 +36,7 @@ describe("a signed certificate", () => {
     expect(certificates.map((one) => one && sha256Hex(one.der))).toEqual([sha256Hex(der)]);
   });
 
-  it("that is a .p7b says so, with the command that opens it", needs("openssl"), () => {
+  it("in a .p7b file is reported with the command that extracts it", needs("openssl"), () => {
     const folder = freshFolder();
     const [file, packed] = [join(folder, "a.crt"), join(folder, "a.p7b")];
     writeFileSync(file, pem);
