@@ -1,4 +1,5 @@
-// Encrypted archives on disk: read back by their recipients and nobody else, never half, never over a file of somebody else.
+// Encrypted archives on disk: only recipients can read them, and they are never partial or written over unrelated
+// files.
 import { createHash } from "node:crypto";
 import {
   chmodSync,
@@ -31,7 +32,7 @@ interface Scene {
   readonly request: ArchiveRequest;
 }
 
-/** A run's folder with a key, a snapshot of more than one chunk and the files of a stopped member. */
+/** A run directory with a key, a multi-chunk snapshot and the files of a stopped etcd member. */
 async function scene(): Promise<Scene> {
   const [folder, out, reader] = [freshFolder(), freshFolder(), await person()];
   mkdirSync(join(folder, "before/m1/etc"), { recursive: true });
@@ -67,7 +68,7 @@ async function made({ request }: Scene) {
 }
 
 describe("an encrypted archive", () => {
-  it("gives every recipient what went in, and tar all of its modes", async () => {
+  it("can be decrypted by every recipient, and preserves contents and modes", async () => {
     const here = await scene();
     const second = await person("hybrid");
     const recipients = [here.reader.recipient, second.recipient];
@@ -85,7 +86,7 @@ describe("an encrypted archive", () => {
     }
   });
 
-  it("is 0600, alone in its folder, and has stanzas for its recipients only", async () => {
+  it("has mode 0600, leaves no other file, and has stanzas only for its recipients", async () => {
     const here = await scene();
     await made(here);
     expect(readdirSync(here.out)).toEqual(["a.tar.age"]);
@@ -95,14 +96,14 @@ describe("an encrypted archive", () => {
     await expect(decrypt(here.request.file, await person())).rejects.toThrow(/no identity matched/);
   });
 
-  it("holds no file that is not what it is said to be, and leaves nothing behind then", async () => {
+  it("rejects a file that does not match its description, and leaves nothing behind", async () => {
     const here = await scene();
     writeFileSync(join(here.request.folder, "before/m1/etc/a.key"), key.replace("abc", "abd"));
     await expect(archives.write(here.request)).rejects.toMatchObject({ code: "store-mismatch" });
     expect(readdirSync(here.out)).toEqual([]);
   });
 
-  it("follows no link in the run's folder", async () => {
+  it("does not follow symlinks in the run directory", async () => {
     const here = await scene();
     symlinkSync("/etc/hostname", join(here.request.folder, "plan.json"));
     const parts = [{ form: "file", path: "plan.json", sha256: null } as const];
@@ -111,7 +112,7 @@ describe("an encrypted archive", () => {
     });
   });
 
-  it("takes what was kept from memory, with the mode and time of each file and the folders around it, and what streams in", async () => {
+  it("includes in-memory backups with their modes, times and parent directories, and streamed files", async () => {
     const here = await scene();
     const bytes = Buffer.from(key);
     const attributes = { mode: 0o640, uid: 0, gid: 0, mtimeMs: 1_700_000_000_122 + 0.9997 };
@@ -151,7 +152,7 @@ describe("an encrypted archive", () => {
     expect(modes).toEqual([0o700, 0o755, 0o711, 0o700, 0o700]);
     expect(readFileSync(join(folder, "before/m2/etc/a.key"))).toHaveLength(0);
     expect(readFileSync(join(folder, "etcd-data/member/db")).equals(Buffer.concat(db))).toBe(true);
-    // What was kept is not what it is said to be; what streams in ends early, or has become another.
+    // A backup with the wrong checksum, and streams with the wrong size or checksum.
     for (const wrong of [
       { ...kept, path: "before/m1/a", sha256: sha256("") },
       { ...streamed, sizeBytes: 300_006 },
@@ -167,7 +168,7 @@ describe("an encrypted archive", () => {
     expect(readdirSync(here.out)).toEqual(["a.tar.age"]);
   });
 
-  it("that the disk gives back otherwise is refused", async () => {
+  it("is rejected if it reads back differently from disk", async () => {
     const here = await scene();
     const name = join(here.out, `.perennial-${run}-0-a.tar.age`);
     const spoilt = openArchives({
@@ -185,7 +186,7 @@ describe("an encrypted archive", () => {
     expect(readdirSync(here.out)).toEqual([]);
   });
 
-  it("replaces what a cut off try left, and an archive of its own run", async () => {
+  it("replaces the leftovers of an interrupted attempt, and an archive of the same run", async () => {
     const here = await scene();
     writeFileSync(join(here.out, `.perennial-${run}-0-a.tar.age`), "half");
     const first = await made(here);
@@ -195,7 +196,7 @@ describe("an encrypted archive", () => {
     expect(sha256(readFileSync(here.request.file))).toBe(second.sha256);
   });
 
-  it("never replaces a file of somebody else, whenever that came", async () => {
+  it("never replaces an unrelated file, regardless of when it appeared", async () => {
     const here = await scene();
     const own = [sha256("other")];
     const refused = {
@@ -211,7 +212,7 @@ describe("an encrypted archive", () => {
     expect(readdirSync(here.out)).toEqual(["a.tar.age"]);
   });
 
-  it("stops at a signal without a trace", async () => {
+  it("leaves nothing behind when aborted", async () => {
     const here = await scene();
     const stop = new AbortController();
     const halted = openArchives({
@@ -222,15 +223,15 @@ describe("an encrypted archive", () => {
   });
 });
 
-describe("the place of an archive", () => {
-  it("is a directory that is there, or a new file in one", () => {
+describe("the archive destination", () => {
+  it("can be an existing directory or a new file in one", () => {
     const out = freshFolder();
     expect(placeOf(out)).toEqual({ directory: out, name: null });
     expect(placeOf(`${out}/`)).toEqual({ directory: out, name: null });
     expect(placeOf(join(out, "b.tar.age"))).toEqual({ directory: out, name: "b.tar.age" });
   });
 
-  it("is refused when it is missing, taken or no directory", () => {
+  it("is rejected if it is missing, already taken or not a directory", () => {
     const out = freshFolder();
     const file = join(out, "there");
     writeFileSync(file, "");
@@ -247,7 +248,7 @@ describe("the place of an archive", () => {
     refused(join(file, "below"), file, "not-a-directory");
   });
 
-  it("is refused when the disk has no room", () => {
+  it("is rejected if the disk is full", () => {
     const out = freshFolder();
     expect(() => refuseFull(out, 2 ** 60)).toThrow(
       expect.objectContaining({

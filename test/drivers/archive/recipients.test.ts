@@ -1,4 +1,4 @@
-// Recipients as operators give them: right ones are taken, wrong ones are named, secrets are never repeated.
+// Parsing of recipients: valid ones are accepted, invalid ones are reported, and secrets are never echoed.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -21,20 +21,20 @@ async function refusal(given: string): Promise<AppError<"recipient-invalid">["pa
 }
 
 describe("recipients", () => {
-  it("are given as they are, or in files with comments, each once", async () => {
+  it("are accepted inline or in files with comments, and deduplicated", async () => {
     const [a, b, c] = [await person(), await person(), await person("hybrid")];
     const file = fileOf(`# ops\r\n\n  ${b.recipient}  \n${c.recipient}\n${a.recipient}\n`);
     expect(await readRecipients([a.recipient, file])).toEqual([a.recipient, b.recipient, c.recipient]);
   });
 
-  it("may lie in a file that Windows saved as UTF-16", async () => {
+  it("are read from a UTF-16 file saved by Windows", async () => {
     const { recipient } = await person();
     const file = fileOf("");
     writeFileSync(file, Buffer.from(`\uFEFF${recipient}\r\n`, "utf16le"));
     expect(await readRecipients([file])).toEqual([recipient]);
   });
 
-  it("with a wrong, missing or additional letter are refused", async () => {
+  it("are rejected with a wrong, missing or extra character", async () => {
     const { recipient } = await person();
     const last = recipient.endsWith("q") ? "p" : "q";
     for (const given of [
@@ -48,13 +48,13 @@ describe("recipients", () => {
     }
   });
 
-  it("of small order, which anybody could read, are refused", async () => {
+  it("are rejected if they are low-order points, which anyone could decrypt", async () => {
     // Bech32 of 32 zero bytes.
     const given = `age1${"q".repeat(52)}`;
     expect((await refusal(given)).problem).toBe("damaged");
   });
 
-  it("that are secret keys are refused and not repeated, wherever they stand", async () => {
+  it("are rejected without being echoed if they contain a secret key", async () => {
     const { identity } = await person();
     expect(await refusal(identity)).toEqual({ given: "", from: "", problem: "identity" });
     expect(await refusal(identity.toLowerCase())).toEqual({ given: "", from: "", problem: "identity" });
@@ -62,7 +62,7 @@ describe("recipients", () => {
     expect(await refusal(file)).toEqual({ given: "", from: `${file}:2`, problem: "identity" });
   });
 
-  it("of other kinds are refused by name", async () => {
+  it("of unsupported types are rejected with the type name", async () => {
     const ssh =
       "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHsKLqeplhpW+uObz5dvMgjz1OxfM/XXUB+VHtZ6isGN alice@example.com";
     expect((await refusal(ssh)).problem).toBe("ssh");

@@ -63,7 +63,7 @@ describe("tar", () => {
     expect(lstatSync(join(folder, "top")).mode & 0o7777).toBe(0o750);
   });
 
-  it("names an owner by number, also one that has no room in a header", () => {
+  it("writes numeric owners, including one too large for the header", () => {
     const entries = [
       { ...file, uid: 1000, gid: 2_097_151, bytes: Buffer.from("12345") },
       { ...file, path: "b", uid: 2_097_152, gid: 4_294_967_294, bytes: Buffer.from("12345") },
@@ -74,15 +74,15 @@ describe("tar", () => {
     ]);
   });
 
-  it("says the size of a file of more than 8 GiB", () => {
+  it("records the size of a file larger than 8 GiB", () => {
     const header = tarHeader({ ...file, sizeBytes: 9 * 2 ** 30 });
     const path = saved(header);
-    // A hole takes no room.
+    // A sparse file uses no disk space.
     truncateSync(path, header.length + 9 * 2 ** 30 + tarEnd.length);
     expect(details(path)).toEqual(["-rw-r----- 0/0 9663676416 2023-11-14 22:13:20 top/file"]);
   });
 
-  it("keeps every name, however long, in any script", () => {
+  it("preserves long and non-ASCII names", () => {
     const segment = fc.string({
       unit: fc.constantFrom("a", "Z", "0", ".", "-", "_", " ", "证", "é"),
       minLength: 1,
@@ -103,7 +103,7 @@ describe("tar", () => {
     );
   });
 
-  it("counts its size beforehand", () => {
+  it("computes the archive size in advance", () => {
     const entries = [
       { ...file, path: "t/", sizeBytes: 0 },
       { ...file, path: "x".repeat(300), sizeBytes: 513, bytes: Buffer.alloc(513) },

@@ -1,4 +1,4 @@
-// Pods from the API that read a node's certificates are known by what docker gave them, not by their names.
+// Non-static pods that read a node's certificates are identified by their docker mounts and arguments, not by name.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -61,7 +61,7 @@ async function found(...containers: readonly Container[]) {
 describe("pods that depend on a certificate", () => {
   const mounts = { "/certs": "/srv/kubernetes" };
 
-  it("mount its folder and name the file, or name none there; static pods and sandboxes do not count", async () => {
+  it("mount its directory and reference either that file or no file in it, excluding static pods and sandboxes", async () => {
     expect(slot.holder).toMatchObject({ certificate: fileAddress("m1", "/srv/kubernetes/etcd.pem") });
     expect(
       await found(
@@ -78,11 +78,11 @@ describe("pods that depend on a certificate", () => {
     ]);
   });
 
-  it("are not what is left of a static pod whose manifest is gone", async () => {
+  it("exclude leftovers of a static pod whose manifest was removed", async () => {
     expect(await found({ name: "old", mounts, uid: "e6a3c26e60fad7c80fea893016c4a9e8" })).toEqual([]);
   });
 
-  it("may have crashed, but have not done their work", async () => {
+  it("include crashed containers but not completed ones", async () => {
     const ended = (name: string, code: number) => ({
       name,
       mounts,
@@ -93,12 +93,12 @@ describe("pods that depend on a certificate", () => {
     ]);
   });
 
-  it("may have been made and not yet started, by a kubelet that was cut off", async () => {
+  it("include containers that an interrupted kubelet created but did not start", async () => {
     const state = { Running: false, ExitCode: 0, StartedAt: "0001-01-01T00:00:00Z" };
     expect(await found({ name: "flanneld", mounts, state })).toHaveLength(1);
   });
 
-  it("are one for each name, however many lives of it docker lists", async () => {
+  it("are listed once per name, however many instances docker lists", async () => {
     expect(await found({ name: "flanneld", mounts }, { name: "flanneld", mounts })).toHaveLength(1);
   });
 });

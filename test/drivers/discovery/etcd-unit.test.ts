@@ -1,4 +1,5 @@
-// An etcd that systemd runs: which certificates and CA are found, on which kind of node, and what is said when nobody can know.
+// Discovery of a systemd-managed etcd: its certificates and CA on each kind of node, and units that cannot be
+// interpreted.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -11,7 +12,7 @@ import { choice, nodeAt } from "../../support/control-plane.ts";
 import { etcdUnitHost, masterWithout } from "../../support/external-etcd.ts";
 import { fixture } from "../../support/fixtures.ts";
 
-/** Nothing has expired, and nothing is due. */
+/** No certificate has expired or is due. */
 const at = Date.parse("2025-09-20T00:00:00Z");
 const unitFile = "etc/systemd/system/etcd.service";
 
@@ -40,14 +41,14 @@ const rows = (result: CheckResult): readonly unknown[] =>
     origin?.source,
     origin?.field,
   ]);
-/** The masters of the fixture are m2 by another name, with the etcd's CA of kubeadm left behind. */
+/** The fixture's control-plane nodes are renamed copies of m2 that still have kubeadm's etcd CA. */
 const lines = (result: CheckResult): readonly string[] =>
   result.findings
     .filter(({ code, name }) => !(code === "common-name-unexpected" && name === "kubelet.conf"))
     .filter(({ code }) => code !== "certificate-anomaly")
     .map(({ severity, code, name }) => `${severity} ${code} ${name}`);
 
-describe("the host of an etcd that systemd runs", () => {
+describe("a host with a systemd-managed etcd", () => {
   it.each([
     {
       form: "flags",
@@ -73,20 +74,23 @@ describe("the host of an etcd that systemd runs", () => {
       source: "/etc/etcd/etcd.config.yml",
       fields: ["peer-transport-security.cert-file", "client-transport-security.cert-file"],
     },
-  ] as const)("has what its $form name, the CA's key beside it, and misses nothing", async (sample) => {
-    const { form, folder, keys, peer, source, fields } = sample;
-    const result = await checkOf(etcdUnitHost("m1", form));
-    expect(rows(result)).toEqual([
-      ["etcd-peer", `${folder}/${peer}.pem`, `${folder}/${peer}-key.pem`, source, fields[0]],
-      ["etcd-server", `${folder}/etcd.pem`, `${folder}/${keys[0]}`, source, fields[1]],
-    ]);
-    expect(result.authorities.map(({ name, keyPath, state }) => [name, keyPath, state])).toEqual([
-      ["etcd-ca", `${folder}/${keys[1]}`, "ok"],
-    ]);
-    expect(lines(result)).toEqual([]);
-  });
+  ] as const)(
+    "lists the certificates from its $form and the adjacent CA key, with no findings",
+    async (sample) => {
+      const { form, folder, keys, peer, source, fields } = sample;
+      const result = await checkOf(etcdUnitHost("m1", form));
+      expect(rows(result)).toEqual([
+        ["etcd-peer", `${folder}/${peer}.pem`, `${folder}/${peer}-key.pem`, source, fields[0]],
+        ["etcd-server", `${folder}/etcd.pem`, `${folder}/${keys[0]}`, source, fields[1]],
+      ]);
+      expect(result.authorities.map(({ name, keyPath, state }) => [name, keyPath, state])).toEqual([
+        ["etcd-ca", `${folder}/${keys[1]}`, "ok"],
+      ]);
+      expect(lines(result)).toEqual([]);
+    },
+  );
 
-  it("has an externally managed CA where its key is not, unless --set says where it is", async () => {
+  it("has an externally managed CA if the key is absent, unless --set gives its path", async () => {
     const root = etcdUnitHost("m1", "flags");
     put(root, "root/cfssl/etcd-root-key.pem", readFileSync(join(root, "etc/etcd/ssl/ca-key.pem")));
     rmSync(join(root, "etc/etcd/ssl/ca-key.pem"));
@@ -99,7 +103,7 @@ describe("the host of an etcd that systemd runs", () => {
     await expect(checkOf(root, { etcdCaKey: "ca-key.pem" })).rejects.toMatchObject({ code: "value-invalid" });
   });
 
-  it("may have a unit of another name", async () => {
+  it("may use a different unit name", async () => {
     const root = etcdUnitHost("m1", "flags");
     renameSync(join(root, unitFile), join(root, "etc/systemd/system/etcd3.service"));
     await expect(checkOf(root)).rejects.toMatchObject({ code: "not-a-node" });
@@ -112,7 +116,7 @@ describe("the host of an etcd that systemd runs", () => {
     });
   });
 
-  it("keeps peers apart whose CA is another one than the clients'", async () => {
+  it("distinguishes the peer CA from the client CA", async () => {
     const root = etcdUnitHost("m1", "environment");
     const other = await makeAuthority("etcd-peers", "ECDSA-P256", { notBefore: at, notAfter: at + 1e11 });
     put(root, "opt/etcd/ssl/peer-ca.pem", certificatePem(other));
@@ -127,7 +131,7 @@ describe("the host of an etcd that systemd runs", () => {
     expect(lines(result)).not.toContain("critical wrong-issuer etcd-server");
   });
 
-  it("may be a worker, too", async () => {
+  it("may also be a worker node", async () => {
     const root = etcdUnitHost("m1", "flags");
     const master = fixture("kubeadm-ha-expired/m2");
     for (const path of ["etc/kubernetes/kubelet.conf", "etc/kubernetes/pki/ca.crt"])
@@ -139,8 +143,8 @@ describe("the host of an etcd that systemd runs", () => {
   });
 });
 
-describe("a master beside an etcd that systemd runs", () => {
-  it("has its own certificates and etcd's, and none of kubeadm's etcd", async () => {
+describe("a control-plane node with a systemd-managed etcd", () => {
+  it("lists its own and etcd's certificates, but not kubeadm's etcd certificates", async () => {
     const root = masterWithout("cp1");
     const host = etcdUnitHost("m1", "flags");
     for (const path of [
@@ -158,7 +162,7 @@ describe("a master beside an etcd that systemd runs", () => {
   });
 });
 
-describe("a unit of which nobody can tell what etcd gets", () => {
+describe("a unit whose etcd configuration cannot be determined", () => {
   const reasons: readonly (readonly [string, (root: string) => void, string])[] = [
     [
       "a script",
@@ -183,7 +187,7 @@ describe("a unit of which nobody can tell what etcd gets", () => {
     ],
   ];
 
-  it.each(reasons)("is said, and nothing is assumed: %s", async (_, spoil, reason) => {
+  it.each(reasons)("is reported without guessing: %s", async (_, spoil, reason) => {
     const root = etcdUnitHost("m1", "flags");
     spoil(root);
     const result = await checkOf(root);
@@ -193,7 +197,7 @@ describe("a unit of which nobody can tell what etcd gets", () => {
     ]);
   });
 
-  it("makes a master miss nothing of kubeadm's etcd", async () => {
+  it("does not cause kubeadm's etcd certificates to be reported as missing", async () => {
     const root = masterWithout("cp1");
     put(root, unitFile, "[Service]\nExecStart=/opt/etcd/start.sh\n");
     change(
@@ -208,8 +212,8 @@ describe("a unit of which nobody can tell what etcd gets", () => {
   });
 });
 
-describe("a unit that does not count", () => {
-  it("starts an etcd without certificates, as packages bring it, or is masked", async () => {
+describe("an etcd unit is ignored", () => {
+  it("if it is masked or starts etcd without certificates, as distribution packages do", async () => {
     const root = etcdUnitHost("m1", "flags");
     rmSync(join(root, unitFile));
     put(root, "etc/default/etcd", "# ETCD_NAME=default\n");
@@ -229,7 +233,7 @@ describe("a unit that does not count", () => {
     await expect(checkOf(root)).rejects.toMatchObject({ code: "not-a-node" });
   });
 
-  it("lies beside etcd's manifest: what the kubelet runs is asked first", async () => {
+  it("if an etcd static pod manifest exists", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     put(root, unitFile, "[Service]\nExecStart=/usr/bin/etcd --cert-file=/a --key-file=/b\n");
     const { certificates } = await checkOf(root);
@@ -240,7 +244,7 @@ describe("a unit that does not count", () => {
   });
 });
 
-it("is a process of systemd's, and its member is asked with its own pair", async () => {
+it("discovers etcd as a systemd process, and queries it with its own key pair", async () => {
   const root = etcdUnitHost("m1", "flags");
   const { live } = await gatherLive(nodeAt(root), choice, { at, discover: discoverLive });
   expect(live.processes.map(({ consumer, manifest, unit }) => [consumer, manifest, unit])).toEqual([

@@ -1,4 +1,4 @@
-// Where processes listen, what they load, how they are asked: from manifests and the kubelet's configuration, nothing dialled.
+// Static discovery of listeners, loaded files and health endpoints from manifests and the kubelet configuration.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -9,7 +9,7 @@ import { discoverLive } from "../../../src/drivers/discovery/live.ts";
 import { choice, controlPlane, edit, nodeAt, today } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
 
-/** Its kube-proxy is a pod of the API, and logs in by token. */
+/** Its kube-proxy is a regular pod that authenticates with a token. */
 const ofKubeadm = restartOrder.filter((name) => name !== "kube-proxy");
 
 const manifests = "etc/kubernetes/manifests";
@@ -37,7 +37,7 @@ function healthOf(live: LiveInventory, name: string): string {
   return health.form === "http" ? `${text(health.endpoint)}${health.path}` : health.form;
 }
 
-/** Adds a flag to a manifest, behind the program's name. */
+/** Adds a flag to a manifest, after the program name. */
 function addFlag(root: string, name: string, flag: string): void {
   edit(root, `${manifests}/${name}.yaml`, `    - ${name}\n`, `    - ${name}\n    - "${flag}"\n`);
 }
@@ -48,14 +48,14 @@ function configureKubelet(root: string, ...lines: readonly string[]): void {
   writeFileSync(join(root, kubeletConfig), all.join("\n"));
 }
 
-describe("a node of kubeadm 1.20 (kubeadm-ha-expired)", () => {
+describe("a kubeadm 1.20 node (kubeadm-ha-expired)", () => {
   const live = liveOf(fixture("kubeadm-ha-expired/m1"));
 
-  it("has its five processes in the order of restarts", async () => {
+  it("lists its five processes in restart order", async () => {
     expect((await live).processes.map(({ consumer }) => consumer)).toEqual(ofKubeadm);
   });
 
-  it("names each listener, and whose certificate it presents", async () => {
+  it("lists each listener and the certificate that it presents", async () => {
     expect(listenersOf(await live, "etcd")).toEqual([
       "https://127.0.0.1:2379 m1/etcd-server",
       "https://192.0.2.11:2379 m1/etcd-server",
@@ -69,13 +69,13 @@ describe("a node of kubeadm 1.20 (kubeadm-ha-expired)", () => {
     expect(listenersOf(await live, "kube-scheduler")).toEqual(["https://127.0.0.1:10259 null"]);
   });
 
-  it("gives every listener an id of its own", async () => {
+  it("gives every listener a unique ID", async () => {
     const ids = (await live).processes.flatMap(({ endpoints }) => endpoints.map(({ id }) => id));
     expect(new Set(ids).size).toBe(ids.length);
     expect(ids).toContain("m1/kube-apiserver/127.0.0.1:6443@apiserver-loopback-client");
   });
 
-  it("asks each process where its own probes ask", async () => {
+  it("uses the health endpoints from each process's probes", async () => {
     const names = ofKubeadm;
     const inventory = await live;
     expect(names.map((name) => healthOf(inventory, name))).toEqual([
@@ -87,7 +87,7 @@ describe("a node of kubeadm 1.20 (kubeadm-ha-expired)", () => {
     ]);
   });
 
-  it("knows versions, manifests, grace, and what each process loads", async () => {
+  it("reports the version, manifest, grace period and loaded files of each process", async () => {
     const rows = (await live).processes.map((each) => [
       each.consumer,
       each.version,
@@ -110,7 +110,7 @@ describe("a node of kubeadm 1.20 (kubeadm-ha-expired)", () => {
     expect(processOf(await live, "kubelet").reads).toContain("m1/kubelet.conf");
   });
 
-  it("knows how etcd is reached, loopback first, and where its data lie", async () => {
+  it("reports etcd's endpoints, loopback first, and its data directory", async () => {
     const { etcd } = await live;
     expect(etcd?.clients.map(text)).toEqual(["https://127.0.0.1:2379", "https://192.0.2.11:2379"]);
     expect(etcd).toMatchObject({
@@ -122,24 +122,24 @@ describe("a node of kubeadm 1.20 (kubeadm-ha-expired)", () => {
     });
   });
 
-  it.each(["m2", "m3"])("sees the members that %s joined", async (node) => {
+  it.each(["m2", "m3"])("counts the members that %s joined", async (node) => {
     const { etcd } = await liveOf(fixture(`kubeadm-ha-expired/${node}`));
     expect(etcd?.members).toBe(node === "m2" ? 2 : 3);
   });
 });
 
-describe("other trees", () => {
+describe("other fixtures", () => {
   it.each([
     ["kubeadm-valid/m1", "https://192.0.2.11:6443/readyz"],
     ["kubeadm-external-ca-expired/m1", "https://192.0.2.11:6443/readyz"],
     ["kubeadm-half-done/m1", "https://192.0.2.11:6443/readyz"],
-  ])("%s is read as well", async (name, ready) => {
+  ])("discovers %s", async (name, ready) => {
     const live = await liveOf(fixture(name));
     expect(live.processes.map(({ consumer }) => consumer)).toEqual(ofKubeadm);
     expect(healthOf(live, "kube-apiserver")).toBe(ready);
   });
 
-  it("a node without manifests has its kubelet, and no etcd", async () => {
+  it("finds the kubelet and no etcd on a node without manifests", async () => {
     const root = await controlPlane();
     rmSync(join(root, manifests), { recursive: true });
     const live = await liveOf(root);
@@ -148,7 +148,7 @@ describe("other trees", () => {
 });
 
 describe("the API server", () => {
-  it("is dialled where it is bound, unspecified addresses on loopback", async () => {
+  it("is contacted at its bind address, or on loopback if that is unspecified", async () => {
     for (const [address, host] of [
       ["0.0.0.0", "127.0.0.1"],
       ["::", "::1"],
@@ -161,13 +161,13 @@ describe("the API server", () => {
     }
   });
 
-  it("has the port of its flag", async () => {
+  it("uses the port from its flag", async () => {
     const root = fixture("kubeadm-valid/m1");
     edit(root, `${manifests}/kube-apiserver.yaml`, "--secure-port=6443", "--secure-port=8443");
     expect(listenersOf(await liveOf(root), "kube-apiserver")[0]).toBe("https://127.0.0.1:8443 m1/apiserver");
   });
 
-  it("without probes is asked at its own port", async () => {
+  it("is checked on its own port if it has no probes", async () => {
     const root = fixture("kubeadm-valid/m1");
     const path = `${manifests}/kube-apiserver.yaml`;
     edit(root, path, "--secure-port=6443", "--secure-port=8443");
@@ -176,7 +176,7 @@ describe("the API server", () => {
     expect(healthOf(await liveOf(root), "kube-apiserver")).toBe("https://127.0.0.1:8443/readyz");
   });
 
-  it("of old manifests, which know only /healthz, is asked there", async () => {
+  it("is checked at /healthz if an old manifest has only that endpoint", async () => {
     const root = fixture("kubeadm-valid/m1");
     const path = `${manifests}/kube-apiserver.yaml`;
     edit(root, path, "path: /livez", "path: /healthz");
@@ -186,13 +186,13 @@ describe("the API server", () => {
 });
 
 describe("controller-manager and scheduler", () => {
-  it("that serve a file of their own present nothing that we know", async () => {
+  it("have no known listener if they serve a custom certificate file", async () => {
     const root = fixture("kubeadm-valid/m1");
     addFlag(root, "kube-scheduler", "--tls-cert-file=/etc/kubernetes/pki/scheduler.crt");
     expect(listenersOf(await liveOf(root), "kube-scheduler")).toEqual([]);
   });
 
-  it("without a secure port present nothing", async () => {
+  it("have no listener without a secure port", async () => {
     const root = fixture("kubeadm-valid/m1");
     addFlag(root, "kube-scheduler", "--secure-port=0");
     expect(listenersOf(await liveOf(root), "kube-scheduler")).toEqual([]);
@@ -211,13 +211,13 @@ describe("etcd", () => {
     ["https://[2001:db8::11]:2379", ["https://2001:db8::11:2379"]],
     ["http://127.0.0.1:2379", []],
     ["unix:///run/etcd.sock,https://127.0.0.1:2379", ["https://127.0.0.1:2379"]],
-  ])("that listens on %s is dialled at %j", async (urls, dialled) => {
+  ])("listening on %s is contacted at %j", async (urls, dialled) => {
     const root = fixture("kubeadm-valid/m1");
     edit(root, etcd, listen, `--listen-client-urls=${urls}`);
     expect((await liveOf(root)).etcd?.clients.map(text)).toEqual(dialled);
   });
 
-  it("keeps its data where the host path leads", async () => {
+  it("has its data directory resolved through the hostPath mount", async () => {
     const root = fixture("kubeadm-valid/m1");
     edit(root, etcd, "      path: /var/lib/etcd\n", "      path: /data/etcd-disk\n");
     expect((await liveOf(root)).etcd?.dataDirectory).toBe("/data/etcd-disk");
@@ -225,7 +225,7 @@ describe("etcd", () => {
     expect((await liveOf(root)).etcd?.dataDirectory).toBe("/data/etcd-disk/sub");
   });
 
-  it("whose data directory is no host path, or is not named, has none that we could copy", async () => {
+  it("has no data directory to copy if it is unset or not a hostPath", async () => {
     const root = fixture("kubeadm-valid/m1");
     edit(root, etcd, "    - --data-dir=/var/lib/etcd\n", "");
     expect((await liveOf(root)).etcd?.dataDirectory).toBeNull();
@@ -233,13 +233,13 @@ describe("etcd", () => {
 });
 
 describe("the kubelet", () => {
-  it("whose health endpoint is off is not asked", async () => {
+  it("is not health-checked if its health endpoint is disabled", async () => {
     const root = fixture("kubeadm-valid/m1");
     configureKubelet(root, "healthzPort: 0");
     expect(healthOf(await liveOf(root), "kubelet")).toBe("none");
   });
 
-  it("is asked and dialled where its configuration says", async () => {
+  it("is contacted at the addresses in its configuration", async () => {
     const root = await controlPlane();
     configureKubelet(
       root,
@@ -257,7 +257,7 @@ describe("the kubelet", () => {
     expect(live.runtimeEndpoint).toBe("unix:///run/crio/crio.sock");
   });
 
-  it("listens everywhere by default, and is reached on loopback", async () => {
+  it("listens on all addresses by default, and is contacted on loopback", async () => {
     const root = await controlPlane();
     configureKubelet(root, "address: 0.0.0.0");
     expect(processOf(await liveOf(root), "kubelet").endpoints[0]?.endpoint).toEqual({

@@ -1,16 +1,16 @@
-// The journal is asked with a deadline: a journalctl that hangs, fails or is not there never stops a diagnosis.
+// The systemd journal is read with a timeout, so a hung, failing or missing journalctl never blocks a diagnosis.
 import { describe, expect, it } from "vitest";
 import { readJournal } from "../../../src/drivers/discovery/logs-journal.ts";
 
 const { signal } = new AbortController();
 
-describe("the journal", () => {
-  it("is what the program says", async () => {
+describe("reading the systemd journal", () => {
+  it("returns the output of journalctl", async () => {
     const command = ["sh", "-c", "echo one; echo two"] as const;
     expect(await readJournal({ signal, command })).toEqual({ state: "read", text: "one\ntwo\n" });
   });
 
-  it("is its end when there is too much of it", async () => {
+  it("returns the tail if the output is too large", async () => {
     const command = ["sh", "-c", "head -c 8000000 /dev/zero | tr '\\0' x; echo last"] as const;
     const journal = await readJournal({ signal, command });
     if (journal.state !== "read") throw new TypeError(String(journal.reason));
@@ -18,7 +18,7 @@ describe("the journal", () => {
     expect(journal.text.endsWith("xlast\n")).toBe(true);
   });
 
-  it("is given up at the deadline, and when the operator goes", async () => {
+  it("stops on timeout or cancellation", async () => {
     const command = ["sleep", "60"] as const;
     expect(await readJournal({ signal, command, deadlineMs: 50 })).toEqual({
       state: "unread",
@@ -30,7 +30,7 @@ describe("the journal", () => {
     expect(await asked).toEqual({ state: "unread", reason: "SIGKILL" });
   });
 
-  it("is unread where there is no journalctl, or it fails", async () => {
+  it("reports the journal as unread if journalctl is missing or fails", async () => {
     expect(await readJournal({ signal, command: ["/no/journalctl"] })).toEqual({
       state: "unread",
       reason: "ENOENT",

@@ -1,4 +1,4 @@
-// Where things are: flags, host paths, the kubelet's configuration, defaults; and nodes that are not plain control planes.
+// Path discovery from flags, host paths, the kubelet configuration and defaults, including nonstandard nodes.
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -12,7 +12,7 @@ const apiserver = "etc/kubernetes/manifests/kube-apiserver.yaml";
 const rowOf = (result: CheckResult, name: string) => result.certificates.find((row) => row.name === name);
 
 describe("paths", () => {
-  it("are those of the flags, and the flag is told", async () => {
+  it("come from flags, and the source flag is reported", async () => {
     const row = rowOf(await checked(await controlPlane()), "apiserver");
     expect(row).toMatchObject({
       path: "/etc/kubernetes/pki/apiserver.crt",
@@ -20,7 +20,7 @@ describe("paths", () => {
     });
   });
 
-  it("of a whole custom certificates folder are found, unnamed files in it too", async () => {
+  it("are found in a custom certificate directory, including files that no flag references", async () => {
     const root = await controlPlane({ pkiDir: "/data/kube/pki" });
     const result = await checked(root);
     expect(await linesOf(root)).toEqual([]);
@@ -32,7 +32,7 @@ describe("paths", () => {
     ]);
   });
 
-  it("inside a container are turned into the node's by its hostPath mounts", async () => {
+  it("inside a container are mapped to the node through hostPath mounts", async () => {
     const root = await controlPlane();
     mkdirSync(join(root, "srv"));
     renameSync(pki(root, "etcd"), join(root, "srv/etcd-pki"));
@@ -45,7 +45,7 @@ describe("paths", () => {
     });
   });
 
-  it("are the defaults where no manifest speaks", async () => {
+  it("fall back to the defaults if no manifest sets them", async () => {
     const root = await controlPlane();
     rmSync(join(root, "etc/kubernetes/manifests"), { recursive: true });
     const result = await checked(root);
@@ -54,7 +54,7 @@ describe("paths", () => {
     expect((await linesOf(root)).filter((line) => !line.startsWith("info"))).toEqual([]);
   });
 
-  it("of the manifests are the kubelet's staticPodPath", async () => {
+  it("of manifests come from the kubelet's staticPodPath", async () => {
     const root = await controlPlane();
     renameSync(join(root, "etc/kubernetes/manifests"), join(root, "etc/kubernetes/pods"));
     const config = "kind: KubeletConfiguration\nstaticPodPath: /etc/kubernetes/pods\n";
@@ -66,7 +66,7 @@ describe("paths", () => {
 });
 
 describe("the kubelet's files", () => {
-  it("the serving pair is the one its configuration names", async () => {
+  it("include the serving certificate and key from its configuration", async () => {
     const root = await controlPlane();
     cpSync(pki(root, "apiserver.crt"), join(root, "srv-kubelet.crt"));
     cpSync(pki(root, "apiserver.key"), join(root, "srv-kubelet.key"));
@@ -81,7 +81,7 @@ describe("the kubelet's files", () => {
     });
   });
 
-  it("in another --cert-dir are found there, and the rotated client pair beside an embedded one is shown", async () => {
+  it("are found in a custom --cert-dir, including a rotated client certificate next to an embedded one", async () => {
     const root = await controlPlane({ kubelet: "embedded" });
     const pair = Buffer.concat([
       readFileSync(pki(root, "apiserver.crt")),
@@ -103,7 +103,7 @@ describe("the kubelet's files", () => {
   });
 });
 
-describe("authorities", () => {
+describe("CAs", () => {
   it("a trust bundle without a key does not hide the CA that signs", async () => {
     const root = await controlPlane();
     const second = await makeAuthority("next", "ECDSA-P256", {
@@ -128,8 +128,8 @@ describe("authorities", () => {
   });
 });
 
-describe("nodes of another kind", () => {
-  it("external etcd: nothing of etcd is expected here, and its source is told", async () => {
+describe("other kinds of node", () => {
+  it("expects no local etcd files with external etcd, and reports the source", async () => {
     const root = await controlPlane();
     rmSync(join(root, "etc/kubernetes/manifests/etcd.yaml"));
     for (const name of readdirSync(pki(root, "etcd")))
@@ -140,7 +140,7 @@ describe("nodes of another kind", () => {
       source: "https://etcd.example:2379",
     });
     expect(result.certificates.map(({ name }) => name).filter((name) => name.startsWith("etcd"))).toEqual([]);
-    // Signed by others, whose key is not here: no row of kubeadm's, and an outside CA's to renew.
+    // The CA key is not on this node, so the certificate is externally managed and not in kubeadm's table.
     expect(rowOf(result, "apiserver-etcd-client")).toMatchObject({
       management: "renew",
       isKubeadm: false,
@@ -150,7 +150,7 @@ describe("nodes of another kind", () => {
     expect((await linesOf(root)).filter((line) => !line.startsWith("info"))).toEqual([]);
   });
 
-  it("a worker: only the kubelet's certificate, below a CA whose key is elsewhere", async () => {
+  it("finds only the kubelet certificate and a CA without its key on a worker", async () => {
     const root = await controlPlane();
     const ca = readFileSync(pki(root, "ca.crt"));
     for (const path of ["etc/kubernetes/manifests", "etc/kubernetes/pki", "root"])
@@ -164,7 +164,7 @@ describe("nodes of another kind", () => {
     expect(await linesOf(root)).toEqual(["info externally-managed ca"]);
   });
 
-  it("a broken manifest is told, and what it would have said falls back to the defaults", async () => {
+  it("reports a broken manifest and falls back to the defaults", async () => {
     const root = await controlPlane();
     writeFileSync(join(root, apiserver), "kind: Pod\nspec: [\n");
     expect(await linesOf(root)).toEqual([`critical manifest-broken /${apiserver}`]);

@@ -1,4 +1,5 @@
-// What processes name is in the answer, however they run: units, containers, files of arguments, other static pods. What cannot be read is said.
+// Discovery of certificates from units, containers, argument files and other static pods. Unreadable files are
+// reported.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -35,7 +36,7 @@ function put(root: string, path: string, text: string | Uint8Array): void {
   writeFileSync(join(root, path), text, { mode: 0o600 });
 }
 
-/** Certificates of a control plane in a folder of their own, and nothing of kubeadm's beside them. */
+/** Control-plane certificates in a custom directory, without any kubeadm files. */
 async function byHand(folder = "srv/k8s"): Promise<string> {
   const root = freshFolder();
   const made = await controlPlane();
@@ -55,9 +56,9 @@ const lines = ({ findings }: CheckResult): readonly string[] =>
 
 const serving = "--tls-cert-file=/srv/k8s/apiserver.crt --tls-private-key-file=/srv/k8s/apiserver.key";
 
-describe("an API server that is no static pod", () => {
+describe("an API server that is not a static pod", () => {
   // https://github.com/kelseyhightower/kubernetes-the-hard-way/issues/711
-  it("has its certificates in the answer when a unit runs it, and is not well once they have ended", async () => {
+  it("has its certificates listed when run by a unit, and is reported once they have expired", async () => {
     const root = await byHand();
     const unit = `[Service]\nExecStart=/usr/local/bin/kube-apiserver \\\n  ${serving} \\\n  --client-ca-file=/srv/k8s/ca.crt\n`;
     put(root, "etc/systemd/system/kube-apiserver.service", unit);
@@ -67,8 +68,8 @@ describe("an API server that is no static pod", () => {
     expect(lines(await checked(root, afterTheEnd))).toContain("critical certificate-expired apiserver");
   });
 
-  // The units of CentOS' packages: https://github.com/derek0377/k8s/issues/24
-  it("may have its flags in a file of the environment", async () => {
+  // The units of the CentOS packages: https://github.com/derek0377/k8s/issues/24
+  it("may have its flags in an environment file", async () => {
     const root = await byHand();
     put(root, "etc/kubernetes/apiserver", `KUBE_API_ARGS="${serving}"\n`);
     put(
@@ -82,7 +83,7 @@ describe("an API server that is no static pod", () => {
     ]);
   });
 
-  it("is found under any name once its unit is enabled, as the kubelet is", async () => {
+  it("is found under any unit name if the unit is enabled, as is the kubelet", async () => {
     const root = await byHand();
     const unit = (name: string, command: string): void => {
       put(root, `usr/lib/systemd/system/${name}.service`, `[Service]\nExecStart=/opt/${command}\n`);
@@ -106,12 +107,12 @@ describe("an API server that is no static pod", () => {
   });
 
   it(
-    "is told with who writes its certificate, never with a renewal that would be refused",
+    "is reported with the source of its certificate, without advising a renewal that would be refused",
     needs("root"),
     async () => {
       const root = await byHand();
       put(root, "srv/k8s/apiserver.key", readFileSync(pki(await controlPlane(), "front-proxy-client.key")));
-      // Flags in a file beside the kubeconfigs, and of their ending, are no broken kubeconfig.
+      // A flags file named *.conf next to the kubeconfigs must not be reported as a broken kubeconfig.
       put(root, "etc/kubernetes/kube-apiserver.conf", `KUBE_APISERVER_OPTS="--v=2 \\\n  ${serving}"\n`);
       put(
         root,
@@ -129,7 +130,7 @@ describe("an API server that is no static pod", () => {
   );
 
   it(
-    "may be started by a script with variables of its own, or in a container that has some of its files alone",
+    "may be started by a script with its own variables, or in a container that mounts only some of its files",
     needs("root"),
     async () => {
       const root = await byHand();
@@ -155,15 +156,15 @@ describe("an API server that is no static pod", () => {
   );
 
   // https://github.com/flix-tech/vagrant-kubernetes/issues/16
-  it("may have made its certificate itself, which ends after a year all the same", async () => {
+  it("may have a self-generated certificate, which also expires after a year", async () => {
     const root = await byHand("var/lib/kubernetes");
     const unit = "[Service]\nExecStart=/usr/bin/hyperkube apiserver --cert-dir=/var/lib/kubernetes\n";
     put(root, "etc/systemd/system/master.service", unit);
     expect(rows(await checked(root))).toEqual([["/var/lib/kubernetes/apiserver.crt", "--cert-dir"]]);
   });
 
-  // https://github.com/docker/for-mac/issues/6765: paths inside are others than on the node.
-  it("has them where the mounts of its container lead", async () => {
+  // https://github.com/docker/for-mac/issues/6765: paths in the container differ from those on the node.
+  it("has its certificate paths resolved through its container's mounts", async () => {
     const root = await byHand();
     const container = {
       Name: "/kube-apiserver",
@@ -175,42 +176,38 @@ describe("an API server that is no static pod", () => {
     expect(rows(await checked(root))).toEqual([["/srv/k8s/apiserver.crt", "--tls-cert-file"]]);
   });
 
-  it(
-    "is followed through the files that it is given, and what is missing is said",
-    needs("root"),
-    async () => {
-      const root = await byHand();
-      const flags =
-        "--egress-selector-config-file=/srv/k8s/egress.yaml --authorization-config=/srv/k8s/gone.yaml";
-      put(
-        root,
-        "etc/systemd/system/kube-apiserver.service",
-        `[Service]\nExecStart=/bin/kube-apiserver ${flags}\n`,
-      );
-      put(
-        root,
-        "srv/k8s/egress.yaml",
-        "kind: EgressSelectorConfiguration\negressSelections:\n- name: cluster\n  connection:\n    transport:\n      tcp:\n        tlsConfig:\n          caBundle: /srv/k8s/ca.crt\n          clientCert: /srv/k8s/apiserver.crt\n          clientKey: /srv/k8s/apiserver.key\n",
-      );
-      const [apiserver] = await processesOf(root);
-      expect(apiserver?.files.map(({ role, path, key }) => [role, path, key])).toEqual([
-        ["authority", "/srv/k8s/ca.crt", null],
-        ["certificate", "/srv/k8s/apiserver.crt", "/srv/k8s/apiserver.key"],
-      ]);
-      const result = await checked(root);
-      expect(lines(result)).toEqual(["warning named-unread srv/k8s/gone.yaml"]);
-      for (const lang of ["en", "zh"] as const) {
-        const told = renderFindingGroups(result.findings, result, lang).flatMap(({ next }) => next);
-        expect(told.filter((line) => /ls -l|perennial inspect/.test(line))).toEqual([]);
-      }
-    },
-  );
+  it("has its referenced files followed, and missing ones reported", needs("root"), async () => {
+    const root = await byHand();
+    const flags =
+      "--egress-selector-config-file=/srv/k8s/egress.yaml --authorization-config=/srv/k8s/gone.yaml";
+    put(
+      root,
+      "etc/systemd/system/kube-apiserver.service",
+      `[Service]\nExecStart=/bin/kube-apiserver ${flags}\n`,
+    );
+    put(
+      root,
+      "srv/k8s/egress.yaml",
+      "kind: EgressSelectorConfiguration\negressSelections:\n- name: cluster\n  connection:\n    transport:\n      tcp:\n        tlsConfig:\n          caBundle: /srv/k8s/ca.crt\n          clientCert: /srv/k8s/apiserver.crt\n          clientKey: /srv/k8s/apiserver.key\n",
+    );
+    const [apiserver] = await processesOf(root);
+    expect(apiserver?.files.map(({ role, path, key }) => [role, path, key])).toEqual([
+      ["authority", "/srv/k8s/ca.crt", null],
+      ["certificate", "/srv/k8s/apiserver.crt", "/srv/k8s/apiserver.key"],
+    ]);
+    const result = await checked(root);
+    expect(lines(result)).toEqual(["warning named-unread srv/k8s/gone.yaml"]);
+    for (const lang of ["en", "zh"] as const) {
+      const told = renderFindingGroups(result.findings, result, lang).flatMap(({ next }) => next);
+      expect(told.filter((line) => /ls -l|perennial inspect/.test(line))).toEqual([]);
+    }
+  });
 });
 
 describe("a node without an API server", () => {
   // https://github.com/kelseyhightower/standalone-kubelet-tutorial/issues/6
   it(
-    "misses nothing of kubeadm's when its kubelet stands alone, and shows what that serves",
+    "lists the serving certificate of a standalone kubelet, and reports no kubeadm file as missing",
     needs("root"),
     async () => {
       const root = freshFolder();
@@ -224,8 +221,8 @@ describe("a node without an API server", () => {
   );
 });
 
-describe("programs beside a control plane", () => {
-  it("are in the answer when they log in with a copy of its certificates, as a backup of etcd does", async () => {
+describe("other programs on a control-plane node", () => {
+  it("are listed if they authenticate with a copy of its certificates, as an etcd backup does", async () => {
     const root = await controlPlane();
     put(root, "etc/etcd-backup/client.crt", readFileSync(pki(root, "etcd/healthcheck-client.crt")));
     put(
@@ -237,7 +234,7 @@ describe("programs beside a control plane", () => {
   });
 
   // https://github.com/open-policy-agent/gatekeeper/pull/2359
-  it("are webhooks, too: the API server's login there is followed through its configuration", async () => {
+  it("include webhooks, whose client credentials are found through the API server's configuration", async () => {
     const root = await controlPlane();
     const folder = "etc/kubernetes/pki/admission";
     const flag = `--admission-control-config-file=/${folder}/config.yaml`;
@@ -262,9 +259,9 @@ describe("programs beside a control plane", () => {
   });
 });
 
-describe("static pods beside the control plane's own", () => {
+describe("additional static pods", () => {
   // https://github.com/kubernetes/website/issues/45758
-  it("are a warning when they are copies, and an answer of their own when they log in", async () => {
+  it("cause a warning if they are manifest copies, and are listed if they use a kubeconfig", async () => {
     const root = await controlPlane();
     const manifests = join(root, "etc/kubernetes/manifests");
     cpSync(join(manifests, "kube-apiserver.yaml"), join(manifests, "kube-apiserver.yaml-bak"));
@@ -282,7 +279,7 @@ describe("static pods beside the control plane's own", () => {
     });
   });
 
-  it("are missed when the API server needs them: etcd's manifest is found where somebody put it", async () => {
+  it("are reported as missing if the API server needs them, with the location of a moved etcd manifest", async () => {
     const root = await controlPlane();
     const manifest = "etc/kubernetes/manifests/etcd.yaml";
     mkdirSync(join(root, "var/lib/etcd/member"), { recursive: true });
@@ -302,7 +299,7 @@ describe("static pods beside the control plane's own", () => {
 });
 
 describe("the kubelet", () => {
-  it("serves with what a file of --config-dir names, and its flags win over that", async () => {
+  it("uses the serving certificate from a --config-dir file, unless flags override it", async () => {
     const root = await controlPlane();
     put(root, "etc/tls/a.crt", readFileSync(pki(root, "apiserver.crt")));
     put(root, "etc/kubelet.d/10-tls.conf", "kind: KubeletConfiguration\ntlsCertFile: /etc/tls/a.crt\n");
@@ -319,7 +316,7 @@ describe("the kubelet", () => {
   });
 
   // https://github.com/kubernetes/kubernetes/issues/78758: a key in the wrong case leaves rotation off.
-  it("that does not rotate is said before its certificate ends", async () => {
+  it("is reported before its certificate expires if rotation is disabled", async () => {
     const root = await controlPlane();
     put(root, "var/lib/kubelet/config.yaml", "kind: KubeletConfiguration\nRotateCertificates: true\n");
     expect(lines(await checked(root, issuedAt + 340 * day))).toEqual(
@@ -333,11 +330,11 @@ describe("the kubelet", () => {
   });
 });
 
-describe("a process that somebody started by hand", () => {
+describe("a manually started process", () => {
   const flags =
     "--tls-cert-file=pki/apiserver.crt --client-ca-file /srv/k8s/ca.crt --etcd-certfile=/srv/gone.crt";
 
-  /** As the kernel shows a process. */
+  /** Creates a fake /proc entry. */
   function process(root: string, pid: number, words: string, group = "/user.slice/session-3.scope"): void {
     put(root, `proc/${pid}/cmdline`, `${words.replaceAll(" ", "\0")}\0`);
     put(root, `proc/${pid}/cgroup`, `0::${group}\n`);
@@ -352,7 +349,7 @@ describe("a process that somebody started by hand", () => {
     return checkResult(facts, { withinMs: 30 * day, root });
   };
 
-  it("has the certificates of its flags in the answer, and what cannot be read is a warning", async () => {
+  it("has the certificates from its flags listed, with a warning for unreadable ones", async () => {
     const root = await byHand();
     process(root, 812, `/opt/bin/kube-apiserver ${flags.replace("=pki", "=k8s")}`);
     const result = await lookedAt(root);
@@ -365,7 +362,7 @@ describe("a process that somebody started by hand", () => {
     expect(result.worst).toBe("critical");
   });
 
-  it("is told by its unit where it has one, and is none in a pod or when an interpreter goes by its name", async () => {
+  it("is attributed to its unit if it has one, and ignored if it runs in a pod or is an interpreter with that name", async () => {
     const root = await byHand();
     put(
       root,
@@ -381,7 +378,7 @@ describe("a process that somebody started by hand", () => {
     ]);
   });
 
-  it("is the same to the script that hosts are asked with, which takes no other variables along", () => {
+  it("is found identically by the remote script, which collects no other environment variables", () => {
     const root = freshFolder();
     process(root, 812, `/opt/bin/kube-apiserver ${flags}`, "/system.slice/runit.service");
     process(root, 813, "/hyperkube kubelet --config=/srv/a.yaml", "/kubepods/pod1");

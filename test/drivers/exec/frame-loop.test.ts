@@ -1,4 +1,4 @@
-// The far side's loop as the text it is, under every shell here: cut frames, missing tools, and what an odd login shell makes of it.
+// The remote shell loop under each installed shell: truncated frames, missing tools and unusual login shells.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -20,23 +20,23 @@ function feed([program, ...args]: readonly [string, ...string[]], input: string)
   return spawnSync(program, [...args, "-c", bootCode(word, "up")], { input, encoding: "utf8" }).stdout;
 }
 
-describe("what is sent through a login shell", () => {
-  it("has nothing that sh, csh and fish would read differently between single quotes", () => {
+describe("the text sent through a login shell", () => {
+  it("contains nothing that sh, csh and fish interpret differently in single quotes", () => {
     expect(bootCode(word, "up")).toMatch(/^[^'!\\\n]+$/);
   });
 
-  it("does not contain the mark it makes, so that an echo of the command is none", () => {
+  it("does not contain the marker that it prints, so an echoed command is not mistaken for it", () => {
     expect(bootCode(word, "up")).not.toContain(`${word}-up`);
     expect(sudoLine(word)).not.toContain(`${word}-root`);
     expect(loopLine(word)).not.toContain(`${word}-1`);
   });
 
-  it("is one line each", () => {
+  it("has one line per command", () => {
     for (const line of [sudoLine(word), loopLine(word)]) expect(line.indexOf("\n")).toBe(line.length - 1);
   });
 
   for (const shell of ["tcsh", "fish", "zsh"] as const)
-    it(`means the same to ${shell}`, needs(shell), () => {
+    it(`works under ${shell}`, needs(shell), () => {
       const input = loopLine(word) + encodeFrame(word, frameOf("echo from the far side"), false);
       const { stdout } = spawnSync(shell, ["-c", `exec sh -c '${bootCode(word, "up")}'`], {
         input,
@@ -57,7 +57,7 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
   it.each([
     ["a line", false, "input"],
     ["bytes", true, "k".repeat(4000)],
-  ])("runs nothing of a frame of %s that is cut anywhere", (_, byLength, input) => {
+  ])("executes no part of a truncated frame of %s", (_, byLength, input) => {
     const frame = encodeFrame(word, frameOf("echo RAN; cat", input), byLength);
     expect(feed(shell, loopLine(word) + frame)).toContain("RAN");
     const step = Math.ceil(frame.length / 12);
@@ -69,22 +69,22 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
     }
   });
 
-  it("takes its own line only with the word before it", () => {
+  it("accepts the loop line only with its marker prefix", () => {
     expect(feed(shell, "echo RAN\n")).toBe(`${word}-up\n`);
   });
 
-  it("names the tools that are missing", () => {
+  it("reports missing tools", () => {
     const out = feed(shell, loopLine(word, ["cat", "no-such-tool", "mv", "none-either"]));
     expect(out).toMatch(/-ready \d+ \d+ 1: no-such-tool none-either\n/);
   });
 
-  it("says its own process and group", () => {
+  it("reports its PID and process group", () => {
     const [, pid, group] = /-ready (\d+) (\d+) /.exec(feed(shell, loopLine(word))) ?? [];
     expect(Number(pid)).toBeGreaterThan(1);
     expect(Number(group)).toBeGreaterThan(1);
   });
 
-  it.each([true, false])("runs a script as it is, whatever is in it (by length: %s)", (byLength) => {
+  it.each([true, false])("runs a script unchanged, regardless of its content (by length: %s)", (byLength) => {
     const odd = "ü \u{1f511} \\\\ \\n \u0081\u0088 %s $x `";
     const script = `x=0\nprintf '%s\\n' '${odd}'\n# ${"long ".repeat(2000)}\n\n`;
     expect(feed(shell, loopLine(word) + encodeFrame(word, frameOf(script), byLength))).toContain(
@@ -92,7 +92,7 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
     );
   });
 
-  it("reads no byte more than a frame: what a script leaves of its input is gone", () => {
+  it("reads exactly one frame, and discards input that the script does not consume", () => {
     const long = "x".repeat(20_000);
     const frames = [1, 2, 3].map((number) =>
       encodeFrame(word, { number, script: `echo ${number}; exit ${number}`, input: Buffer.from(long) }, true),

@@ -1,4 +1,4 @@
-// This machine's shells against the contract of Host: dash, bash as sh, busybox.
+// Runs the Host contract against local shells: dash, bash as sh, and busybox.
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { failureOf } from "../../support/failures.ts";
 import { describeShells } from "../../support/local-shell.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "shells-"));
-/** bash is another one under this name: CentOS has it so. */
+/** bash behaves differently when invoked as sh, as on CentOS. */
 const bashAsSh = join(folder, "sh");
 symlinkSync("/bin/bash", bashAsSh);
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -24,7 +24,7 @@ describeShells(["dash", "bash", "busybox"], "with %s", (name) => {
 });
 
 describe("a local shell", () => {
-  it("does not exist", async () => {
+  it("fails with host-unfit if the shell does not exist", async () => {
     const host = localHost({ name: "bare", shell: ["/nonexistent/sh"] });
     expect(await failureOf(host.sh(":"))).toMatchObject({ code: "host-unfit", missing: ["sh"] });
     await host.close();
@@ -35,7 +35,7 @@ describe("a local shell", () => {
     });
   });
 
-  it("is not fooled by variables of its environment that have the loop's names, nor by TMOUT and IFS", async () => {
+  it("is unaffected by TMOUT, IFS and environment variables named like the loop's variables", async () => {
     const env = {
       PATH: process.env["PATH"],
       TMOUT: "1",

@@ -1,4 +1,5 @@
-// A host behind a real sshd: the contract, logins that must not happen, noise, sudo, jumps, lost connections, and what is left.
+// A host behind a real sshd: the Host contract, rejected logins, login noise, sudo, jump hosts, lost connections
+// and cleanup.
 import { spawn } from "node:child_process";
 import {
   chmodSync,
@@ -45,7 +46,7 @@ function open(sshd: Pick<Sshd, "config">, options: Partial<OpenSshHostOptions> =
   return openSshHost({ name: "m2", reach, sshConfig: sshd.config, runtimeFolder, ...options });
 }
 
-/** Command lines of all processes that have the text. */
+/** Returns the command lines of all processes that contain the text. */
 function processesWith(part: string): readonly string[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
@@ -97,7 +98,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
   });
 
   describe("host keys", () => {
-    it("that nobody knows are refused with their fingerprint, and nothing is sent", async () => {
+    it("are rejected with their fingerprint if unknown, and nothing is sent", async () => {
       const sshd = await sshdWith({ hostKey: "unknown" });
       expect(await failureOf(hostOf(sshd).sh("echo x"))).toEqual({
         code: "host-key-unknown",
@@ -111,7 +112,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(readFileSync(sshd.knownHosts, "utf8")).toBe("");
     });
 
-    it("that have changed are refused with the place of the old one, password or not", async () => {
+    it("are rejected with the location of the old key if changed, with or without a password", async () => {
       const sshd = await sshdWith({ hostKey: "other" });
       const before = readFileSync(sshd.knownHosts, "utf8");
       let asked = 0;
@@ -133,7 +134,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(readFileSync(sshd.knownHosts, "utf8")).toBe(before);
     });
 
-    it("that nobody knows are refused too when there is a program to ask for passwords", async () => {
+    it("are rejected if unknown even when an askpass program is set", async () => {
       const sshd = await sshdWith({ hostKey: "unknown" });
       const sshPassword = (): Promise<string> => Promise.resolve("yes");
       expect(await codeOf(hostOf(sshd, { sshPassword }).sh("echo x"))).toBe("host-key-unknown");
@@ -142,7 +143,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
   });
 
   describe("a login", () => {
-    it("that is refused names what the server would take, whatever its banner says", async () => {
+    it("reports the accepted authentication methods when denied, regardless of the banner", async () => {
       const sshd = await sshdWith({
         settings: [...noKeys, "KbdInteractiveAuthentication no"],
         banner: "Host key verification failed.\nConnection refused\n",
@@ -156,7 +157,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       );
     });
 
-    it("is not possible without a program ssh", async () => {
+    it("fails if ssh is not installed", async () => {
       const options = { name: "m2", reach, runtimeFolder, sshProgram: "/nonexistent/ssh" };
       const host = openSshHost(options);
       expect(await failureOf(host.sh(":"))).toEqual({
@@ -167,7 +168,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       await host.close();
     });
 
-    it("to a port where nothing listens, to no address, with a broken configuration", async () => {
+    it("fails for a closed port, an unresolvable address or a broken configuration", async () => {
       const folder = mkdtempSync(join(tmpdir(), "config-"));
       opened.push(() => Promise.resolve(rmSync(folder, { recursive: true })));
       const config = join(folder, "config");
@@ -182,7 +183,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(await reasonWith("Host node\nNoSuchOption yes\n")).toBe("configuration");
     });
 
-    it("to a port that says nothing ends in time", async () => {
+    it("times out if the port does not respond", async () => {
       const sockets: Socket[] = [];
       const server = createServer((socket) => void sockets.push(socket));
       await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -208,7 +209,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(jump.log()).toContain("Accepted publickey");
     });
 
-    it("names the jump host whose key is not known", async () => {
+    it("names the jump host whose key is unknown", async () => {
       const jump = await sshdWith({ hostKey: "unknown" });
       const sshd = await sshdWith();
       const lines = readFileSync(jump.config, "utf8").replace("Host node", "Host jump");
@@ -222,8 +223,8 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     });
   });
 
-  describe("noise", () => {
-    it("of 10 MB on both streams, of a banner and of a login's rc is not in any answer", async () => {
+  describe("login noise", () => {
+    it("is excluded from output: 10 MB on both streams, a banner and rc file output", async () => {
       const noise = "dd if=/dev/zero bs=1000000 count=10 2>/dev/null | tr '\\\\0' n";
       const sshd = await sshdWith({
         prelude: `${noise}; ${noise} >&2; echo "$SSH_ORIGINAL_COMMAND"`,
@@ -236,7 +237,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(process.memoryUsage().rss - before).toBeLessThan(60_000_000);
     });
 
-    it("does not keep a login that never gives a shell for ever", async () => {
+    it("does not prevent a timeout if the login never starts a shell", async () => {
       const sshd = await sshdWith({ prelude: "echo thinking >&2; sleep 60" });
       const host = hostOf(sshd, { connectTimeoutMs: 2000 });
       expect(await failureOf(host.sh(":"))).toMatchObject({
@@ -246,14 +247,14 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       });
     });
 
-    it("is told from a login that has no shell", async () => {
+    it("is distinguished from a login that has no shell", async () => {
       const sshd = await sshdWith({ settings: ["ForceCommand echo This account is not available; exit 1"] });
       expect(await failureOf(hostOf(sshd).sh(":"))).toMatchObject({ code: "host-unfit", missing: ["sh"] });
     });
   });
 
   describe("a password", () => {
-    it("is given once, and only to who asks for it by name", async () => {
+    it("is sent once, and only to a prompt that names the host", async () => {
       const sshd = await sshdWith({ settings: noKeys });
       let asked = 0;
       const host = hostOf(sshd, { sshPassword: () => Promise.resolve(`wrong ${++asked}`) });
@@ -264,10 +265,10 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     });
   });
 
-  describe("a password that is right", needs("ssh-passwords"), () => {
+  describe("a correct password", needs("ssh-passwords"), () => {
     const password = "correct horse '\"$(x) \\";
 
-    it("lets us in, is asked for once, and is in no argument or environment", async () => {
+    it("logs in, is requested once, and appears in no argument or environment", async () => {
       const sshd = await sshdWith({ password, settings: noKeys });
       let asked = 0;
       const host = hostOf(sshd, {
@@ -277,14 +278,14 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       const found = await host.sh(`${places} | grep 'correct [h]orse'; echo $?`);
       expect(text(found.stdout)).toBe("1\n");
       sshd.killConnections();
-      // Either noticed in time, or under the script.
+      // The lost connection is detected either before or during the script.
       expect(["none", "host-lost"]).toContain(await codeOf(host.sh(":")));
       expect(text((await host.sh("echo again")).stdout)).toBe("again\n");
       expect(asked).toBe(1);
       expect(readdirSync(runtimeFolder)).toHaveLength(1);
     });
 
-    it("is not given to a jump host that asks for one", async () => {
+    it("is not sent to a jump host that prompts for one", async () => {
       const jump = await sshdWith({ password, settings: noKeys });
       const sshd = await sshdWith({ password, settings: noKeys });
       const lines = readFileSync(jump.config, "utf8")
@@ -299,7 +300,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
   });
 
   describe("sudo", () => {
-    /** On the far side's PATH before any other: asks as the real one does, and knows one password. */
+    /** A fake sudo, first on the remote PATH. It prompts like the real one and accepts one password. */
     const fakeSudo = (folder: string, more = ""): string => {
       const bin = join(folder, "bin");
       mkdirSync(bin);
@@ -343,7 +344,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       );
     });
 
-    it("gets the password from a file, unless others can read that", async () => {
+    it("gets the password from a file, unless the file is readable by others", async () => {
       const sudoPasswordFile = join(folder, "password");
       writeFileSync(sudoPasswordFile, "right one\n", { mode: 0o644 });
       expect(await codeOf((await withSudo("open", null, { sudoPasswordFile })).sh("echo"))).toBe(
@@ -354,7 +355,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(text((await host.sh("echo $ROOT")).stdout)).toBe("yes\n");
     });
 
-    it("is not tried again with a wrong password", async () => {
+    it("is not retried with a wrong password", async () => {
       const host = await withSudo("wrong", "wrong one");
       const failures = await Promise.all([failureOf(host.sh(":")), failureOf(host.sh(":"))]);
       expect(failures.map(({ code, reason }) => [code, reason])).toEqual([
@@ -365,7 +366,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
       expect(readFileSync(join(folder, "wrong/given"), "utf8")).toBe("wrong one\n");
     });
 
-    it("says what it lacks", async () => {
+    it("reports what is missing", async () => {
       const reasonOf = async (name: string, given: string | null, more?: string): Promise<unknown> =>
         (await failureOf((await withSudo(name, given, more === undefined ? {} : { more })).sh(":")))[
           "reason"
@@ -380,7 +381,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
   });
 
   describe("forwarding", () => {
-    it("that the server forbids is said so", async () => {
+    it("reports that the server forbids it", async () => {
       const sshd = await sshdWith({ settings: ["AllowTcpForwarding no", "AllowStreamLocalForwarding no"] });
       const host = hostOf(sshd);
       const tcp = host.connect({ kind: "tcp", host: "127.0.0.1", port: sshd.port });
@@ -389,15 +390,15 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     });
   });
 
-  it("makes do with one session when the server allows no more", async () => {
+  it("uses a single session if the server allows no more", async () => {
     const sshd = await sshdWith({ settings: ["MaxSessions 1"] });
     const host = hostOf(sshd);
     const answers = await Promise.all([1, 2, 3].map(async (n) => text((await host.sh(`echo ${n}`)).stdout)));
     expect(answers).toEqual(["1\n", "2\n", "3\n"]);
   });
 
-  // 6000 bytes are 8000 of base64, which is less than the cipher makes of them.
-  it("runs nothing of a frame that is cut, wherever", async () => {
+  // 6000 bytes are 8000 bytes of base64, and more once encrypted.
+  it("executes no part of a frame that is truncated at any point", async () => {
     const sshd = await sshdWith();
     const size = 6000;
     const input = Buffer.alloc(size, "k");
@@ -424,7 +425,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     expect(readFileSync(join(sshd.folder, "whole"))).toEqual(input);
   });
 
-  it("says host-lost when the connection dies under a script, and dials again for the next", async () => {
+  it("fails with host-lost if the connection drops during a script, and reconnects for the next", async () => {
     const sshd = await sshdWith();
     const host = hostOf(sshd);
     await host.sh(":");
@@ -435,7 +436,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     expect(text((await host.sh("echo again")).stdout)).toBe("again\n");
   });
 
-  /** A process of its own that opens a host; the program's file. */
+  /** Builds a program that opens a host in a separate process, and returns its path. */
   async function ownerOf(sshd: Sshd, own: string, body: string): Promise<string> {
     const settings = JSON.stringify({ name: "m2", reach, sshConfig: sshd.config, runtimeFolder: own });
     const contents = `import { openSshHost } from "./open-ssh-host.ts";
@@ -460,7 +461,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     return own;
   }
 
-  it("goes away by itself when its owner is killed, and the next one removes its folder", async () => {
+  it("exits when its parent is killed, and the next connection removes its directory", async () => {
     const sshd = await sshdWith();
     const own = ownFolder();
     const outfile = await ownerOf(
@@ -492,7 +493,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
        setImmediate(() => over.abort());
        await Promise.all([given, other]);`,
     ],
-  ])("holds no command up once it is closed%s", async (_, before) => {
+  ])("does not delay process exit once it is closed%s", async (_, before) => {
     const sshd = await sshdWith();
     const body = `${before} await host.close(); console.log("closed");`;
     const outfile = await ownerOf(sshd, ownFolder(), body);
@@ -503,7 +504,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
     expect(performance.now() - since).toBeLessThan(5000);
   });
 
-  it("leaves no process, no socket and no folder behind", async () => {
+  it("leaves no process, socket or directory behind", async () => {
     const sshd = await sshdWith();
     const host = open(sshd);
     await Promise.all([host.sh("sleep 0.1"), host.sh("sleep 0.1")]);
@@ -520,7 +521,7 @@ describe("over OpenSSH", needs("ssh-server"), () => {
 
 interface CuttingProxy {
   readonly port: number;
-  /** Lets so many bytes more through to the server, then cuts both ways. */
+  /** Forwards the given number of further bytes to the server, then closes both directions. */
   cutAfter(bytes: number): void;
   close(): void;
 }

@@ -1,4 +1,4 @@
-// Which of ssh's prompts get the password: the program that ssh asks, run as ssh runs it.
+// Which ssh prompts receive the password. Runs the askpass program the way ssh does.
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { makeAskpass } from "../../../src/drivers/exec/ssh-password.ts";
 
 const plain = { user: "ops", hostname: "M2.example", alias: "", isDirect: true };
 
-/** What the program prints for the prompt; null when it gives nothing. */
+/** Returns the program's output for the prompt, or null if it prints nothing. */
 function answer(prompt: string, changes: Partial<typeof plain> = {}): string | null {
   const folder = mkdtempSync(join(tmpdir(), "askpass-"));
   try {
@@ -24,7 +24,7 @@ function answer(prompt: string, changes: Partial<typeof plain> = {}): string | n
 }
 
 describe("a password", () => {
-  it("is given to the host, by its name or by its HostKeyAlias, in the words of every version", () => {
+  it("is sent to the host by name or HostKeyAlias, for the prompt of every OpenSSH version", () => {
     expect(answer("ops@m2.example's password: ")).toBe("secret");
     expect(answer("(ops@m2.example) Password: ")).toBe("secret");
     expect(answer("Password: ")).toBe("secret");
@@ -32,12 +32,12 @@ describe("a password", () => {
     expect(answer("(ops@Master-2) Password for ops@m2: ", { alias: "Master-2" })).toBe("secret");
   });
 
-  it("is given though ssh has cut a long name", () => {
+  it("is sent even if ssh truncates a long name", () => {
     const user = "somebody.with.a.long.name@corp.example";
     expect(answer(`${user.slice(0, 30)}@m2.example's password: `, { user })).toBe("secret");
   });
 
-  it("is given to nobody else: a jump host, another user, a key's passphrase, an unknown host key", () => {
+  it("is not sent for a jump host, another user, a key passphrase or an unknown host key", () => {
     for (const prompt of [
       "ops@bastion's password: ",
       "root@m2.example's password: ",
@@ -49,7 +49,7 @@ describe("a password", () => {
     expect(answer("Password: ", { isDirect: false })).toBeNull();
   });
 
-  it("is given to a user with a quote in the name, and starts no other program", () => {
+  it("is sent for a user name that contains a quote, without running another program", () => {
     expect(answer("o'ps$(id)@m2.example's password: ", { user: "o'ps$(id)" })).toBe("secret");
   });
 });

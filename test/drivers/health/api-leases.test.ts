@@ -1,4 +1,4 @@
-// Who leads as scheduler and as controller-manager, as the API says it.
+// Reading the leaders of the scheduler and the controller-manager from the API.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RequestListener } from "node:http";
 import { leaderLeases } from "../../../src/drivers/health/api-leases.ts";
@@ -29,7 +29,7 @@ afterAll(closeServers);
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
-/** An API with these objects by path, without their queries; everything else is 404. */
+/** A fake API that serves these objects by path, ignoring the query. Other paths return 404. */
 async function serving(objects: Readonly<Record<string, object>>): Promise<LeasesQuestion> {
   const answer: RequestListener = (request, response) => {
     const found = objects[(request.url ?? "").split("?")[0] ?? ""];
@@ -52,7 +52,7 @@ const lease = {
 };
 
 describe("leases", () => {
-  it("say who leads and when that was renewed; who elects nobody is left out", async () => {
+  it("report the leader and renewal time, omitting components without an election", async () => {
     const question = await serving({ [`${leasesPath}/kube-scheduler`]: lease });
     expect(await leaderLeases(question)).toEqual({
       leases: [
@@ -61,7 +61,7 @@ describe("leases", () => {
     });
   });
 
-  it("are annotations of Endpoints before 1.14", async () => {
+  it("are read from Endpoints annotations before 1.14", async () => {
     const text = JSON.stringify({ ...lease.spec, leaseDurationSeconds: 15 });
     const annotations = { "control-plane.alpha.kubernetes.io/leader": text };
     const path = "/api/v1/namespaces/kube-system/endpoints/kube-controller-manager";
@@ -71,7 +71,7 @@ describe("leases", () => {
     });
   });
 
-  it("say nothing where every pod is told not to elect", async () => {
+  it("report nothing if every pod has leader election disabled", async () => {
     const command = ["kube-scheduler", "--leader-elect=false"];
     const question = await serving({
       [`${leasesPath}/kube-scheduler`]: lease,
@@ -80,7 +80,7 @@ describe("leases", () => {
     expect(await leaderLeases(question)).toEqual({ leases: [] });
   });
 
-  it("that cannot be asked for are a failure, not a leader", async () => {
+  it("report a failure instead of a leader if they cannot be read", async () => {
     const question = await serving({});
 
     expect(await leaderLeases({ ...question, endpoint: { ...question.endpoint, port: 1 } })).toHaveProperty(

@@ -1,4 +1,4 @@
-// The API written to: a small server that answers as the API server does, and everything that may be wrong on the way to it.
+// The API write check against a fake API server, including connection failures.
 import type { RequestListener } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -54,7 +54,7 @@ users:
   return new TextEncoder().encode(text);
 }
 
-/** Answers each method with its status, and notes what it was asked by whom. */
+/** Responds to each method with the given status, and records each request and its client. */
 async function serve(
   statuses: Readonly<Record<string, number>>,
   pair = made.server,
@@ -88,7 +88,7 @@ function write(endpoint: Endpoint, file = kubeconfig(), user = "kubernetes-admin
 }
 
 describe("a write to the API", () => {
-  it("creates an object and deletes it, as the administrator, though loopback is none of the server's names", async () => {
+  it("creates and deletes an object as the admin, even if loopback is not among the server's names", async () => {
     const { endpoint, asked, bodies } = await serve({ POST: 201, DELETE: 200 });
     expect(await write(endpoint)).toBeNull();
     expect(asked).toEqual([
@@ -101,13 +101,13 @@ describe("a write to the API", () => {
     });
   });
 
-  it("takes an object left over from a proof that was cut off for its own", async () => {
+  it("reuses an object left over from an interrupted verification", async () => {
     const { endpoint, asked } = await serve({ POST: 409, DELETE: 200 });
     expect(await write(endpoint)).toBeNull();
     expect(asked).toHaveLength(2);
   });
 
-  it.each([401, 403, 500, 503])("that is answered with %i fails with the server's words", async (status) => {
+  it.each([401, 403, 500, 503])("fails with the server's message on status %i", async (status) => {
     const { endpoint, asked } = await serve({ POST: status, DELETE: 200 });
     expect(String(await write(endpoint))).toMatch(
       new RegExp(String.raw`^creating an object is answered with ${status}: configmaps `),
@@ -115,17 +115,17 @@ describe("a write to the API", () => {
     expect(asked).toHaveLength(1);
   });
 
-  it("whose object cannot be deleted fails", async () => {
+  it("fails if the object cannot be deleted", async () => {
     const { endpoint } = await serve({ POST: 201, DELETE: 403 });
     expect(String(await write(endpoint))).toMatch(/^deleting an object is answered with 403: /);
   });
 
-  it("fails where nobody listens", async () => {
+  it("fails if nothing is listening", async () => {
     const [port = 0] = await freePorts(1);
     expect(await write({ scheme: "https", host: "127.0.0.1", port, serverName: null })).toBe("ECONNREFUSED");
   });
 
-  it("sends nothing to a server of another authority, also one of the same name", async () => {
+  it("sends nothing to a server signed by another CA, even one with the same name", async () => {
     const { endpoint, asked } = await serve({ POST: 201, DELETE: 200 });
     expect(await write(endpoint, kubeconfig(made.other))).toMatch(/certificate/);
     expect(asked).toEqual([]);
@@ -137,7 +137,7 @@ describe("a write to the API", () => {
     expect(asked).toEqual([]);
   });
 
-  it("fails for a user whom the kubeconfig does not hold, or does not embed", async () => {
+  it("fails if the kubeconfig lacks the user or does not embed its credentials", async () => {
     const { endpoint } = await serve({ POST: 201, DELETE: 200 });
     expect(await write(endpoint, kubeconfig(), "somebody")).toBe(
       "the kubeconfig embeds no authority for somebody",
@@ -150,7 +150,7 @@ describe("a write to the API", () => {
     );
   });
 
-  it("stops when it is told to", async () => {
+  it("stops when aborted", async () => {
     const endpoint = await https(made.server, () => {});
     const controller = new AbortController();
     const pending = write(endpoint, kubeconfig(), "kubernetes-admin", controller.signal);

@@ -39,7 +39,7 @@ describe("a log line", () => {
     'E1225 20:17:48.668658       1 authentication.go:75] "Unable to authenticate the request" err="[x509: certificate signed by unknown authority, verifying certificate SN=9427 failed: x509: certificate signed by unknown authority]"',
     'E1225 20:17:48.755840       1 authentication.go:75] "Unable to authenticate the request" err="verifying certificate SN=9427 failed: x509: certificate signed by unknown authority"',
     "http: TLS handshake error from 192.0.2.7:41234: tls: failed to verify client certificate: x509: certificate has expired or is not yet valid",
-  ])("of a server that rejected a client is no finding: %s", async (line) => {
+  ])("is not a finding if a server rejected a client: %s", async (line) => {
     expect((await sweepLogs((response) => response.end(line))).logs).toEqual({ state: "seen", value: [] });
   });
 
@@ -48,7 +48,7 @@ describe("a log line", () => {
     "error retrieving resource lock kube-system/kube-scheduler: Unauthorized",
     '"Unable to authenticate the request" err="Post \\"https://192.0.2.1/apis/authentication.k8s.io/v1/tokenreviews\\": x509: certificate has expired or is not yet valid"',
     '"Unable to authenticate the request" err="[invalid bearer token, Unauthorized]"',
-  ])("of a client that failed is a finding: %s", async (line) => {
+  ])("is a finding if a client failed: %s", async (line) => {
     expect((await sweepLogs((response) => response.end(line))).logs).toMatchObject({ value: [{ count: 1 }] });
   });
 });
@@ -66,7 +66,7 @@ describe("a request for a log", () => {
     ["status 500", (response) => response.writeHead(500).end()],
     ["a closed connection", (response) => response.destroy()],
     ["a truncated response", (response) => response.write("I1225", () => response.destroy())],
-  ])("is repeated after %s", async (_, fail) => {
+  ])("is retried after %s", async (_, fail) => {
     const swept = await sweepLogs((response, attempt) =>
       attempt === 1 ? fail(response) : response.end("Unauthorized"),
     );

@@ -1,4 +1,4 @@
-// The first page of etcd's database, in the byte order of whatever machine wrote it.
+// Parsing the first page of etcd's database in either byte order.
 import { describe, expect, it } from "vitest";
 import { boltHeadBytes, readBoltHead } from "../../../src/drivers/shared/etcd/bolt-meta.ts";
 
@@ -20,7 +20,7 @@ function page(order: "BE" | "LE", changes: { readonly version?: number } = {}): 
 }
 
 describe("a bbolt file", () => {
-  it.each(["LE", "BE"] as const)("is known with %s numbers", (order) => {
+  it.each(["LE", "BE"] as const)("is recognized with %s numbers", (order) => {
     expect(readBoltHead(page(order), 4 * 4096)).toEqual({ pageSizeBytes: 4096 });
     expect(readBoltHead(page(order), 4095)).toEqual({ fault: "4095 bytes instead of 16384" });
     expect(readBoltHead(page(order, { version: 3 }), 4 * 4096)).toEqual({ fault: "bbolt version 3" });
@@ -29,7 +29,7 @@ describe("a bbolt file", () => {
     expect(readBoltHead(torn, 4 * 4096)).toEqual({ fault: "checksum of the first page" });
   });
 
-  it("is nothing without its magic", () => {
+  it("is rejected without the bbolt magic number", () => {
     expect(readBoltHead(Buffer.alloc(boltHeadBytes), 0)).toEqual({ fault: "no bbolt magic" });
     expect(readBoltHead(Buffer.alloc(8), 0)).toEqual({ fault: "cut off" });
   });

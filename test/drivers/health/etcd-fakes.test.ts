@@ -1,4 +1,4 @@
-// etcd as it was and as it should not be: old versions, refusals, broken snapshots, told by servers of our own.
+// The etcd client against fake servers: old versions, rejected requests and broken snapshots.
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
@@ -28,7 +28,7 @@ afterEach(async () => {
   for (const action of cleanUp.splice(0).reverse()) await action();
 });
 
-/** Each method's answer: messages, or headers that refuse. */
+/** The response of each method: messages, or error headers. */
 type Answers = Readonly<Record<string, readonly Uint8Array[] | Readonly<Record<string, string>>>>;
 
 async function fakeEtcd(
@@ -54,7 +54,7 @@ async function fakeEtcd(
   return { etcd, requests };
 }
 
-/** What speaks HTTP/1.1 only. */
+/** A fake etcd that supports only HTTP/1.1. */
 async function webEtcd(answer: RequestListener): Promise<Etcd> {
   const server = createServer(answer).listen(0, "127.0.0.1");
   await once(server, "listening");
@@ -78,7 +78,7 @@ const header: ProtoField = [
   ]),
 ];
 
-/** StatusResponse of 3.1 to 3.3: nothing behind field 6. */
+/** StatusResponse of 3.1 to 3.3, which has no fields after field 6. */
 function oldStatus(version: string, more: readonly ProtoField[] = []): Uint8Array {
   return encodeMessage([
     header,
@@ -101,7 +101,7 @@ async function paramsOf(promise: Promise<unknown>): Promise<unknown> {
 
 describe("etcd before 3.4", () => {
   it.each(["3.1.18", "3.2.24", "3.3.10"])(
-    "%s does not tell what was applied, and no lag is made up",
+    "%s does not report the applied index, so no lag is computed",
     async (version) => {
       const { etcd } = await fakeEtcd({ Status: [oldStatus(version)] });
       expect(await etcd.status()).toEqual({
@@ -122,7 +122,7 @@ describe("etcd before 3.4", () => {
   );
 
   it.each(["3.4.0", "3.5.9", "3.6.1", "3.10.0", "4.0.0"])(
-    "%s tells it, and a field left out is zero",
+    "%s reports the applied index, and an omitted field is zero",
     async (version) => {
       const { etcd } = await fakeEtcd({ Status: [oldStatus(version)] });
       expect(await etcd.status()).toMatchObject({
@@ -134,12 +134,12 @@ describe("etcd before 3.4", () => {
     },
   );
 
-  it("of a vendor's numbering is believed when it does tell, and an index that was overtaken is no lag", async () => {
+  it("uses the applied index if a vendor version reports it, and never reports a negative lag", async () => {
     const { etcd } = await fakeEtcd({ Status: [oldStatus("vendor-7", [[7, "varint", 9001]])] });
     expect(await etcd.status()).toMatchObject({ raftAppliedIndex: 9001n, lag: 0n });
   });
 
-  it("has no learners, no names of unstarted members, and alarms of its time", async () => {
+  it("has no learners, no names for unstarted members, and only the alarms of that version", async () => {
     const member = encodeMessage([
       [1, "varint", 2n ** 63n],
       [3, "bytes", "https://10.0.0.1:2380"],
@@ -177,8 +177,8 @@ describe("etcd before 3.4", () => {
   });
 });
 
-describe("a question", () => {
-  it("is exactly what the proto file says", async () => {
+describe("a request", () => {
+  it("is encoded exactly as the proto file specifies", async () => {
     const empty = encodeMessage([header]);
     const { etcd, requests } = await fakeEtcd({ Range: [empty], Alarm: [empty], MoveLeader: [empty] });
     await etcd.linearizableRead();
@@ -191,14 +191,14 @@ describe("a question", () => {
   });
 
   it.each(["etcdserver: permission denied", "etcdserver: user name is empty"])(
-    "that lacks rights (%s) has gone through the quorum all the same",
+    "still confirms quorum if permission is denied (%s)",
     async (message) => {
       const { etcd } = await fakeEtcd({ Range: { "grpc-status": "7", "grpc-message": message } });
       expect(await etcd.linearizableRead()).toEqual({ through: "grpc", wasPermitted: false });
     },
   );
 
-  it("without a leader fails with etcd's words, and no gateway is asked", async () => {
+  it("fails with etcd's message if there is no leader, without trying the gateway", async () => {
     const { etcd } = await fakeEtcd({
       Range: { "grpc-status": "14", "grpc-message": "etcdserver: no leader" },
     });
@@ -213,14 +213,14 @@ describe("a question", () => {
     ]);
   });
 
-  it("answered with rubbish is an error, not an empty answer", async () => {
+  it("fails on a malformed response instead of returning an empty result", async () => {
     const { etcd } = await fakeEtcd({ Status: [Buffer.from("12ff", "hex")] });
     expect(await paramsOf(etcd.status())).toEqual(["protobuf-malformed", { reason: "cut off", offset: 1 }]);
   });
 });
 
 describe("the gateway's JSON", () => {
-  it("keeps 64 bits, in texts and in numbers, and has zeros for what is left out", () => {
+  it("preserves 64-bit values in strings and numbers, and defaults omitted fields to zero", () => {
     const status = readStatus(
       jsonReader({
         header: { cluster_id: "18446744073709551615", member_id: "9223372036854775809", raft_term: "2" },
@@ -254,7 +254,7 @@ describe("the gateway's JSON", () => {
     }
   });
 
-  it.each(["/v3beta", "/v3alpha"])("is found below %s", async (prefix) => {
+  it.each(["/v3beta", "/v3alpha"])("is found under %s", async (prefix) => {
     const asked: string[] = [];
     const etcd = await webEtcd((request, answer) => {
       asked.push(`${request.method} ${request.url}`);
@@ -279,7 +279,7 @@ describe("the gateway's JSON", () => {
       { wasPermitted: false, through: "gateway /v3" },
     ],
     [200, '{"count":"0"}', { wasPermitted: true, through: "gateway /v3" }],
-  ])("with HTTP status %s and %s is an answer to the read", async (status, body, expected) => {
+  ])("counts HTTP status %s with %s as a response to the read", async (status, body, expected) => {
     const etcd = await webEtcd((_, answer) => {
       answer.statusCode = status;
       answer.end(body);
@@ -287,7 +287,7 @@ describe("the gateway's JSON", () => {
     expect(await etcd.linearizableRead()).toEqual(expected);
   });
 
-  it("that is none leaves the first way's error, with the second's as its cause; health is simply false", async () => {
+  it("fails with the gRPC error, caused by the gateway error, if the response is not JSON, and reports unhealthy", async () => {
     const etcd = await webEtcd((_, answer) => {
       answer.statusCode = 502;
       answer.end("<html>");
@@ -306,7 +306,7 @@ describe("the gateway's JSON", () => {
   });
 });
 
-/** The first pages of a bbolt file, made by the rules of bbolt's db.go, with a good trailer. */
+/** The first pages of a bbolt file, built according to bbolt's db.go, with a valid trailer. */
 function boltFile(change: (page: Buffer) => void = () => undefined): Buffer {
   const pages = Buffer.alloc(4 * 4096);
   pages.writeUInt32LE(0xed0cdaed, 16);
@@ -324,7 +324,10 @@ function withTrailer(bytes: Uint8Array): Buffer {
   return Buffer.concat([bytes, createHash("sha256").update(bytes).digest()]);
 }
 
-/** SnapshotResponse: remaining_bytes 2, blob 3; the trailer in a message of its own, as etcd sends it. */
+/**
+ * SnapshotResponse: remaining_bytes is field 2, blob is field 3. The trailer is a separate message, as etcd sends
+ * it.
+ */
 function snapshotMessages(bytes: Buffer): readonly Uint8Array[] {
   const pieces: Uint8Array[] = [];
   for (let at = 0; at < bytes.length; at += 1000) pieces.push(bytes.subarray(at, at + 1000));
@@ -350,7 +353,7 @@ function memorySink(
 }
 
 describe("a snapshot", () => {
-  it("arrives whole and is described; the revision is the member's word just before", async () => {
+  it("is received in full, with its size, checksum and the revision reported just before", async () => {
     const bytes = withTrailer(boltFile());
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(bytes), Status: [oldStatus("3.1.18")] });
     const sink = memorySink();
@@ -363,7 +366,7 @@ describe("a snapshot", () => {
     expect(Buffer.concat(sink.written).equals(bytes)).toBe(true);
   });
 
-  it("is taken as well from a member that does not tell its status", async () => {
+  it("is taken even if the member does not report its status", async () => {
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(withTrailer(boltFile())) });
     expect((await snapshotTo(etcd, memorySink())).revisionAtLeast).toBeNull();
   });
@@ -402,13 +405,13 @@ describe("a snapshot", () => {
     ["pages missing", withTrailer(boltFile().subarray(0, 8192)), "not-bbolt", "8192 bytes instead of 16384"],
   ];
 
-  it.each(damages)("with %s is refused", async (_, bytes, reason, detail) => {
+  it.each(damages)("with %s is rejected", async (_, bytes, reason, detail) => {
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(bytes) });
     const expected = ["snapshot-damaged", { source: etcd.endpoint, reason, detail }];
     expect(await paramsOf(snapshotTo(etcd, memorySink()))).toEqual(expected);
   });
 
-  it("is checked however it is cut into pieces", async () => {
+  it("is verified regardless of chunk boundaries", async () => {
     async function* cut(size: number) {
       for (let at = 0; at < good.length; at += size) yield good.subarray(at, at + size);
     }
@@ -419,7 +422,7 @@ describe("a snapshot", () => {
     }
   });
 
-  it("that a disk gives back differently is refused, even when it is a good one", async () => {
+  it("is rejected if it reads back differently from disk, even as a valid snapshot", async () => {
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(good) });
     const other = withTrailer(boltFile((page) => page.writeUInt8(1, 5000)));
     expect(
@@ -440,7 +443,7 @@ describe("a snapshot", () => {
     ).toMatchObject(["snapshot-damaged", { source: "memory", reason: "hash-differs" }]);
   });
 
-  it("that breaks off is the server's error", async () => {
+  it("fails with the server's error if the stream is interrupted", async () => {
     const server = await startFakeServer(({ stream }) =>
       reply(
         stream,
@@ -505,7 +508,7 @@ describe("a cold copy", () => {
     Root: { Path: "/", Children: { "0": { Children: { members: {} } }, "1": users } },
   });
 
-  it("names db, raft snapshots and the write-ahead log, and nothing else", async () => {
+  it("lists only the db, raft snapshots and the write-ahead log", async () => {
     const folder = dataDir({
       "member/snap/db": "db",
       "member/snap/0000000000000001-0000000000000002.snap": "x",
@@ -524,7 +527,7 @@ describe("a cold copy", () => {
     expect(files.map(({ path }) => readFileSync(path).length)).toEqual([1, 2, 3]);
   });
 
-  it("follows a log that lives elsewhere", async () => {
+  it("includes a write-ahead log in another directory", async () => {
     const folder = dataDir({ "member/snap/db": "db" });
     const walDir = dataDir({ "0000000000000000-0000000000000000.wal": "wal" });
     const { files, missing } = await coldCopy(folder, { walDir });
@@ -538,7 +541,7 @@ describe("a cold copy", () => {
     ]);
   });
 
-  it("says what is missing, and fails where there is nothing to look at", async () => {
+  it("reports missing parts, and fails if there is no data", async () => {
     expect((await coldCopy(dataDir({ "member/other": "" }))).missing).toEqual([
       "member/snap/db",
       "member/wal",
@@ -556,7 +559,7 @@ describe("a cold copy", () => {
     ["none-in-raft-snapshot", raftSnapshot(v2Store({ Children: null }))],
     ["unknown", raftSnapshot({ other: 1 })],
     ["unknown", Buffer.from("torn")],
-  ])("has v2 keys %s by the newest raft snapshot", async (expected, newest) => {
+  ])("reports v2 keys as %s based on the newest raft snapshot", async (expected, newest) => {
     const folder = dataDir({
       "member/snap/0000000000000001-0000000000000009.snap": raftSnapshot(v2Store({ Children: { old: {} } })),
       "member/snap/0000000000000001-000000000000000a.snap": newest,
@@ -564,11 +567,11 @@ describe("a cold copy", () => {
     expect((await coldCopy(folder)).v2Keys).toBe(expected);
   });
 
-  it("of one without a raft snapshot knows nothing of v2 keys", async () => {
+  it("reports v2 keys as unknown without a raft snapshot", async () => {
     expect((await coldCopy(dataDir({ "member/snap/db": "db" }))).v2Keys).toBe("unknown");
   });
 
-  it("of a real etcd with v2 keys notices them", needs("etcd", "etcdctl"), async () => {
+  it("detects v2 keys in the data of a real etcd", needs("etcd", "etcdctl"), async () => {
     const etcd = await startEtcd({ more: ["--enable-v2", "--snapshot-count", "3"] });
     try {
       const url = `http://127.0.0.1:${etcd.port}`;

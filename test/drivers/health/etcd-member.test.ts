@@ -1,4 +1,4 @@
-// The engine's etcd port against real etcd: endpoints in order, snapshots into files, copies of what a stopped member leaves.
+// The engine's etcd port against a real etcd: endpoint fallback, snapshots, and copies of a stopped member's data.
 import { createHash } from "node:crypto";
 import {
   existsSync,
@@ -69,11 +69,11 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     ...more,
   });
 
-  it("is well for who knows its key", async () => {
+  it("is healthy for a client that pins its key", async () => {
     expect(await member.ailment(target())).toBeNull();
   });
 
-  it("is not for who knows another, has no certificate, or one that has expired", async () => {
+  it("is unhealthy for a client that pins another key, or whose certificate is missing or expired", async () => {
     expect(await member.ailment(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReasonOrText);
     expect(await member.ailment(target({ serverKeys: [] }))).toSatisfy(isReasonOrText);
     expect(await member.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
@@ -81,7 +81,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     expect(await member.ailment(target({ identity: old }))).toSatisfy(isReasonOrText);
   });
 
-  it("is asked at the next endpoint when one does not answer", async () => {
+  it("is queried at the next endpoint if one does not respond", async () => {
     const [nobody = 0] = await freePorts(1);
     expect(await member.ailment(target({ endpoints: [at(nobody), at(made.etcd.port)] }))).toBeNull();
     expect(
@@ -92,7 +92,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     );
   });
 
-  it("is not waited for at an endpoint that takes connections and says nothing; what asks twice waits once", async () => {
+  it("skips an endpoint that accepts connections but never responds, and waits at most one timeout", async () => {
     const taken: Socket[] = [];
     const silent = createServer((socket) => void taken.push(socket));
     await new Promise<void>((resolve) => silent.listen(0, "127.0.0.1", resolve));
@@ -116,7 +116,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     }
   });
 
-  it("gives a snapshot that etcd itself takes for one, in a file of 0600, also a second time", async () => {
+  it("writes a snapshot that etcd accepts to a file with mode 0600, and can do so again", async () => {
     const file = join(freshFolder(), "etcd-snapshot.db");
     for (const _ of [1, 2]) {
       const saved = await member.snapshot(target(), file);
@@ -128,7 +128,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     expect(existsSync(`${file}.new`)).toBe(false);
   });
 
-  it("that fails to give a second one leaves the first", async () => {
+  it("keeps the first snapshot if a second one fails", async () => {
     const folder = freshFolder();
     const file = join(folder, "etcd-snapshot.db");
     const { sha256 } = await member.snapshot(target(), file);
@@ -137,13 +137,13 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     expect([readdirSync(folder), hashOf(file)]).toEqual([["etcd-snapshot.db"], sha256]);
   });
 
-  it("does not write where there is no folder, and says so", async () => {
+  it("reports an error if the target directory is missing", async () => {
     expect(await codeOf(member.snapshot(target(), join(freshFolder(), "no", "s.db")))).toBe(
       "store-write-failed",
     );
   });
 
-  it("gives what only the v2 API has in a file beside the snapshot", async () => {
+  it("saves v2-only data in a file next to the snapshot", async () => {
     const folder = freshFolder();
     const config = '{"Network":"10.244.0.0/16"}';
     const [cert, key] = [made.client.certificatePem, made.client.keyPem].map((pem) => Buffer.from(pem));
@@ -162,7 +162,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     expect(JSON.stringify(JSON.parse(readFileSync(file, "utf8")))).toContain(JSON.stringify(config));
   });
 
-  it("is left alone when the signal is aborted", async () => {
+  it("is not contacted if the signal is aborted", async () => {
     const folder = freshFolder();
     const signal = AbortSignal.abort("SIGTERM");
     expect(await codeOf(member.snapshot(target(), join(folder, "s.db"), signal))).toBe("SIGTERM");
@@ -181,7 +181,7 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
 
   afterAll(() => made.etcd.remove());
 
-  it("is copied file by file, 0600 in folders of 0700, and etcd starts with it", async () => {
+  it("is copied with file mode 0600 and directory mode 0700, and etcd starts from the copy", async () => {
     const folder = join(freshFolder(), "etcd-data");
     const saved = await member.coldCopy(made.etcd.dataDir, folder);
     const db = join(folder, "member/snap/db");
@@ -197,7 +197,7 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
     }
   });
 
-  it("is copied anew in the place of an older copy, below the node's root", async () => {
+  it("replaces an older copy, under the node's root", async () => {
     const root = freshFolder();
     const folder = join(freshFolder(), "etcd-data");
     mkdirSync(join(folder, "left"), { recursive: true });
@@ -214,7 +214,7 @@ describe("the data of a stopped member", needs("etcd", "etcdctl"), () => {
     }
   });
 
-  it("that is not whole is refused, and an older copy stays", async () => {
+  it("is rejected if incomplete, and an older copy is kept", async () => {
     const data = freshFolder();
     const folder = join(freshFolder(), "etcd-data");
     await member.coldCopy(made.etcd.dataDir, folder);

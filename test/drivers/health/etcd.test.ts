@@ -1,4 +1,4 @@
-// Against real etcd: what it answers is the oracle.
+// The etcd client against a real etcd.
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
@@ -79,7 +79,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     ...more,
   });
 
-  it("tells its status, members and alarms over gRPC", async () => {
+  it("reports its status, members and alarms over gRPC", async () => {
     await using(target(), async (etcd) => {
       const { through, header, members } = await etcd.memberList();
       const [member] = members;
@@ -108,7 +108,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     });
   });
 
-  it("says the same as etcdctl", async () => {
+  it("returns the same values as etcdctl", async () => {
     const { ca, certificate, key } = writeTls(made.ca, made.client);
     const access = ["--cacert", ca, "--cert", certificate, "--key", key];
     const endpoint = `https://127.0.0.1:${servers[0]!.port}`;
@@ -125,7 +125,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     });
   });
 
-  it("tells the same through its gateway", async () => {
+  it("returns the same values through its gateway", async () => {
     await using(target(), async (etcd) => {
       const { through: _, ...status } = await etcd.status();
       const { readStatus } = await import("../../../src/drivers/health/etcd-answers.ts");
@@ -135,7 +135,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     });
   });
 
-  it("is asked by name with SNI, and by address without and without a warning", async () => {
+  it("is contacted with SNI by name, and without SNI or a warning by address", async () => {
     await using(target(0, { host: "localhost" }), async (etcd) => {
       expect((await etcd.status()).through).toBe("grpc");
     });
@@ -144,7 +144,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     expect(await faultOf(wrong)).toEqual(["endpoint-unreachable", "server-name"]);
   });
 
-  it("refuses an expired client certificate, one of another authority, and none at all", async () => {
+  it("rejects a client certificate that is expired, from another CA or missing", async () => {
     const old = await clientPair(made.ca, expired);
     const strangers = await etcdAuthority(valid);
     const foreign = await clientPair(strangers, valid);
@@ -161,14 +161,14 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     expect(await faultOf(other)).toEqual(["endpoint-unreachable", "server-untrusted"]);
   });
 
-  it("says so when our own pair does not fit together", async () => {
+  it("reports a mismatch between the client certificate and key", async () => {
     const misfit = using(target(0, { keyPem: made.server.keyPem }), (etcd) => etcd.status());
     expect(await faultOf(misfit)).toEqual(["endpoint-unreachable", "pair-unusable"]);
     const rubbish = using(target(0, { keyPem: "no key" }), (etcd) => etcd.status());
     expect(await faultOf(rubbish)).toEqual(["endpoint-unreachable", "pair-unusable"]);
   });
 
-  it("with an expired server certificate is believed by its pinned key only", async () => {
+  it("is trusted only by its pinned key if its server certificate has expired", async () => {
     const { expiredServer, server } = made;
     expect(await faultOf(using(target(1), (etcd) => etcd.status()))).toEqual([
       "endpoint-unreachable",
@@ -184,7 +184,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     for (const ask of asks) {
       expect(await faultOf(using<unknown>(other, ask))).toEqual(["endpoint-unreachable", "key-not-pinned"]);
     }
-    // Its file was renewed since: whoever knows its authority knows it all the same.
+    // If the certificate file has since been renewed, the server is still recognized by its CA.
     const issuersPem = certificatePem(made.ca);
     const renewed = target(1, { pinnedSpkiSha256: [server.spkiSha256], issuersPem });
     expect(await using(renewed, (etcd) => etcd.health())).toMatchObject({ isHealthy: true });
@@ -201,7 +201,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     ]);
   });
 
-  it("without a gateway answers over gRPC all the same", async () => {
+  it("responds over gRPC without a gateway", async () => {
     const pinned = target(1, { pinnedSpkiSha256: [made.expiredServer.spkiSha256] });
     const asked = askGateway(pinned, { path: "/maintenance/status", body: {}, deadlineMs: 5000 });
     expect(await faultOf(asked)).toEqual(["rpc-failed", 12, "no gateway (HTTP status 404)"]);
@@ -210,14 +210,14 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
     });
   });
 
-  it("whose server certificate lacks clientAuth answers over gRPC, and 503 at the gateway", async () => {
+  it("responds over gRPC, but with 503 at the gateway, if its server certificate lacks clientAuth", async () => {
     expect((await using(target(2), (etcd) => etcd.status())).through).toBe("grpc");
     const asked = askGateway(target(2), { path: "/maintenance/status", body: {}, deadlineMs: 10_000 });
     const [code, status] = (await faultOf(asked)) as readonly unknown[];
     expect([code, status]).toEqual(["rpc-failed", 14]);
   });
 
-  it("gives a snapshot that etcdctl accepts, verified on the disk", async () => {
+  it("returns a snapshot that is verified on disk and accepted by etcdctl", async () => {
     const path = join(freshFolder(), "snapshot.db");
     const sink = await createSnapshotFile(path);
     const receipt = await using(target(), (etcd) => snapshotTo(etcd, sink));
@@ -239,7 +239,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
   });
 });
 
-describe("etcd behind something that only speaks HTTP/1.1", needs("etcd", "etcdctl"), () => {
+describe("etcd behind an HTTP/1.1-only proxy", needs("etcd", "etcdctl"), () => {
   const held = {} as { etcd: EtcdProcess; proxy: Server };
 
   beforeAll(async () => {
@@ -275,14 +275,15 @@ describe("etcd behind something that only speaks HTTP/1.1", needs("etcd", "etcdc
   const put = (key: string, value: string) =>
     etcdctl("--endpoints", `http://127.0.0.1:${held.etcd.port}`, "put", key, value);
 
-  it("answers through the gateway and says so, with the same values", async () => {
-    // Alarms go through raft and move its index, so the status is asked for first, with nothing in between.
+  it("returns the same values through the gateway, and reports that transport", async () => {
+    // Alarm requests go through raft and advance its index, so query the status first.
     const ask = async (etcd: Etcd) => [
       await etcd.status(),
       await etcd.memberList(),
       await etcd.linearizableRead(),
     ];
-    // Soon after its start a member writes the cluster's version by itself, once: what was asked on both sides of that is asked again.
+    // A member writes the cluster version once, soon after it starts. Retry if that happens between the two
+    // queries.
     await vi.waitFor(
       async () => {
         const direct = await using(plain(held.etcd.port), ask);
@@ -305,7 +306,7 @@ describe("etcd behind something that only speaks HTTP/1.1", needs("etcd", "etcdc
     ]);
   });
 
-  it("out of space raises NOSPACE, seen both ways, while reads go on", async () => {
+  it("reports NOSPACE over both transports when out of space, while reads still succeed", async () => {
     expect(() => {
       for (let index = 0; index < 50; index += 1) put(`k${index}`, "x".repeat(8000));
     }).toThrow(/database space exceeded/);
@@ -320,7 +321,7 @@ describe("etcd behind something that only speaks HTTP/1.1", needs("etcd", "etcdc
     }
   });
 
-  it("stopped, is copied file by file, with a word on v2 keys", async () => {
+  it("is copied file by file when stopped, with a report on v2 keys", async () => {
     await held.etcd.stop();
     const { dataDir } = held.etcd;
     const copy = await coldCopy(dataDir);
@@ -340,7 +341,7 @@ describe("etcd behind something that only speaks HTTP/1.1", needs("etcd", "etcdc
   });
 });
 
-describe("three members of etcd and a learner", needs("etcd", "etcdctl"), () => {
+describe("three etcd members and a learner", needs("etcd", "etcdctl"), () => {
   const servers: EtcdProcess[] = [];
 
   beforeAll(async () => {
@@ -349,7 +350,7 @@ describe("three members of etcd and a learner", needs("etcd", "etcdctl"), () => 
     const peers = pairs.map(([, peer], index) => `m${index + 1}=http://127.0.0.1:${peer}`);
     const cluster = (count: number) => [
       `--initial-cluster=${peers.slice(0, count).join(",")}`,
-      // Else members count as healthy only after five seconds.
+      // Otherwise, members count as healthy only after five seconds.
       "--strict-reconfig-check=false",
     ];
     const start = (index: number, more: readonly string[]) =>
@@ -364,7 +365,7 @@ describe("three members of etcd and a learner", needs("etcd", "etcdctl"), () => 
     await Promise.all(servers.map((server) => server.remove()));
   });
 
-  it("are listed with ids, names and the learner, and lead one after the other", async () => {
+  it("are listed with IDs, names and learner status, and can transfer leadership", async () => {
     const statuses = await Promise.all(
       servers.map((server) => using(plain(server.port), (etcd) => etcd.status())),
     );
@@ -387,7 +388,7 @@ describe("three members of etcd and a learner", needs("etcd", "etcdctl"), () => 
     expect(after.leader).toBe(ids[other]);
   });
 
-  it("give no linearizable read from the learner, nor from what is left without a quorum, while status still answers", async () => {
+  it("fail linearizable reads on the learner or without quorum, but still report status", async () => {
     const learner = using(plain(servers[3]!.port), (etcd) => etcd.linearizableRead());
     expect(await faultOf(learner)).toEqual(["rpc-failed", 14, "etcdserver: rpc not supported for learner"]);
     await Promise.all([servers[0]!.stop(), servers[1]!.stop()]);

@@ -1,4 +1,4 @@
-// Other machines' clocks over HTTP, and the youngest file below a folder.
+// Reading another machine's clock over HTTP, and finding the newest file in a directory.
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
@@ -13,7 +13,7 @@ const urlOf = ({ host, port }: { readonly host: string; readonly port: number })
   `http://${host}:${port}`;
 
 describe("another machine", () => {
-  it("says what time it is, whatever it answers", async () => {
+  it("reports its time regardless of the response status", async () => {
     const at = Date.UTC(2028, 0, 1);
     const url = urlOf(
       await http((_, response) => {
@@ -25,7 +25,7 @@ describe("another machine", () => {
     expect(Math.abs((answer?.askedAt ?? 0) - Date.now())).toBeLessThan(60_000);
   });
 
-  it("says nothing without a date, without an answer, or when it is no server", async () => {
+  it("reports no time without a Date header, a response or a server", async () => {
     const undated = await http((_, response) => {
       response.sendDate = false;
       response.end();
@@ -40,16 +40,16 @@ describe("another machine", () => {
   });
 });
 
-describe("a listener of this machine", () => {
-  it("that takes connections and says nothing is not waited for as long as another machine", async () => {
+describe("a local listener", () => {
+  it("times out sooner than a remote one if it accepts connections but never responds", async () => {
     const from = performance.now();
     expect(await askTime(urlOf(await silent()))).toBeNull();
     expect(performance.now() - from).toBeLessThan(1900);
   });
 });
 
-describe("the youngest file below a folder", () => {
-  it("is found down to the depth that is asked for, links not followed", () => {
+describe("the newest file in a directory", () => {
+  it("is found down to the requested depth, without following symlinks", () => {
     const root = freshFolder();
     const put = (path: string, second: number): void => {
       mkdirSync(join(root, path, ".."), { recursive: true });

@@ -1,4 +1,4 @@
-// Listeners looked at: real servers on loopback, with certificates of every kind.
+// Probes against real loopback servers with various certificates.
 import { connect } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createSecureContext } from "node:tls";
@@ -49,7 +49,7 @@ describe("the certificate presented", () => {
   });
 
   it.each(["tls1_2", "tls1_3"] as const)(
-    "is read of a server that demands one of its clients (%s)",
+    "is read from a server that requires a client certificate (%s)",
     needs("openssl"),
     async (version) => {
       const [port = 0] = await freePorts(1);
@@ -72,7 +72,7 @@ describe("the certificate presented", () => {
     expect(await probes.served(named)).toEqual(factsOf(made.expired));
   });
 
-  it("is none where nobody listens, or something else than TLS is spoken", async () => {
+  it("is absent if nothing is listening or the server does not use TLS", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
     expect(await probes.served(nobody)).toEqual({ state: "unreachable", reason: "ECONNREFUSED" });
@@ -80,7 +80,7 @@ describe("the certificate presented", () => {
     expect(await probes.served(plain)).toMatchObject({ state: "unreachable" });
   });
 
-  it("is not waited for longer than the deadline, whatever the server says", async () => {
+  it("times out at the deadline, regardless of what the server sends", async () => {
     const before = performance.now();
     const looks = await Promise.all([
       probes.served(await silent()),
@@ -94,7 +94,7 @@ describe("the certificate presented", () => {
     expect(performance.now() - before).toBeLessThan(10_000);
   });
 
-  it("is waited for as long as was said, and no longer", async () => {
+  it("is awaited for exactly the configured timeout", async () => {
     const hurried = openProbes({ deadlineMs: 100 });
     const before = performance.now();
     expect(await hurried.served(await silent())).toEqual({
@@ -107,7 +107,7 @@ describe("the certificate presented", () => {
     expect(performance.now() - before).toBeLessThan(5000);
   });
 
-  it("is not waited for at all once the signal is aborted", async () => {
+  it("is not awaited once the signal is aborted", async () => {
     const controller = new AbortController();
     const pending = probes.served(await silent(), controller.signal);
     controller.abort("SIGTERM");
@@ -121,19 +121,19 @@ describe("a health check", () => {
     expect(await probes.ailment(await answering(200), "/readyz")).toBeNull();
   });
 
-  it.each([401, 403])("fails with %i, which says nothing about the server's health", async (status) => {
+  it.each([401, 403])("fails as inconclusive with %i", async (status) => {
     expect(await probes.ailment(await answering(status), "/readyz")).toEqual(
       `/readyz returns ${status}, and no client certificate on this node is accepted`,
     );
   });
 
-  it.each([404, 429, 500])("is failed with %i", async (status) => {
+  it.each([404, 429, 500])("fails with %i", async (status) => {
     expect(await probes.ailment(await answering(status, "no\nmore"), "/healthz")).toEqual(
       `/healthz is answered with ${status}: no`,
     );
   });
 
-  it("tells the first complaint of a list", async () => {
+  it("reports the first failed check of a list", async () => {
     const body =
       "[+]ping ok\n[-]etcd failed: reason withheld\n[-]informer-sync failed\nreadyz check failed\n";
     expect(await probes.ailment(await answering(503, body), "/readyz")).toEqual(
@@ -141,7 +141,7 @@ describe("a health check", () => {
     );
   });
 
-  it("does not ask whose certificate it is, nor until when, and sends the path alone", async () => {
+  it("ignores the certificate's issuer and expiry, and sends no credentials", async () => {
     const asked: unknown[] = [];
     const endpoint = await https(made.expired, ({ method, url, headers }, answer) => {
       asked.push([method, url, headers.authorization]);
@@ -151,7 +151,7 @@ describe("a health check", () => {
     expect(asked).toEqual([["GET", "/livez?verbose", undefined]]);
   });
 
-  it("may be plain HTTP", async () => {
+  it("supports plain HTTP", async () => {
     const endpoint = await http((_, answer) => void answer.end("ok"));
     expect(await probes.ailment(endpoint, "/healthz")).toBeNull();
     expect(String(await probes.ailment({ ...endpoint, scheme: "https" }, "/healthz"))).toMatch(
@@ -159,7 +159,7 @@ describe("a health check", () => {
     );
   });
 
-  it("is failed where nobody listens, and where the answer breaks off", async () => {
+  it("fails if nothing is listening or the response is truncated", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
     expect(await probes.ailment(nobody, "/readyz")).toEqual("/readyz is not answered: ECONNREFUSED");
@@ -172,8 +172,8 @@ describe("a health check", () => {
   });
 });
 
-describe("a way through another host", () => {
-  it("takes none of the listener's time: a slow one is no ailment", async () => {
+describe("a tunnel through another host", () => {
+  it("does not count a slow connection setup against the listener's timeout", async () => {
     const endpoint = await answering(200);
     const slow = openProbes({
       deadlineMs: 1500,
@@ -197,7 +197,7 @@ describe("a health check whose connection is dropped", () => {
     });
   }
 
-  it("is repeated", async () => {
+  it("is retried", async () => {
     expect(await probes.ailment(await dropping(2), "/readyz")).toBeNull();
   });
 

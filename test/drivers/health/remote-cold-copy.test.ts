@@ -1,4 +1,4 @@
-// The copy of a stopped member's data as it is read from the host that has it: whole, in pieces, or not at all.
+// Reading the copy of a stopped etcd member's data from a remote host: in chunks, and completely or not at all.
 import { createHash } from "node:crypto";
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ import { openLocalShell } from "../../support/local-shell.ts";
 const host = openLocalShell();
 afterAll(() => host.close());
 
-/** More than one piece, and not a whole number of them. */
+/** Larger than one chunk, and not a multiple of the chunk size. */
 const db = Buffer.alloc(4 * 2 ** 20 + 7, "etcd's data ");
 const wal = Buffer.from("wal");
 const folder = "/operator/runs/r1/etcd-data";
@@ -21,7 +21,7 @@ function hex(bytes: Uint8Array): string {
   return createHash("sha256").update(bytes).digest("hex");
 }
 
-/** As the script leaves it, without its waiting for the disk. */
+/** Creates the copy as the script would, without syncing to disk. */
 function copied() {
   const stateDirectory = freshFolder();
   const there = join(stateDirectory, "runs/r1/etcd-data");
@@ -38,7 +38,7 @@ async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(all);
 }
 
-/** A member without a leader: a line of its log again and again, in the room that the file has for it. */
+/** Simulates a leaderless member that keeps writing entries into the preallocated space of its write-ahead log. */
 function writingLog(file: string): () => void {
   const log = openSync(file, "r+");
   let at = 4096;
@@ -49,7 +49,7 @@ function writingLog(file: string): () => void {
   };
 }
 
-describe("a cold copy of a member that only counts its elections", () => {
+describe("a cold copy of a member that writes only election entries", () => {
   const ways = {
     "on a host": (root: string): EtcdMember["coldCopy"] =>
       remoteColdCopy({ host, stateDirectory: join(root, "state") }),
@@ -58,30 +58,33 @@ describe("a cold copy of a member that only counts its elections", () => {
       (...words) =>
         openEtcdMember(root).coldCopy(...words),
   };
-  it.each(Object.entries(ways))("is taken at once, with the log as it was: %s", async (way, open) => {
-    const root = freshFolder();
-    const data = join(root, "data/member");
-    for (const each of ["snap", "wal"]) mkdirSync(join(data, each), { recursive: true });
-    writeFileSync(join(data, "snap/db"), "database");
-    writeFileSync(
-      join(data, "wal/0-0.wal"),
-      Buffer.concat([Buffer.alloc(4096, "entry"), Buffer.alloc(2 ** 25)]),
-    );
-    const stop = writingLog(join(data, "wal/0-0.wal"));
-    const there = join(root, "state/runs/r1/etcd-data");
-    try {
-      const saved = await open(root)(way === "on a host" ? join(root, "data") : "/data", there);
-      const copy = readFileSync(join(there, "member/wal/0-0.wal"));
-      const list = `${hex(Buffer.from("database"))}  member/snap/db\n${hex(copy)}  member/wal/0-0.wal\n`;
-      expect(saved.sha256).toBe(hex(Buffer.from(list)));
-    } finally {
-      stop();
-    }
-  });
+  it.each(Object.entries(ways))(
+    "is taken immediately, with the write-ahead log as of that moment: %s",
+    async (way, open) => {
+      const root = freshFolder();
+      const data = join(root, "data/member");
+      for (const each of ["snap", "wal"]) mkdirSync(join(data, each), { recursive: true });
+      writeFileSync(join(data, "snap/db"), "database");
+      writeFileSync(
+        join(data, "wal/0-0.wal"),
+        Buffer.concat([Buffer.alloc(4096, "entry"), Buffer.alloc(2 ** 25)]),
+      );
+      const stop = writingLog(join(data, "wal/0-0.wal"));
+      const there = join(root, "state/runs/r1/etcd-data");
+      try {
+        const saved = await open(root)(way === "on a host" ? join(root, "data") : "/data", there);
+        const copy = readFileSync(join(there, "member/wal/0-0.wal"));
+        const list = `${hex(Buffer.from("database"))}  member/snap/db\n${hex(copy)}  member/wal/0-0.wal\n`;
+        expect(saved.sha256).toBe(hex(Buffer.from(list)));
+      } finally {
+        stop();
+      }
+    },
+  );
 });
 
 describe("a cold copy on a host", () => {
-  it("is listed and streamed byte for byte; cut or changed meanwhile it is an error", async () => {
+  it("is listed and streamed byte for byte, and fails if truncated or modified meanwhile", async () => {
     const { sum, there, read } = copied();
     const files = await read(folder, sum);
     expect(files.map(({ name, bytes, sha256 }) => [name, bytes, sha256])).toEqual([

@@ -1,4 +1,5 @@
-// crictl, docker, nerdctl and ctr by what they are asked and in which order; their output as the real ones print it.
+// The crictl, docker, nerdctl and ctr drivers: the commands and their order, with output as the real tools print
+// it.
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import {
   commandLineRuntime,
@@ -16,7 +17,7 @@ const labels = {
 };
 const ofContainer = { ...labels, "io.kubernetes.container.name": "etcd" };
 
-/** A fake program: the answer to each call, a non-zero exit for what is not known; every call is recorded. */
+/** A fake program that records every call and returns its output. Unknown calls exit with a non-zero code. */
 function fake(name: CommandLineName, answer: (args: string, calls: readonly string[]) => string | null) {
   const calls: string[] = [];
   const runtime = commandLineRuntime(name, {
@@ -89,11 +90,11 @@ describe("crictl", () => {
     ],
   });
 
-  /** A sandbox that was stopped stays listed: removing it is the kubelet's. */
+  /** A stopped sandbox stays listed until the kubelet removes it. */
   const podsAfter = (calls: readonly string[]): string =>
     calls.some((call) => call.includes(" stopp ")) ? pods.replace("SANDBOX_READY", "SANDBOX_NOTREADY") : pods;
 
-  it("is asked for JSON, and stops politely before it removes", async () => {
+  it("requests JSON, and stops a container gracefully before removing it", async () => {
     const { calls, driver } = fake("crictl", (args, before) => {
       const isRemoved = before.some((call) => call.includes(" rm "));
       if (args.endsWith("ps -a -o json")) return isRemoved ? '{"containers":[]}' : ps;
@@ -113,7 +114,7 @@ describe("crictl", () => {
     expect(effects(calls)).toEqual([`${of} stop -t 60 c2`, `${of} stopp s1`, `${of} rm c2`, `${of} rm c1`]);
   });
 
-  it("is not told to remove by force what it could not stop", async () => {
+  it("does not force-remove a container that it could not stop", async () => {
     const { calls, driver } = fake("crictl", (args) => {
       if (args.endsWith("ps -a -o json")) return ps;
       return args.endsWith("pods -o json") ? pods : null;
@@ -126,8 +127,8 @@ describe("crictl", () => {
     expect(effects(calls)).toEqual([asked, asked]);
   });
 
-  it("complains of a container that ends by itself, and lists it for a moment longer: it is stopped", async () => {
-    // The moment is counted in looks, however long a busy machine takes for them.
+  it("treats a container as stopped if it exits during a failed stop and stays listed briefly", async () => {
+    // Freeze the clock so that the delay is counted in polls, regardless of machine load.
     const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now());
     onTestFinished(() => clock.mockRestore());
     const exited = ps.replaceAll("CONTAINER_RUNNING", "CONTAINER_EXITED");
@@ -145,7 +146,7 @@ describe("crictl", () => {
     expect(effects(calls).filter((call) => call.includes(" stop "))).toHaveLength(1);
   });
 
-  it("that answers something else is not an empty list", async () => {
+  it("does not treat unexpected output as an empty list", async () => {
     const { driver } = fake("crictl", () => "I1122 connecting\n");
     await expect(driver.look()).rejects.toMatchObject({
       code: "process-unknowable",
@@ -155,7 +156,7 @@ describe("crictl", () => {
 });
 
 describe("nerdctl", () => {
-  it("is asked without filters, and stops without removing what the CRI made", async () => {
+  it("lists without filters, and stops CRI containers without removing them", async () => {
     const item = (id: string, more: object, running: boolean) => ({
       Id: id,
       Created: "2026-11-22T19:00:00Z",
@@ -188,16 +189,16 @@ describe("nerdctl", () => {
 });
 
 describe("docker", () => {
-  it("may lose a container between its list and its look", async () => {
+  it("tolerates a container that disappears between list and inspect", async () => {
     const { runtime } = fake("docker", (args) => (args.includes(" inspect ") ? "[]" : "gone\n"));
     expect(await runtime.list()).toEqual({ containers: [], sandboxes: [] });
   });
 });
 
-describe("a program of the node", () => {
+describe("a program on the node", () => {
   const run = runOn(localHost({ name: "m1" }));
 
-  it("gets its arguments as they are, in the C locale", async () => {
+  it("receives its arguments unchanged, in the C locale", async () => {
     const result = await run("/bin/sh", ["-c", 'echo "$1 $LC_ALL"; exit 3', "x", "$(id) *"], {
       timeoutMs: 5000,
     });
@@ -205,7 +206,7 @@ describe("a program of the node", () => {
     expect(await run("/nowhere/x", [], { timeoutMs: 5000 })).toMatchObject({ code: 127 });
   });
 
-  it("ends at its deadline, with its children, and at its bound", async () => {
+  it("is killed with its children on timeout, and at the output limit", async () => {
     await expect(run("/bin/sh", ["-c", "sleep 30 & wait"], { timeoutMs: 100 })).rejects.toMatchObject({
       code: "command-failed",
       params: { reason: "no answer within 0.1 s" },

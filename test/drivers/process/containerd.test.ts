@@ -51,7 +51,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
       })),
       runtimeEndpoint: `unix://${containerd.socket}`,
       workFolder: join(containerd.folder, "work"),
-      // Never the machine's own.
+      // Never use the machine's own containerd.
       sockets: { cri: [containerd.socket], docker: "/nowhere", containerd: containerd.socket },
       pollMs: 50,
       fileCheckSeconds: -4,
@@ -83,7 +83,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     expect(Math.abs(startedAt - statSync(`/proc/${pid}`).ctimeMs)).toBeLessThan(10_000);
   });
 
-  it("takes the container away through the CRI, its crashed predecessors too, stops the sandbox, and touches nobody else's", async () => {
+  it("removes the container and its crashed predecessors through the CRI, stops the sandbox, and leaves other pods alone", async () => {
     const first = await containerd.makePod({ container: "etcd", line: "exit 1" });
     const second = await containerd.makePod({ container: "etcd", sandbox: first.sandbox, attempt: 1 });
     const other = await containerd.makePod({ container: "etcd", namespace: "default", pod: "etcd-0" });
@@ -97,7 +97,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     );
     const left = containerd.ctr("containers", "ls", "-q").split("\n");
     expect([first.container, second.container].filter((id) => left.includes(id))).toEqual([]);
-    // The kubelet stops it once more, and an error would cost it its turn.
+    // The kubelet stops it again, and an error would delay its sync.
     expect(left).toContain(first.sandbox);
     expect(containerd.ctr("tasks", "ls")).not.toMatch(new RegExp(`^${first.sandbox} .*RUNNING`, "m"));
     expect([other, daemon].flatMap(Object.values).every((id) => left.includes(id))).toBe(true);
@@ -107,13 +107,13 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     });
   });
 
-  it("removes a container that only ever crashes, so that nothing holds up the next one", async () => {
+  it("removes a crash-looping container so that the next one starts without delay", async () => {
     const made = await containerd.makePod({ container: "kube-apiserver", line: "exit 1" });
     expect(await open("cri").stop("kube-apiserver", { graceSeconds: 10 })).toEqual([made.container]);
     expect(await idsOf("kube-apiserver")).toEqual([]);
   });
 
-  it("ends the container of a pod whose login has ended, as advised, and no other", async () => {
+  it("stops only the container of a pod with expired credentials, using the advised command", async () => {
     const running = () =>
       containerd
         .ctr("tasks", "ls")
@@ -133,7 +133,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     await expect.poll(running).toEqual(others);
   });
 
-  it("ends the container of another namespace that reads a renewed kubeconfig, as advised, and no other", async () => {
+  it("stops only the container in another namespace that reads a renewed kubeconfig, using the advised command", async () => {
     const running = () =>
       containerd
         .ctr("tasks", "ls")
@@ -151,7 +151,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     await expect.poll(running).toEqual(others);
   });
 
-  it("takes the commands that are advised, which need no crictl", async () => {
+  it("accepts the advised commands without crictl", async () => {
     await containerd.makePod({ container: "kube-apiserver" });
     const container = (await open("cri").look("kube-apiserver")).container!;
     expect(execSync(`${insideCommand(container, "A=3")} sh -c 'echo $PATH'`, { encoding: "utf8" })).toBe(
@@ -178,7 +178,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     );
   });
 
-  it("stops through ctr with SIGTERM, grace, SIGKILL, and leaves the removal to the CRI, which still can", async () => {
+  it("stops through ctr with SIGTERM and then SIGKILL, and leaves removal to the CRI", async () => {
     const made = await containerd.makePod({ container: "kube-controller-manager", line: deafLine });
     const since = performance.now();
     expect(await open("ctr").stop("kube-controller-manager", { graceSeconds: 1 })).toEqual([made.container]);
@@ -189,7 +189,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     expect(await idsOf("kube-controller-manager")).toEqual([]);
   });
 
-  it("takes a manifest out and in, stopping the pod itself when no kubelet does", async () => {
+  it("moves a manifest out and back, stopping the pod itself if no kubelet does", async () => {
     const folder = join(containerd.folder, "manifests");
     const manifest = join(folder, "kube-scheduler.yaml");
     mkdirSync(folder);
@@ -203,7 +203,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     expect(instances.map(({ state }) => state)).toEqual(["exited"]);
   });
 
-  it("without any command line knows the pod's processes by their control groups, and waits for no namesake", async () => {
+  it("finds the pod's processes by cgroup without a runtime CLI, ignoring others with the same name", async () => {
     const made = await containerd.makePod({ container: "busybox", pod: "shell-m1" });
     const other = await containerd.makePod({ container: "busybox", pod: "shell-m2", namespace: "default" });
     const folder = join(containerd.folder, "bare");
@@ -239,7 +239,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     expect(tasks).toMatch(new RegExp(`${other.container}\\s+\\d+\\s+RUNNING`));
   });
 
-  it("is cycled by the script of plan --script through ctr", { timeout: 900_000 }, async () => {
+  it("restarts a pod through ctr with the script from plan --script", { timeout: 900_000 }, async () => {
     const folder = join(containerd.folder, "script");
     mkdirSync(folder);
     const environment = { CONTAINERD_ADDRESS: containerd.socket, DOCKER_HOST: "unix:///nowhere" };
@@ -263,17 +263,17 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     });
   });
 
-  it("kills through ctr what does not end in its grace", { timeout: 900_000 }, async () => {
+  it("kills a container through ctr if it outlives its grace period", { timeout: 900_000 }, async () => {
     const folder = join(containerd.folder, "script-deaf");
     mkdirSync(folder);
     const environment = { CONTAINERD_ADDRESS: containerd.socket, DOCKER_HOST: "unix:///nowhere" };
-    // A name of its own: that none is left is what is asked.
+    // Use a unique name, because the test asserts that no such process remains.
     const made = await containerd.makePod({ container: "kube-deaf", pod: "deaf-m1", line: deafLine });
     const commands = `runtime=ctr process=kube-deaf; stop_container ${made.container} 1; echo $?; wait_for 10 is_gone; echo $?`;
     expect(await inScript(commands, folder, environment)).toEqual({ code: 0, out: "0\n0\n" });
   });
 
-  it("forwards a port to the client of an API, whose kubelet hands the request on", async () => {
+  it("forwards a port to an API client through the kubelet", async () => {
     const { sandbox } = await containerd.makePod({ container: "web" });
     const inner = createServer((socket) => socket.pipe(socket)).listen(0, "127.0.0.1");
     await once(inner, "listening");

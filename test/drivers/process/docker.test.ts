@@ -35,14 +35,14 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
       graceSeconds: 10,
       runtimeEndpoint: null,
       workFolder: join(docker.folder, "work"),
-      // Never the machine's own.
+      // Never use the machine's own dockerd.
       sockets: { cri: [], docker: docker.socket, containerd: "/nowhere" },
       runtime: "docker",
       pollMs: 50,
     });
   }
 
-  it("finds the container and not its sandbox, takes it away with SIGTERM, and stops both", async () => {
+  it("finds the container rather than its sandbox, terminates it with SIGTERM, and stops both", async () => {
     const made = docker.makePod("etcd");
     const other = docker.makePod("kube-apiserver");
     const { through, instances } = await open().look("etcd");
@@ -66,7 +66,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     });
   });
 
-  it("takes the commands that are advised: into the container, its end, its log", async () => {
+  it("accepts the advised commands to enter the container, stop it and read its log", async () => {
     docker.makePod("etcd", `echo last words; ${politeLine}`);
     const container = (await open().look("etcd")).container!;
     const env = { ...process.env, DOCKER_HOST: `unix://${docker.socket}` };
@@ -78,7 +78,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     await open().stop("etcd", { graceSeconds: 1 });
   });
 
-  it("ends the container of a pod whose login has ended, as advised, and no other", async () => {
+  it("stops only the container of a pod with expired credentials, using the advised command", async () => {
     const { container } = docker.makePod("kube-vip");
     const running = (): readonly string[] => docker.docker("ps", "-q", "--no-trunc").split("\n");
     const others = running().filter((id) => id !== container);
@@ -92,34 +92,30 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
   });
 
   // npm fetches Node.js for the image.
-  it(
-    "runs the image that a Job lacks, once it is built and loaded as advised",
-    needs("full-run"),
-    async () => {
-      const root = join(import.meta.dirname, "../../..");
-      const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
-      const image = `perennial:${version}`;
-      const job = { metadata: { name: "renew", namespace: "default" } };
-      const status = { containerStatuses: [{ image, state: { waiting: { reason: "ErrImagePull" } } }] };
-      const kube = {
-        ...memoryCluster().client,
-        get: async () => job,
-        list: async () => ({ items: [{ ...job, spec: { nodeName: "m1" }, status }], resourceVersion: "1" }),
-      };
-      const timer = { elapsedMs: () => 0, sleep: (ms: number) => sleep(ms) };
-      const lacking = failureOf(() =>
-        followJob(kube, job, { timer, signal: AbortSignal.timeout(60_000), onText: () => {} }),
-      );
-      const FILE = join(root, `dist-packages/perennial-${version}-image-linux-${process.arch}.tar`);
-      rmSync(FILE, { force: true });
-      const env = { ...process.env, DOCKER_HOST: `unix://${docker.socket}` };
-      const shell = (command: string) => finished(spawn("sh", ["-c", command], { cwd: root, env }));
-      await typeAdvice("error job-not-started: npm, docker", lacking, { shell, fill: { FILE } });
-      expect(
-        docker.docker("run", "--rm", "--pull", "never", "--network", "none", image, "--version"),
-      ).toContain(version);
-    },
-  );
+  it("runs a Job's missing image after it is built and loaded as advised", needs("full-run"), async () => {
+    const root = join(import.meta.dirname, "../../..");
+    const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
+    const image = `perennial:${version}`;
+    const job = { metadata: { name: "renew", namespace: "default" } };
+    const status = { containerStatuses: [{ image, state: { waiting: { reason: "ErrImagePull" } } }] };
+    const kube = {
+      ...memoryCluster().client,
+      get: async () => job,
+      list: async () => ({ items: [{ ...job, spec: { nodeName: "m1" }, status }], resourceVersion: "1" }),
+    };
+    const timer = { elapsedMs: () => 0, sleep: (ms: number) => sleep(ms) };
+    const lacking = failureOf(() =>
+      followJob(kube, job, { timer, signal: AbortSignal.timeout(60_000), onText: () => {} }),
+    );
+    const FILE = join(root, `dist-packages/perennial-${version}-image-linux-${process.arch}.tar`);
+    rmSync(FILE, { force: true });
+    const env = { ...process.env, DOCKER_HOST: `unix://${docker.socket}` };
+    const shell = (command: string) => finished(spawn("sh", ["-c", command], { cwd: root, env }));
+    await typeAdvice("error job-not-started: npm, docker", lacking, { shell, fill: { FILE } });
+    expect(
+      docker.docker("run", "--rm", "--pull", "never", "--network", "none", image, "--version"),
+    ).toContain(version);
+  });
 
   it("removes a container that has crashed", async () => {
     const made = docker.makePod("etcd", "exit 1");
@@ -131,7 +127,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     expect((await open().look("etcd")).instances).toEqual([]);
   });
 
-  it("gives the grace that was asked for, then SIGKILL", async () => {
+  it("waits for the requested grace period, then sends SIGKILL", async () => {
     const made = docker.makePod("etcd", deafLine);
     const since = performance.now();
     expect(await open().stop("etcd", { graceSeconds: 1 })).toEqual([made.container]);
@@ -139,7 +135,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     expect((await open().look("etcd")).instances).toEqual([]);
   });
 
-  it("takes a manifest out and in by docker's own command line, when no kubelet ends the pod", async () => {
+  it("moves a manifest out and back, using the docker CLI if no kubelet stops the pod", async () => {
     const made = docker.makePod("etcd");
     const folder = join(docker.folder, "manifests");
     mkdirSync(folder);
@@ -154,12 +150,13 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
   });
 
   it.each(["docker", "nerdctl"])(
-    "is cycled by the script of plan --script through %s",
+    "restarts a pod with the script from plan --script through %s",
     { timeout: 900_000 },
     async (name) => {
       const folder = join(docker.folder, `script-${name}`);
       mkdirSync(folder);
-      // nerdctl's words are docker's, behind its namespace; what knows the pod is asked, not what comes first.
+      // nerdctl takes docker's arguments after the namespace. The script must pick the CLI that knows the pod, not
+      // the first one.
       const shim = `#!/bin/sh\n[ "$1 $2" = '-n k8s.io' ] || exit 9\nshift 2\nDOCKER_HOST='unix://${docker.socket}' exec docker "$@"\n`;
       writeFileSync(join(folder, "nerdctl"), shim, { mode: 0o755 });
       const host = name === "docker" ? docker.socket : join(folder, "nobody");
@@ -191,7 +188,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
         code: 0,
         out: `etcd: stopping\netcd: a new container runs, ${second.container}\n`,
       });
-      // Once more, as after a crash: the successor is not stopped.
+      // Run it again, as after a crash. The replacement container must not be stopped.
       expect(await inScript("cycle etcd 5", folder, environment)).toMatchObject({ code: 0 });
       expect(idsOf()).toContain(second.container);
       docker.docker("rm", "-f", second.container, second.sandbox);

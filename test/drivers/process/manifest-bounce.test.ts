@@ -1,4 +1,5 @@
-// The script that takes a manifest out and in, under dash and busybox, killed at each of its points. The runtime is a fake crictl.
+// The script that moves a manifest out and back, under dash and busybox, killed at each stage. The runtime is a
+// fake crictl.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import {
   chmodSync,
@@ -48,7 +49,7 @@ describeShells(["dash", "busybox"], "under %s", (shellName) => {
     writeFileSync(manifest, "kind: Pod\n");
     chmodSync(manifest, 0o640);
     utimesSync(manifest, 1000, 2000);
-    // As a kubelet would: the pod is up while its manifest is there; `deaf` keeps it up until crictl stops it.
+    // Simulates a kubelet: the pod runs while its manifest exists. With `deaf`, it runs until crictl stops it.
     const crictl = join(folder, "crictl");
     writeFileSync(
       crictl,
@@ -110,7 +111,7 @@ esac
     }
   }
 
-  /** Started by hand, so that the test can kill it; in a group of its own, as in the field. */
+  /** Started directly so that the test can kill it, and in its own process group, as in production. */
   function start(values: { readonly patience?: number; readonly limit?: number } = {}): ChildProcess {
     mkdirSync(options.workFolder, { recursive: true, mode: 0o700 });
     mkdirSync(join(target.held, ".."), { recursive: true });
@@ -135,7 +136,7 @@ esac
     return spawn(program, [...args, script], { detached: true, stdio: "ignore" });
   }
 
-  it("takes the manifest out until the kubelet has ended the pod, and puts the very same file back", async () => {
+  it("moves the manifest out until the kubelet has stopped the pod, then restores the same file", async () => {
     const before = attributes();
     await bounceManifest(options);
     expect(attributes()).toEqual(before);
@@ -144,7 +145,7 @@ esac
     expect(readFileSync(join(folder, "calls"), "utf8")).not.toContain("stop");
   });
 
-  it("stops the pod itself, politely and with its sandbox, when the kubelet does not (kubernetes#88402)", async () => {
+  it("stops the pod and its sandbox gracefully if the kubelet does not (kubernetes#88402)", async () => {
     writeFileSync(join(folder, "deaf"), "");
     await bounceManifest(options);
     expect(word()).toBe("done");
@@ -157,7 +158,7 @@ esac
     ]);
   });
 
-  it("without any command line looks at the pod's own processes alone, and stops none", async () => {
+  it("watches only the pod's processes without a runtime CLI, and stops none", async () => {
     const name = `perennial-b${process.pid}`;
     copyFileSync("/bin/sh", join(folder, name));
     const launch = (): ChildProcess =>
@@ -183,7 +184,7 @@ esac
         null,
         null,
       ]);
-      // As the kubelet would, once it has noticed. Another cluster's process of the same name is nobody who is waited for.
+      // Simulates the kubelet stopping the pod. Another cluster's process with the same name must be ignored.
       const kubelet = until(() => !existsSync(manifest)).then(() => ours.kill("SIGKILL"));
       const since = performance.now();
       await bounceManifest({ ...bare, patienceSeconds: 15 } as BounceOptions);
@@ -194,7 +195,7 @@ esac
     }
   });
 
-  it("knows a successor by its control group, where the pod's uid or the container's id stands", () => {
+  it("recognizes a replacement process by the pod UID or container ID in its cgroup", () => {
     const text = manifestBounceScript({
       ...target,
       runtime: "proc",
@@ -236,7 +237,7 @@ esac
     };
     try {
       expect(ask()).toEqual(["7", "8"]);
-      // The number of a process that has ended may be another's by now.
+      // The PID of an exited process may have been reused.
       make(7, "etcd", 100, "");
       expect(ask()).toEqual(["8"]);
     } finally {
@@ -244,7 +245,7 @@ esac
     }
   });
 
-  it("gives the kubelet its time when nothing was up that could show that it has noticed", async () => {
+  it("waits for the kubelet if no pod was running to show that it noticed the change", async () => {
     writeFileSync(join(folder, "down"), "");
     const since = performance.now();
     await bounceManifest(options);
@@ -252,7 +253,7 @@ esac
     expect([word(), existsSync(manifest)]).toEqual(["done", true]);
   });
 
-  it("puts the manifest back and says so when the runtime cannot tell", async () => {
+  it("restores the manifest and reports an error if the runtime cannot be queried", async () => {
     writeFileSync(join(folder, "broken"), "");
     await expect(bounceManifest({ ...options, timeoutSeconds: 2 })).rejects.toMatchObject({
       code: "process-not-revived",
@@ -261,7 +262,7 @@ esac
     expect(existsSync(manifest)).toBe(true);
   });
 
-  it("leaves a manifest alone that somebody puts there meanwhile, and keeps the old one", async () => {
+  it("does not overwrite a manifest created in the meantime, and keeps the old one", async () => {
     writeFileSync(join(folder, "deaf"), "");
     const script = start();
     await until(() => word() === "out");
@@ -276,7 +277,7 @@ esac
     await expect(restoreManifest(options)).rejects.toMatchObject({ code: "process-not-revived" });
   });
 
-  it.each(["SIGTERM", "SIGINT"] as const)("puts it back when told to end by %s", async (signal) => {
+  it.each(["SIGTERM", "SIGINT"] as const)("restores the manifest on %s", async (signal) => {
     writeFileSync(join(folder, "deaf"), "");
     const before = attributes();
     const script = start();
@@ -286,7 +287,7 @@ esac
     expect(attributes()).toEqual(before);
   });
 
-  it("does not mind a terminal that goes", async () => {
+  it("survives the loss of its terminal", async () => {
     const script = start();
     await until(() => word() !== "");
     if (script.pid !== undefined && script.exitCode === null) process.kill(-script.pid, "SIGHUP");
@@ -294,7 +295,7 @@ esac
     expect(existsSync(manifest)).toBe(true);
   });
 
-  it("has a guard that puts it back when the script alone is killed", async () => {
+  it("has a watchdog that restores the manifest if only the script is killed", async () => {
     writeFileSync(join(folder, "deaf"), "");
     const before = attributes();
     const script = start();
@@ -304,7 +305,7 @@ esac
     expect(attributes()).toEqual(before);
   });
 
-  it("puts it back at its limit though the runtime hangs", async () => {
+  it("restores the manifest at its time limit even if the runtime hangs", async () => {
     writeFileSync(join(folder, "deaf"), "");
     const script = start({ limit: 2 });
     await until(() => word() === "out");
@@ -314,28 +315,31 @@ esac
     if (script.pid !== undefined) process.kill(-script.pid, "SIGKILL");
   });
 
-  it.each(["begun", "out", "stopping"])("is made good when all of it is killed at %s", async (point) => {
-    writeFileSync(join(folder, "deaf"), "");
-    const before = attributes();
-    // The fake kubelet's stop hangs, so that the script stays there.
-    const crictl = readFileSync(join(folder, "crictl"), "utf8");
-    const slow = point === "stopping" ? crictl.replace("rm -f deaf", "exec sleep 5") : crictl;
-    writeFileSync(join(folder, "crictl"), slow);
-    const script = start({ patience: point === "stopping" ? 1 : 5 });
-    await until(() => word() === point || (point === "begun" && word() !== ""));
-    const ended = once(script, "exit");
-    if (script.pid !== undefined) process.kill(-script.pid, "SIGKILL");
-    await ended;
-    if (point !== "begun") expect([existsSync(manifest), existsSync(target.held)]).toEqual([false, true]);
-    await restoreManifest(options);
-    expect(attributes()).toEqual(before);
-    writeFileSync(join(folder, "crictl"), crictl);
-    rmSync(join(folder, "deaf"), { force: true });
-    await bounceManifest(options);
-    expect([word(), attributes()]).toEqual(["done", before]);
-  });
+  it.each(["begun", "out", "stopping"])(
+    "is recovered after all its processes are killed at %s",
+    async (point) => {
+      writeFileSync(join(folder, "deaf"), "");
+      const before = attributes();
+      // The fake kubelet's stop hangs, so the script stays at that stage.
+      const crictl = readFileSync(join(folder, "crictl"), "utf8");
+      const slow = point === "stopping" ? crictl.replace("rm -f deaf", "exec sleep 5") : crictl;
+      writeFileSync(join(folder, "crictl"), slow);
+      const script = start({ patience: point === "stopping" ? 1 : 5 });
+      await until(() => word() === point || (point === "begun" && word() !== ""));
+      const ended = once(script, "exit");
+      if (script.pid !== undefined) process.kill(-script.pid, "SIGKILL");
+      await ended;
+      if (point !== "begun") expect([existsSync(manifest), existsSync(target.held)]).toEqual([false, true]);
+      await restoreManifest(options);
+      expect(attributes()).toEqual(before);
+      writeFileSync(join(folder, "crictl"), crictl);
+      rmSync(join(folder, "deaf"), { force: true });
+      await bounceManifest(options);
+      expect([word(), attributes()]).toEqual(["done", before]);
+    },
+  );
 
-  it("waits for a script that is at work already, and does not start another", async () => {
+  it("waits for a script that is already running instead of starting another", async () => {
     writeFileSync(join(folder, "deaf"), "");
     start();
     await until(() => word() === "out");

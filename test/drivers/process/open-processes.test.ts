@@ -1,4 +1,5 @@
-// The processes of a node behind a host, which is this machine behind a shell: plain ones, systemd by a fake, manifests, users' commands.
+// Process control on a node accessed through a local shell: plain processes, a fake systemd, manifests and user
+// commands.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -27,7 +28,7 @@ import { codeOf } from "../../support/failures.ts";
 
 const nowhere = { cri: [], docker: "/nowhere/docker", containerd: "/nowhere/containerd" };
 
-describe.each(["dash", "bash"])("behind %s", (shell) => {
+describe.each(["dash", "bash"])("through %s", (shell) => {
   let folder: string;
   let host: Host;
 
@@ -54,7 +55,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
   }
 
   describe("a plain process", () => {
-    /** Found by this name alone, so it must be nobody else's. */
+    /** The process is found by name only, so the name must be unique. */
     const name = `perennial-r${process.pid}`;
     const pids: number[] = [];
     afterEach(() => {
@@ -62,7 +63,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
         try {
           process.kill(pid, "SIGKILL");
         } catch {
-          // gone as it should be
+          // already exited
         }
       }
     });
@@ -89,7 +90,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
       return child.pid ?? 0;
     }
 
-    it("starts again as it was started: words, folder, environment, output", async () => {
+    it("is restarted with the same arguments, working directory, environment and output", async () => {
       const pid = await launch(line);
       await expect.poll(() => lines().length).toBeGreaterThan(2);
       const said = lines();
@@ -108,7 +109,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
       );
     });
 
-    it("can be revived by another run than the one that stopped it: how is recorded there, for root alone", async () => {
+    it("can be restarted by a later run, from a record that only root can read", async () => {
       await launch(line);
       await expect.poll(() => lines().length).toBeGreaterThan(2);
       const [first] = (await processes().look(name)).instances;
@@ -122,7 +123,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
       expect(instances).toHaveLength(1);
     });
 
-    it("can be started again though it was only ever looked at", async () => {
+    it("can be restarted even if it was only ever inspected", async () => {
       const pid = await launch(line);
       await expect.poll(() => lines().length).toBeGreaterThan(2);
       expect(await processes().startability(name)).toEqual({ state: "can" });
@@ -135,14 +136,14 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
       expect(instances).toHaveLength(1);
     });
 
-    it("is killed only after its grace", async () => {
+    it("is killed only after its grace period", async () => {
       await launch('trap "echo asked" TERM; echo up; while :; do sleep 0.05; done');
       await expect.poll(() => lines()[0]).toBe("up");
       await processes().stop(name, { graceSeconds: 0.5 });
       expect(lines()).toEqual(["up", "asked"]);
     });
 
-    it("that never was cannot be stopped or revived, and two are nobody's to choose from", async () => {
+    it("cannot be stopped or restarted if it never ran or if two processes match", async () => {
       expect(await codeOf(processes().stop(name, { graceSeconds: 1 }))).toBe("process-not-found");
       expect(await codeOf(processes().revive(name, { timeoutSeconds: 1 }))).toBe("process-not-revived");
       await launch(line);
@@ -156,7 +157,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
     let manifest: string;
     let consumers: ProcessesOptions["consumers"];
 
-    /** As a kubelet would: the pod is up while its manifest is there; `deaf` keeps it up until docker stops it. */
+    /** Simulates a kubelet: the pod runs while its manifest exists. With `deaf`, it runs until docker stops it. */
     beforeEach(() => {
       mkdirSync(join(folder, "manifests"));
       manifest = join(folder, "manifests", "etcd.yaml");
@@ -164,7 +165,7 @@ describe.each(["dash", "bash"])("behind %s", (shell) => {
       consumers = [{ name: "etcd", manifest }];
     });
 
-    /** Answers as docker does, and notes what it was asked. */
+    /** A fake docker that records its calls. */
     function fakeDocker(): Partial<ProcessesOptions> {
       mkdirSync(join(folder, "bin"));
       const labels = {
@@ -201,7 +202,7 @@ esac
       for (const one of hosts.splice(0)) await one.close();
     });
 
-    it("goes out and in again by a script of the node's own, the very same file", async () => {
+    it("is moved out and back as the same file by a script on the node", async () => {
       const processes = open({ ...fakeDocker(), fileCheckSeconds: 1 });
       expect(await processes.look("etcd")).toEqual({
         consumer: "etcd",
@@ -221,7 +222,7 @@ esac
       expect(await processes.restore()).toEqual([]);
     });
 
-    it("is back, and it is said so, when the container is not gone in time", async () => {
+    it("is restored, with an error, if the container does not stop in time", async () => {
       const processes = open(fakeDocker());
       await processes.look("etcd");
       writeFileSync(join(folder, "stuck"), "");
@@ -232,12 +233,12 @@ esac
       expect(existsSync(manifest)).toBe(true);
     });
 
-    it("is about to be started by a young kubelet of a version that waits for the API server", async () => {
+    it("is reported as about to start if a just-started kubelet is of a version that waits for the API server", async () => {
       const configuration = join(folder, "kubelet.yaml");
       const kubelet = { name: "kubelet", manifest: null, flags: [{ name: "config", path: configuration }] };
       const docked = fakeDocker();
       let version = "v1.20.3";
-      // The shell that stands for the kubelet has another word for its version.
+      // The shell that simulates the kubelet needs another argument to print a version.
       const told = (text: string): string =>
         text.replace("/exe --version", `/exe -c "echo Kubernetes ${version}"`);
       const speaking: Host = {
@@ -261,7 +262,7 @@ esac
       }
     });
 
-    it("that is not there is not taken out", async () => {
+    it("is not moved if it is missing", async () => {
       const processes = open(fakeDocker());
       rmSync(manifest);
       await expect(processes.revive("etcd", { timeoutSeconds: 2 })).rejects.toMatchObject({
@@ -270,7 +271,7 @@ esac
       });
     });
 
-    it("left in its holding place by a run that was killed is put back, another is left alone", async () => {
+    it("is restored if a killed run left it in the holding location, while other files are left alone", async () => {
       mkdirSync(join(folder, ".perennial-held"), { mode: 0o700 });
       const held = join(folder, ".perennial-held", "etcd.yaml");
       expect(await open({ consumers }).restore()).toEqual([]);
@@ -290,7 +291,7 @@ esac
   });
 
   describe("programs", () => {
-    it("are given their words as they are, and nothing that leads them elsewhere", async () => {
+    it("receive their arguments unchanged, and no environment that redirects them", async () => {
       const hostile = localHost({ name: "m2", env: { ...process.env, DOCKER_HOST: "tcp://elsewhere" } });
       try {
         const words = ["it's", "$(id)", "a\nb", ""];
@@ -303,7 +304,7 @@ esac
       }
     });
 
-    it("that take too long are named, and the next one runs", async () => {
+    it("are named in the timeout error, and the next one still runs", async () => {
       const run = runOn(host);
       await expect(run("/bin/sleep", ["20"], { timeoutMs: 200 })).rejects.toMatchObject({
         code: "command-failed",
@@ -313,7 +314,7 @@ esac
     });
   });
 
-  it("asks systemd by its program", async () => {
+  it("queries systemd through systemctl", async () => {
     const program = join(folder, "systemctl");
     const show = "MainPID=42\nExecMainStartTimestampMonotonic=5000000\nLoadState=loaded\nActiveState=active";
     const text = `#!/bin/sh
@@ -341,7 +342,7 @@ esac
     ]);
   });
 
-  it("runs a user's commands there, and waits for none that they leave in the background", async () => {
+  it("runs user commands on the node, without waiting for their background processes", async () => {
     const pidFile = join(folder, "pid");
     const processes = open({
       consumers: [{ name: "etcd", manifest: "/nowhere/etcd.yaml" }],
@@ -363,14 +364,14 @@ esac
     expect(existsSync(pidFile)).toBe(false);
   });
 
-  it("does not confuse what is not there with what nobody could say", async () => {
+  it("distinguishes an absent process from one whose state is unknown", async () => {
     const processes = open({ consumers: [{ name: "etcd", manifest: "/nowhere/etcd.yaml" }] });
     expect(await codeOf(processes.look("etcd"))).toBe("process-unknowable");
     await expect(processes.look("flanneld")).rejects.toBeInstanceOf(TypeError);
     expect(processes.returnsByItself("etcd")).toBe(true);
   });
 
-  it("does not wait for a static pod to come back that has a command to start it", () => {
+  it("does not wait for a static pod to return if it has a start command", () => {
     const consumers = [{ name: "etcd", manifest: "/nowhere/etcd.yaml" }];
     expect(open({ consumers, commands: { etcd: { start: "true" } } }).returnsByItself("etcd")).toBe(false);
     expect(open({ consumers, commands: { etcd: { stop: "true" } } }).returnsByItself("etcd")).toBe(true);

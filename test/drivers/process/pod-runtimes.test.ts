@@ -47,7 +47,7 @@ const names = (options?: Partial<PodRuntimesOptions>): readonly string[] =>
   find(options).candidates.map(({ through }) => through.replaceAll(root, ""));
 
 describe("the candidates", () => {
-  it("are every runtime whose socket is there, the CRI first", async () => {
+  it("are all runtimes whose socket exists, the CRI first", async () => {
     await listen("/run/containerd/containerd.sock");
     await listen("/var/run/docker.sock");
     expect(names()).toEqual([
@@ -59,7 +59,7 @@ describe("the candidates", () => {
     ]);
   });
 
-  it("are only the socket that the kubelet names: others on the machine are not ours to stop", async () => {
+  it("are limited to the socket that the kubelet is configured with", async () => {
     await listen("/run/containerd/containerd.sock");
     await listen("/var/run/docker.sock");
     await listen("/data/containerd/own.sock");
@@ -71,7 +71,7 @@ describe("the candidates", () => {
     ]);
   });
 
-  it("are docker too when the kubelet speaks to cri-dockerd", async () => {
+  it("include docker if the kubelet uses cri-dockerd", async () => {
     await listen("/run/containerd/containerd.sock");
     await listen("/var/run/docker.sock");
     await listen("/run/cri-dockerd.sock");
@@ -82,7 +82,7 @@ describe("the candidates", () => {
     ]);
   });
 
-  it("are one when the user names one, and what is missing is said", async () => {
+  it("are limited to the one that the user specifies, and missing parts are reported", async () => {
     await listen("/run/containerd/containerd.sock");
     expect(names({ only: "ctr" })).toEqual(["ctr /run/containerd/containerd.sock"]);
     expect(find({ only: "crictl", find: () => null })).toEqual({
@@ -120,7 +120,7 @@ describe("the choice", () => {
   const wanted = ({ containers }: PodListing): boolean => containers.length > 0;
   const empty: PodListing = { containers: [], sandboxes: [] };
 
-  it("falls on the runtime that lists the pod, and stays there when the pod is gone", async () => {
+  it("is the runtime that lists the pod, even after the pod is gone", async () => {
     let listing: PodListing = { containers: [container], sandboxes: [] };
     const choice = openRuntimeChoice([
       runtime("containerd", () => Promise.resolve(empty)),
@@ -131,7 +131,7 @@ describe("the choice", () => {
     expect((await choice.choose("etcd", wanted)).runtime.through).toBe("docker");
   });
 
-  it("is an error only when nobody answers, with every reason", async () => {
+  it("fails only if no runtime responds, and lists every reason", async () => {
     const fails = (reason: string) => () =>
       Promise.reject(new AppError("command-failed", { command: "x", reason }));
     const choice = openRuntimeChoice(

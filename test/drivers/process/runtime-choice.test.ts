@@ -1,4 +1,4 @@
-// Which runtime is asked: the one that runs the pods, also while it lists none of them.
+// Runtime selection: the runtime that runs the pods stays selected even while it lists none.
 import { describe, expect, it } from "vitest";
 import type { PodContainer, PodRuntime } from "../../../src/drivers/process/pod-runtime.ts";
 import { openRuntimeChoice } from "../../../src/drivers/process/runtime-choice.ts";
@@ -33,7 +33,7 @@ const isThere = ({ containers }: { readonly containers: readonly PodContainer[] 
   containers.length > 0;
 
 describe("the choice of a runtime", () => {
-  it("stays with the one that listed the pod, while between two lives another way sees the next one first", async () => {
+  it("keeps the runtime that listed the pod, even if another sees the replacement container first", async () => {
     let life: readonly PodContainer[] = [scheduler];
     const choice = openRuntimeChoice([runtime("cri", () => life), runtime("ctr", () => [scheduler])]);
     expect((await choice.choose("kube-scheduler", isThere)).runtime.through).toBe("cri");
@@ -43,7 +43,7 @@ describe("the choice of a runtime", () => {
     expect((await choice.choose("kube-scheduler", isThere)).runtime.through).toBe("cri");
   });
 
-  it("takes the first that lists it, whichever answers before", async () => {
+  it("picks the first runtime that lists the pod, not the first that responds", async () => {
     const choice = openRuntimeChoice([runtime("cri", () => []), runtime("docker", () => [scheduler])]);
     expect((await choice.choose("kube-scheduler", isThere)).runtime.through).toBe("docker");
   });

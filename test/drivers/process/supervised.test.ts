@@ -1,4 +1,4 @@
-// Consumers outside pods: systemd units by a fake systemctl, plain processes for real, users' commands.
+// Consumers outside pods: systemd units with a fake systemctl, real plain processes, and user commands.
 import {
   copyFileSync,
   existsSync,
@@ -30,11 +30,11 @@ function end(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // gone as it should be
+    // already exited
   }
 }
 
-/** Nobody reaps orphans in some containers: a zombie has ended. */
+/** Some containers do not reap orphans, so treat a zombie as exited. */
 function isRunning(pid: string): boolean {
   const stat = existsSync(`/proc/${pid}/stat`) ? readFileSync(`/proc/${pid}/stat`, "utf8") : "";
   return /\) [^ZX]/.test(stat);
@@ -70,7 +70,7 @@ describe("a systemd unit", () => {
   }
   const ok = (stdout = ""): CommandResult => ({ code: 0, stdout, stderr: "" });
 
-  it("is known by pid and start, and stopped, and restarted with its failures forgotten", async () => {
+  it("is identified by PID and start time, stopped, and restarted with its failed state reset", async () => {
     const { calls, driver } = unit((args, before) =>
       ok(
         args.startsWith("show")
@@ -94,7 +94,7 @@ describe("a systemd unit", () => {
     await expect(driver.stop({ graceSeconds: 5 })).rejects.toMatchObject({ code: "process-not-found" });
   });
 
-  it("that systemd cannot tell about is not a unit that is down", async () => {
+  it("is not reported as down if systemd cannot be queried", async () => {
     const { driver } = unit(() => ({ code: 1, stdout: "", stderr: "Failed to connect to bus\n" }));
     await expect(driver.look()).rejects.toMatchObject({ code: "process-unknowable" });
     await expect(driver.revive({ timeoutSeconds: 5 })).rejects.toMatchObject({
@@ -103,7 +103,7 @@ describe("a systemd unit", () => {
     });
   });
 
-  it("that is masked is known not to be startable before it is stopped", async () => {
+  it("is reported as not startable before it is stopped if it is masked", async () => {
     const masked = "LoadState=masked\nActiveState=active\nMainPID=42\n";
     expect(await unit(() => ok(masked)).driver.startability()).toEqual({
       state: "cannot",
@@ -112,7 +112,7 @@ describe("a systemd unit", () => {
     expect(await unit(() => ok(show("failed", 0))).driver.startability()).toEqual({ state: "can" });
   });
 
-  it("may be missing, and old systemd says less", () => {
+  it("may be missing, or have fewer properties on old systemd", () => {
     expect(parseUnit("LoadState=not-found\n").isLoaded).toBe(false);
     expect(parseUnit("MainPID=3\nLoadState=loaded\nActiveState=active\n")).toEqual({
       isLoaded: true,
@@ -125,7 +125,7 @@ describe("a systemd unit", () => {
 });
 
 describe("a plain process", () => {
-  /** Found by this name alone, so it must be nobody else's. */
+  /** The process is found by name only, so the name must be unique. */
   const name = `perennial-t${process.pid}`;
   const pids: number[] = [];
   afterEach(async () => {
@@ -152,7 +152,7 @@ describe("a plain process", () => {
     });
   }
 
-  /** A shell under that name, with arguments, environment, folder and log of its own. */
+  /** Starts a shell under that name, with its own arguments, environment, working directory and log. */
   async function launch(line: string): Promise<number> {
     const program = join(folder, name);
     if (!existsSync(program)) copyFileSync("/bin/sh", program);
@@ -172,7 +172,7 @@ describe("a plain process", () => {
   const lines = (): readonly string[] => readFileSync(join(folder, "log"), "utf8").trim().split("\n");
   const line = 'trap "exit 0" TERM; echo "$PWD|$0|$1|$ONLY"; while :; do sleep 0.05; done';
 
-  it("that died long after can be started as it was last seen, and says how", async () => {
+  it("can be restarted as last seen if it died much later, and reports how", async () => {
     const pid = await launch(line);
     await expect.poll(() => lines()[0]).not.toBe("");
     expect(await driver().startability()).toEqual({ state: "can" });
@@ -197,7 +197,7 @@ describe("a plain process", () => {
     expect(await driver().startability()).toEqual({ state: "cannot", why: "not-known" });
   });
 
-  it("is started as version 0.1.0 has recorded it", async () => {
+  it("is started from a record written by version 0.1.0", async () => {
     const program = join(folder, name);
     copyFileSync("/bin/sh", program);
     mkdirSync(join(folder, "work"));
@@ -222,12 +222,12 @@ describe("a plain process", () => {
     expect(lines().join("\n")).toBe(`${folder}|a 'b|--flag=$x|it's\nthis one`);
   });
 
-  it("of another control plane on the machine is not seen: other files, another root", async () => {
+  it("is ignored if it belongs to another control plane with other files or another root", async () => {
     await launch(line);
     await expect.poll(() => lines()[0]).not.toBe("");
     const look = async (flags: readonly OwnFlag[]): Promise<number> =>
       (await driver(flags).look()).instances.length;
-    // Its words hold `--flag=$x`, which is no path: nothing to tell it by.
+    // Its arguments contain `--flag=$x`, which is not a path and cannot identify it.
     expect(await look([{ name: "flag", path: "/etc/ours" }])).toBe(1);
     const other = await launch(`${line}; : --config=/other/config.yaml`);
     expect((await driver().look()).instances.map(({ pid }) => pid)).toContain(other);
@@ -241,18 +241,18 @@ describe("a plain process", () => {
     await expect.poll(() => seen([])).toBe(true);
     expect(await seen([{ name: "config", path: "/ours/config.yaml" }])).toBe(false);
     expect(await seen([{ name: "config", path: "/other/config.yaml" }])).toBe(true);
-    // One file of its own is enough.
+    // One matching file is enough.
     const flags = [
       { name: "config", path: "/ours/config.yaml" },
       { name: "kubeconfig", path: join(folder, "kubelet.conf") },
     ];
     expect(await seen(flags)).toBe(true);
-    // Beside it nobody counts who names no file at all.
+    // Once a process matches, those that reference no file are ignored.
     expect((await driver(flags).look()).instances.map(({ pid }) => pid)).toEqual([third.pid]);
     expect(await driver().startability()).toEqual({ state: "cannot", why: "ambiguous" });
   });
 
-  it("in a root directory of its own is another node's", needs("root", "busybox"), async () => {
+  it("belongs to another node if it has a different root directory", needs("root", "busybox"), async () => {
     buildImage(folder, programPath("busybox"));
     const args = [join(folder, "tree"), "/bin/busybox", "sleep", "60"];
     const child = spawn("chroot", args, { stdio: "ignore", detached: true });
@@ -274,12 +274,12 @@ describe("a plain process", () => {
       };
       return (await plainProcess(ofBusybox).look()).instances.some(({ pid }) => pid === child.pid);
     };
-    // A /proc of another root holds the node's own processes alone.
+    // The /proc under another root lists only that node's processes.
     expect([await isSeen("/proc/."), await isSeen("/proc")]).toEqual([true, false]);
   });
 });
 
-describe("a user's commands", () => {
+describe("user commands", () => {
   const none: ConsumerDriver = {
     look: () => Promise.resolve({ through: "docker", instances: [] }),
     stop: () => Promise.reject(new TypeError("not asked")),
@@ -300,9 +300,9 @@ describe("a user's commands", () => {
     });
   }
 
-  it("start, look at, stop a process that nobody else knows: it lives on in the background, its next life is another", async () => {
+  it("start, inspect and stop a custom background process, with a new identity after each start", async () => {
     const pid = join(folder, "pid");
-    // A zombie has ended; who reaps it takes his time.
+    // A zombie counts as exited, because reaping may be slow.
     const alive = `grep -q '^State:.[^ZX]' "/proc/$(cat '${pid}' 2>/dev/null)/status" 2>/dev/null`;
     const commands = {
       start: `echo starting; sleep 300 & echo $! > '${pid}'`,
@@ -330,7 +330,7 @@ describe("a user's commands", () => {
     expect([readFileSync(log, "utf8"), statSync(log).mode & 0o777]).toEqual(["starting\n", 0o600]);
   });
 
-  it("tell running, not running and not known apart", async () => {
+  it("distinguish running, not running and unknown", async () => {
     const look = (status: string) => own("etcd", { status }).look();
     expect((await look("echo; echo life-7; echo more")).instances.map(({ id, pid }) => [id, pid])).toEqual([
       ["life-7", null],
@@ -346,7 +346,7 @@ describe("a user's commands", () => {
       });
   });
 
-  it("a stop without a start first keeps how the process is started, and without that stops nothing", async () => {
+  it("record how to restart the process if only stop is configured, and stop nothing if that fails", async () => {
     const said: string[] = [];
     const usual: ConsumerDriver = {
       ...none,
@@ -368,7 +368,7 @@ describe("a user's commands", () => {
     expect(existsSync(join(folder, "said"))).toBe(false);
   });
 
-  it("that hang are ended with all they started", async () => {
+  it("are killed with their children if they hang", async () => {
     await expect(
       runLineOn(host, `sleep 300 & echo $! > '${folder}/pid'; wait`, {
         name: "etcd.stop",
@@ -383,7 +383,7 @@ describe("a user's commands", () => {
     await expect.poll(() => isRunning(pid)).toBe(false);
   });
 
-  it("are run by a shell, and failing ones say why", async () => {
+  it("run in a shell, and report the reason for a failure", async () => {
     const commands = { stop: `echo stop >> '${folder}/said'`, start: "echo no such unit >&2; exit 5" };
     const driver = own("etcd", commands);
     expect(await driver.stop({ graceSeconds: 1 })).toEqual([]);

@@ -1,4 +1,5 @@
-// Restarts of workloads, against a cluster in memory. test/e2e has the same with real controllers and a real kubelet.
+// Restarts of workloads, against an in-memory cluster. test/e2e covers them with real controllers and a real
+// kubelet.
 import { describe, expect, it } from "vitest";
 import { arrayOf, type Json, objectOf } from "../../../src/core/model/foreign-json.ts";
 import { openWorkloads } from "../../../src/drivers/process/workloads.ts";
@@ -111,7 +112,7 @@ it("reports a workload as off only if it is scaled to 0", async () => {
   expect(await setUp({ ready: [], spec: { replicas: 1 } }).processes.look("web")).not.toHaveProperty("isOff");
 });
 
-it("tells a StatefulSet's new pod from the old one of the same name", async () => {
+it("distinguishes a StatefulSet's new pod from the old one of the same name", async () => {
   const { cluster, processes } = setUp({});
   const ids = async () => (await processes.look("web")).instances.map(({ id }) => id);
   const before = await ids();

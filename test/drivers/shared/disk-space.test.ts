@@ -1,4 +1,4 @@
-// Free room of the file system that a path is or will be on.
+// Free space on the file system that contains, or will contain, a path.
 import { mkdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { diskSpaceAt } from "../../../src/drivers/shared/files/disk-space.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 
 describe("diskSpaceAt", () => {
-  it("speaks of the nearest parent that exists", () => {
+  it("uses the nearest existing parent", () => {
     const folder = freshFolder();
     const space = diskSpaceAt(join(folder, "not/yet/there"));
     expect(space.path).toBe(folder);
@@ -15,7 +15,7 @@ describe("diskSpaceAt", () => {
     expect(space.freeBytes === null || space.freeBytes > 0).toBe(true);
   });
 
-  it("follows links to where the bytes will be", () => {
+  it("follows symlinks to the target file system", () => {
     const folder = freshFolder();
     mkdirSync(join(folder, "real"));
     symlinkSync("real", join(folder, "link"));
@@ -24,7 +24,7 @@ describe("diskSpaceAt", () => {
     expect(diskSpaceAt(join(folder, "dangling/state")).path).toBe(folder);
   });
 
-  it("does not take a file in the way for a disk without an answer", () => {
+  it("fails if a path component is a file", () => {
     const folder = freshFolder();
     writeFileSync(join(folder, "file"), "");
     expect(() => diskSpaceAt(join(folder, "file/state"))).toThrow(

@@ -73,7 +73,7 @@ describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
       expect(await readStoredMembers(fileAt(path))).toBeNull();
   });
 
-  it("are never read with an exception, however the file is damaged", async () => {
+  it("never cause an exception, however the file is damaged", async () => {
     const intact = readFileSync(databaseIn(etcd.dataDir)).subarray(0, 16 * 4096);
     // Page headers and element tables come first in a page.
     const damage = fc.array(fc.tuple(fc.nat(15), fc.nat(200), fc.nat(255)), { minLength: 1, maxLength: 30 });

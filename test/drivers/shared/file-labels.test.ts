@@ -1,4 +1,4 @@
-// Labels by the attr package where it is installed, and what is understood of its output everywhere.
+// File labels: reading and restoring them with the attr package if it is installed, and parsing its output.
 import { execFileSync } from "node:child_process";
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -14,8 +14,8 @@ import { useDisk } from "../../support/use-disk.ts";
 useDisk();
 
 describe("labels", () => {
-  it("without SELinux and the attr package start no process", () => {
-    // An empty PATH holds no binary; this machine's SELinux is not asked then either.
+  it("start no process without SELinux and the attr package", () => {
+    // With an empty PATH, no binary is found and the machine's SELinux is not queried.
     for (const path of ["", "relative:."]) {
       const labels = systemLabels(path);
       // A descriptor that is not open would make any process fail.
@@ -35,7 +35,7 @@ describe("labels", () => {
   });
 
   it(
-    "survive a replacement, are read when asked, and are restored",
+    "survive a file replacement, are read on request, and are restored",
     needs("extended-attributes"),
     async () => {
       const root = mkdtempSync(join(tmpdir(), "perennial-attr-"));

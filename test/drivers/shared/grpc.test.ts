@@ -1,4 +1,4 @@
-// gRPC as a client, against servers that keep the rules and break them.
+// The gRPC client against conforming and misbehaving servers.
 import { once } from "node:events";
 import { constants, type ServerHttp2Stream } from "node:http2";
 import { createServer as createTcp, type AddressInfo } from "node:net";
@@ -61,8 +61,8 @@ async function collect(messages: AsyncIterable<Uint8Array>): Promise<readonly st
   return texts;
 }
 
-describe("one call", () => {
-  it("sends a gRPC request and gives back the message", async () => {
+describe("a call", () => {
+  it("sends a gRPC request and returns the message", async () => {
     const { server, grpc } = await serve(({ stream }) => reply(stream, [framed("pong")]));
     expect(Buffer.from(await grpc.unary(method, Buffer.from("ping"))).toString()).toBe("pong");
     const { headers, request } = server.calls[0]!;
@@ -78,12 +78,12 @@ describe("one call", () => {
     });
   });
 
-  it("takes an empty message for a message", async () => {
+  it("accepts an empty message", async () => {
     const { grpc } = await serve(({ stream }) => reply(stream, [framed("")]));
     expect(await grpc.unary(method, nothing)).toHaveLength(0);
   });
 
-  it("uses one connection for many calls side by side", async () => {
+  it("uses one connection for many parallel calls", async () => {
     const { server, grpc } = await serve(({ stream, request }) => reply(stream, [framed(request)]));
     const words = ["a", "b", "c", "d"];
     const answers = await Promise.all(words.map((word) => grpc.unary(method, Buffer.from(word))));
@@ -91,7 +91,7 @@ describe("one call", () => {
     expect(server.sessions).toHaveLength(1);
   });
 
-  it("speaks over a unix socket, with an authority that grpc-go accepts", async () => {
+  it("works over a Unix socket, with an :authority that grpc-go accepts", async () => {
     const path = join(freshFolder(), "s");
     const server = await startFakeServer(({ stream }) => reply(stream, [framed("pong")]), path);
     const grpc = openGrpc({ kind: "unix", path }, { deadlineMs: 5000 });
@@ -104,7 +104,7 @@ describe("one call", () => {
     expect(grpc.endpoint).toBe(`unix://${path}`);
   });
 
-  it("reads messages that are split anywhere and several in one frame", async () => {
+  it("reads messages that are split across frames or share a frame", async () => {
     const all = Buffer.concat(["one", "", "three"].map((text) => framed(text)));
     const { grpc } = await serve(({ stream, request }) => {
       const at = request[0]!;
@@ -122,7 +122,7 @@ describe("one call", () => {
     expect(await collect(slow.serverStream(method, nothing))).toEqual(["one", "", "three"]);
   });
 
-  it("has no deadline in the header of a stream that is given none", async () => {
+  it("sends no timeout header for a stream without a deadline", async () => {
     const { server, grpc } = await serve(({ stream }) => reply(stream, []));
     await collect(grpc.serverStream(method, nothing));
     await collect(grpc.serverStream(method, nothing, { deadlineMs: 1e9 }));
@@ -130,15 +130,15 @@ describe("one call", () => {
   });
 });
 
-describe("the server's refusal", () => {
-  it("is read from headers alone, its message percent-decoded", async () => {
+describe("an error status", () => {
+  it("is read from a headers-only response, with its message percent-decoded", async () => {
     const { grpc } = await serve(({ stream }) =>
       replyHeadersOnly(stream, { "grpc-status": "5", "grpc-message": "no %E5%AE%B9%E5%99%A8 100%" }),
     );
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["rpc-failed", 5, "no 容器 100%"]);
   });
 
-  it("is read from trailers behind messages, which a stream has passed on by then", async () => {
+  it("is read from trailers after the stream has delivered its messages", async () => {
     const { grpc } = await serve(({ stream }) =>
       reply(stream, [framed("half")], { "grpc-status": "14", "grpc-message": "etcdserver: no leader" }),
     );
@@ -152,7 +152,7 @@ describe("the server's refusal", () => {
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["rpc-failed", 14, "etcdserver: no leader"]);
   });
 
-  it("is UNKNOWN when its number is none", async () => {
+  it("is UNKNOWN if the status is not a number", async () => {
     const { grpc } = await serve(({ stream }) => replyHeadersOnly(stream, { "grpc-status": "so-so" }));
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["rpc-failed", 2, ""]);
   });
@@ -163,14 +163,14 @@ describe("the server's refusal", () => {
     ["ENHANCE_YOUR_CALM", constants.NGHTTP2_ENHANCE_YOUR_CALM, 8],
     ["INADEQUATE_SECURITY", constants.NGHTTP2_INADEQUATE_SECURITY, 7],
     ["INTERNAL_ERROR", constants.NGHTTP2_INTERNAL_ERROR, 13],
-  ])("is a reset stream with %s", async (_, code, status) => {
+  ])("is derived from a stream reset with %s", async (_, code, status) => {
     const { grpc } = await serve(({ stream }) => stream.close(code));
     const message = `the server reset the stream with HTTP/2 code ${code}`;
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["rpc-failed", status, message]);
   });
 });
 
-describe("a broken answer", () => {
+describe("a malformed response", () => {
   const broken: readonly (readonly [string, (call: FakeCall) => void, readonly [number, string]])[] = [
     [
       "a compressed message",
@@ -196,12 +196,12 @@ describe("a broken answer", () => {
     ],
   ];
 
-  it.each(broken)("with %s is an rpc-failed", async (_, answer, [status, message]) => {
+  it.each(broken)("with %s fails with rpc-failed", async (_, answer, [status, message]) => {
     const { grpc } = await serve(answer, { maxMessageBytes: 100 });
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["rpc-failed", status, message]);
   });
 
-  it("is refused by its announced size before the bytes have come", async () => {
+  it("is rejected by its declared size before the body arrives", async () => {
     const { grpc } = await serve(
       ({ stream }) => {
         stream.respond({ ":status": 200, "content-type": "application/grpc" });
@@ -216,7 +216,7 @@ describe("a broken answer", () => {
     ]);
   });
 
-  it("of a web server is no gRPC", async () => {
+  it("from a web server is rejected as not gRPC", async () => {
     const page = await serve(({ stream }) => {
       stream.respond({ ":status": 404, "content-type": "text/html" });
       stream.end("<html>not here</html>");
@@ -230,8 +230,8 @@ describe("a broken answer", () => {
   });
 });
 
-describe("time", () => {
-  it("ends a call that gets no answer, and tells the server", async () => {
+describe("a timeout or abort", () => {
+  it("ends a call that gets no response, and notifies the server", async () => {
     const reset = deferred<number>();
     const { grpc } = await serve(({ stream }) => {
       stream.once("close", () => reset.resolve(stream.rstCode ?? -1));
@@ -244,7 +244,7 @@ describe("time", () => {
     expect(await reset.promise).toBe(constants.NGHTTP2_CANCEL);
   });
 
-  it("ends a stream that pauses too long, not one whose reader does", async () => {
+  it("ends a stalled stream, but not one with a slow reader", async () => {
     const { grpc } = await serve(
       ({ stream, request }) => {
         if (request.length === 0) {
@@ -271,7 +271,7 @@ describe("time", () => {
     ]);
   });
 
-  it("ends a dial to one who accepts and says nothing", async () => {
+  it("ends a connection attempt to a server that accepts but never responds", async () => {
     const server = createTcp((socket) => socket.on("error", () => undefined)).listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
@@ -283,7 +283,7 @@ describe("time", () => {
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "timeout"]);
   });
 
-  it("is up when the caller says so: before, while connecting, while waiting", async () => {
+  it("takes effect before connecting, while connecting and while waiting", async () => {
     const { grpc } = await serve(() => undefined);
     const reason = new Error("changed my mind");
     expect(await faultOf(grpc.unary(method, nothing, { signal: AbortSignal.abort(reason) }))).toBe(reason);
@@ -297,7 +297,7 @@ describe("time", () => {
     expect(server.calls).toHaveLength(1);
   });
 
-  it("one who gives up does not spoil the dial for another", async () => {
+  it("of one caller does not affect a connection attempt shared with another", async () => {
     const { grpc } = await serve(({ stream }) => reply(stream, [framed("x")]));
     const impatient = new AbortController();
     const both = [grpc.unary(method, nothing, { signal: impatient.signal }), grpc.unary(method, nothing)];
@@ -308,7 +308,7 @@ describe("time", () => {
 });
 
 describe("the connection", () => {
-  it("is refused where nobody listens, on a port and on a path", async () => {
+  it("is refused if nothing listens on the port or socket path", async () => {
     const { server, grpc } = await serve(() => undefined);
     await server.close();
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "refused"]);
@@ -316,7 +316,7 @@ describe("the connection", () => {
     expect(await faultOf(nowhere.unary(method, nothing))).toEqual(["endpoint-unreachable", "no-socket"]);
   });
 
-  it("is made anew after it was lost in the middle of a call", async () => {
+  it("is reopened after it is lost during a call", async () => {
     const state = { lose: true };
     const { server, grpc } = await serve(({ stream }) => {
       if (state.lose) stream.session?.destroy();
@@ -328,7 +328,7 @@ describe("the connection", () => {
     expect(server.sessions).toHaveLength(2);
   });
 
-  it("is made anew after GOAWAY, which lets the running call end", async () => {
+  it("is reopened after GOAWAY, which lets the running call finish", async () => {
     const held: ServerHttp2Stream[] = [];
     const arrived = deferred<void>();
     const { server, grpc } = await serve(({ stream, request }) => {
@@ -347,7 +347,7 @@ describe("the connection", () => {
       return server.sessions.length;
     };
     await expect.poll(usesAnother).toBe(2);
-    // The first connection ends while the second is in use, and takes nothing with it.
+    // The first connection closes while the second is in use, without affecting it.
     const ended = once(server.sessions[0]!, "close");
     reply(held[0]!, [framed("late")]);
     expect(Buffer.from(await running).toString()).toBe("late");
@@ -355,7 +355,7 @@ describe("the connection", () => {
     for (let count = 0; count < 3; count += 1) expect(await usesAnother()).toBe(2);
   });
 
-  it("ended by GOAWAY with an error is no conversation", async () => {
+  it("is reported as closed after GOAWAY with an error", async () => {
     const { grpc } = await serve(({ stream }) => {
       stream.session?.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, 0);
       stream.session?.destroy();
@@ -363,7 +363,7 @@ describe("the connection", () => {
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "closed"]);
   });
 
-  it("to a server of another protocol is named so", async () => {
+  it("reports a server that uses another protocol", async () => {
     const server = createTcp((socket) => {
       socket.on("error", () => undefined);
       socket.end("HTTP/1.1 400 Bad Request\r\nconnection: close\r\n\r\n");
@@ -378,13 +378,13 @@ describe("the connection", () => {
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "not-http2"]);
   });
 
-  it("closed by us ends running calls and takes no more", async () => {
+  it("ends running calls and rejects new ones once the client closes it", async () => {
     const { grpc } = await serve(() => grpc.close());
     expect(await faultOf(grpc.unary(method, nothing))).toEqual(["endpoint-unreachable", "closed"]);
     expect(await faultOf(grpc.unary(method, nothing))).toBeInstanceOf(TypeError);
   });
 
-  it("holds a fast sender back while the reader is slow, and cancels when the reader leaves", async () => {
+  it("applies backpressure while the reader is slow, and cancels when the reader stops", async () => {
     const sent = { bytes: 0 };
     const closed = deferred<number>();
     const { grpc } = await serve(({ stream }) => {
@@ -410,7 +410,7 @@ describe("the connection", () => {
 });
 
 describe("TLS", () => {
-  /** Notes the server name that was asked for and every byte that came behind the handshake. */
+  /** Records the requested server name and every byte received after the handshake. */
   async function listen() {
     const authority = await makeAuthority("ca", "ECDSA-P256", valid);
     const pair = await serverPair(authority, valid);
@@ -431,7 +431,7 @@ describe("TLS", () => {
         socket.destroy();
       });
     });
-    // We may be gone before the server has seen the end of the handshake.
+    // The client may disconnect before the server has completed the handshake.
     server.on("tlsClientError", () => ended.resolve());
     server.listen(0, "127.0.0.1");
     await once(server, "listening");
@@ -450,7 +450,7 @@ describe("TLS", () => {
     }
   }
 
-  it("sends not a byte to a server with another key than the pinned one, however good its certificate", async () => {
+  it("sends nothing to a server whose key is not the pinned one, even with a valid certificate", async () => {
     const { port, caPem, authority, seen, ended } = await listen();
     const pinnedSpkiSha256 = [pairOf(authority).spkiSha256];
     const target = { kind: "tls", host: "127.0.0.1", port, caPem, pinnedSpkiSha256 } as const;
@@ -459,7 +459,7 @@ describe("TLS", () => {
     expect(seen.bytes).toBe(0);
   });
 
-  it("believes the pinned key without any authority and under any name", async () => {
+  it("trusts the pinned key without a CA and under any name", async () => {
     const { port, pin, seen, ended } = await listen();
     const target = {
       kind: "tls",
@@ -474,7 +474,7 @@ describe("TLS", () => {
     expect(seen.names).toEqual(["other"]);
   });
 
-  it("asks for a name, never for an address, and trusts no stranger without pin or bundle", async () => {
+  it("sends SNI for names but not addresses, and rejects an unknown server without a pin or CA bundle", async () => {
     const { port, caPem, seen } = await listen();
     await call({ kind: "tls", host: "127.0.0.1", port, caPem });
     await call({ kind: "tls", host: "localhost", port, caPem });

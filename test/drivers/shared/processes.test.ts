@@ -1,4 +1,4 @@
-// Who holds a lock, and whether they still run.
+// Identifying the process that holds a lock, and checking whether it is still running.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -13,8 +13,8 @@ function startOf(pid: number): string {
   return parseStat(readFileSync(`/proc/${pid}/stat`, "utf8"))!.start;
 }
 
-describe("processes", () => {
-  it("say who we are", () => {
+describe("systemProcesses", () => {
+  it("identifies the current process", () => {
     expect(self).toEqual({
       user: userInfo().username,
       sudoUser: "ann",
@@ -27,25 +27,25 @@ describe("processes", () => {
     expect(self.processStart).toMatch(/^\d+$/);
   });
 
-  it("say null without sudo and ssh", () => {
+  it("returns null for the sudo user and SSH connection if there are none", () => {
     expect(systemProcesses({}).self()).toMatchObject({ sudoUser: null, sshConnection: null });
   });
 
-  it("know that we run", () => {
+  it("reports the current process as alive", () => {
     expect(processes.isAlive(self)).toBe("alive");
   });
 
-  it("know another process with our pid, or of an earlier boot, to be dead", () => {
+  it("reports a process as dead if its PID was reused or it predates the boot", () => {
     expect(processes.isAlive({ ...self, processStart: "1" })).toBe("dead");
     expect(processes.isAlive({ ...self, bootId: "earlier" })).toBe("dead");
   });
 
-  it("do not judge what they cannot see", () => {
+  it("reports unknown for a process that it cannot see", () => {
     expect(processes.isAlive({ ...self, host: "elsewhere" })).toBe("unknown");
     expect(processes.isAlive({ ...self, bootId: "" })).toBe("unknown");
   });
 
-  it("see a process die", async () => {
+  it("detects that a process has exited", async () => {
     const child = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"], { stdio: "ignore" });
     await once(child, "spawn");
     const actor = { ...self, pid: child.pid!, processStart: startOf(child.pid!) };
@@ -55,7 +55,7 @@ describe("processes", () => {
     expect(processes.isAlive(actor)).toBe("dead");
   });
 
-  it("read a stat line whose command holds spaces and parentheses", () => {
+  it("parses a stat line whose command contains spaces and parentheses", () => {
     const rest = Array.from({ length: 30 }, (_, index) => String(index + 4)).join(" ");
     expect(parseStat(`12 (a) b (c) S ${rest}`)).toEqual({ start: "22", parent: 4, isZombie: false });
     expect(parseStat(`12 (x) Z ${rest}`)).toEqual({ start: "22", parent: 4, isZombie: true });

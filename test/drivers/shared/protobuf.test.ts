@@ -1,4 +1,4 @@
-// The wire format: the specification's examples, every value there and back, and input that is damaged.
+// The protobuf wire format: the specification's examples, round trips and malformed input.
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
@@ -28,7 +28,7 @@ describe("protocol buffers", () => {
     expect(hex(encodeMessage([[536_870_911, "varint", true]]))).toBe("f8ffffff0f01");
   });
 
-  it("gives back every integer and every text", () => {
+  it("round-trips every integer and string", () => {
     fc.assert(
       fc.property(
         fc.array(
@@ -45,7 +45,7 @@ describe("protocol buffers", () => {
           for (const { field } of integers) {
             const all = integers.filter((entry) => entry.field === field).map((entry) => entry.value);
             expect(read.uint(field)).toBe(all.at(-1));
-            // Field 7 also holds the text here, which a list of integers would take for packed ones.
+            // Field 7 also holds the string, which would be misread as packed integers.
             if (field !== 7) expect(read.uints(field)).toEqual(all);
           }
         },
@@ -53,7 +53,7 @@ describe("protocol buffers", () => {
     );
   });
 
-  it("gives back negative numbers as two's complement", () => {
+  it("round-trips negative numbers as two's complement", () => {
     fc.assert(
       fc.property(fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n), (value) => {
         expect(decodeMessage(encodeMessage([[4, "varint", value]])).int(4)).toBe(value);
@@ -61,7 +61,7 @@ describe("protocol buffers", () => {
     );
   });
 
-  it("refuses every message that is cut off inside a field, and reads what is cut between two", () => {
+  it("rejects a message truncated inside a field, and reads one truncated between fields", () => {
     const bytes = encodeMessage([
       [1, "varint", 300],
       [2, "bytes", "abc"],
@@ -74,7 +74,7 @@ describe("protocol buffers", () => {
     }
   });
 
-  it("never fails in another way, whatever the bytes", () => {
+  it("throws only the expected error for arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         const fault = faultOf(bytes);
@@ -83,7 +83,7 @@ describe("protocol buffers", () => {
     );
   });
 
-  it("names what is wrong and where", () => {
+  it("reports the problem and its position", () => {
     expect(faultOf(fromHex("00"))).toEqual({ reason: "field number out of range", offset: 0 });
     expect(faultOf(fromHex("08010b"))).toEqual({ reason: "wire type unknown", offset: 2 });
     expect(faultOf(fromHex("08ffffffffffffffffffff01"))).toEqual({
@@ -93,7 +93,7 @@ describe("protocol buffers", () => {
     expect(faultOf(fromHex("12ffffffffffffffff7f00"))).toEqual({ reason: "cut off", offset: 10 });
   });
 
-  it("has proto3's zero values for what is absent, and skips fixed-size and unknown fields", () => {
+  it("returns proto3 zero values for absent fields, and skips fixed-size and unknown fields", () => {
     const read = decodeMessage(fromHex("0d010000001102000000000000001805"));
     expect([read.has(9), read.uint(9), read.bool(9), read.text(9), read.texts(9)]).toEqual([
       false,
@@ -106,7 +106,7 @@ describe("protocol buffers", () => {
     expect([read.uint(1), read.has(1), read.uint(3)]).toEqual([0n, true, 5n]);
   });
 
-  it("takes the last of a repeated integer, merges parts of a message, reads packed and single integers alike", () => {
+  it("uses the last value of a repeated scalar, merges message parts, and reads packed and unpacked integers", () => {
     const part = (field: number, value: number) => encodeMessage([[field, "varint", value]]);
     const read = decodeMessage(
       encodeMessage([
@@ -124,7 +124,7 @@ describe("protocol buffers", () => {
     expect(read.uints(3)).toEqual([7n, 8n, 150n]);
   });
 
-  it("refuses to write what the format cannot hold", () => {
+  it("refuses to encode values that the format cannot represent", () => {
     expect(() => encodeMessage([[0, "varint", 1]])).toThrow(TypeError);
     expect(() => encodeMessage([[2 ** 29, "varint", 1]])).toThrow(TypeError);
     expect(() => encodeMessage([[1, "varint", 2n ** 64n]])).toThrow(TypeError);

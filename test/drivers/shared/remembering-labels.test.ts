@@ -1,11 +1,11 @@
-// The memory of labels: one process for a folder, none for what is known, a new look after a change.
+// The label cache: one process per directory, none for cached files, and a new read after a change.
 import { closeSync, mkdtempSync, openSync, readlinkSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type Labels, rememberingLabels } from "../../../src/drivers/shared/files/file-labels.ts";
 
-describe("remembered labels", () => {
+describe("cached labels", () => {
   const log: string[] = [];
   const open: number[] = [];
   let folder = "";
@@ -50,18 +50,18 @@ describe("remembered labels", () => {
     }
   };
 
-  it("of a folder's files come from one process, and the others' handles are closed", () => {
+  it("are read for a whole directory by one process, and the other files' handles are closed", () => {
     const memory = rememberingLabels(labels(xattrs));
     const [one, two] = [file("one"), file("two")];
     const others = [openSync(join(folder, "two"), "r")];
     expect(memory.read(one, () => others)).toEqual(xattrs);
     expect(memory.read(two)).toEqual(xattrs);
     expect(log).toEqual(["read 2"]);
-    // Asked by name: the number may be another thread's by now, and closing it would take that away.
+    // Check by name: another thread may have reused the descriptor number, so closing it is unsafe.
     expect(pathOf(others[0] ?? -1)).not.toBe(join(folder, "two"));
   });
 
-  it("are looked for again once the file has changed", () => {
+  it("are read again after the file has changed", () => {
     const memory = rememberingLabels(labels(xattrs));
     const one = file("one");
     memory.read(one);
@@ -70,7 +70,7 @@ describe("remembered labels", () => {
     expect(log).toEqual(["read", "read"]);
   });
 
-  it("are not copied where there are known to be none, and are where nobody looked", () => {
+  it("are not copied if the file is known to have none, but are copied if it was never read", () => {
     const memory = rememberingLabels(labels({}));
     const [one, two] = [file("one"), file("two")];
     memory.read(one);

@@ -1,4 +1,4 @@
-// A process of its own for the state directory's tests: killed at failpoints. Arguments: DIRECTORY VERB.
+// A child process for the state directory tests, killed at failpoints. Arguments: DIRECTORY VERB.
 import { openStateDirectory } from "../../../src/drivers/shared/files/state-directory.ts";
 import { systemProcesses } from "../../../src/drivers/shared/processes.ts";
 import { failpointsFromEnvironment } from "../../../src/drivers/shared/world.ts";

@@ -1,4 +1,4 @@
-// The state directory of this machine: the contract, a failing disk, and what kill -9 leaves.
+// The local state directory: its contract, a failing disk, and the state after kill -9.
 import {
   appendFileSync,
   existsSync,
@@ -24,7 +24,7 @@ import { makeReason } from "../../../src/core/model/reason.ts";
 
 describeStateDirectory("local", (path) => openStateDirectory(path));
 
-describe("the state directory on this machine", () => {
+describe("the local state directory", () => {
   let folder: string;
   let path: string;
   let state: StateDirectory;
@@ -39,7 +39,7 @@ describe("the state directory on this machine", () => {
   const modeOf = (file: string): string => (statSync(join(path, file)).mode & 0o7777).toString(8);
   const textOf = (file: string): string => readFileSync(join(path, file), "utf8");
 
-  it("below a folder that cannot even be looked at is refused with the system's code", () => {
+  it("is rejected with the system error code if its parent cannot be inspected", () => {
     symlinkSync("loop", join(folder, "loop"));
     expect(() => openStateDirectory(join(folder, "loop/lib/perennial"))).toThrow(
       expect.objectContaining({
@@ -49,7 +49,7 @@ describe("the state directory on this machine", () => {
     );
   });
 
-  it("that is root's is refused as such to whoever is not root", needs("root"), () => {
+  it("is reported as owned by root to a non-root user", needs("root"), () => {
     mkdirSync(path, { recursive: true, mode: 0o700 });
     const asked = vi.spyOn(process, "geteuid").mockReturnValue(1234);
     try {
@@ -62,7 +62,7 @@ describe("the state directory on this machine", () => {
     }
   });
 
-  it("that is somebody's folder is refused, and left open as it is; one that is ours is closed", async () => {
+  it("rejects a directory with unrelated files without changing its mode, and restricts the mode of its own", async () => {
     mkdirSync(path, { recursive: true, mode: 0o755 });
     writeFileSync(join(path, "passwd"), "");
     expect(await failure(state.create("a", bytesOf("x")))).toEqual({
@@ -77,8 +77,8 @@ describe("the state directory on this machine", () => {
     expect(modeOf("")).toBe("700");
   });
 
-  describe("on a failing disk (fault 37)", () => {
-    it("a failing sync is an error and is not asked again", async () => {
+  describe("on a failing disk", () => {
+    it("reports a failed sync without retrying", async () => {
       await state.create("a", bytesOf("1\n"));
       let syncs = 0;
       const sync = (): void => {
@@ -95,11 +95,11 @@ describe("the state directory on this machine", () => {
       expect(readdirSync(path)).toEqual(["a"]);
     });
 
-    it("an append that fails midway takes nothing back: another process may have appended behind it", async () => {
+    it("does not truncate after a partial append, because another process may have appended since", async () => {
       await state.append("journal", bytesOf("1\n"));
       const fail = (point: string): void => {
         if (point !== "state.torn-append") return;
-        // The thief's line, just as the old holder's second write fails.
+        // The process that took over the lock appends a line just as the old holder's second write fails.
         appendFileSync(join(path, "journal"), "\nthief\n");
         throw Object.assign(new Error("ENOSPC"), { code: "ENOSPC", syscall: "write" });
       };
@@ -109,33 +109,33 @@ describe("the state directory on this machine", () => {
     });
   });
 
-  describe("killed", () => {
+  describe("when killed", () => {
     let child: Child;
     beforeAll(() => {
       child = bundleChild(join(import.meta.dirname, "state-child.ts"));
     });
     afterAll(() => child.close());
 
-    it("in the middle of an append has a torn last line and everything before it", async () => {
+    it("during an append, leaves a partial last line and all earlier lines", async () => {
       await state.append("journal.jsonl", bytesOf("whole\n"));
       expect(child.run([path, "append"], { failpoint: "state.torn-append" }).signal).toBe("SIGKILL");
       expect(textOf("journal.jsonl")).toBe("whole\n01234");
     });
 
-    it("after create has the whole file and nothing else", () => {
+    it("after create, leaves only the complete file", () => {
       expect(child.run([path, "create"], { failpoint: "state.after-create" }).signal).toBe("SIGKILL");
       expect(textOf("lock")).toBe("0123456789\n");
       expect(readdirSync(path)).toEqual(["lock"]);
       expect(child.run([path, "create"]).answer).toBe(false);
     });
 
-    it("after keep has the copy with its mode", () => {
+    it("after keep, leaves the copy with its mode", () => {
       expect(child.run([path, "keep"], { failpoint: "state.after-keep" }).signal).toBe("SIGKILL");
       expect(textOf("runs/r/before/m1/a")).toBe("0123456789\n");
       expect(modeOf("runs/r/before/m1/a")).toBe("644");
     });
 
-    it("while creating may leave an unfinished file, which no list shows", async () => {
+    it("during create, may leave an unfinished file that is never listed", async () => {
       await state.create("a", bytesOf("a"));
       writeFileSync(join(path, ".new-123-abc"), "half");
       expect(await state.list("")).toEqual(["a"]);

@@ -1,4 +1,4 @@
-// Logs as people save and pack them, read a piece at a time.
+// Streaming logs in various encodings and compression formats.
 import { execFileSync } from "node:child_process";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
@@ -23,12 +23,12 @@ function wide(value: string, isBig: boolean): Buffer {
   return isBig ? bytes.swap16() : bytes;
 }
 
-/** iconv knows nothing of ours. */
+/** iconv is an independent implementation. */
 function gbk(value: string): Buffer {
   return execFileSync("iconv", ["-f", "UTF-8", "-t", "GB18030"], { input: value });
 }
 
-describe("text is read", () => {
+describe("reads text", () => {
   it.each([
     ["UTF-8", Buffer.from(text)],
     ["UTF-8 with a mark", Buffer.from(`\ufeff${text}`)],
@@ -49,13 +49,13 @@ describe("text is read", () => {
     expect((await read(bytes, 100_000)).text).toBe(text);
   });
 
-  it("line by line where a log holds two encodings", async () => {
+  it("line by line if a log mixes two encodings", async () => {
     const long = "一行普通的日志\n".repeat(2000);
     const { text: all } = await read(Buffer.concat([Buffer.from(long), gbk(line), Buffer.from(line)]), 4096);
     expect(all).toBe(long + line + line);
   });
 
-  it("as far as a packed file goes that was cut short, and that is said", async () => {
+  it("from a truncated compressed file, and reports the truncation", async () => {
     const whole = Array.from({ length: 3000 }, (_, index) => `${index * 7919} ${line}`).join("");
     const { end, text: part } = await read(gzipSync(whole).subarray(0, 9000), 1000);
     expect(end).toEqual({ state: "damaged" });
@@ -63,13 +63,13 @@ describe("text is read", () => {
     expect(whole.startsWith(part)).toBe(true);
   });
 
-  it("all at once", () => {
+  it("from a single buffer", () => {
     expect(textOf(wide(`\ufeff${text}`, true))).toBe(text);
     expect(textOf(gbk(text))).toBe(text);
     expect(textOf(gzipSync(text))).toBeNull();
   });
 
-  it("and an error of the source is the source's", async () => {
+  it("and propagates an error from the source", async () => {
     async function* broken(): AsyncGenerator<Uint8Array> {
       yield gzipSync(text).subarray(0, 20);
       throw new RangeError("gone");
@@ -78,7 +78,7 @@ describe("text is read", () => {
   });
 });
 
-describe("what is no text is named", () => {
+describe("identifies non-text formats", () => {
   it.each([
     ["xz", Buffer.from("fd377a585a000004e6d6b4460200210116000000", "hex")],
     ["bzip2", Buffer.from("BZh91AY&SY")],

@@ -1,4 +1,4 @@
-// Keys of the thread pool and failpoints of the environment.
+// Key generation in the thread pool, and failpoints set through the environment.
 import { createPrivateKey, createPublicKey } from "node:crypto";
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -27,7 +27,7 @@ describe("the key generator", () => {
     [{ kind: "ecdsa", curve: "P-384" }, "sec1", { namedCurve: "secp384r1" }],
     [{ kind: "ecdsa", curve: "P-521" }, "sec1", { namedCurve: "secp521r1" }],
     [{ kind: "ed25519" }, "pkcs8", {}],
-  ] as const)("makes %j", async (spec, format, details) => {
+  ] as const)("generates %j", async (spec, format, details) => {
     const key = await threadPoolKeyGenerator().generate(spec);
     expect({ spec: key.spec, format: key.format }).toEqual({ spec, format });
     expect(key.keyObject.asymmetricKeyDetails).toEqual(details);
@@ -37,8 +37,8 @@ describe("the key generator", () => {
   });
 });
 
-describe("keys that are asked for at once", () => {
-  it("leave the thread pool to files: a read does not wait for all of them", async () => {
+describe("concurrently requested keys", () => {
+  it("do not occupy the whole thread pool, so a file read does not wait for all of them", async () => {
     const keyGenerator = threadPoolKeyGenerator(2);
     const made: string[] = [];
     const keys = Array.from({ length: 8 }, async (_, index) => {
@@ -53,14 +53,14 @@ describe("keys that are asked for at once", () => {
 });
 
 describe("clock and randomness", () => {
-  it("give milliseconds and as many bytes as asked for", () => {
+  it("return milliseconds and the requested number of bytes", () => {
     expect(Math.abs(systemClock.now() - Date.now())).toBeLessThan(1000);
     expect(systemRandomness.bytes(32)).toHaveLength(32);
     expect(systemRandomness.bytes(32)).not.toEqual(systemRandomness.bytes(32));
   });
 });
 
-describe("failpoints of the environment", () => {
+describe("failpoints set through the environment", () => {
   it("do nothing without the variable", () => {
     expect(failpointsFromEnvironment({}).hit("run.after-swap")).toBeUndefined();
     expect(of("").hit("run.after-swap")).toBeUndefined();
@@ -72,14 +72,14 @@ describe("failpoints of the environment", () => {
     expect(() => points.hit("run.after-swap")).toThrow("failpoint run.after-swap");
   });
 
-  it("count", () => {
+  it("trigger only on the specified hit", () => {
     const points = of("run.after-swap:3:throw");
     expect([points.hit("run.after-swap"), points.hit("run.after-swap")]).toEqual([undefined, undefined]);
     expect(() => points.hit("run.after-swap")).toThrow("failpoint");
     expect(points.hit("run.after-swap")).toBeUndefined();
   });
 
-  it("hold until the file is removed", async () => {
+  it("block until the file is removed", async () => {
     const folder = mkdtempSync(join(tmpdir(), "perennial-hold-"));
     const file = join(folder, "hold");
     let isOver = false;
@@ -97,7 +97,7 @@ describe("failpoints of the environment", () => {
   });
 
   it.each(["run.after-swop", "run.after-swap:0", "run.after-swap:explode", "run.after-swap:hold="])(
-    "refuse %s",
+    "reject %s",
     (text) => {
       expect(() => of(text)).toThrow(expect.objectContaining({ code: "value-invalid" }));
     },

@@ -1,4 +1,4 @@
-// The store of a cluster's objects keeps the contract of all stores, and writes each object once.
+// The store for cluster objects satisfies the store contract, and writes each object once.
 import { describe, expect, it } from "vitest";
 import { addressAt, type StoredAddress } from "../../../src/core/model/address.ts";
 import { objectOf } from "../../../src/core/model/foreign-json.ts";
@@ -93,7 +93,7 @@ describe("a store of a cluster's objects", () => {
     expect(Object.keys(valuesIn(cluster, holder))).toEqual(["tls.key", "tls.crt", "other"]);
   });
 
-  it("changes none of an object's keys when one of them is another's by now", async () => {
+  it("changes none of an object's keys if another writer has changed one", async () => {
     const cluster = memoryCluster();
     for (const key of ["tls.key", "tls.crt"]) await seed(cluster, key, bytesOf("old"));
     const own = store(cluster);
@@ -106,7 +106,7 @@ describe("a store of a cluster's objects", () => {
     expect(valuesIn(cluster, holder)["tls.key"]).toBe(Buffer.from("old").toString("base64"));
   });
 
-  it("takes a value for as old as its last write, whatever was written beside it", async () => {
+  it("dates a value by its own last write, ignoring writes to other fields", async () => {
     const cluster = memoryCluster();
     await seed(cluster, "web.crt", bytesOf("one"));
     const wrote = (day: number, fieldsV1: object): object => ({
@@ -124,7 +124,7 @@ describe("a store of a cluster's objects", () => {
     });
   });
 
-  it("finds before the first write what the API would refuse, and a key that leads nowhere", async () => {
+  it("detects an API rejection or an invalid key before the first write", async () => {
     const cluster = memoryCluster();
     await seed(cluster, "tls.crt", bytesOf("old"));
     cluster.fail = (verb, path) => {

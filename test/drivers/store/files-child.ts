@@ -1,5 +1,5 @@
-// A process of its own for the file store's tests: killed at failpoints, or run as another user.
-// Arguments: ROOT PATH VERB; failpoints from the environment; the answer is one line of JSON.
+// A child process for the file store tests, killed at failpoints or run as another user. Arguments: ROOT PATH VERB.
+// Reads failpoints from the environment and prints one line of JSON.
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { failpointsFromEnvironment } from "../../../src/drivers/shared/world.ts";

@@ -1,4 +1,4 @@
-// Labels of a whole tree come from one process: a process per file is most of what a renewal costs.
+// The labels of a whole tree are read by one process, because a process per file would dominate the renewal time.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ describe("labels", () => {
     rmSync(root, { recursive: true });
   });
 
-  it("of what lies beside a file and below it are asked for together", async () => {
+  it("of sibling files and subdirectories are read together", async () => {
     await read("/etc/kubernetes/pki/ca.crt");
     await read("/etc/kubernetes/pki/etcd/ca.crt");
     await read("/etc/kubernetes/pki/etcd/deeper/ca.crt");
@@ -53,7 +53,7 @@ describe("labels", () => {
     expect(asked).toEqual([3, 1]);
   });
 
-  it("are asked of regular files only, never through a link", async () => {
+  it("are read only for regular files, never through a symlink", async () => {
     execFileSync("mkfifo", [pki("etcd/pipe")]);
     symlinkSync("ca.crt", pki("link.crt"));
     symlinkSync("..", pki("etcd/up"));
@@ -61,9 +61,9 @@ describe("labels", () => {
     expect(asked).toEqual([3]);
   });
 
-  it("of a folder of thousands of files are asked for 65 at a time, and no handle is left open", async () => {
+  it("are read 65 at a time in a directory with thousands of files, and no handle is left open", async () => {
     for (let index = 0; index < 2000; index++) writeFileSync(pki("etcd", `${index}.pem`), "");
-    // The folder's own handle is kept, as it should be.
+    // The directory's own handle is kept open on purpose.
     await store.read(fileAddress("m1", "/etc/kubernetes/pki/ca.crt"));
     const before = readdirSync("/proc/self/fd").length;
     await read("/etc/kubernetes/pki/ca.crt");

@@ -1,4 +1,4 @@
-// What the file store's tests stand on: a node's tree in a temporary folder, mounts, a bundled child process.
+// Helpers for the file store tests: a node's tree in a temporary directory, mounts, and a bundled child process.
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import {
   chmodSync,
@@ -22,7 +22,7 @@ export function makeTree(): string {
   return root;
 }
 
-/** Every entry below a folder: type or content, mode, owner; the whole changed tree in one comparable value. */
+/** Returns a comparable snapshot of a directory tree: the type or content, mode and owner of every entry. */
 export function treeOf(folder: string): Record<string, string> {
   const entries = readdirSync(folder, { recursive: true, encoding: "utf8" }).sort();
   return Object.fromEntries(
@@ -39,7 +39,7 @@ export function treeOf(folder: string): Record<string, string> {
   );
 }
 
-/** Names that start like our temporary files, anywhere below. */
+/** Finds names with the temporary file prefix, recursively. */
 export function leftOvers(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((name) =>
     name.includes(".perennial-"),
@@ -112,7 +112,7 @@ const readerProgram = `
   read();
 `;
 
-/** Reads a file in a loop in a process of its own; `stop` gives every distinct content it saw. */
+/** Reads a file in a loop in a separate process. `stop` returns every distinct content that it saw. */
 export async function startFileReader(path: string): Promise<{ stop(): Promise<readonly Uint8Array[]> }> {
   const reader = spawn(process.execPath, ["-e", readerProgram, path], { stdio: ["pipe", "pipe", "inherit"] });
   const lines = createInterface({ input: reader.stdout })[Symbol.asyncIterator]();

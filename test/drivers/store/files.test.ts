@@ -1,4 +1,4 @@
-// The file store: the contract, then what only files have: links, devices, mounts, owners, full disks, kill -9.
+// The file store: the store contract, then symlinks, devices, mounts, owners, full disks and kill -9.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -118,8 +118,8 @@ describe("the file store", () => {
     symlinkSync(target, join(root, where));
   }
 
-  describe("links (fault 9)", () => {
-    it("reads and writes through a link inside the trees, and leaves the link a link", async () => {
+  describe("symlinks", () => {
+    it("reads and writes through a link inside the allowed trees, and preserves the link", async () => {
       writeFileSync(join(root, "etc/kubernetes/real.key"), "old\n", { mode: 0o600 });
       linkAt("../real.key");
       expect(await store.read(address)).toMatchObject({
@@ -133,7 +133,7 @@ describe("the file store", () => {
       expect(readFileSync(join(root, "etc/kubernetes/real.key"), "utf8")).toBe("new\n");
     });
 
-    it("takes absolute targets as the node does, below the root", async () => {
+    it("resolves absolute targets relative to the node's root", async () => {
       writeFileSync(join(root, "etc/kubernetes/real.key"), "inside\n");
       linkAt("/etc/kubernetes/real.key");
       expect(await store.read(address)).toMatchObject({
@@ -142,7 +142,7 @@ describe("the file store", () => {
       });
     });
 
-    it("follows links of directories", async () => {
+    it("follows directory links", async () => {
       renameSync(join(root, "etc/kubernetes/pki"), join(root, "etc/kubernetes/ssl"));
       symlinkSync("ssl", join(root, "etc/kubernetes/pki"));
       expect(await store.read(address)).toMatchObject({ link: "/etc/kubernetes/ssl/apiserver.key" });
@@ -151,7 +151,7 @@ describe("the file store", () => {
       expect(await store.sweep([address], 99)).toEqual([]);
     });
 
-    it("refuses a link that climbs out of the root with ..", async () => {
+    it("rejects a link that escapes the root with ..", async () => {
       linkAt("../../../../../../../../../../etc/hostname");
       const target = "../../../../../../../../../../etc/hostname";
       const expected = { code: "store-link-refused", params: { address: object, target } };
@@ -159,7 +159,7 @@ describe("the file store", () => {
       expect(await failure(store.stage(address, bytesOf("x"), staging("absent")))).toEqual(expected);
     });
 
-    it("never reads this machine's file for an absolute link out of the root", async () => {
+    it("never reads a host file through an absolute link that points outside the root", async () => {
       linkAt("/proc/self/environ");
       expect(await store.read(address)).toEqual({
         state: "absent",
@@ -168,7 +168,7 @@ describe("the file store", () => {
       });
     });
 
-    it("reads through a link that leaves the trees and says so, but does not write through it", async () => {
+    it("reads through a link that leaves the allowed trees and reports it, but does not write through it", async () => {
       mkdirSync(join(root, "data"));
       writeFileSync(join(root, "data/apiserver.key"), "old\n", { mode: 0o600 });
       linkAt("/data/apiserver.key");
@@ -186,7 +186,7 @@ describe("the file store", () => {
       expect(treeOf(root)).toEqual(before);
     });
 
-    it("writes through it when the tree is allowed, and only that tree", async () => {
+    it("writes through such a link only if its target tree is allowed", async () => {
       mkdirSync(join(root, "data"));
       mkdirSync(join(root, "data2"));
       for (const folder of ["data", "data2"])
@@ -199,7 +199,7 @@ describe("the file store", () => {
       expect(readFileSync(join(root, "data/a.key"), "utf8")).toBe("new\n");
     });
 
-    it("refuses to commit when a parent became a link out of the trees after staging", async () => {
+    it("refuses to commit if a parent became a link out of the allowed trees after staging", async () => {
       const staged = await store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       mkdirSync(join(root, "evil"));
       renameSync(join(root, "etc/kubernetes/pki"), join(root, "evil/pki"));
@@ -208,7 +208,7 @@ describe("the file store", () => {
       expect(readFileSync(join(root, "evil/pki/apiserver.key"), "utf8")).toBe("old\n");
     });
 
-    it("notices between two reads that a directory was replaced", async () => {
+    it("detects that a directory was replaced between two reads", async () => {
       await store.read(address);
       renameSync(join(root, "etc/kubernetes/pki"), join(root, "etc/kubernetes/pki.bak"));
       expect(await store.read(address)).toEqual({ state: "absent", address, danglingLink: null });
@@ -217,7 +217,7 @@ describe("the file store", () => {
       expect(await store.read(address)).toMatchObject({ bytes: bytesOf("another\n") });
     });
 
-    it("gives up on loops with ELOOP and on 41 links, not on 40", async () => {
+    it("fails with ELOOP on a loop or 41 links, but follows 40", async () => {
       linkAt("apiserver.key");
       const loop = { code: "store-unreadable", params: { address: object, reason: "ELOOP" } };
       expect(await failure(store.read(address))).toMatchObject(loop);
@@ -230,7 +230,7 @@ describe("the file store", () => {
     });
   });
 
-  describe("what is no regular file (fault 10)", () => {
+  describe("a non-regular file", () => {
     async function expectRefused(name: string, type: string): Promise<void> {
       const odd = fileAddress("m1", `/etc/kubernetes/${name}`);
       const expected = { code: "store-not-regular", params: { address: `file:m1:${odd.path}`, type } };
@@ -238,14 +238,14 @@ describe("the file store", () => {
       expect(await failure(store.stage(odd, bytesOf("x"), staging("absent")))).toEqual(expected);
     }
 
-    it("is refused if it is a device", needs("device-files"), async () => {
+    it("is rejected if it is a device", needs("device-files"), async () => {
       execFileSync("mknod", [join(root, "etc/kubernetes/device"), "c", "1", "5"]);
       execFileSync("mknod", [join(root, "etc/kubernetes/block"), "b", "7", "99"]);
       await expectRefused("device", "character-device");
       await expectRefused("block", "block-device");
     });
 
-    it("is refused with its type and never hangs", async () => {
+    it("is rejected with its type, without hanging", async () => {
       const started = performance.now();
       execFileSync("mkfifo", [join(root, "etc/kubernetes/fifo")]);
       await expectRefused("fifo", "fifo");
@@ -259,7 +259,7 @@ describe("the file store", () => {
       expect(performance.now() - started).toBeLessThan(2000);
     });
 
-    it("says socket for a socket", async () => {
+    it("is reported as a socket if it is one", async () => {
       const server = createServer();
       await new Promise<void>((resolve) => {
         server.listen(join(root, "etc/kubernetes/s"), resolve);
@@ -271,7 +271,7 @@ describe("the file store", () => {
       expect(error).toMatchObject({ code: "store-not-regular", params: { type: "socket" } });
     });
 
-    it("tells where a dangling link leads, and does not create there", async () => {
+    it("is reported with its target if it is a dangling link, and the target is not created", async () => {
       linkAt("../gone/deeper.key");
       const target = "/etc/kubernetes/gone/deeper.key";
       expect(await store.read(address)).toEqual({ state: "absent", address, danglingLink: target });
@@ -282,8 +282,8 @@ describe("the file store", () => {
 
   describeMissingFolder(() => ({ root, store }));
 
-  describe("absent and unreadable", () => {
-    it("a missing parent is absent, a file as a parent is an error", async () => {
+  describe("absent and unreadable files", () => {
+    it("treats a missing parent as absent, and a file as a parent as an error", async () => {
       const missing = fileAddress("m1", "/etc/none/of/this");
       expect(await store.read(missing)).toEqual({ state: "absent", address: missing, danglingLink: null });
       const below = fileAddress("m1", `${path}/below`);
@@ -293,7 +293,7 @@ describe("the file store", () => {
       });
     });
 
-    it("does not make directories elsewhere: staging into a missing one fails and names it", async () => {
+    it("fails to stage into a missing directory elsewhere, and names it", async () => {
       const missing = fileAddress("m1", "/etc/none/a.key");
       expect(await failure(store.stage(missing, bytesOf("x"), staging("absent")))).toEqual({
         code: "store-write-failed",
@@ -301,7 +301,7 @@ describe("the file store", () => {
       });
     });
 
-    it("names too long, NUL, dots and relative paths are errors", async () => {
+    it("rejects overlong names, NUL, dot segments and relative paths", async () => {
       const long = fileAddress("m1", `/etc/${"x".repeat(256)}`);
       expect(await failure(store.read(long))).toMatchObject({
         code: "store-unreadable",
@@ -312,7 +312,7 @@ describe("the file store", () => {
       }
     });
 
-    it("a root that is no directory is an error and not an empty node", () => {
+    it("rejects a root that is not a directory instead of reporting an empty node", () => {
       for (const bad of [join(root, "none"), live()]) {
         expect(() => openFileStore({ root: bad, node: "m1" })).toThrow(
           expect.objectContaining({ code: "not-a-node" }),
@@ -320,7 +320,7 @@ describe("the file store", () => {
       }
     });
 
-    it("other stores, other nodes and entries are the caller's mistake", async () => {
+    it("throws TypeError for an address with another store, another node or an entry", async () => {
       for (const wrong of [
         { ...address, store: "sql" },
         { ...address, node: "m2" },
@@ -331,14 +331,14 @@ describe("the file store", () => {
       }
     });
 
-    it("an empty and a truncated file are present with what they hold (fault 11)", async () => {
+    it("reports empty and truncated files as present, with their contents", async () => {
       writeFileSync(live(), "");
       expect(await store.read(address)).toMatchObject({ state: "present", bytes: new Uint8Array() });
       writeFileSync(live(), "-----BEGIN RSA");
       expect(await store.read(address)).toMatchObject({ bytes: bytesOf("-----BEGIN RSA") });
     });
 
-    it("stops at the limit, 1 MiB by default, whatever the size says (fault 39)", async () => {
+    it("stops at the limit, 1 MiB by default, regardless of the reported size", async () => {
       execFileSync("truncate", ["-s", "100M", live()]);
       const started = performance.now();
       expect(await failure(store.read(address))).toEqual({
@@ -360,8 +360,8 @@ describe("the file store", () => {
     });
   });
 
-  describe("mode, owner, time (fault 13)", () => {
-    it("a key of 0644 ends 0600, and the old mode was reported", async () => {
+  describe("mode, owner and time", () => {
+    it("changes a key's mode from 0644 to 0600, and reports the old mode", async () => {
       chmodSync(live(), 0o644);
       expect(await store.read(address)).toMatchObject({ attributes: { mode: 0o644 } });
       await replace();
@@ -377,7 +377,7 @@ describe("the file store", () => {
       expect({ uid, gid, mode: mode & 0o7777 }).toEqual({ uid: 1234, gid: 5678, mode: 0o640 });
     });
 
-    it("leaves a new file in a setgid directory the directory's group", needs("root"), async () => {
+    it("gives a new file in a setgid directory the directory's group", needs("root"), async () => {
       chownSync(join(root, "etc/kubernetes/pki"), 0, 4321);
       chmodSync(join(root, "etc/kubernetes/pki"), 0o2755);
       rmSync(live());
@@ -385,12 +385,12 @@ describe("the file store", () => {
       expect(statSync(live())).toMatchObject({ uid: 0, gid: 4321 });
     });
 
-    it("sets the owner that is asked for", needs("root"), async () => {
+    it("sets the requested owner", needs("root"), async () => {
       await replace(store, { attributes: { mode: 0o600, uid: 11, gid: 12 } });
       expect(statSync(live())).toMatchObject({ uid: 11, gid: 12 });
     });
 
-    it("gives a new time by default and restores an old one to the microsecond", async () => {
+    it("sets a new modification time by default, and restores an old one to the microsecond", async () => {
       const old = 1_700_000_000_123.457;
       utimesSync(live(), old / 1000 + 0.4e-6, old / 1000 + 0.4e-6);
       const before = await store.read(address);
@@ -405,7 +405,7 @@ describe("the file store", () => {
       expect(await store.read(address)).toEqual(before);
     });
 
-    it("the temporary file is 0600 before its first byte and complete before its name (fault 13)", async () => {
+    it("creates the temporary file with mode 0600, and completes it before renaming", async () => {
       const seen: string[] = [];
       const watching = open({
         failpoints: {
@@ -431,7 +431,7 @@ describe("the file store", () => {
   });
 
   describe("temporary files", () => {
-    it("lie beside the target and start with a dot, so that the kubelet does not run them (field note 12)", async () => {
+    it("are created next to the target with a leading dot, so that the kubelet ignores them", async () => {
       const manifest = fileAddress("m1", "/etc/kubernetes/manifests/etcd.yaml");
       mkdirSync(join(root, "etc/kubernetes/manifests"));
       const staged = await store.stage(manifest, bytesOf("x"), staging("absent"));
@@ -440,14 +440,14 @@ describe("the file store", () => {
       expect(leftOvers(root)).toEqual([]);
     });
 
-    it("have room for the longest name", async () => {
+    it("work for the longest possible file name", async () => {
       const long = fileAddress("m1", `/etc/kubernetes/${"ü".repeat(127)}`);
       const staged = await store.stage(long, bytesOf("x"), staging("absent"));
       expect(await store.commit(staged, { fence })).toBe("written");
       expect(readFileSync(join(root, long.path), "utf8")).toBe("x");
     });
 
-    it("that somebody changed or removed are not made live", async () => {
+    it("are not committed if they were changed or removed", async () => {
       const staged = await store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       const temporary = join(root, staged.temporary);
       writeFileSync(temporary, "bad\n");
@@ -460,13 +460,13 @@ describe("the file store", () => {
       expect(readFileSync(live(), "utf8")).toBe("old\n");
     });
 
-    it("discard never removes a file that is none of ours", async () => {
+    it("are the only files that discard removes", async () => {
       const staged = { object, temporary: path, expect: "absent", sha256: sha256("x"), unchanged: false };
       expect((await failure(store.discard(staged))).code).toBe("value-invalid");
       expect(readFileSync(live(), "utf8")).toBe("old\n");
     });
 
-    it("of newer tokens, other names and other directories survive a sweep", async () => {
+    it("survive a sweep if they have a newer token, another name or another directory", async () => {
       const names = [`.perennial-${run}-6-a`, `.perennial-${run}-8-a`, ".perennial-notes", "x.tmp"];
       for (const name of names) writeFileSync(join(dirname(live()), name), "");
       writeFileSync(join(root, "etc/kubernetes", `.perennial-${run}-1-a`), "");
@@ -475,7 +475,7 @@ describe("the file store", () => {
       expect(leftOvers(root)).toContain(`etc/kubernetes/.perennial-${run}-1-a`);
     });
 
-    it("a creation that died between its two names is finished by the next commit", async () => {
+    it("from a creation interrupted between link and unlink are completed by the next commit", async () => {
       rmSync(live());
       const staged = await store.stage(address, bytesOf("new\n"), staging("absent"));
       execFileSync("ln", [join(root, staged.temporary), live()]);
@@ -484,8 +484,8 @@ describe("the file store", () => {
     });
   });
 
-  describe("failures on the way (faults 14, 37, 38)", () => {
-    it("a failing fsync is fatal, asked once, and leaves nothing (fault 37)", async () => {
+  describe("write failures", () => {
+    it("treats a failed fsync as fatal, does not retry, and leaves nothing behind", async () => {
       let syncs = 0;
       const sync = (): void => {
         syncs += 1;
@@ -500,7 +500,7 @@ describe("the file store", () => {
       expect(treeOf(root)).toEqual(before);
     });
 
-    it("a failing fsync of the directory is told, though the new bytes are live (fault 37)", async () => {
+    it("reports a failed directory fsync even though the new content is live", async () => {
       let syncs = 0;
       const sync = (): void => {
         syncs += 1;
@@ -513,7 +513,7 @@ describe("the file store", () => {
       expect(readFileSync(live(), "utf8")).toBe("new\n");
     });
 
-    it("an error at any point of staging removes the temporary file and is the one thrown", async () => {
+    it("removes the temporary file and rethrows on an error at any point of staging", async () => {
       const points = failpoints.filter((point) =>
         /^file\.after-(open|first|write|attr|sync|read)/.test(point),
       );
@@ -528,7 +528,7 @@ describe("the file store", () => {
       }
     });
 
-    it("chattr +i is EPERM, found beforehand too", needs("immutable-files"), async () => {
+    it("reports EPERM for chattr +i, also in preflight", needs("immutable-files"), async () => {
       execFileSync("chattr", ["+i", live()]);
       try {
         const failed = {
@@ -548,7 +548,7 @@ describe("the file store", () => {
     describe("with mounts", needs("mounts"), () => {
       const mounted: string[] = [];
       afterEach(() => {
-        // Kept directory handles keep a mount busy.
+        // Cached directory handles keep a mount busy.
         for (const one of opened.splice(0)) one.close();
         for (const point of mounted.splice(0).reverse()) unmount(point);
       });
@@ -557,7 +557,7 @@ describe("the file store", () => {
         mounted.push(point);
       }
 
-      it("a bind-mounted single file is EBUSY, found beforehand too, and never written in place", async () => {
+      it("reports EBUSY for a bind-mounted file, also in preflight, and never writes in place", async () => {
         const other = join(root, "other.key");
         writeFileSync(other, "old\n", { mode: 0o600 });
         mountAt(live(), "--bind", other);
@@ -572,7 +572,7 @@ describe("the file store", () => {
         expect(leftOvers(root)).toEqual([]);
       });
 
-      it("a read-only file system is EROFS, found beforehand too", async () => {
+      it("reports EROFS for a read-only file system, also in preflight", async () => {
         const folder = dirname(live());
         mountAt(folder, "--bind", folder);
         mount("-o", "remount,bind,ro", folder);
@@ -582,7 +582,7 @@ describe("the file store", () => {
         expect(await failure(replace())).toEqual({ code: "store-write-failed", params });
       });
 
-      it("a full disk is ENOSPC, found beforehand too, and leaves no temporary file (fault 37)", async () => {
+      it("reports ENOSPC for a full disk, also in preflight, and leaves no temporary file", async () => {
         const folder = dirname(live());
         mountAt(folder, "-t", "tmpfs", "-o", "size=64k", "tmpfs");
         writeFileSync(live(), "old\n", { mode: 0o600 });
@@ -597,7 +597,7 @@ describe("the file store", () => {
       });
     });
 
-    it("preflight changes nothing and has nothing to say where a write would do", async () => {
+    it("changes and reports nothing in preflight if a write would succeed", async () => {
       const before = [treeOf(root), statSync(live()).mtimeMs, statSync(dirname(live())).mtimeMs];
       expect(await store.preflight(address)).toBeNull();
       expect(await store.preflight(fileAddress("m1", "/etc/kubernetes/new.conf"))).toBeNull();
@@ -605,7 +605,7 @@ describe("the file store", () => {
     });
   });
 
-  describe("in a process of its own", () => {
+  describe("in a separate process", () => {
     let child: Child;
     beforeAll(() => {
       child = bundleChild(join(import.meta.dirname, "files-child.ts"));
@@ -617,7 +617,7 @@ describe("the file store", () => {
     for (const isCreation of [false, true]) {
       for (const point of points) {
         const what = isCreation ? "creating" : "replacing";
-        it(`killed at ${point} while ${what}: whole old or whole new, and the next start sweeps (fault 30)`, async () => {
+        it(`leaves the file entirely old or new if killed at ${point} while ${what}, and cleans up on the next start`, async () => {
           if (isCreation) rmSync(live());
           const end = child.run([root, path, "replace"], { failpoint: point });
           expect(end.signal, end.stderr).toBe("SIGKILL");
@@ -633,11 +633,11 @@ describe("the file store", () => {
       }
     }
 
-    it("not killed, it writes", () => {
+    it("writes the file if it is not killed", () => {
       expect(child.run([root, path, "replace"]).answer).toBe("written");
     });
 
-    it("without permission to look it says EACCES and not absent (fault 38)", needs("root"), () => {
+    it("reports EACCES instead of absent without read permission", needs("root"), () => {
       chmodSync(dirname(live()), 0o700);
       for (const verb of ["read", "preflight", "replace"]) {
         expect(child.run([root, path, verb], { uid: nobody }).answer).toMatchObject({
@@ -648,7 +648,7 @@ describe("the file store", () => {
     });
 
     it(
-      "without permission to write preflight says so, and a try changes nothing (fault 38)",
+      "reports missing write permission in preflight, and a write attempt changes nothing",
       needs("root"),
       () => {
         chmodSync(live(), 0o644);
@@ -663,22 +663,18 @@ describe("the file store", () => {
       },
     );
 
-    it(
-      "without the right to give the owner back it fails and leaves nothing (fault 38)",
-      needs("root"),
-      () => {
-        chmodSync(live(), 0o644);
-        chmodSync(dirname(live()), 0o777);
-        const before = treeOf(root);
-        for (const verb of ["preflight", "replace"]) {
-          expect(child.run([root, path, verb], { uid: nobody }).answer).toEqual({
-            code: "store-write-failed",
-            params: { address: object, operation: "chown", cause: "EPERM" },
-          });
-        }
-        expect(treeOf(root)).toEqual(before);
-      },
-    );
+    it("fails and leaves nothing behind without permission to restore the owner", needs("root"), () => {
+      chmodSync(live(), 0o644);
+      chmodSync(dirname(live()), 0o777);
+      const before = treeOf(root);
+      for (const verb of ["preflight", "replace"]) {
+        expect(child.run([root, path, verb], { uid: nobody }).answer).toEqual({
+          code: "store-write-failed",
+          params: { address: object, operation: "chown", cause: "EPERM" },
+        });
+      }
+      expect(treeOf(root)).toEqual(before);
+    });
   });
 
   it("reads forty files with no handle left open after close", async () => {

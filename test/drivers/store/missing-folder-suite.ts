@@ -1,4 +1,4 @@
-// What every store of files does about the folder of a file, as a suite: it is missing, alone or not.
+// A shared suite for file stores: writing a file whose directory, or more than one parent, is missing.
 import {
   chmodSync,
   existsSync,
@@ -16,7 +16,7 @@ import { bytesOf, failure, staging } from "../../contract/store-contract.ts";
 import { treeOf } from "./files-support.ts";
 
 export interface FolderScene {
-  /** Of makeTree. */
+  /** The root returned by makeTree. */
   readonly root: string;
   readonly store: WritableStore & PreflightStore;
 }
@@ -24,7 +24,7 @@ export interface FolderScene {
 const fence = (): Promise<void> => Promise.resolve();
 
 export function describeMissingFolder(scene: () => FolderScene): void {
-  describe("of a folder that somebody moved away", () => {
+  describe("a missing directory", () => {
     const moved = fileAddress("m1", "/etc/kubernetes/pki/etcd/server.key");
     const parent = (): string => join(scene().root, "etc/kubernetes/pki");
 
@@ -32,7 +32,7 @@ export function describeMissingFolder(scene: () => FolderScene): void {
       [0o755, 0o755],
       [0o700, 0o700],
       [0o3775, 0o755],
-    ])("is made as its parent (%o) is, less what lets others write (%o)", async (mode, made) => {
+    ])("is created with its parent's mode (%o), minus write access for others (%o)", async (mode, made) => {
       chmodSync(parent(), mode);
       expect(await scene().store.preflight(moved)).toBeNull();
       expect(existsSync(join(parent(), "etcd"))).toBe(false);
@@ -42,7 +42,7 @@ export function describeMissingFolder(scene: () => FolderScene): void {
       expect(readFileSync(join(scene().root, moved.path), "utf8")).toBe("x");
     });
 
-    it("is not made for more than one missing folder, nor behind a link or outside of the trees", async () => {
+    it("is not created if its parent is also missing, behind a link, or outside the allowed trees", async () => {
       mkdirSync(join(scene().root, "etc/elsewhere"));
       symlinkSync("/etc/elsewhere", join(parent(), "linked"));
       symlinkSync("/etc/gone", join(parent(), "dangling"));
@@ -57,7 +57,7 @@ export function describeMissingFolder(scene: () => FolderScene): void {
       expect(treeOf(scene().root)).toEqual(before);
     });
 
-    it("is not made where a file has its name", async () => {
+    it("is not created if a file has its name", async () => {
       writeFileSync(join(parent(), "etcd"), "a file");
       expect(await failure(scene().store.stage(moved, bytesOf("x"), staging("absent")))).toMatchObject({
         code: "store-unreadable",

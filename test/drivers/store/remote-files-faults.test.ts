@@ -1,4 +1,5 @@
-// The store behind a shell in bad weather: links, devices, owners, labels, mounts, full disks, folders that are not safe.
+// Failure cases of the remote file store: symlinks, devices, owners, labels, mounts, full disks and unsafe
+// directories.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -87,8 +88,8 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     return error && { code: error.code, params: error.params };
   }
 
-  describe("links (fault 9)", () => {
-    it("reads and writes through a link inside the trees, and leaves the link a link", async () => {
+  describe("symlinks", () => {
+    it("reads and writes through a link inside the allowed trees, and preserves the link", async () => {
       writeFileSync(join(root, "etc/kubernetes/real.key"), "old\n", { mode: 0o600 });
       linkAt("../real.key");
       expect(await store.read(address)).toMatchObject({
@@ -103,7 +104,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(leftOvers(root)).toEqual([]);
     });
 
-    it("takes absolute targets below the root, and follows links of directories", async () => {
+    it("resolves absolute targets relative to the root, and follows directory links", async () => {
       renameSync(join(root, "etc/kubernetes/pki"), join(root, "etc/kubernetes/ssl"));
       symlinkSync("/etc/kubernetes/./ssl/", join(root, "etc/kubernetes/pki"));
       expect(await store.read(address)).toMatchObject({ link: "/etc/kubernetes/ssl/apiserver.key" });
@@ -111,7 +112,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(readFileSync(join(root, "etc/kubernetes/ssl/apiserver.key"), "utf8")).toBe("new\n");
     });
 
-    it("refuses a link that climbs out of the root, and reads nothing of this machine for one that is absolute", async () => {
+    it("rejects a link that escapes the root, and reads no host file through an absolute link", async () => {
       const target = "../../../../../../../../../../etc/hostname";
       linkAt(target);
       const refused = { code: "store-link-refused", params: { address: object, target } };
@@ -122,7 +123,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(await store.read(address)).toEqual({ state: "absent", address, danglingLink });
     });
 
-    it("reads through a link that leaves the trees and says so, but writes only into allowed ones", async () => {
+    it("reads through a link that leaves the allowed trees and reports it, but writes only inside them", async () => {
       for (const folder of ["data", "data2"]) {
         mkdirSync(join(root, folder));
         writeFileSync(join(root, folder, "a.key"), "old\n", { mode: 0o600 });
@@ -140,7 +141,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(readFileSync(join(root, "data/a.key"), "utf8")).toBe("new\n");
     });
 
-    it("refuses to commit when a parent became a link out of the trees after staging", async () => {
+    it("refuses to commit if a parent became a link out of the allowed trees after staging", async () => {
       const staged = await store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       mkdirSync(join(root, "evil"));
       renameSync(join(root, "etc/kubernetes/pki"), join(root, "evil/pki"));
@@ -149,7 +150,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(readFileSync(join(root, "evil/pki/apiserver.key"), "utf8")).toBe("old\n");
     });
 
-    it("gives up on loops with ELOOP and on 41 links, not on 40", async () => {
+    it("fails with ELOOP on a loop or 41 links, but follows 40", async () => {
       linkAt("apiserver.key");
       const loop = { code: "store-unreadable", params: { address: object, reason: "ELOOP" } };
       expect(await failure(store.read(address))).toMatchObject(loop);
@@ -179,7 +180,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     await expectNotRegular({ device: "character-device", block: "block-device" });
   });
 
-  it("says the type of what is no regular file, and never hangs (fault 10)", async () => {
+  it("reports the type of a non-regular file, without hanging", async () => {
     execFileSync("mkfifo", [join(root, "etc/kubernetes/fifo")]);
     await expectNotRegular({ fifo: "fifo", "": "directory" });
     expect((await failure(store.read(fileAddress("m1", "/")))).params).toEqual({
@@ -188,7 +189,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     });
   });
 
-  it("tells where a dangling link leads, and does not create there (fault 10)", async () => {
+  it("reports the target of a dangling link, and does not create it", async () => {
     linkAt("../gone/./deeper.key");
     const target = "/etc/kubernetes/gone/deeper.key";
     const seen = await store.read(address);
@@ -199,7 +200,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
 
   describeMissingFolder(() => ({ root, store }));
 
-  it("tells absent from what cannot be looked at", async () => {
+  it("distinguishes absent from unreadable", async () => {
     const missing = fileAddress("m1", "/etc/none/of/this");
     expect(await store.read(missing)).toEqual({ state: "absent", address: missing, danglingLink: null });
     const reasons = await Promise.all(
@@ -226,7 +227,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     }
   });
 
-  it("lists names, and says null for what is no directory", async () => {
+  it("lists names, and returns null for a non-directory", async () => {
     for (const name of [".hidden", "with space", "a\nb", "ü", "*"])
       writeFileSync(join(dirname(live()), name), "");
     writeFileSync(Buffer.concat([Buffer.from(`${dirname(live())}/`), Buffer.from([0xff])]), "");
@@ -245,8 +246,8 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     expect(await store.list(address)).toBeNull();
   });
 
-  describe("mode, owner, time, labels (fault 13)", () => {
-    it("a key of 0644 ends 0600, with names that a shell would take apart", async () => {
+  describe("mode, owner, time and labels", () => {
+    it("changes a key's mode from 0644 to 0600, even with shell metacharacters in names", async () => {
       const odd = fileAddress("m1", `/etc/kubernetes/it's "a" $(key) \n-n *`);
       writeFileSync(join(root, odd.path), "old\n", { mode: 0o644 });
       const staged = await store.stage(odd, bytesOf("new\n"), staging(sha256("old\n")));
@@ -267,7 +268,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(statSync(live())).toMatchObject({ uid: 0, gid: 4321 });
     });
 
-    it("restores a time: to the microsecond, or to the second where touch knows no better", async () => {
+    it("restores a time to the microsecond, or to the second if touch is less precise", async () => {
       const old = setsWholeSeconds(shell) ? 1_700_000_000_000 : 1_700_000_000_123.457;
       utimesSync(live(), old / 1000 + 0.4e-6, old / 1000 + 0.4e-6);
       const before = await store.read(address);
@@ -280,7 +281,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(await store.read(address)).toEqual(before);
     });
 
-    // busybox has no getfattr, and no options of cp for labels.
+    // busybox has no getfattr, and its cp cannot preserve labels.
     if (shell !== "busybox")
       it("keeps labels, and restores those that are given", needs("extended-attributes"), async () => {
         execFileSync("setfattr", ["-n", "user.note", "-v", "kept = it's\n", live()]);
@@ -300,7 +301,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(await store.read(address, { labels: true })).toMatchObject({ attributes: { xattrs } });
       });
 
-    it("gives the folders of a path before a write", async () => {
+    it("returns the mode and owner of each parent directory before a write", async () => {
       chmodSync(join(root, "etc"), 0o751);
       const seen = await store.read(address, { labels: true });
       const folders = ["", "etc", "etc/kubernetes", "etc/kubernetes/pki"].map((folder) => {
@@ -312,7 +313,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
   });
 
   describe("temporary files", () => {
-    it("that somebody changed or removed are not made live", async () => {
+    it("are not committed if they were changed or removed", async () => {
       const staged = await store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       const temporary = join(root, staged.temporary);
       const unverified = (cause: string): unknown => writeFailure("verify-temporary", cause);
@@ -326,7 +327,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(readFileSync(live(), "utf8")).toBe("old\n");
     });
 
-    it("are handed to a newer lock: the older name makes nothing live any more", async () => {
+    it("are adopted by a newer lock, after which the old name cannot be committed", async () => {
       const staged = await store.stage(address, bytesOf("new\n"), staging(sha256("old\n")));
       const adopted = await store.adopt(staged, 9);
       expect(adopted.temporary).toBe(`/etc/kubernetes/pki/.perennial-${run}-9-apiserver.key`);
@@ -339,7 +340,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect((await failure(store.adopt(staged, 13))).code).toBe("store-write-failed");
     });
 
-    it("of newer tokens, other names and other directories survive a sweep", async () => {
+    it("survive a sweep if they have a newer token, another name or another directory", async () => {
       const names = [`.perennial-${run}-6-a`, `.perennial-${run}-8-a`, ".perennial-notes", "x.tmp"];
       for (const name of names) writeFileSync(join(dirname(live()), name), "");
       writeFileSync(join(root, "etc/kubernetes", `.perennial-${run}-1-a`), "");
@@ -348,7 +349,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(leftOvers(root)).toContain(`etc/kubernetes/.perennial-${run}-1-a`);
     });
 
-    it("of a creation that died between its two names are finished by the next commit", async () => {
+    it("from a creation interrupted between link and unlink are completed by the next commit", async () => {
       rmSync(live());
       const staged = await store.stage(address, bytesOf("new\n"), staging("absent"));
       execFileSync("ln", [join(root, staged.temporary), live()]);
@@ -356,7 +357,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       expect(readdirSync(dirname(live()))).toEqual(["apiserver.key"]);
     });
 
-    it("have room for the longest name", async () => {
+    it("work for the longest possible file name", async () => {
       const long = fileAddress("m1", `/etc/kubernetes/${"ü".repeat(127)}`);
       const staged = await store.stage(long, bytesOf("x"), staging("absent"));
       expect(await store.commit(staged, { fence })).toBe("written");
@@ -364,9 +365,9 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     });
   });
 
-  describe("folders that others may write to", () => {
+  describe("directories that others can write to", () => {
     it(
-      "are all named, and the advice makes them safe without locking their user out",
+      "are all reported, and the advised fix secures them without locking out their user",
       needs("root"),
       async () => {
         const [outer, inner] = [join(root, "etc"), join(root, "etc/kubernetes")];
@@ -389,7 +390,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       },
     );
 
-    it("are read, and refused for a change; a sticky one is not", needs("root"), async () => {
+    it("can be read but not written, unless they are sticky", needs("root"), async () => {
       const folder = join(root, "etc/kubernetes");
       const refused = (uid: string, mode: string): unknown => ({
         code: "store-write-failed",
@@ -415,15 +416,15 @@ describeShells(shells, "the remote file store, %s", (shell) => {
     });
   });
 
-  describe("failures on the way (faults 14, 37, 38)", () => {
-    it("preflight changes nothing and has nothing to say where a write would do", async () => {
+  describe("write failures", () => {
+    it("changes and reports nothing in preflight if a write would succeed", async () => {
       const before = [treeOf(root), statSync(live()).mtimeMs, statSync(dirname(live())).mtimeMs];
       expect(await foreseen()).toBeNull();
       expect(await store.preflight(fileAddress("m1", "/etc/kubernetes/new.conf"))).toBeNull();
       expect([treeOf(root), statSync(live()).mtimeMs, statSync(dirname(live())).mtimeMs]).toEqual(before);
     });
 
-    it("chattr +i and +a are EPERM, found beforehand too", needs("immutable-files"), async () => {
+    it("reports EPERM for chattr +i and +a, also in preflight", needs("immutable-files"), async () => {
       for (const flag of ["i", "a"]) {
         execFileSync("chattr", [`+${flag}`, live()]);
         try {
@@ -447,7 +448,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         mounted.push(point);
       }
 
-      it("a bind-mounted single file is EBUSY, found beforehand too, and never written in place", async () => {
+      it("reports EBUSY for a bind-mounted file, also in preflight, and never writes in place", async () => {
         const other = join(root, "other.key");
         writeFileSync(other, "old\n", { mode: 0o600 });
         mountAt(live(), "--bind", other);
@@ -459,7 +460,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(leftOvers(root)).toEqual([]);
       });
 
-      it("a read-only file system is EROFS, found beforehand too", async () => {
+      it("reports EROFS for a read-only file system, also in preflight", async () => {
         const folder = dirname(live());
         mountAt(folder, "--bind", folder);
         mount("-o", "remount,bind,ro", folder);
@@ -467,7 +468,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(await failure(replace())).toEqual(writeFailure("create", "EROFS"));
       });
 
-      it("a full disk is ENOSPC, found beforehand too, and leaves no temporary file (fault 37)", async () => {
+      it("reports ENOSPC for a full disk, also in preflight, and leaves no temporary file", async () => {
         const folder = dirname(live());
         mountAt(folder, "-t", "tmpfs", "-o", "size=64k,mode=755", "tmpfs");
         writeFileSync(live(), "old\n", { mode: 0o600 });
@@ -480,7 +481,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       });
     });
 
-    describe("with programs that fail or are old", () => {
+    describe("with failing or old programs", () => {
       const said: string[] = [];
       const strange = openLocalShell({
         shell,
@@ -489,7 +490,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       afterAll(() => strange.close());
       afterEach(() => said.splice(0));
 
-      it("a failing fsync is fatal and leaves nothing; that of the folder is told, though the bytes are live", async () => {
+      it("leaves nothing after a failed file fsync, and reports a failed directory fsync though the content is live", async () => {
         const failing = "{ echo 'x: fsync failed: Input/output error' >&2; return 1; }";
         const before = treeOf(root);
         said.push(`dd() ${failing}`);
@@ -502,7 +503,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(readFileSync(live(), "utf8")).toBe("new\n");
       });
 
-      it("a disk that gives other bytes back is found out before the name is used", async () => {
+      it("detects content that reads back differently before renaming", async () => {
         const expected = sha256("new\n");
         said.push("cat() { command cat >/dev/null; echo bad; }");
         expect(await failure(replace(open({ host: strange })))).toEqual({
@@ -512,7 +513,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(leftOvers(root)).toEqual([]);
       });
 
-      it("a file that appears just before the new name is given is not overwritten", async () => {
+      it("does not overwrite a file that appears just before the rename", async () => {
         const old = open({ host: strange });
         rmSync(live());
         const staged = await old.stage(address, bytesOf("new\n"), staging("absent"));
@@ -524,7 +525,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(readFileSync(live(), "utf8")).toBe("theirs\n");
       });
 
-      it("mv and ln without -T, sync without names: the same comes out", async () => {
+      it("works with mv and ln without -T, and sync without file arguments", async () => {
         for (const name of ["mv", "ln"]) {
           said.push(
             `${name}() { case $1 in -*T*) echo "${name}: unrecognized option: T" >&2; return 1 ;; esac; command ${name} "$@"; }`,
@@ -543,10 +544,10 @@ describeShells(shells, "the remote file store, %s", (shell) => {
       });
     });
 
-    describe("as a user who may not (fault 38)", needs("root"), () => {
+    describe("as an unprivileged user", needs("root"), () => {
       const asGuest = (): RemoteFileStore => open({ host: guest });
 
-      it("look: EACCES and not absent", async () => {
+      it("reports EACCES instead of absent without read permission", async () => {
         chmodSync(dirname(live()), 0o700);
         const unreadable = { code: "store-unreadable", params: { address: object, reason: "EACCES" } };
         expect(await failure(asGuest().read(address))).toMatchObject(unreadable);
@@ -556,7 +557,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(await failure(asGuest().list(folder))).toMatchObject({ params: { reason: "EACCES" } });
       });
 
-      it("write: preflight says so, and a try changes nothing", async () => {
+      it("reports missing write permission in preflight, and a write attempt changes nothing", async () => {
         chmodSync(live(), 0o644);
         const before = treeOf(root);
         expect(await foreseen(asGuest())).toEqual(writeFailure("create", "EACCES"));
@@ -564,7 +565,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(treeOf(root)).toEqual(before);
       });
 
-      it("give the owner back: EPERM, and nothing is left", async () => {
+      it("fails with EPERM and leaves nothing behind if it cannot restore the owner", async () => {
         chmodSync(live(), 0o644);
         chmodSync(dirname(live()), 0o1777);
         const before = treeOf(root);
@@ -573,7 +574,7 @@ describeShells(shells, "the remote file store, %s", (shell) => {
         expect(treeOf(root)).toEqual(before);
       });
 
-      it("but in a tree of his own he may", async () => {
+      it("writes in a tree that the user owns", async () => {
         for (const entry of ["", "etc", "etc/kubernetes", "etc/kubernetes/pki", path])
           chownSync(join(root, entry), nobody, nobody);
         expect(await foreseen(asGuest())).toBeNull();

@@ -1,4 +1,4 @@
-// The store behind a shell: the contract of stores in dash, and what could differ in bash and where there is nothing but busybox.
+// The remote file store: the store contract in dash, and the cases that could differ in bash or with only busybox.
 import {
   chmodSync,
   linkSync,
@@ -108,7 +108,7 @@ describeShells(shells, "with %s", (shell) => {
     const contents = (): readonly string[] =>
       names.map((name) => readFileSync(join(root, pathOf(name)), "utf8"));
 
-    it("is looked at by the script that renames: the newest claim is ours, whatever else lies there", async () => {
+    it("is checked by the rename script, which finds the newest claim and ignores other files", async () => {
       for (const name of ["00000003", "00000007", "00000007.free", "00000009.free", ".new-1", "12", "x"])
         claim(name);
       const report = await open().commitAll?.([await stageAll()], { fence });
@@ -120,7 +120,7 @@ describeShells(shells, "with %s", (shell) => {
       ["has gone to another", ["00000007", "000000010"], 10],
       ["has gone to another, long ago", ["00000007", "100000000000008"], 100_000_000_000_008],
       ["is not there any more", [], 0],
-    ] as const)("%s: nothing is changed, although the fence let it pass", async (_, claims, found) => {
+    ] as const)("%s: nothing is changed, even though the fence check passed", async (_, claims, found) => {
       for (const name of claims) claim(name);
       const staged = await stageAll();
       const error = { code: "lock-lost", params: { path: join(root, "lock"), token: 7, found } };

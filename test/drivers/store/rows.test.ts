@@ -1,4 +1,4 @@
-// The store of a database's values keeps the contract of all stores on real servers, and what only databases can do wrong.
+// The store for database values against real servers: the store contract, and database-specific failures.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
   addressAt,
@@ -58,7 +58,7 @@ for (const product of ["mysql", "postgresql"] as const)
       return new Map(rows.map(([key, value]) => [textOf(key) ?? "", textOf(value)]));
     }
 
-    /** What runs keep beside the tables. */
+    /** Run state stored outside the tables. */
     async function runTables(): Promise<readonly string[]> {
       const { rows } = await admin.run(
         `SELECT table_name FROM information_schema.tables WHERE ${admin.dialect.here}`,
@@ -128,7 +128,7 @@ for (const product of ["mysql", "postgresql"] as const)
       { rivals: 20, commits: 40, hasOnlyBytes: true },
     );
 
-    /** Without a key that is unique, so that capitals and blanks may be all that tells two rows apart. */
+    /** The table has no unique key, so two rows may differ only in case or whitespace. */
     const settings = async (): Promise<void> => {
       for (const table of await runTables()) await admin.run(`DROP TABLE ${name(table)}`);
       await fresh("settings", `${name("key")} VARCHAR(200), ${name("value")} VARCHAR(40)`);
@@ -136,7 +136,7 @@ for (const product of ["mysql", "postgresql"] as const)
         await put("settings", key, bytesOf(`old ${key}`), "text");
     };
 
-    it("writes exact texts into the rows that are meant, and keeps the old ones under the run's name until they are back", async () => {
+    it("writes exact values to the intended rows, and keeps backups under the run's name until they are restored", async () => {
       await settings();
       const before = await rowsOf("settings", true);
       const store = open();
@@ -172,7 +172,7 @@ for (const product of ["mysql", "postgresql"] as const)
       store.close();
     });
 
-    it("changes none of a commit's values when one of them is another's by now", async () => {
+    it("changes none of a commit's values if another writer has changed one", async () => {
       await settings();
       const store = open();
       const staged = await Promise.all(
@@ -192,7 +192,7 @@ for (const product of ["mysql", "postgresql"] as const)
       store.close();
     });
 
-    it("refuses before the first write what the column would cut off", async () => {
+    it("rejects a value that the column would truncate before the first write", async () => {
       await settings();
       const store = open();
       const staged = store.stage(at("settings", "ca"), bytesOf("x".repeat(41)), staging(sha256("old ca")));
@@ -207,7 +207,7 @@ for (const product of ["mysql", "postgresql"] as const)
       store.close();
     });
 
-    it("takes a table and a database that are not there for no value, and a NULL for none that can be replaced", async () => {
+    it("treats a missing table or database as absent, and a NULL value as unreadable", async () => {
       await settings();
       await admin.run(`INSERT INTO ${name("settings")} VALUES (`, text("none"), ", NULL)");
       const store = open();
@@ -221,7 +221,7 @@ for (const product of ["mysql", "postgresql"] as const)
       store.close();
     });
 
-    it("finds out what a COMMIT did whose answer was lost", async () => {
+    it("determines the outcome of a COMMIT whose response was lost", async () => {
       await settings();
       for (const isDone of [true, false]) {
         let isCut = false;
@@ -250,7 +250,7 @@ for (const product of ["mysql", "postgresql"] as const)
       }
     });
 
-    /** Of the transaction that changes the setting, not of those around it. */
+    /** Detects the transaction that changes the setting, as opposed to the ones before and after it. */
     async function hasWritten(database: Database): Promise<boolean> {
       const { rows } = await database.run(
         `SELECT ${database.dialect.read("value", true)} FROM ${name("settings")} WHERE `,

@@ -19,9 +19,9 @@ export interface PodWish {
   readonly uid?: string;
   readonly attempt?: number;
   readonly source?: "file" | "api";
-  /** A line for sh. */
+  /** A shell command line. */
   readonly line?: string;
-  /** Puts the container into a sandbox that is there. */
+  /** Adds the container to an existing sandbox. */
   readonly sandbox?: string;
 }
 
@@ -33,7 +33,7 @@ export interface MadePod {
 export interface Containerd extends Daemon {
   readonly socket: string;
   makePod(wish: PodWish): Promise<MadePod>;
-  /** Where its streaming server leads to that port of a sandbox, once. */
+  /** Returns a single-use URL of the streaming server for a port of the sandbox. */
   portForward(sandbox: string, port: number): Promise<URL>;
   ctr(...args: readonly string[]): string;
 }
@@ -99,7 +99,7 @@ const map = (field: number, entries: Readonly<Record<string, string>>): ProtoFie
     ]),
   ]);
 
-/** As the kubelet does, which leaves dead sandboxes for a while: no name is given twice. */
+/** Never reuse a name, like the kubelet, which keeps dead sandboxes for a while. */
 let sandboxAttempt = 0;
 
 async function makePod(socket: string, folder: string, wish: PodWish): Promise<MadePod> {

@@ -1,4 +1,4 @@
-// A server with folders of its own, stopped by its pid; nothing of it is left mounted.
+// A daemon with its own directories. It is stopped by PID and leaves no mounts behind.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
@@ -18,7 +18,7 @@ export function newFolder(): string {
   return mkdtempSync(join(tmpdir(), "perennial-process-"));
 }
 
-/** Resolves when `isUp` does not throw any more. */
+/** Resolves once `isUp` no longer throws. */
 export async function startDaemon(
   folder: string,
   [program = "", ...args]: readonly string[],

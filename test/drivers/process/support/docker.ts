@@ -1,4 +1,4 @@
-// A real dockerd on folders and a containerd of its own, with pods as dockershim would name and label them.
+// A real dockerd with its own directories and containerd, and pods named and labelled as dockershim would.
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import { buildImage, command, imageName, politeLine } from "./image.ts";
 export interface Docker extends Daemon {
   readonly socket: string;
   docker(...args: readonly string[]): string;
-  /** A sandbox and a container; their ids. */
+  /** Creates a sandbox and a container, and returns their IDs. */
   makePod(name: string, line?: string): { readonly sandbox: string; readonly container: string };
 }
 
@@ -34,7 +34,7 @@ export async function startDocker(): Promise<Docker> {
 
   docker("load", "-q", "-i", buildImage(folder, programPath("busybox")));
 
-  // As the kubelet does, which leaves dead sandboxes for a while: no name is given twice.
+  // Never reuse a name, like the kubelet, which keeps dead sandboxes for a while.
   let attempt = 0;
   function make(name: string, container: string, type: string, line: string): string {
     const labels = {
@@ -71,7 +71,10 @@ export async function startDocker(): Promise<Docker> {
   };
 }
 
-/** Left alone, dockerd takes the machine's containerd when there is one: its end would be ours, and our containers would be its. */
+/**
+ * Starts a private containerd. By default, dockerd would use the machine's containerd and share its lifetime and
+ * containers.
+ */
 async function startOwnContainerd(): Promise<Daemon & { readonly socket: string }> {
   const folder = newFolder();
   const socket = join(folder, "containerd.sock");

@@ -1,4 +1,4 @@
-// An image archive with nothing but busybox, as `docker load` and `ctr images import` take it.
+// An image archive with only busybox, for `docker load` and `ctr images import`.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -6,16 +6,16 @@ import { dirname, join } from "node:path";
 
 export const imageName = "localhost/perennial-test:1";
 
-/** Ends at SIGTERM like a good server. */
+/** Exits on SIGTERM. */
 export const politeLine = "trap 'exit 0' TERM INT; while :; do sleep 1 & wait $!; done";
-/** As a server that hangs. */
+/** Simulates a hung server. */
 export const deafLine = "trap '' TERM; while :; do sleep 1; done";
 
 export function command(line: string): readonly string[] {
   return ["/bin/busybox", "sh", "-c", line];
 }
 
-/** Writes the archive into `folder`; its path. Busybox comes with the libraries that it is linked to. */
+/** Writes the archive into `folder` and returns its path. It includes the libraries that busybox is linked to. */
 export function buildImage(folder: string, busybox: string): string {
   const tree = join(folder, "tree");
   const copy = (from: string, to: string): void => {

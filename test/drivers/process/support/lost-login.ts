@@ -1,11 +1,11 @@
-// A master whose kube-vip logs in with a certificate that has ended.
+// A control-plane node whose kube-vip authenticates with an expired certificate.
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { breaks, issuedAt } from "../../../support/broken-control-planes.ts";
 import { type CliResult, runCli } from "../../../support/cli.ts";
 import { controlPlane } from "../../../support/control-plane.ts";
 
-/** What `check` answers. The kubelet knows `socket` as `/run/NAME`. */
+/** Returns the result of `check`. The kubelet refers to `socket` as `/run/NAME`. */
 export async function lostLogin(name: string, socket: string): Promise<CliResult> {
   const root = await controlPlane({ issuedAt });
   await breaks["a static pod logs in with a certificate that has ended"]!(root);

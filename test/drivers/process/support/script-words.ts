@@ -1,4 +1,4 @@
-// The words of `plan --script` for what runs, by themselves: the same shell text, and commands of a test's own after it.
+// Runs test commands with the process-control shell functions of `plan --script`.
 import { spawn } from "node:child_process";
 import { scriptMessages } from "../../../../src/report/script/messages.ts";
 import { common, scriptBase } from "../../../../src/core/shell/shell.gen.ts";
@@ -9,7 +9,7 @@ export interface ScriptEnd {
   readonly out: string;
 }
 
-/** Runs `commands` under dash, with `folder` as working folder and as what the script takes for its root. */
+/** Runs `commands` under dash, with `folder` as the working directory and the script's root. */
 export function inScript(
   commands: string,
   folder: string,

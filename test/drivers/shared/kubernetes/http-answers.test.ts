@@ -1,4 +1,4 @@
-// Requests on a kept connection that the server closes.
+// Requests on a keep-alive connection that the server closes.
 import { once } from "node:events";
 import { Agent } from "node:https";
 import { afterAll, describe, expect, it } from "vitest";
@@ -9,7 +9,7 @@ import { closeServers, https, servingPair } from "../../../support/tls-server.ts
 
 afterAll(closeServers);
 
-describe("a kept connection that is closed without a response", () => {
+describe("a keep-alive connection that is closed without a response", () => {
   it.each([
     { method: "GET", outcome: 200, requests: 3 },
     { method: "PATCH", outcome: "ECONNRESET", requests: 2 },

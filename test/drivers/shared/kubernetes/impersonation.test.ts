@@ -27,7 +27,7 @@ describe("a kubeconfig with `as`", needs("api-server", "kubectl"), () => {
   });
   afterAll(() => made.server.stop());
 
-  it("has the rights of the impersonated user", async () => {
+  it("has the permissions of the impersonated user", async () => {
     const kube = await open(writeKubeconfig({ as: "alice" }));
     const error = await errorOf(kube.list("/api/v1/namespaces/default/secrets"));
     kube.close();

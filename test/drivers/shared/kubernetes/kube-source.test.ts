@@ -1,4 +1,4 @@
-// Which kubeconfig is taken, in kubectl's order.
+// Kubeconfig selection, in kubectl's order of precedence.
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -22,8 +22,8 @@ const inPod = { KUBERNETES_SERVICE_HOST: "fd00::1", KUBERNETES_SERVICE_PORT: "44
 const source = (environment: Readonly<Record<string, string>>, kubeconfig: string | null = null) =>
   kubeSource({ environment, kubeconfig, accountFolder: made.pod });
 
-describe("the source of the way to a cluster", () => {
-  it("is the named file, then KUBECONFIG, then the home's, then the pod's account", () => {
+describe("the source of the cluster connection", () => {
+  it("is the specified file, then KUBECONFIG, then the home directory, then the pod's service account", () => {
     const { home, other, pod } = made;
     const all = { ...inPod, HOME: home, KUBECONFIG: `:/not/there:${other}:${other}` };
     expect(source(all, "/named")).toEqual({ kind: "files", paths: ["/named"] });
@@ -33,7 +33,7 @@ describe("the source of the way to a cluster", () => {
     expect(source({ HOME: "/none" })).toEqual({ kind: "none", tried: ["/none/.kube/config"] });
   });
 
-  it("is told by name when it is not there or cannot be read", async () => {
+  it("is named in the error if it is missing or unreadable", async () => {
     const options = { environment: { HOME: "/none" }, context: null };
     expect(await errorOf(openKubeSource(source({ HOME: "/none" }), options))).toMatchObject({
       code: "kubeconfig-missing",
@@ -45,7 +45,7 @@ describe("the source of the way to a cluster", () => {
     });
   });
 
-  it("names the server and the namespace of a pod", async () => {
+  it("provides the server and the namespace inside a pod", async () => {
     const access = await openKubeSource(source({ ...inPod, HOME: "/none" }), {
       environment: inPod,
       context: null,

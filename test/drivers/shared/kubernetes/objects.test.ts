@@ -1,4 +1,4 @@
-// Writes to API objects, where the server's answer could reveal a key.
+// Writes to API objects, where the server's response could reveal a key.
 import { expect, it } from "vitest";
 import { AppError } from "../../../../src/core/model/errors.ts";
 import { toApiObject } from "../../../../src/drivers/shared/kubernetes/object-fields.ts";

@@ -1,4 +1,4 @@
-// The rules of the client against small servers that answer as API servers do.
+// The Kubernetes client against fake API servers.
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
@@ -46,7 +46,7 @@ interface Entries {
   readonly cluster?: object;
 }
 
-/** The kubeconfig stands in a folder of its own, which is where its paths begin. */
+/** The kubeconfig is in its own directory, which its relative paths resolve against. */
 async function clientFor(port: number, entries: Entries = {}, folder = freshFolder()): Promise<KubeClient> {
   const kubeconfig = join(folder, "config");
   writeFileSync(
@@ -85,8 +85,8 @@ function say(
 const status = (code: number, reason: string, message = "") => ({ kind: "Status", code, reason, message });
 const queryOf = ({ url = "" }: IncomingMessage): URLSearchParams => new URL(url, "https://x").searchParams;
 
-describe("who asks", () => {
-  it("shows the certificate of the kubeconfig, on one connection for all requests", async () => {
+describe("authentication", () => {
+  it("presents the kubeconfig's certificate, on one connection for all requests", async () => {
     const seen = new Set<string>();
     const kube = await clientOf((request, response) => {
       const socket = request.socket as TLSSocket;
@@ -97,7 +97,7 @@ describe("who asks", () => {
     expect([...seen]).toEqual([expect.stringMatching(/^admin \d+$/)]);
   });
 
-  it("shows the token that its file has at the moment", async () => {
+  it("sends the current content of the token file", async () => {
     const tokens: string[] = [];
     const folder = freshFolder();
     writeFileSync(join(folder, "token"), "one\n");
@@ -116,7 +116,7 @@ describe("who asks", () => {
     expect(tokens).toEqual(["Bearer one", "Bearer two"]);
   });
 
-  it("shows a name and a password", async () => {
+  it("sends a username and password", async () => {
     const kube = await clientOf(
       (request, response) => say(response, { login: request.headers.authorization }),
       {
@@ -126,7 +126,7 @@ describe("who asks", () => {
     expect(await kube.get(things)).toEqual({ login: `Basic ${Buffer.from("me:päss").toString("base64")}` });
   });
 
-  it("is told by file and entry when a file of it is not there", async () => {
+  it("reports the file and kubeconfig entry if a credential file is missing", async () => {
     const folder = freshFolder();
     const kube = await clientFor(1, { user: { tokenFile: "none/token" } }, folder);
     expect(await errorOf(kube.get(things))).toMatchObject({
@@ -144,7 +144,7 @@ describe("who asks", () => {
 describe("a credential plugin", () => {
   const apiVersion = "client.authentication.k8s.io/v1";
 
-  /** Gives the tokens t1, t2, … and keeps what it was told. */
+  /** A plugin that returns the tokens t1, t2, … and records its input. */
   async function withPlugin(lines: string, answer: RequestListener): Promise<readonly [KubeClient, string]> {
     const folder = freshFolder();
     const script = `#!/bin/sh
@@ -165,7 +165,7 @@ ${lines}
   const echo: RequestListener = (request, response) =>
     say(response, { login: request.headers.authorization });
 
-  it("is asked once, without a person, for all who ask at the same time", async () => {
+  it("runs once, non-interactively, for concurrent requests", async () => {
     const [kube, folder] = await withPlugin(print(), echo);
     const answers = await Promise.all([kube.get(things), kube.get(things)]);
     const logins = [...answers, await kube.get(things)].map((answer) => answer?.["login"]);
@@ -179,7 +179,7 @@ ${lines}
     expect(more).toEqual([]);
   });
 
-  it("is asked again when what it gave has expired, or is refused", async () => {
+  it("runs again if its credential has expired or is rejected", async () => {
     const past = new Date(expired.notAfter).toISOString();
     const [expiring] = await withPlugin(print(`,"expirationTimestamp":"${past}"`), echo);
     expect([await expiring.get(things), await expiring.get(things)]).toEqual([
@@ -196,7 +196,7 @@ ${lines}
   it.each([
     ["fails", "echo 'log in first' >&2; exit 1", "plugin-failed", "./plugin: log in first"],
     ["gives nothing", "echo '{}'", "plugin-answer", "./plugin"],
-  ])("that %s is named, without its arguments", async (_, lines, fault, detail) => {
+  ])("that %s is reported without its arguments", async (_, lines, fault, detail) => {
     const [kube] = await withPlugin(lines, echo);
     const error = await errorOf(kube.get(things));
     expect(error).toMatchObject({
@@ -207,8 +207,8 @@ ${lines}
   });
 });
 
-describe("an answer", () => {
-  it.each([429, 503])("of %i with Retry-After is asked for again", async (code) => {
+describe("a response", () => {
+  it.each([429, 503])("with status %i and Retry-After is retried", async (code) => {
     let asked = 0;
     const kube = await clientOf((_, response) => {
       if (++asked === 1) say(response, status(code, "TooManyRequests"), code, { "retry-after": "0" });
@@ -217,7 +217,7 @@ describe("an answer", () => {
     expect(await kube.get(things)).toEqual({ asked: 2 });
   });
 
-  it("that would come after the deadline is not waited for", async () => {
+  it("is not awaited if it would arrive after the deadline", async () => {
     const kube = await clientOf((_, response) =>
       say(response, status(503, "ServiceUnavailable", "starting"), 503, { "retry-after": "60" }),
     );
@@ -227,7 +227,7 @@ describe("an answer", () => {
     });
   });
 
-  it("that does not come is a timeout, and the caller's own end is the caller's", async () => {
+  it("that never arrives causes a timeout, or the caller's error on abort", async () => {
     const { port } = await silent();
     const kube = await clientFor(port);
     expect(await errorOf(kube.get(things, { deadlineMs: 50 }))).toMatchObject({
@@ -240,7 +240,7 @@ describe("an answer", () => {
     await expect(asked).rejects.toThrow("enough");
   });
 
-  it("that is too long is given up", async () => {
+  it("is abandoned if it is too large", async () => {
     const kube = await clientOf((_, response) => void response.end("x".repeat(100)));
     expect(await errorOf(kube.text(things, { limitBytes: 99 }))).toMatchObject({
       code: "api-answer-too-large",
@@ -249,7 +249,7 @@ describe("an answer", () => {
     expect(await kube.text(things, { limitBytes: 100 })).toHaveLength(100);
   });
 
-  it("of something that is no API is a refusal", async () => {
+  it("from a server that is not a Kubernetes API is an error", async () => {
     const kube = await clientOf((_, response) => void response.end("<html>Log in, please</html>"));
     expect(await errorOf(kube.get(things))).toMatchObject({
       code: "api-refused",
@@ -257,7 +257,7 @@ describe("an answer", () => {
     });
   });
 
-  it("of a server with an expired certificate, or of none, says so", async () => {
+  it("reports an expired server certificate or an absent server", async () => {
     const old = await servingPair(made.authority, expired);
     const { port } = await https(old, (_, response) => void response.end());
     const [free = 0] = await freePorts(1);
@@ -269,7 +269,7 @@ describe("an answer", () => {
 });
 
 describe("a path with a query", () => {
-  it("keeps it beside the client's own, and is named without it", async () => {
+  it("keeps the query next to the client's parameters, and omits it from errors", async () => {
     const urls: string[] = [];
     const kube = await clientOf((request, response) => {
       urls.push(request.url ?? "");
@@ -285,7 +285,7 @@ describe("a path with a query", () => {
   });
 });
 
-describe("another way to the server", () => {
+describe("a custom transport", () => {
   it("carries all requests on one stream, which need not be a socket", async () => {
     const { port } = await https(made.server, (_, response) => say(response, { port }));
     const dialled: unknown[] = [];
@@ -303,8 +303,8 @@ describe("another way to the server", () => {
   });
 });
 
-describe("the server's name", () => {
-  it("is the kubeconfig's tls-server-name, and counts unless the kubeconfig says otherwise", async () => {
+describe("the server name", () => {
+  it("comes from tls-server-name, and is verified unless the kubeconfig disables verification", async () => {
     const answer: RequestListener = (_, response) => say(response, {});
     const named = await clientOf(answer, { cluster: { "tls-server-name": "kubernetes" } });
     expect(await errorOf(named.get(things))).toMatchObject({ params: { reason: "server-name" } });
@@ -314,7 +314,7 @@ describe("the server's name", () => {
 });
 
 describe("a list", () => {
-  /** Three things, one a page; the second page is expired the first time. */
+  /** Three items, one per page. The first request for the second page fails as expired. */
   function pages(asked: string[], isExpiring: boolean): RequestListener {
     return (request, response) => {
       const query = queryOf(request);
@@ -347,7 +347,7 @@ describe("a list", () => {
     ]);
   });
 
-  it("comes in smaller pages when one is too large", async () => {
+  it("uses smaller pages if a page is too large", async () => {
     const limits: unknown[] = [];
     const ask: AskJson = async ({ query }) => {
       limits.push(query?.["limit"]);
@@ -364,7 +364,7 @@ describe("a watch", () => {
   const event = (type: string, resourceVersion: string): string =>
     `${JSON.stringify({ type, object: { metadata: { resourceVersion } } })}\n`;
 
-  it("goes on where it was when a connection ends, and lists anew what is too old", async () => {
+  it("resumes after a disconnect, and relists if its resource version is too old", async () => {
     const versions: string[] = [];
     const kube = await clientOf((request, response) => {
       const query = queryOf(request);
@@ -423,7 +423,7 @@ describe("a watch", () => {
       if (resourceVersion === "3") end.abort();
       else {
         await closeServers();
-        // Where nothing listens, once.
+        // Nothing listens on this port for the first attempt.
         void expect
           .poll(() => dialled.length)
           .toBe(2)
@@ -434,7 +434,7 @@ describe("a watch", () => {
     expect(dialled.length).toBeGreaterThan(2);
   });
 
-  it("of what the caller may not see fails", async () => {
+  it("fails without permission", async () => {
     const kube = await clientOf((_, response) => say(response, status(403, "Forbidden"), 403));
     const options = { resourceVersion: "1", signal: AbortSignal.timeout(60_000) };
     const events = kube.watch(things, options)[Symbol.asyncIterator]();

@@ -1,4 +1,4 @@
-// Ports inside pods, against a stand-in for the kubelet; real-api-server.test.ts has a real API server between the two.
+// Port forwarding against a fake kubelet. real-api-server.test.ts adds a real API server in between.
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { createServer, type Socket } from "node:net";
@@ -21,7 +21,7 @@ import { closeServers, https, servingPair } from "../../../support/tls-server.ts
 const made = {} as { kube: KubeClient; port: number; inner: ReturnType<typeof createServer> };
 const sockets: Socket[] = [];
 
-/** Of a server that answers `status` to what it does not forward. */
+/** Uses a server that responds with `status` to requests that it does not forward. */
 async function clientOf(status: number, onUpgrade?: typeof forwardPort): Promise<KubeClient> {
   const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
   const answer = { kind: "Status", reason: "NotFound", message: 'pods "web" not found' };
@@ -58,7 +58,7 @@ const connect = (port: number, signal = AbortSignal.timeout(60_000)): Promise<Du
   made.kube.connect({ namespace: "shop", name: "web", port }, signal);
 
 describe("a port inside a pod", () => {
-  it("carries bytes of any size both ways", async () => {
+  it("transfers data of any size in both directions", async () => {
     const stream = await connect(made.port);
     const sent = Buffer.alloc(300_000, "0123456789abcdef-");
     stream.write(sent.subarray(0, 1));
@@ -73,7 +73,7 @@ describe("a port inside a pod", () => {
     expect(Buffer.concat(chunks).equals(sent)).toBe(true);
   });
 
-  it("ends when the process in the pod ends the connection", async () => {
+  it("closes when the process in the pod closes the connection", async () => {
     const stream = await connect(made.port);
     stream.write("x");
     await once(stream, "data");
@@ -82,7 +82,7 @@ describe("a port inside a pod", () => {
     await once(stream, "end");
   });
 
-  it("fails when the way to it breaks off", async () => {
+  it("fails if the connection is interrupted", async () => {
     const ways: Duplex[] = [];
     const kube = await clientOf(500, (request, socket) => {
       ways.push(socket);
@@ -100,7 +100,7 @@ describe("a port inside a pod", () => {
     kube.close();
   });
 
-  it("on which nothing listens fails the stream", async () => {
+  it("fails the stream if nothing is listening", async () => {
     const [port = 0] = await freePorts(1);
     const stream = await connect(port);
     stream.resume();
@@ -110,7 +110,7 @@ describe("a port inside a pod", () => {
     });
   });
 
-  it("of a pod that is not there is refused", async () => {
+  it("is refused if the pod does not exist", async () => {
     const kube = await clientOf(404);
     const pod = { namespace: "shop", name: "web", port: 1 };
     expect(await errorOf(kube.connect(pod, AbortSignal.timeout(60_000)))).toMatchObject({
@@ -129,15 +129,15 @@ describe("a port inside a pod", () => {
   });
 });
 
-describe("messages of a WebSocket", () => {
-  /** Unmasked, with any of the three forms of a length that holds it. */
+describe("WebSocket messages", () => {
+  /** Builds an unmasked frame with any of the three length encodings that fits. */
   const frame = (opcode: number, isLast: boolean, payload: Uint8Array): Buffer => {
     const length = Buffer.alloc(9, 127);
     length.writeBigUInt64BE(BigInt(payload.length), 1);
     return Buffer.concat([Buffer.of((isLast ? 0x80 : 0) | opcode), length, payload]);
   };
 
-  it("are whole, however their frames and bytes come in", () => {
+  it("are reassembled regardless of frame and chunk boundaries", () => {
     const parts = fc.array(fc.uint8Array({ maxLength: 40 }), { minLength: 1, maxLength: 4 });
     fc.assert(
       fc.property(fc.array(parts, { maxLength: 5 }), fc.integer({ min: 1, max: 30 }), (messages, step) => {
@@ -162,7 +162,7 @@ describe("messages of a WebSocket", () => {
   it.each([
     ["a masked frame", [0x82, 0x80]],
     ["a continuation of nothing", [0x80, 0]],
-  ])("are refused for %s", (_, bytes) => {
+  ])("are rejected for %s", (_, bytes) => {
     expect(() => messageReader()(Buffer.from(bytes))).toThrow(/WebSocket/);
   });
 });

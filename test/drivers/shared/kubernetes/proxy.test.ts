@@ -1,4 +1,4 @@
-// Which proxy stands before an API server; the rules are those of golang.org/x/net/http/httpproxy.
+// Proxy selection for an API server, following the rules of golang.org/x/net/http/httpproxy.
 import { createServer } from "node:http";
 import { connect } from "node:net";
 import { once } from "node:events";
@@ -39,7 +39,7 @@ describe("the proxy", () => {
   const proxy = { HTTPS_PROXY: "proxy:3128" };
   const through = "http://proxy:3128/";
 
-  it("is the kubeconfig's, whatever the environment says", () => {
+  it("comes from the kubeconfig, regardless of the environment", () => {
     expect(chosen("https://127.0.0.1", { ...proxy, NO_PROXY: "*" }, "http://p")).toBe("http://p/");
     expect(chosen("https://api", proxy, "socks5://me:secret@p")).toBe("/k: socks5://p");
     expect(chosen("https://api", { https_proxy: "https://p" })).toBe("https_proxy: https://p");
@@ -63,11 +63,11 @@ describe("the proxy", () => {
     ["https://10.0.0.7:6443", "10.0.0.7", null],
     ["https://[fd00::7]:6443", "fd00::/8", null],
     ["https://[fd00::7]:6443", "fd00::7", null],
-  ])("of the environment: %s with NO_PROXY=%s", (server, exceptions, expected) => {
+  ])("comes from the environment: %s with NO_PROXY=%s", (server, exceptions, expected) => {
     expect(chosen(server, { ...proxy, NO_PROXY: exceptions })).toBe(expected);
   });
 
-  it("lets the client through, who still meets the server's own certificate", async () => {
+  it("tunnels the client, which still sees the server's own certificate", async () => {
     const authority = await makeAuthority("kubernetes", "ECDSA-P256", years);
     const pair = await servingPair(authority, valid);
     const { port } = await https(pair, (_, response) => void response.end('{"kind":"Secret"}'));

@@ -1,4 +1,4 @@
-// The client against a real kube-apiserver. The kubelet behind it is a stand-in.
+// The client against a real kube-apiserver with a fake kubelet.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -36,7 +36,7 @@ describe("a real API server", needs("api-server"), () => {
     await Promise.all([closeServers(), made.server.stop()]);
   });
 
-  it("keeps, changes and removes an object", async () => {
+  it("creates, updates and deletes an object", async () => {
     const { kube } = made;
     expect(await kube.get(`${secrets}/web`)).toBeNull();
     expect(await kube.create(secrets, secret("web"), { dryRun: true })).toMatchObject({ kind: "Secret" });
@@ -59,7 +59,7 @@ describe("a real API server", needs("api-server"), () => {
     expect(await kube.remove(`${secrets}/web`)).toBe(false);
   });
 
-  it("is listed page by page and watched from there", async () => {
+  it("supports a paginated list followed by a watch", async () => {
     const { kube } = made;
     const names = Array.from({ length: 7 }, (_, index) => `page-${index}`);
     await Promise.all(names.map((name) => kube.create(secrets, secret(name))));
@@ -81,7 +81,7 @@ describe("a real API server", needs("api-server"), () => {
     expect(seen).toEqual(["DELETED page-3", "ADDED page-8"]);
   });
 
-  it("says which rights there are, and refuses with a code", async () => {
+  it("reports permissions, and rejects requests with an error code", async () => {
     const { kube, stranger } = made;
     const access = { verb: "create", group: "", resource: "pods/portforward", namespace: "default" };
     expect([await kube.may(access), await stranger.may(access)]).toEqual([true, false]);
@@ -94,14 +94,14 @@ describe("a real API server", needs("api-server"), () => {
     expect(unknown).toMatchObject({ code: "api-refused", params: { verb: "list", status: 404 } });
   });
 
-  it("never repeats what a Secret held that it could not read", async () => {
+  it("does not leak the contents of a malformed Secret into errors", async () => {
     const body = { ...secret("web"), data: { key: "SECRET-BYTES!" } };
     const refused = await errorOf(made.kube.create(secrets, body));
     expect(refused).toMatchObject({ code: "api-refused", params: { status: 400, reason: "BadRequest" } });
     expect(refused.message).not.toContain("SECRET-BYTES");
   });
 
-  it("leads into a pod", async () => {
+  it("forwards a port into a pod", async () => {
     const pair = await servingPair(await makeAuthority("kubelet", "ECDSA-P256", years), valid);
     const paths: string[] = [];
     const kubelet = await https(pair, () => {}, {
@@ -127,7 +127,7 @@ describe("a real API server", needs("api-server"), () => {
   });
 });
 
-/** A pod on a node whose kubelet listens there, as far as the API knows. */
+/** Registers a pod, and a node whose kubelet listens on that port. */
 async function runPod(port: number): Promise<void> {
   const { kube } = made;
   await kube.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "n1" } });

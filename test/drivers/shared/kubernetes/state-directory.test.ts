@@ -1,4 +1,4 @@
-// A state directory in the Secrets of a cluster: what runs and locks ask of one, from several processes at once.
+// A state directory stored in Secrets: the operations that runs and locks need, from concurrent processes.
 import { describe, expect, it } from "vitest";
 import { openKubeStateDirectory } from "../../../../src/drivers/shared/kubernetes/state-directory.ts";
 import type { StateDirectory } from "../../../../src/engine/ports/state.ts";
@@ -16,7 +16,7 @@ async function textAt(state: StateDirectory, file: string): Promise<string | nul
 }
 
 describe("a state directory in a cluster", () => {
-  it("makes nothing by looking", async () => {
+  it("creates nothing on read", async () => {
     const cluster = memoryCluster();
     const state = open(cluster);
     expect([await state.read("a"), await state.list("runs")]).toEqual([null, []]);
@@ -24,7 +24,7 @@ describe("a state directory in a cluster", () => {
     expect(cluster.objects.size).toBe(0);
   });
 
-  it("creates a file once among many processes", async () => {
+  it("lets only one of many processes create a file", async () => {
     const cluster = memoryCluster();
     const tries = Array.from({ length: 8 }, (_, index) =>
       open(cluster).create("lock/00000001", bytesOf(`holder ${index}`)),
@@ -34,7 +34,7 @@ describe("a state directory in a cluster", () => {
     expect(await textAt(open(cluster), "lock/00000001")).toBe(`holder ${created[0]}`);
   });
 
-  it("appends what two processes say at the same time, nothing lost", async () => {
+  it("loses no concurrent appends from two processes", async () => {
     const cluster = memoryCluster();
     const [one, two] = [open(cluster), open(cluster)];
     const lines = Array.from({ length: 10 }, (_, index) => `${index}\n`);
@@ -48,7 +48,7 @@ describe("a state directory in a cluster", () => {
     expect(text.split(/(?<=\n)/).toSorted()).toEqual(wanted.toSorted());
   });
 
-  it("keeps old keys in a Secret of their own, and removes a run with all it has", async () => {
+  it("stores old keys in a separate Secret, and removes a run with all its data", async () => {
     const cluster = memoryCluster();
     const state = open(cluster);
     await Promise.all([
@@ -67,7 +67,7 @@ describe("a state directory in a cluster", () => {
     expect([await state.list("runs"), await state.read(image)]).toEqual([[], null]);
   });
 
-  it("keeps plans and journals small, for a Secret takes 1 MiB, and reads those that were kept as they are", async () => {
+  it("compresses plans and journals to fit the 1 MiB Secret limit, and still reads uncompressed ones", async () => {
     const cluster = memoryCluster();
     const state = open(cluster);
     const line = `${JSON.stringify({ kind: "intent", object: "file:m1/etc/kubernetes/pki/apiserver.crt" })}\n`;
@@ -81,7 +81,7 @@ describe("a state directory in a cluster", () => {
     expect(await textAt(open(cluster), "runs/r0/plan.json")).toBe("{}\n");
   });
 
-  it("asks once for what is read side by side", async () => {
+  it("sends one request for concurrent reads", async () => {
     const cluster = memoryCluster();
     await open(cluster).append("runs/r1/journal.jsonl", bytesOf("1\n"));
     const state = open(cluster);
@@ -91,7 +91,7 @@ describe("a state directory in a cluster", () => {
     expect(cluster.asked).toEqual(["GET /api/v1/namespaces/shop/secrets/perennial-shop-runs"]);
   });
 
-  it("renames over what is there, below its own folder", async () => {
+  it("renames over an existing file, and stays within its own directory", async () => {
     const cluster = memoryCluster();
     const state = open(cluster, "clusters/prod");
     await state.create("lock/1", bytesOf("old"));

@@ -1,4 +1,4 @@
-// Facts of a host: they are this machine's, and the bounds of its clock hold.
+// Host facts read through a local shell, including the bounds on its clock offset.
 import { readFileSync, statSync } from "node:fs";
 import { hostname, machine, tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ describeShells(shells, "facts of a host, %s", (shell) => {
   const host = openLocalShell({ shell });
   afterAll(() => host.close());
 
-  it("are this machine's, in one script", async () => {
+  it("match the local machine, and need only one script", async () => {
     const folder = tmpdir();
     const paths = [join(folder, "not/yet there"), "/proc"];
     const facts = await remoteFacts(host, { paths });
@@ -35,7 +35,7 @@ describeShells(shells, "facts of a host, %s", (shell) => {
     expect(host.scripts).toHaveLength(1);
   });
 
-  it("bound how far the host's clock is ahead", async () => {
+  it("bound the host's clock offset", async () => {
     const lateMs = 600_000;
     const { clock } = await remoteFacts(host, { now: () => Date.now() - lateMs });
     expect(clock.aheadAtLeastMs).toBeLessThanOrEqual(lateMs);
@@ -44,12 +44,12 @@ describeShells(shells, "facts of a host, %s", (shell) => {
   });
 });
 
-describe("facts of a poor host", () => {
+describe("facts of a minimal host", () => {
   const folder = "/nowhere";
   const host = openLocalShell({ tamper: (script, input) => [`PATH=${folder}\n${script}`, input] });
   afterAll(() => host.close());
 
-  it("that has no programs are an error and not root", async () => {
+  it("fail instead of reporting root if the host has no programs", async () => {
     expect(await failure(remoteFacts(host))).toEqual({
       code: "command-failed",
       params: { command: "sh", reason: "dash: no answer" },

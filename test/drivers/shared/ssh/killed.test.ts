@@ -1,4 +1,5 @@
-// The far shell killed between any two of its commands that change something (fault 16): old or new, and the next try ends it.
+// Kills the remote shell between any two commands that change state. Files must be old or new, and a retry must
+// complete.
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -13,10 +14,10 @@ import { makeTree } from "../../store/files-support.ts";
 
 const fence = (): Promise<void> => Promise.resolve();
 
-/** More than any script has: a test that gets there has not ended. */
+/** More steps than any script has. Reaching this limit means that the test does not terminate. */
 const mostSteps = 60;
 
-describe("a far shell that is killed (fault 16)", needs("bash"), () => {
+describe("a remote shell that is killed", needs("bash"), () => {
   const scratch = mkdtempSync(join(tmpdir(), "perennial-killed-"));
   const counter = join(scratch, "counter");
   const deadly = { step: 0 };
@@ -49,7 +50,10 @@ describe("a far shell that is killed (fault 16)", needs("bash"), () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  /** Runs an action killed before its first step, its second and so on until it lives through; gives how often it died. */
+  /**
+   * Runs an action, killing it before its first step, then its second, and so on until it completes. Returns the
+   * number of kills.
+   */
   async function killEverywhere(action: () => Promise<unknown>, afterwards: () => Promise<void>) {
     for (let step = 0; step < mostSteps; step++) {
       deadly.step = step;
@@ -96,7 +100,7 @@ describe("a far shell that is killed (fault 16)", needs("bash"), () => {
   });
 
   for (const isCreation of [false, true]) {
-    it(`while ${isCreation ? "creating" : "replacing"}: whole old or whole new, and the next holder of the lock ends it`, async () => {
+    it(`while ${isCreation ? "creating" : "replacing"}: the file is entirely old or new, and the next lock holder completes the write`, async () => {
       const store = openRemoteFileStore({ host, root, node: "m1" });
       const expected = isCreation ? "absent" : sha256(old);
       const prepare = (): void => {
@@ -130,7 +134,7 @@ describe("a far shell that is killed (fault 16)", needs("bash"), () => {
     });
   }
 
-  it("while replacing many: a beginning of them in their order, each old or new, and the next holder ends it", async () => {
+  it("while replacing many files: they are replaced in order, each is old or new, and the next lock holder completes the rest", async () => {
     const store = openRemoteFileStore({ host, root, node: "m1" });
     const names = ["a.key", "a.crt", "b.key"];
     const addresses = names.map((name) => fileAddress("m1", `/etc/kubernetes/pki/${name}`));
@@ -169,7 +173,7 @@ describe("a far shell that is killed (fault 16)", needs("bash"), () => {
     expect(deaths).toBeGreaterThan(6);
   });
 
-  it("while adopting or removing: the next try ends it", async () => {
+  it("while adopting or removing: a retry completes the operation", async () => {
     const store = openRemoteFileStore({ host, root, node: "m1" });
     const dying = openRemoteFileStore({ host: doomed, root, node: "m1" });
     const staged = await store.stage(address, fresh, staging("absent"));
@@ -190,7 +194,7 @@ describe("a far shell that is killed (fault 16)", needs("bash"), () => {
     expect([adopting > 0, removing > 0]).toEqual([true, true]);
   });
 
-  it("while creating, keeping or appending state: whole or not there, and the next try ends it", async () => {
+  it("while creating, backing up or appending state: the data is complete or absent, and a retry completes it", async () => {
     const path = join(root, "perennial");
     const state = openRemoteStateDirectory({ host, path });
     const dying = openRemoteStateDirectory({ host: doomed, path });

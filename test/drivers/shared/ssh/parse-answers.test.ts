@@ -1,4 +1,4 @@
-// The answers of a script: bytes of many files come as one, and whose they are is never guessed.
+// Parsing script output: the contents of many files arrive as one block and must be attributed without guessing.
 import { describe, expect, it } from "vitest";
 import { parseAnswers, textOf } from "../../../../src/drivers/shared/ssh/parse-answers.ts";
 
@@ -9,15 +9,15 @@ function answersOf(...fields: readonly string[]): readonly (readonly [number, re
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");
 
-describe("answers of a script", () => {
-  it("are values by the number of their task", () => {
+describe("script results", () => {
+  it("are keyed by task number", () => {
     expect(answersOf("=0", "+one", "+1", ".", "=3", "+three", ".")).toEqual([
       [0, ["one", "1"]],
       [3, ["three"]],
     ]);
   });
 
-  it("take their bytes one after the other from what came before them", () => {
+  it("take consecutive slices of the preceding data block", () => {
     expect(answersOf(`#5 ${base64("abcde")}`, "=1", "+a", "&2", ".", "=2", "+b", "&3", "+0", ".")).toEqual([
       [1, ["a", "ab"]],
       [2, ["b", "cde", "0"]],
@@ -25,7 +25,7 @@ describe("answers of a script", () => {
     expect(answersOf("=1", "+a", `#- ${base64("all")}`, "&", "+0", ".")).toEqual([[1, ["a", "all", "0"]]]);
   });
 
-  it("are none when more or fewer bytes came than should have", () => {
+  it("are dropped if the data block has the wrong length", () => {
     for (const bytes of ["abcd", "abcdef"])
       expect(answersOf(`#5 ${base64(bytes)}`, "=1", "+a", "&2", ".", "=2", "+b", ".")).toEqual([[2, ["b"]]]);
   });

@@ -1,4 +1,4 @@
-// The life of a lock's holder, asked through a shell: the same answers as this machine gives of itself.
+// Checking a lock holder's liveness through a shell gives the same results as checking it locally.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
@@ -12,11 +12,11 @@ import { needs } from "../../../support/prerequisites.ts";
 
 const self = systemProcesses({}).self();
 
-describe.each<ShellName>(["dash", "bash", "busybox"])("the holder of a lock, asked with %s", (shell) => {
+describe.each<ShellName>(["dash", "bash", "busybox"])("a lock holder, checked with %s", (shell) => {
   const host = openLocalShell({ shell });
   afterAll(() => host.close());
 
-  it("is alive while he runs, and dead once he does not", needs(shell), async () => {
+  it("is alive while it runs, and dead after it exits", needs(shell), async () => {
     expect(await remoteLife(host, self)).toBe("alive");
     const child = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"], { stdio: "ignore" });
     await once(child, "spawn");
@@ -32,11 +32,15 @@ describe.each<ShellName>(["dash", "bash", "busybox"])("the holder of a lock, ask
     expect(await remoteLife(host, { ...self, host: "laptop" })).toBe("unknown");
   });
 
-  it("is unknown when the record names no process, and nothing of it is run", needs(shell), async () => {
-    const mark = join(mkdtempSync(join(tmpdir(), "life-")), "mark");
-    const hostile = JSON.parse(JSON.stringify({ ...self, pid: `1; touch ${mark}` }));
-    expect(await remoteLife(host, hostile)).toBe("unknown");
-    expect(existsSync(mark)).toBe(false);
-    expect(await remoteLife(host, { ...self, pid: 0 })).toBe("unknown");
-  });
+  it(
+    "is unknown if the record names no process, and no part of the record is executed",
+    needs(shell),
+    async () => {
+      const mark = join(mkdtempSync(join(tmpdir(), "life-")), "mark");
+      const hostile = JSON.parse(JSON.stringify({ ...self, pid: `1; touch ${mark}` }));
+      expect(await remoteLife(host, hostile)).toBe("unknown");
+      expect(existsSync(mark)).toBe(false);
+      expect(await remoteLife(host, { ...self, pid: 0 })).toBe("unknown");
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// Words of a shell: whatever is in them, the shell sees it unchanged and runs nothing.
+// Shell quoting: the shell receives any value unchanged and executes none of it.
 import fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { assign, quote } from "../../../../src/drivers/shared/ssh/quote.ts";
@@ -34,7 +34,7 @@ describeShells(shells, "a quoted word, %s", (shell) => {
   const host = openLocalShell({ shell });
   afterAll(() => host.close());
 
-  it("reaches the shell as it is, as an argument and as a variable", async () => {
+  it("reaches the shell unchanged, as an argument and as a variable", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(word, { maxLength: 20 }), async (words) => {
         const lines = words.map(
@@ -50,7 +50,7 @@ describeShells(shells, "a quoted word, %s", (shell) => {
 });
 
 describe("a quoted word", () => {
-  it("holds no NUL", () => {
+  it("must not contain NUL", () => {
     expect(() => quote("a\0b")).toThrow(TypeError);
   });
 });

@@ -1,4 +1,5 @@
-// What is asked in one turn goes out as one script; input reaches the task it is for, and a cut answer is none.
+// Requests from one event-loop turn are batched into one script. Input reaches the right task, and truncated output
+// is rejected.
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -28,7 +29,7 @@ describeShells(shells, "a store behind %s", (shell) => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("reads forty files, stages twelve and makes them live with one script each, and every file gets its own bytes", async () => {
+  it("reads forty files, stages twelve and commits them with one script each, without mixing up contents", async () => {
     const store = openRemoteFileStore({ host, root, node: "m1" });
     mkdirSync(join(root, "etc/kubernetes/pki/3.key"));
     const before = host.scripts.length;
@@ -56,7 +57,7 @@ describeShells(shells, "a store behind %s", (shell) => {
   });
 });
 
-describe("files that are read in one go", () => {
+describe("files that are read in one batch", () => {
   let root: string;
   beforeEach(() => {
     root = makeTree();
@@ -64,7 +65,7 @@ describe("files that are read in one go", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  /** All four, and one that is not there, with labels; `meanwhile` happens behind the bytes of the first time. */
+  /** Reads four files and a missing one, with labels. `meanwhile` runs right after the contents are first read. */
   async function readAll(meanwhile: string) {
     const once = `cat() { command cat "$@"; [ -e ${root}/once ] || { : >${root}/once; ${meanwhile}; }; }`;
     const host = openLocalShell({ tamper: (script, input) => [`${once}\n${script}`, input] });
@@ -81,13 +82,17 @@ describe("files that are read in one go", () => {
     }
   }
 
-  it("have the extended attributes that each would have alone", needs("extended-attributes"), async () => {
-    execFileSync("setfattr", ["-n", "user.note", "-v", "x", join(root, addressOf(3).path)]);
-    const { seen, alone } = await readAll(":");
-    expect(seen).toEqual(alone);
-  });
+  it(
+    "have the same extended attributes as when read individually",
+    needs("extended-attributes"),
+    async () => {
+      execFileSync("setfattr", ["-n", "user.note", "-v", "x", join(root, addressOf(3).path)]);
+      const { seen, alone } = await readAll(":");
+      expect(seen).toEqual(alone);
+    },
+  );
 
-  it("are what each would be alone", async () => {
+  it("have the same results as when read individually", async () => {
     const { seen, alone } = await readAll(":");
     expect(seen.map((one) => one.state === "present" && one.sha256)).toEqual([
       ...[1, 2, 3, 4].map((index) => sha256(key(index))),
@@ -100,7 +105,7 @@ describe("files that are read in one go", () => {
     ["changed", (file: string) => `echo more >>${file}`],
     ["replaced", (file: string) => `cp ${file} ${file}.new; mv ${file}.new ${file}`],
     ["removed", (file: string) => `rm ${file}`],
-  ])("are read again, each alone, when one is %s meanwhile", async (_, change) => {
+  ])("are read again individually if one is %s meanwhile", async (_, change) => {
     const file = join(root, addressOf(2).path);
     const { seen } = await readAll(change(file));
     const now = existsSync(file) ? sha256(readFileSync(file)) : false;
@@ -113,7 +118,7 @@ describe("files that are read in one go", () => {
   });
 });
 
-describe("a host that breaks off (fault 16)", () => {
+describe("a host that disconnects", () => {
   let root: string;
   const address = addressOf(1);
   const old = "old\n".repeat(200);
@@ -123,7 +128,7 @@ describe("a host that breaks off (fault 16)", () => {
   });
   afterEach(() => rmSync(root, { recursive: true }));
 
-  it("while input travels, at any kilobyte: nothing is staged, the live file is whole", async () => {
+  it("at any point of the input: nothing is staged, and the live file is intact", async () => {
     const bytes = key(7);
     const cut = { at: 0 };
     const host = openLocalShell({ tamper: (script, input) => [script, input.subarray(0, cut.at)] });
@@ -146,7 +151,7 @@ describe("a host that breaks off (fault 16)", () => {
     }
   });
 
-  it("while the answer travels, at any byte: it is no answer, and never another", async () => {
+  it("at any byte of the output: the request fails and never returns wrong data", async () => {
     const shell = openLocalShell();
     const recorded: Uint8Array[] = [];
     const recording = openRemoteFileStore({
@@ -180,7 +185,7 @@ describe("a host that breaks off (fault 16)", () => {
     }
   });
 
-  it("for good: everybody who asked in that turn is told, and the next turn asks again", async () => {
+  it("permanently: every request in the batch fails, and the next batch tries again", async () => {
     const shell = openLocalShell();
     const lost = new Error("lost");
     const state = { isLost: true };

@@ -1,4 +1,4 @@
-// The state directory behind a shell: the contract in several shells, and the lock over it.
+// The state directory accessed through a shell: its contract in several shells, and its lock.
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +27,7 @@ describeShells(shells, "with %s", (shell) => {
   });
 });
 
-describe("a state directory behind a shell", () => {
+describe("a state directory accessed through a shell", () => {
   let folder: string;
   let path: string;
   beforeEach(() => {
@@ -36,7 +36,7 @@ describe("a state directory behind a shell", () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it("is refused below a folder that others may write to, and nothing is made", async () => {
+  it("is rejected under a directory that others can write to, and nothing is created", async () => {
     const host = openLocalShell();
     onTestFinished(() => host.close());
     mkdirSync(join(folder, "lib"));
@@ -51,9 +51,9 @@ describe("a state directory behind a shell", () => {
     expect(await state.list("")).toEqual(["a"]);
   });
 
-  it("that is root's is refused as such to whoever is not root", needs("root"), async () => {
+  it("is reported as owned by root to a non-root user", needs("root"), async () => {
     mkdirSync(path, { recursive: true, mode: 0o700 });
-    // Whose the shell's own folder in /proc is, is who we are.
+    // The owner of the shell's /proc directory determines the current user.
     const whoever = "stat() { command stat \"$@\" | sed 's|^0:0\\(.* /proc/self/\\)$|1234:1234\\1|'; }";
     const other = openLocalShell({ tamper: (script, input) => [`${whoever}\n${script}`, input] });
     try {
@@ -65,7 +65,7 @@ describe("a state directory behind a shell", () => {
     }
   });
 
-  it("that cannot be looked at is refused with the system's code", async () => {
+  it("is rejected with the system error code if it cannot be inspected", async () => {
     const words = "x: cannot stat: Permission denied";
     const blind = openLocalShell({
       tamper: (script, input) => [`stat() { echo '${words}'; return 1; }\n${script}`, input],
@@ -79,7 +79,7 @@ describe("a state directory behind a shell", () => {
     }
   });
 
-  it("says that a sync failed, and leaves no half file (fault 37)", async () => {
+  it("reports a failed sync, and leaves no partial file", async () => {
     const said = ["dd() { echo 'x: fsync failed: Input/output error' >&2; return 1; }"];
     const failing = openLocalShell({ tamper: (script, input) => [`${said.join("")}\n${script}`, input] });
     try {
@@ -95,7 +95,7 @@ describe("a state directory behind a shell", () => {
     }
   });
 
-  it("takes calls of one turn in their order, with one script", async () => {
+  it("runs the calls of one batch in order, with one script", async () => {
     const host = openLocalShell();
     onTestFinished(() => host.close());
     const state = openRemoteStateDirectory({ host, path });
@@ -106,7 +106,7 @@ describe("a state directory behind a shell", () => {
   });
 });
 
-describe("the lock over a state directory behind a shell", () => {
+describe("the lock on a state directory accessed through a shell", () => {
   const host = openLocalShell();
   afterAll(() => host.close());
   let folder: string;
@@ -130,7 +130,7 @@ describe("the lock over a state directory behind a shell", () => {
     };
   }
 
-  it("is given to one of two who want it at the same time, and to the next when it is free", async () => {
+  it("is granted to one of two concurrent callers, and to the next after release", async () => {
     for (let round = 0; round < 5; round++) {
       const place = `${path}${round}`;
       const [one, two] = [portsOf(1, "alive", place), portsOf(2, "alive", place)];
@@ -152,7 +152,7 @@ describe("the lock over a state directory behind a shell", () => {
     }
   });
 
-  it("of a dead holder is taken over, and its fence fails from then on", async () => {
+  it("is taken over from a dead holder, whose fence then fails", async () => {
     const old = await acquireLock(portsOf(1, "alive"), { what: "renew" });
     const thief = await acquireLock(portsOf(2, "dead"), { what: "resume" });
     expect(await failure(old.fence())).toMatchObject({
