@@ -60,7 +60,7 @@ describe("a plan for three control-plane nodes", () => {
     );
   });
 
-  it("has the same digest regardless of node order", async () => {
+  it("has the same digest when it is planned twice", async () => {
     const scene = setUp();
     const [first, second] = [await plan(scene), await plan(scene)];
     expect(second.digest).toBe(first.digest);

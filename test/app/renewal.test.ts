@@ -331,7 +331,7 @@ describe("copies", () => {
     expect(certificateIn(home).der).toEqual(certificateIn(join(root, "etc/kubernetes/super-admin.conf")).der);
   });
 
-  it.each(["drop", "change"])("are not written if the plan's guard on their original is %sd", async (how) => {
+  it.each(["drop", "change"])("are not written if the guard on their original fails (%s)", async (how) => {
     const root = await controlPlane(live);
     const path = await oldCopy(root);
     const before = readFileSync(path, "utf8");
