@@ -1,4 +1,4 @@
-// The image as it is shipped: built twice without network, and read as docker and containerd read it.
+// The shipped image: built twice without network access, and read as docker and containerd read it.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ const root = resolve(import.meta.dirname, "../..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
 const name = `perennial-${version}-image-linux-${process.arch}`;
 
-/** Stands in for Node.js: small, and needs the C library. */
+/** A small substitute for Node.js that also needs the C library. */
 function standIn(): string {
   const folder = freshFolder();
   copyFileSync("/usr/bin/true", join(folder, "node"));
@@ -57,13 +57,13 @@ describe("the image", () => {
     execFileSync("tar", ["-x", "-f", join(out, `${name}.tar`), "-C", layout]);
   });
 
-  it("is the same bytes when it is built twice, as is its bill of materials", () => {
+  it("is reproducible byte for byte, including its SBOM", () => {
     expect(readdirSync(out).toSorted()).toEqual([`${name}.cdx.json`, `${name}.tar`]);
     for (const file of readdirSync(out))
       expect(readFileSync(join(again, file)).equals(readFileSync(join(out, file))), file).toBe(true);
   });
 
-  it("has the layout of OCI, in which every digest is that of its blob", () => {
+  it("has a valid OCI layout in which every digest matches its blob", () => {
     expect(data("oci-layout")).toEqual({ imageLayoutVersion: "1.0.0" });
     for (const hash of readdirSync(join(layout, "blobs/sha256")))
       expect(
@@ -90,7 +90,7 @@ describe("the image", () => {
     );
   });
 
-  it("tells docker the same blobs under the same name", () => {
+  it("has a docker manifest with the same blobs and name", () => {
     const [index] = (data("index.json") as Index).manifests;
     const manifest = data(blob(index)) as Manifest;
     expect(data("manifest.json")).toEqual([
@@ -102,7 +102,7 @@ describe("the image", () => {
     ]);
   });
 
-  it("starts the tool as a user that is not root, with every library that its Node.js needs", () => {
+  it("runs as a non-root user, and includes every library that its Node.js needs", () => {
     const [{ Config, Layers }] = data("manifest.json") as readonly [
       { readonly Config: string; readonly Layers: readonly string[] },
     ];
@@ -124,7 +124,7 @@ describe("the image", () => {
     );
   });
 
-  it("brings its bill of materials: the tool's packages, Node.js, the libraries", () => {
+  it("has an SBOM that lists the npm packages, Node.js and the libraries", () => {
     const bill = JSON.parse(readFileSync(join(out, `${name}.cdx.json`), "utf8")) as {
       bomFormat: string;
       components: readonly { name: string; version?: string; hashes?: readonly object[] }[];

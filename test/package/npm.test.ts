@@ -1,4 +1,4 @@
-// What npm makes of the repository and of its package, each in an empty prefix: the tool does its main job from there.
+// Installs the repository and its package with npm into empty prefixes, and runs the installed command.
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from "vitest";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { call, ownEnvironment, repository } from "../support/repository.ts";
 
-/** Never asks a registry: nothing is in its cache, and it is told to stay offline. */
+/** Runs npm offline with an empty cache, so it never contacts a registry. */
 const offline = (): readonly string[] => ["--offline", "--cache", freshFolder()];
 const quiet = ["--no-audit", "--no-fund", "--loglevel=error"] as const;
 
@@ -37,11 +37,11 @@ describe("npm", () => {
     tarball = join(out, readdirSync(out)[0] ?? "");
   });
 
-  it("ci builds the command of a checkout", () => {
+  it("ci builds the command in a checkout", () => {
     doesItsJob(join(checkout, "bin/perennial"));
   });
 
-  it("install takes the packed tarball into a project without network", () => {
+  it("install adds the packed tarball to a project offline", () => {
     const prefix = freshFolder();
     call(prefix, "npm", "install", "--prefix", prefix, ...offline(), ...quiet, tarball);
     doesItsJob(join(prefix, "node_modules/.bin/perennial"));
@@ -50,7 +50,7 @@ describe("npm", () => {
     ]);
   });
 
-  it("install -g takes it without network, with a man page and a plugin of kubectl", () => {
+  it("install -g installs the tarball offline, with a man page and a kubectl plugin", () => {
     const prefix = freshFolder();
     call(prefix, "npm", "install", "-g", "--prefix", prefix, ...offline(), ...quiet, tarball);
     doesItsJob(join(prefix, "bin/perennial"));
@@ -59,7 +59,7 @@ describe("npm", () => {
     expect(stderr).toContain("hint: kubectl perennial --help");
   });
 
-  it("install -g builds it from a repository", () => {
+  it("install -g builds the package from a repository", () => {
     const prefix = freshFolder();
     const source = `git+file://${checkout}`;
     call(prefix, "npm", "install", "-g", "--prefix", prefix, "--prefer-offline", ...quiet, source);

@@ -1,4 +1,4 @@
-// The packages as they are shipped: built without network, unpacked elsewhere, run with little around them.
+// The shipped packages: built without network access, unpacked elsewhere, and run in a minimal environment.
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -12,7 +12,7 @@ import { needs } from "../support/prerequisites.ts";
 const root = resolve(import.meta.dirname, "../..");
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
 
-/** Stands in for the downloaded Node.js: small, and shows which one ran. */
+/** A small substitute for the downloaded Node.js that shows which binary ran. */
 function standIn(): string {
   const path = join(freshFolder(), "node");
   writeFileSync(path, `#!/bin/sh\nBUNDLED=yes exec '${process.execPath}' "$@"\n`, { mode: 0o755 });
@@ -37,7 +37,7 @@ function unpack(archive: string): string {
   return join(folder, archive.replace(/^.*\/|\.tar\.gz$/g, ""));
 }
 
-/** A folder with these programs only. */
+/** Creates a directory that contains only these programs. */
 function pathWith(...programs: readonly string[]): string {
   const folder = freshFolder();
   for (const program of programs) {
@@ -60,7 +60,7 @@ interface Loader {
   cacheOf(name: string): string;
 }
 
-/** Bundles anew; every file that esbuild has read for it, relative to the root. */
+/** Rebuilds the bundle and returns every file that esbuild read, relative to the root. */
 function inputsOfBundles(dist: string): readonly string[] {
   const program = `import { bundle } from ${JSON.stringify(join(root, "scripts/bundle.mjs"))};
     const metafiles = await bundle(${JSON.stringify(dist)});
@@ -80,7 +80,7 @@ describe("the packages", () => {
     again = build(["any", "linux-x64"], nodeBinary);
   });
 
-  it("are the same bytes when they are built twice, and have the sums they are listed with", () => {
+  it("are reproducible byte for byte, and match their listed checksums", () => {
     for (const name of [`perennial-${version}.tar.gz`, `perennial-${version}-linux-x64.tar.gz`]) {
       expect(readFileSync(join(again, name)).equals(readFileSync(join(out, name)))).toBe(true);
     }
@@ -88,7 +88,7 @@ describe("the packages", () => {
     expect(sums.stdout).toBe(`perennial-${version}.tar.gz: OK\nperennial-${version}-linux-x64.tar.gz: OK\n`);
   });
 
-  it("belong to root, are sorted, and have one time", () => {
+  it("have sorted, root-owned entries with a single timestamp", () => {
     const archive = join(out, `perennial-${version}.tar.gz`);
     const lines = execFileSync("tar", ["-t", "-v", "--utc", "-f", archive], { encoding: "utf8" })
       .trimEnd()
@@ -112,7 +112,7 @@ describe("the packages", () => {
     expect(paths.filter((path) => path.endsWith(".cache") || path.includes("node_modules"))).toEqual([]);
   });
 
-  it("check, renew and encrypt with a Node.js on the PATH and nothing else", async () => {
+  it("check, renew and encrypt with only Node.js on the PATH", async () => {
     const home = unpack(join(out, `perennial-${version}.tar.gz`));
     const environment = { PATH: pathWith("node", "sh", "readlink") };
     const tree = fixture("kubeadm-ha-expired/m1");
@@ -137,7 +137,7 @@ describe("the packages", () => {
     expect(checked.out).not.toContain("已过期");
   });
 
-  it("are found through links to the command, under dash and busybox", needs("busybox"), () => {
+  it("work through symlinks to the command, under dash and busybox", needs("busybox"), () => {
     const home = unpack(join(out, `perennial-${version}.tar.gz`));
     const bin = freshFolder();
     symlinkSync(join(home, "bin/perennial"), join(bin, "first"));
@@ -152,7 +152,7 @@ describe("the packages", () => {
     }
   });
 
-  it("say what to do where there is no Node.js, or one that is too old", () => {
+  it("print instructions if Node.js is missing or too old", () => {
     const home = unpack(join(out, `perennial-${version}.tar.gz`));
     const without = run(join(home, "bin/perennial"), ["version"], { PATH: pathWith("sh", "readlink") });
     expect(without.code).toBe(1);
@@ -168,7 +168,7 @@ describe("the packages", () => {
     );
   });
 
-  it("bring their own Node.js where that is promised", () => {
+  it("include Node.js in the variants that bundle it", () => {
     const home = unpack(join(out, `perennial-${version}-linux-x64.tar.gz`));
     expect(readFileSync(join(home, "node/node"))).toEqual(readFileSync(nodeBinary));
     expect(statSync(join(home, "node/node")).mode & 0o777).toBe(0o755);
@@ -178,7 +178,7 @@ describe("the packages", () => {
     expect(run(join(home, "bin/perennial"), ["check", "--root", tree], environment).code).toBe(3);
   });
 
-  it("hold the licence of everything that is in them", () => {
+  it("include the licence of every bundled component", () => {
     const dist = join(freshFolder(), "dist");
     const inputs = inputsOfBundles(dist);
     const folders = inputs.flatMap((path) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []);
@@ -195,7 +195,7 @@ describe("the packages", () => {
         >;
         expect(text).toContain(`\n${about["name"]} ${about["version"]} (`);
         const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-        // Without a file of its own, the licence is the README's last section.
+        // If a package has no licence file, its licence is the last section of its README.
         const licence =
           file === undefined
             ? readFileSync(join(folder, "README.md"), "utf8").split(/^#+ *licen[cs]e *$/im)[1]
@@ -208,7 +208,7 @@ describe("the packages", () => {
     }
   });
 
-  it("take no code cache of another processor, with which Node.js would crash", () => {
+  it("ignore a code cache from another processor, which would crash Node.js", () => {
     const home = unpack(join(out, `perennial-${version}.tar.gz`));
     const loader = createRequire(import.meta.url)(join(home, "dist/loader.cjs")) as Loader;
     expect(loader.cacheOf("/dist/check")).toBe(`/dist/check.${process.arch}.cache`);
@@ -216,7 +216,7 @@ describe("the packages", () => {
     expect(built).toContain("writeFileSync(cacheOf(");
   });
 
-  it("name glibc and the ways on when the Node.js inside does not start", () => {
+  it("report the glibc requirement and alternatives if the bundled Node.js does not start", () => {
     const home = unpack(join(out, `perennial-${version}-linux-x64.tar.gz`));
     writeFileSync(join(home, "node/node"), "#!/bin/sh\necho 'version `GLIBC_2.28 not found' >&2\nexit 1\n");
     const environment = { PATH: pathWith("sh", "readlink", "uname", "getconf") };

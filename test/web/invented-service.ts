@@ -1,4 +1,5 @@
-// A service with one cluster in each state, a plan to answer and a run that goes on step by step: what the page's tests look at.
+// A fake service for the dashboard tests: one cluster in each state, a plan that awaits approval, and a run that
+// advances step by step.
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Service } from "../../src/daemon/service.ts";
 import type {
@@ -19,12 +20,12 @@ const minuteMs = 60_000;
 const dayMs = 86_400_000;
 
 export interface InventedService extends Service {
-  /** What it was told to do: `approve PLAN now INC-1 true by ops`, in order. */
+  /** The actions that it received, in order, such as `approve PLAN now INC-1 true by ops`. */
   readonly done: readonly string[];
   readonly tell: (change: Change) => void;
-  /** The cluster has ended from here on. */
+  /** Marks the cluster's certificates as expired. */
   readonly spoil: (cluster: string) => void;
-  /** The run's next step is done. */
+  /** Completes the run's next step. */
   readonly step: () => void;
 }
 
@@ -39,7 +40,7 @@ export const planDigest = "5f0c1d7a9be24c31a8d7e6f5049b8c2d7a1e3f60b5d4c3928170f
 export const planId = `${planDigest}-0123456789abcdef`;
 export const runId = "20261220T185102Z-41c7d0";
 
-/** `more` clusters that renew themselves, for long lists. */
+/** `more` adds that many automatically renewed clusters, for long lists. */
 export function inventService(more = 0): InventedService {
   const now = Date.now();
   const done: string[] = [];
@@ -417,7 +418,7 @@ function waitingPlan(now: number): Omit<PlanView, keyof Said> {
   };
 }
 
-/** The third master: each tick one more of its last phases is done. */
+/** Each tick completes one more phase on the third control-plane node. */
 function runView({ now, ticks }: { readonly now: number; readonly ticks: number }, lang: Language): RunView {
   const both = (en: string, zh: string): string => said([en, zh], lang);
   const phases = [

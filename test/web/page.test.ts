@@ -1,4 +1,5 @@
-// The page of `perennial serve` in a real browser, before the daemon's own HTTP server, its security headers included.
+// The dashboard of `perennial serve` in a real browser, served by the daemon's HTTP server with its security
+// headers.
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -20,12 +21,12 @@ interface Shown {
   readonly http: RunningHttp;
 }
 
-describe("the page", needs("chromium", "cjk-fonts"), () => {
+describe("the dashboard", needs("chromium", "cjk-fonts"), () => {
   let folder: string;
   let browser: Browser;
   let page: Page;
   let ends: (() => Promise<void>)[] = [];
-  /** What the browser complains about: errors, and everything that the security policy forbids. */
+  /** Browser errors, including content security policy violations. */
   let complaints: string[] = [];
 
   beforeAll(async () => {
@@ -33,12 +34,13 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     const program = `import { bundlePage } from ${JSON.stringify(join(root, "scripts/bundle-page.mjs"))}; await bundlePage(${JSON.stringify(folder)});`;
     execFileSync(process.execPath, ["--input-type=module", "-e", program]);
     browser = await startBrowser();
-    // One page for all tests: each has a server and with it an origin of its own, so nothing is kept. What turns would be drawn sixty times a second.
+    // All tests share one page. Each has its own server and origin, so no state carries over. Reduced motion avoids
+    // redrawing spinners at 60 fps.
     page = await browser.newPage({ locale: "en-US", reducedMotion: "reduce", colorScheme: "light" });
     page.setDefaultTimeout(60_000);
     page.on("pageerror", (error) => complaints.push(String(error)));
     page.on("console", (message) => {
-      // The tests that take the daemon away look at what the page makes of it.
+      // Tests that stop the daemon cause load failures, and assert on the page instead.
       if (message.type() === "error" && !message.text().startsWith("Failed to load resource"))
         complaints.push(message.text());
     });
@@ -85,7 +87,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
   const query = (): string => new URL(page.url()).search;
   const rows = (): Promise<readonly string[]> => page.locator(".which a").allInnerTexts();
 
-  it("says first what is dead, with the command and the button for it, and in the tab's title too", async () => {
+  it("lists down clusters first, with a command and a button, and names them in the tab title", async () => {
     await show("/");
     expect(await headline()).toBe("pay-prod is down, 3 more need your yes");
     expect(await page.title()).toBe("pay-prod is down, 3 more need your yes · Perennial");
@@ -102,7 +104,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(() => page.url()).toContain(`/plans/${planId}`);
   });
 
-  it("keeps range, order and the months that are looked at in the address", async () => {
+  it("keeps the range, sort order and selected months in the URL", async () => {
     await show("/");
     await page.getByRole("button", { name: "3 months" }).click();
     await page.getByRole("button", { name: "Name" }).click();
@@ -117,7 +119,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(async () => (await rows()).length).toBe(10);
   });
 
-  it("finds clusters and certificates, and opens what it has found", async () => {
+  it("searches clusters and certificates, and opens a result", async () => {
     await show("/plans");
     await page.getByRole("searchbox").fill("data-lake.int");
     await expect.poll(() => rows()).toEqual(["data-lake"]);
@@ -128,11 +130,11 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await page.locator(".details").waitFor();
     expect(new URL(page.url()).pathname + query()).toBe("/clusters/data-lake?open=apiserver");
     expect(await page.locator(".details").innerText()).toContain("data-lake.internal");
-    // Nothing has to be done there, and whoever changed something by hand wants to see it.
+    // A healthy cluster also offers a rescan, to show manual changes.
     await page.getByRole("button", { name: "Look again data-lake" }).waitFor();
   });
 
-  it("shows which node serves something else than what is stored", async () => {
+  it("shows which node serves a certificate that differs from the stored one", async () => {
     await show("/clusters/shop-prod");
     const drifted = page.locator(".branch", { has: page.locator(".differs") });
     expect(await drifted.locator(".certificate b").innerText()).toBe("apiserver");
@@ -145,7 +147,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     ]);
   });
 
-  it("approves a plan with what has to be allowed, once", async () => {
+  it("approves a plan once, after the required confirmation", async () => {
     const { service } = await show(`/plans/${planId}`);
     const yes = page.getByRole("button", { name: "Approve and start" });
     await yes.click();
@@ -158,7 +160,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect(await page.locator(".answer-box").innerText()).toContain("Approved by wei");
   });
 
-  it("follows a link that holds only the digest to the plan's own address", async () => {
+  it("redirects a digest-only link to the plan's URL", async () => {
     await show(`/plans/${planDigest}`);
     await expect.poll(() => page.url()).toContain(`/plans/${planId}`);
     await page.getByText("sha256:5f0c1d7a…b2a1").waitFor();
@@ -172,7 +174,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect(service.done).toEqual(["reject not before the release by wei"]);
   });
 
-  it("follows a run, says finished steps, and offers to undo it at the end", async () => {
+  it("follows a run, announces finished steps, and offers a rollback at the end", async () => {
     const { service } = await show(`/runs/${runId}`);
     expect(await headline()).toBe("edge-hz: in progress on m3, 3 of 3");
     expect(await page.locator(".way code").innerText()).toBe("kill -INT 4242");
@@ -189,7 +191,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(() => service.done).toEqual([`undo ${runId} by wei`]);
   });
 
-  it("moves no row while someone points at the list", async () => {
+  it("does not reorder rows while the pointer is over the list", async () => {
     const { service } = await show("/");
     const before = await rows();
     await page.locator("#c-data-lake").hover();
@@ -200,7 +202,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(async () => (await rows()).slice(0, 2)).toEqual(["pay-prod", "ci-runners"]);
   });
 
-  it("speaks Chinese when it is asked to, and says so in the address", async () => {
+  it("switches to Chinese on request, and records the language in the URL", async () => {
     await show("/");
     await page.getByRole("button", { name: "中文" }).click();
     await expect.poll(() => headline()).toBe("pay-prod 已中断，另有 3 个等你批准");
@@ -234,10 +236,10 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect(await headline()).toBe("What happened");
   });
 
-  it("approves, follows and undoes with the keyboard alone", async () => {
+  it("approves, follows and rolls back a run with the keyboard alone", async () => {
     const { service } = await show("/");
     const { keyboard } = page;
-    /** As somebody does who cannot see how far it is. */
+    /** Presses Tab until the control has focus, as a screen reader user would. */
     const tabTo = async (name: string): Promise<void> => {
       for (let step = 0; step < 60; step += 1) {
         await keyboard.press("Tab");
@@ -269,7 +271,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(() => service.done).toEqual(["approve now  true by wei", `undo ${runId} by wei`]);
   });
 
-  it("keeps the focus when what it shows has changed", async () => {
+  it("keeps the focus when the content changes", async () => {
     const { service } = await show("/");
     await page.locator("#c-ci-runners").focus();
     service.spoil("ci-runners");
@@ -277,7 +279,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect(await page.evaluate("document.activeElement.id")).toBe("c-ci-runners");
   });
 
-  it("tells why something was refused, where it was asked for", async () => {
+  it("shows why an action was refused next to its control", async () => {
     const { service } = await show("/");
     await page.getByRole("button", { name: "Review plan tke-global" }).click();
     const trouble = page.locator(".row", { hasText: "tke-global" }).getByRole("alert");
@@ -285,7 +287,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect(service.done).toEqual(["plan tke-global by wei"]);
   });
 
-  it("says how old it is when the daemon is gone, and goes on when it is back", async () => {
+  it("shows the age of its data while the daemon is down, and resumes when it is back", async () => {
     const { service, http } = await show("/");
     await http.close();
     await page.getByText("The daemon does not answer. The clusters are not affected").waitFor();
@@ -297,7 +299,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await expect.poll(() => page.locator(".note").count()).toBe(0);
   });
 
-  it("asks who is there where the daemon has users, and shows viewers no button that they may not press", async () => {
+  it("requires a login if the daemon has users, and hides forbidden actions from viewers", async () => {
     const file = join(freshFolder(), "web.yaml");
     writeFileSync(
       file,
@@ -318,7 +320,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     await page.getByLabel("Password").waitFor();
   });
 
-  it("tells how the first cluster comes here, and what is not there", async () => {
+  it("explains how to add the first cluster, and reports an unknown cluster", async () => {
     await show("/clusters/nothing");
     await page.getByRole("alert").waitFor();
     await page.route("**/api/overview*", async (route) => {
@@ -345,7 +347,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     "/history",
   ];
 
-  it.each(everywhere)("fits phones and wide screens, and axe finds no serious fault: %s", async (path) => {
+  it.each(everywhere)("fits phones and wide screens, with no serious axe violations: %s", async (path) => {
     const wide = { width: 1920, height: 900 };
     const narrow = { width: 360, height: 800 };
     await show(path, wide.width);
@@ -364,7 +366,7 @@ describe("the page", needs("chromium", "cjk-fonts"), () => {
     expect({ faults, seen }).toEqual({ faults: [], seen: [1920, 360, 360, 1920] });
   });
 
-  it("folds a long list of names away, and no long reason", async () => {
+  it("collapses a long list of names, but not a long reason", async () => {
     const { service, http } = await show("/");
     const view = service.cluster("edge-hz", "en")!;
     const findings = [
