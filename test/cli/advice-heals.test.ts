@@ -1,4 +1,5 @@
-// What an answer advises about kubeconfigs and CAs is typed on the tree that it is about: the finding goes, and no other comes.
+// Runs the advice about kubeconfigs and CAs on the affected tree. The finding must disappear, and no new one
+// may appear.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, readlinkSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +20,7 @@ const year = { notBefore: issuedAt, notAfter: issuedAt + 365 * day };
 const ask = (root: string, ...words: readonly string[]): Promise<CliResult> =>
   runCli([...words, "--root", root]);
 
-/** `code name` of every finding from warning up. */
+/** Returns `code name` for every finding of severity warning or higher. */
 async function findings(root: string): Promise<readonly string[]> {
   const { out } = await ask(root, "check", "-o", "json");
   const data = JSON.parse(out) as {
@@ -33,7 +34,7 @@ async function findings(root: string): Promise<readonly string[]> {
 const checked = (root: string): Promise<CliResult> => ask(root, "check", "-o", "json");
 
 // https://github.com/kubernetes/kubeadm/issues/3221
-it("a kubeconfig of the cluster before a reset gets the present one", async () => {
+it("replaces a kubeconfig from before a cluster reset with the current one", async () => {
   const root = await controlPlane({ issuedAt });
   const older = await makeAuthority("kubernetes", "ECDSA-P256", year);
   const request = { ...year, commonName: "kubernetes-admin", organizations: ["system:masters"] };
@@ -52,7 +53,7 @@ it("a kubeconfig of the cluster before a reset gets the present one", async () =
 });
 
 // https://github.com/kubernetes/kubeadm/issues/2502
-it("a kubelet's client certificate that is a plain file becomes a link again", async () => {
+it("turns a kubelet client certificate that is a regular file back into a symlink", async () => {
   const root = await controlPlane({ issuedAt });
   const current = join(root, "var/lib/kubelet/pki/kubelet-client-current.pem");
   const bytes = readFileSync(current);
@@ -71,7 +72,7 @@ it("a kubelet's client certificate that is a plain file becomes a link again", a
   expect(await findings(root)).toEqual([]);
 });
 
-it("a kubelet's client certificate that was deleted is made as a link, and taken away whole", async () => {
+it("recreates a deleted kubelet client certificate as a symlink, and rollback removes it completely", async () => {
   const root = await controlPlane({ issuedAt });
   const folder = join(root, "var/lib/kubelet/pki");
   const current = join(folder, "kubelet-client-current.pem");
@@ -84,7 +85,7 @@ it("a kubelet's client certificate that was deleted is made as a link, and taken
 });
 
 // https://github.com/kubernetes/kubeadm/issues/338
-it("kubeconfigs that dial the node's former address are told until they dial the present one", async () => {
+it("reports kubeconfigs that use the node's old address until they use the current one", async () => {
   const root = await controlPlane({ issuedAt, endpoint: "192.0.2.11" });
   for (const name of ["etcd", "kube-apiserver"])
     edit(root, `etc/kubernetes/manifests/${name}.yaml`, "192.0.2.11", "192.0.2.77");
@@ -96,29 +97,33 @@ it("kubeconfigs that dial the node's former address are told until they dial the
   expect(await findings(root)).toEqual([]);
 });
 
-describe("below a company's PKI", () => {
+describe("with a corporate PKI", () => {
   // https://github.com/kubernetes/kubeadm/issues/2360
-  it("the key of an intermediate signs, and every new certificate carries it", needs("openssl"), async () => {
-    const { root, intermediate } = await withIntermediate();
-    writeFileSync(pki(root, "ca.key"), keyPem(intermediate));
-    expect(await findings(root)).toEqual(["certificate-expired apiserver"]);
-    expect((await ask(root, "check")).out).toContain(
-      "belongs to an intermediate, CN=kubernetes-intermediate",
-    );
-    const asked = await ask(root, "renew", "--csr-dir", join(root, "requests"));
-    expect(asked.out).toMatch(new RegExp(`is signed here: perennial renew --root ${root}\n$`));
-    const { code, err } = await ask(root, "renew", "apiserver", "apiserver-kubelet-client", "--yes");
-    expect({ code, err }).toEqual({ code: 0, err: "" });
-    expect(await findings(root)).toEqual([]);
-    for (const name of ["apiserver", "apiserver-kubelet-client"]) {
-      const path = pki(root, `${name}.crt`);
-      const words = ["verify", "-CAfile", pki(root, "ca.crt"), "-untrusted", path, path];
-      expect(execFileSync("openssl", words, { encoding: "utf8" })).toBe(`${path}: OK\n`);
-    }
-  });
+  it(
+    "signs with an intermediate CA's key and appends the intermediate to every new certificate",
+    needs("openssl"),
+    async () => {
+      const { root, intermediate } = await withIntermediate();
+      writeFileSync(pki(root, "ca.key"), keyPem(intermediate));
+      expect(await findings(root)).toEqual(["certificate-expired apiserver"]);
+      expect((await ask(root, "check")).out).toContain(
+        "belongs to an intermediate, CN=kubernetes-intermediate",
+      );
+      const asked = await ask(root, "renew", "--csr-dir", join(root, "requests"));
+      expect(asked.out).toMatch(new RegExp(`is signed here: perennial renew --root ${root}\n$`));
+      const { code, err } = await ask(root, "renew", "apiserver", "apiserver-kubelet-client", "--yes");
+      expect({ code, err }).toEqual({ code: 0, err: "" });
+      expect(await findings(root)).toEqual([]);
+      for (const name of ["apiserver", "apiserver-kubelet-client"]) {
+        const path = pki(root, `${name}.crt`);
+        const words = ["verify", "-CAfile", pki(root, "ca.crt"), "-untrusted", path, path];
+        expect(execFileSync("openssl", words, { encoding: "utf8" })).toBe(`${path}: OK\n`);
+      }
+    },
+  );
 
   // https://github.com/kubernetes/kubeadm/issues/3011
-  it("a chain in ca.crt keeps the controller-manager from starting: one certificate gets a file of its own", async () => {
+  it("moves one certificate to a separate file when a chain in ca.crt stops the controller-manager", async () => {
     const { root, intermediate } = await withIntermediate();
     const chain = [intermediate, authorityIn(root, "ca")].map((each) => certificatePem(each));
     writeFileSync(pki(root, "ca.crt"), Buffer.concat(chain));
@@ -135,11 +140,11 @@ describe("below a company's PKI", () => {
   });
 });
 
-describe("authorities that have ended", () => {
+describe("expired CAs", () => {
   const seconds = 5 * 365 * 86_400;
   const ended = { issuedAt: now - 6 * 365 * day, caValiditySeconds: seconds, validitySeconds: seconds };
 
-  it("get new certificates by the next command, with all that hangs on them", async () => {
+  it("are renewed by the advised command, with all certificates that they signed", async () => {
     const root = await controlPlane(ended);
     const command = `renew --authority ca --authority etcd-ca --authority front-proxy-ca --root ${root}`;
     for (const words of [[], ["check"]]) {
@@ -152,13 +157,13 @@ describe("authorities that have ended", () => {
   });
 });
 
-it("an unknown parameter is not called a certificate", async () => {
+it("does not report an unknown parameter as a certificate", async () => {
   const { err } = await ask(await controlPlane({ issuedAt }), "check", "--set", "pkidir=/x");
   expect(err).toMatch(/^error: --set knows no pkidir\nhint: known here: .*pkiDir/);
 });
 
 it.each(["/srv/other.crt", "pki/etcd/ca.crt"])(
-  "a kubelet.conf that names %s as its CA is told",
+  "reports a kubelet.conf that names %s as its CA",
   async (named) => {
     const root = await controlPlane({ issuedAt });
     execFileSync("install", ["-D", pki(root, "etcd/ca.crt"), join(root, "srv/other.crt")]);
@@ -177,7 +182,7 @@ it.each(["/srv/other.crt", "pki/etcd/ca.crt"])(
   },
 );
 
-it("a renewal that is refused says so as data", async () => {
+it("reports a refused renewal in machine-readable output", async () => {
   const { code, out } = await ask(await controlPlane({ issuedAt }), "renew", "sa", "--yes", "-o", "json");
   expect([code, JSON.parse(out)]).toMatchObject([4, { type: "error", code: "refused" }]);
 });

@@ -1,4 +1,5 @@
-// What is advised about objects of an API is typed against a real API server: a hosted control plane's Secrets, TKEStack's copies, a kubelet's request.
+// Runs the advice about API objects against a real API server: the Secrets of a hosted control plane,
+// TKEStack's copies, and a kubelet's CSR.
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Told } from "../support/advice.ts";
@@ -9,7 +10,7 @@ import { needs } from "../support/prerequisites.ts";
 import { layTkestackOver } from "../support/tkestack.ts";
 import { type Advice, localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-/** The Deployment of a mesh's API server, scaled to none: there is no kubelet here. */
+/** The Deployment of a mesh's API server, scaled to zero because there is no kubelet. */
 function stoppedServer(mesh: string): object {
   const command = [
     "kube-apiserver",
@@ -34,7 +35,7 @@ function stoppedServer(mesh: string): object {
   };
 }
 
-describe("what is advised in an API", needs("api-server", "kubectl"), () => {
+describe("advice about API objects", needs("api-server", "kubectl"), () => {
   let api: RealApiServer;
   let shell: Shell;
   beforeAll(async () => {
@@ -51,7 +52,10 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
   }
   const create = (object: object) => must(`echo '${JSON.stringify(object)}' | kubectl create -f -`);
 
-  /** A mesh whose Secrets hold the files of a tree, after `spoil` has run in its pki. Resolves to its check. */
+  /**
+   * Creates a mesh whose Secrets hold a tree's files after `spoil` has run in its pki directory. Resolves to
+   * its check.
+   */
   async function meshWith(name: string, spoil: string) {
     const root = await controlPlane();
     const names = ["", ".istio-system", ".istio-system.svc", ".istio-system.svc.cluster.local"];
@@ -90,7 +94,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
       "hosted wrong-issuer: perennial renew",
       "cp etcd/ca.crt front-proxy-ca.crt && cp etcd/ca.key front-proxy-ca.key",
     ],
-  ])("%s heals", async (advice, spoil) => {
+  ])("%s fixes the problem", async (advice, spoil) => {
     const check = await meshWith(advice.split(/[ :]/)[1]!, spoil);
     await typeAdvice(advice, check, { shell });
     const { findings } = JSON.parse((await check()).out) as { readonly findings: readonly Told[] };
@@ -107,7 +111,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
     );
   });
 
-  it("shows what the API says of a Secret that is closed, and checks once it is open", async () => {
+  it("shows the API's response for a forbidden Secret, and checks it once access is granted", async () => {
     const check = await meshWith("closed", "true");
     const allow = (role: string, what: string) =>
       must(
@@ -123,7 +127,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
     ).not.toMatch(/forbid/i);
   });
 
-  it("approves a kubelet's request", needs("openssl"), async () => {
+  it("approves a kubelet's CSR", needs("openssl"), async () => {
     const request = await must(
       "openssl req -new -newkey ed25519 -nodes -keyout w1.key -subj /CN=w1 | base64 -w0",
     );
@@ -143,7 +147,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
   });
 
   it(
-    "renews TKEStack's copies and takes that back, and leaves other clusters alone",
+    "renews TKEStack's copies, rolls them back, and does not touch other clusters",
     needs("openssl"),
     async () => {
       const root = await controlPlane();
@@ -156,7 +160,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
         must(
           String.raw`kubectl -n tke get cm certs -o jsonpath='{.data.etcd\.crt}{.data.etcd\.key}' && kubectl get clustercredentials global -o jsonpath='{.etcdAPIClientCert}{.etcdAPIClientKey}'`,
         );
-      // TKEStack serves this kind from an API server of its own.
+      // TKEStack serves this kind from a separate API server.
       const [group, kind] = ["platform.tkestack.io", "ClusterCredential"];
       const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
       await create({
@@ -190,7 +194,7 @@ describe("what is advised in an API", needs("api-server", "kubectl"), () => {
       await must(`perennial renew apiserver-etcd-client --root ${root}`);
       const onNode = {
         shell: (script: string) => shell(`set -e\n${script.replaceAll("=/etc/", `=${root}/etc/`)}`),
-        // Heads of columns, no blanks.
+        // These are column headers, not placeholders.
         fill: { N: "N", NAME: "NAME" },
       };
       await typeAdvice("manual config-map: umask", plan, onNode);

@@ -1,4 +1,5 @@
-// A lost CA is brought back as advised: from a backup on the node, or from another master, which is a real sshd with that master's files.
+// Follows the advice to restore a lost CA, from a backup on the node or from another control-plane node. The
+// other node is a real sshd that serves that node's files.
 import { cpSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -20,7 +21,7 @@ async function without(...files: readonly string[]) {
   };
 }
 
-it("a lost CA comes back from a backup on the node", async () => {
+it("restores a lost CA from a backup on the node", async () => {
   const { root, answer } = await without("ca.crt", "ca.key", "apiserver.crt");
   cpSync(pki(await controlPlane(), ""), join(root, "etc/kubernetes/pki.bak"), { recursive: true });
   await typeAdvice("refusal authority-missing: cp", answer("plan", "apiserver"));
@@ -28,13 +29,13 @@ it("a lost CA comes back from a backup on the node", async () => {
   expect(await linesOf(root, Date.now())).toEqual([]);
 });
 
-describe("a lost CA comes back from another master", needs("ssh-passwords"), () => {
+describe("restoring a lost CA from another control-plane node", needs("ssh-passwords"), () => {
   let sshd: Sshd;
   let typing: Typing;
   beforeAll(async () => {
     const other = await controlPlane();
     cpSync("/etc/passwd", join(other, "etc/passwd"));
-    // Its /etc is that of the other master.
+    // Its /etc is that of the other control-plane node.
     const prelude = `exec unshare -m sh -c 'mount --bind ${other}/etc /etc && eval "$SSH_ORIGINAL_COMMAND"'`;
     sshd = await startSshd({ prelude, settings: ["Subsystem sftp /usr/lib/openssh/sftp-server"] });
     const shell = (command: string) =>
@@ -43,13 +44,13 @@ describe("a lost CA comes back from another master", needs("ssh-passwords"), () 
   });
   afterAll(() => sshd.stop());
 
-  it("after check", async () => {
+  it("works after check", async () => {
     const { root, answer } = await without("ca.crt");
     await typeAdvice("finding authority-missing: scp", answer("check"), typing);
     expect(await linesOf(root, Date.now())).toEqual([]);
   });
 
-  it("with its key, after a renewal was refused", async () => {
+  it("includes the key after a refused renewal", async () => {
     const { root, answer } = await without("ca.crt", "ca.key", "apiserver.crt");
     await typeAdvice("refusal authority-missing: scp", answer("plan", "apiserver"), typing);
     expect(await answer("renew", "--yes")()).toMatchObject({ code: 0 });
@@ -57,7 +58,7 @@ describe("a lost CA comes back from another master", needs("ssh-passwords"), () 
     expect(statSync(pki(root, "ca.key")).mode & 0o777).toBe(0o600);
   });
 
-  it("with its key, where a new one was asked for", async () => {
+  it("includes the key when a new CA was requested", async () => {
     const { root, answer } = await without("etcd/ca.crt", "etcd/ca.key");
     await typeAdvice(
       "refusal authority-not-recreatable: scp",

@@ -1,4 +1,5 @@
-// What a command that fails, is refused or remarks something advises is typed on the tree that it is about: each command does its work, and none adds a finding.
+// Runs the advice of errors, refusals and notices on the affected tree. Each command must work, and none may
+// add a finding.
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import {
@@ -44,14 +45,14 @@ type Words = readonly string[];
 type Ask = () => Promise<CliResult>;
 
 interface Scene extends Typing {
-  /** Words alone get `--root`. */
+  /** If this is a list of arguments, `--root` is appended. */
   readonly ask: Words | Ask;
-  /** What the commands print among other things. */
+  /** Text that the output of the commands must contain. */
   readonly shows?: string;
-  /** What was asked succeeds afterwards. */
+  /** Whether the original command succeeds afterwards. */
   readonly heals?: boolean;
 }
-/** Spoils a healthy tree. */
+/** Damages a healthy tree. */
 type Prepare = (root: string) => Scene | Promise<Scene>;
 type Scenes = Readonly<Partial<Record<Advice, Prepare>>>;
 
@@ -100,19 +101,19 @@ function broken(how: string, scene: Scene): Prepare {
   };
 }
 
-/** Stands for a terminal on the node, whose `/` is the tree. */
+/** Simulates a terminal on the node, with the tree as `/`. */
 function onNode(root: string): Shell {
   return (command) => localShell()(command.replace(/^perennial \w+/, `$& --root ${root}`));
 }
 
-/** The tool as a process in a folder of its own, for what it writes there. */
+/** Runs the tool as a process in a separate directory, because it writes files there. */
 function inFolder(): Shell {
   const shell = localShell();
   return (command) => shell(`exec ${command}`);
 }
 
 const texts: string[] = [];
-/** Healthy trees are all alike. */
+/** All healthy trees are equivalent. */
 const collected = async (root: string): Promise<string> => (texts[0] ??= (await on(root, ["collect"])).out);
 
 const ofCalls: Scenes = {
@@ -278,7 +279,7 @@ const windowOver: Prepare = async (root) => {
   return { ask: ["resume", "--window", "2020-01-01T00:00Z/2020-01-02T00:00Z"] };
 };
 
-/** Something else takes the place of the certificate once the plan is made. */
+/** Replaces the certificate after the plan is created. */
 function replaced(put: (path: string) => void, shows: string): Prepare {
   return (root) => {
     const path = pki(root, "apiserver.crt");
@@ -397,7 +398,7 @@ const ofRuns: Scenes = {
   }),
 };
 
-/** A run of another machine, of which nothing was heard for a day. */
+/** A run on another machine that has been inactive for a day. */
 async function silent(root: string): Promise<Scene> {
   await killed(renewing(root));
   execFileSync("sh", ["-c", `sed -i 's/"host": *"/&other-/' ${root}/var/lib/perennial/lock/*`]);
@@ -405,7 +406,7 @@ async function silent(root: string): Promise<Scene> {
   return { ask: checking, heals: true };
 }
 
-/** The run stays open: taking it back would bring an expired certificate back. */
+/** The run stays open, because a rollback would restore an expired certificate. */
 async function overwritten(root: string, isUndone: boolean): Promise<Scene> {
   await breaks["a certificate has expired"]!(root);
   const path = pki(root, "apiserver-kubelet-client.crt");
@@ -415,7 +416,7 @@ async function overwritten(root: string, isUndone: boolean): Promise<Scene> {
   };
 }
 
-/** A run that hangs, and is killed or goes on once ps has shown it. */
+/** A run that hangs, and is killed or continues after ps has listed it. */
 async function hanging(root: string, isKilled: boolean): Promise<Scene> {
   const held = await heldAt(root, "run.between-pair", ...renewal);
   let isHeld = true;
@@ -434,7 +435,7 @@ async function hanging(root: string, isKilled: boolean): Promise<Scene> {
   return { ask: checking, shell, shows: String(held.pid) };
 }
 
-/** A CA elsewhere answers wrongly, and then as the advice says. */
+/** An external CA returns a wrong certificate first, and then the one that the advice describes. */
 function answered(wrongly: (team: CaTeam, root: string) => unknown, options: CliOptions = {}): Prepare {
   return async (root) => {
     const team = caTeamOf(root);
@@ -467,7 +468,7 @@ function keyElsewhere(isReplaced: boolean): Prepare {
   };
 }
 
-/** The files are gone, and a backup of the folder has them. */
+/** The files are missing, but a backup of the directory has them. */
 function lost(names: Words, ask: Words): Prepare {
   return (root) => {
     cpSync(pki(root, ""), join(root, "etc/kubernetes/pki.bak"), { recursive: true });
@@ -486,7 +487,10 @@ function ofOldPlatform(ask: Words): Prepare {
   };
 }
 
-/** One of three expired masters is asked. In the file that init writes, a person corrects the ways to the nodes. */
+/**
+ * Runs on one of three expired control-plane nodes. The operator corrects the connection settings in the file
+ * that init writes.
+ */
 function oneOfThree(words: Words, options?: CliOptions): Prepare {
   return () => {
     const { roots, words: over } = treeCluster(["m1", "m2", "m3"]);
@@ -687,7 +691,7 @@ async function ended(root: string, ask: Words): Promise<Scene> {
   return { ask, heals: true };
 }
 
-/** Commands tell a finding or a refusal in place of a parser's error, so the parser itself is asked. */
+/** Calls the parser directly, because commands report a finding or a refusal instead of its error. */
 function parsing(FILE: string, parse: (bytes: Uint8Array) => unknown, shows: string): Scene {
   return { ask: failureOf(async () => parse(readFileSync(FILE))), fill: { FILE, KEY: FILE }, shows };
 }
@@ -698,7 +702,7 @@ const shortened = (path: string): string =>
 const certificateIn = (pem: Uint8Array) =>
   parseCertificate(Buffer.from(Buffer.from(pem).toString().replaceAll(/^-.*/gm, ""), "base64"));
 
-/** A server in etcd's place that gives one answer to everything. */
+/** A fake etcd that returns the same response to every request. */
 async function answering(hex: string): Promise<{ readonly etcd: Etcd; readonly port: number }> {
   const server = await startFakeServer(({ stream }) => reply(stream, [framed(Buffer.from(hex, "hex"))]));
   const etcd = openEtcd({ kind: "plain", host: "127.0.0.1", port: server.port }, { deadlineMs: 5000 });
@@ -781,13 +785,13 @@ const ofWrongBytes: Scenes = {
   },
 };
 
-/** The clock of this process alone. */
+/** Changes the clock of this process only. */
 function jump(days: number): void {
   vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + days * day, shouldAdvanceTime: true });
   onTestFinished(() => void vi.useRealTimers());
 }
 
-/** For a while another CA lies there. The run stays open, as another process has changed its files. */
+/** Temporarily swaps in another CA. The run stays open because another process has changed its files. */
 async function unproved(root: string, shows: string): Promise<Scene> {
   expect((await spawnCli(renewing(root), { PERENNIAL_FAILPOINT: "run.before-prove" })).signal).toBe(
     "SIGKILL",
@@ -802,7 +806,10 @@ async function unproved(root: string, shows: string): Promise<Scene> {
   };
 }
 
-/** By a wrong clock the CA's answer has expired. The run stays open: its journal is out of reach. */
+/**
+ * A wrong clock makes the signed certificate look expired. The run stays open because its journal is
+ * inaccessible.
+ */
 async function stuck(root: string, shows: string): Promise<Scene> {
   const team = caTeamOf(root);
   await on(root, [...renewal, "--csr-dir", team.requests]);
@@ -822,7 +829,7 @@ async function stuck(root: string, shows: string): Promise<Scene> {
   };
 }
 
-/** What the page advises for a run that got a signal. The command line ends with lines of its own. */
+/** The dashboard's advice for a run that received a signal. The CLI prints its own closing lines. */
 function signalled(root: string, point: string): Ask {
   return async () => {
     const held = await heldAt(root, point, ...renewal, "-o", "json");
@@ -868,9 +875,9 @@ async function faultsOf(root: string): Promise<readonly string[]> {
   );
 }
 
-/** What a scene needs, by a pattern of its name: the programs that it types, and those that prepare it. */
+/** The programs that a scenario runs or needs for its setup, by a pattern of its name. */
 const requirements: readonly (readonly [Prerequisite, RegExp])[] = [
-  // Only root gives files away and reads the kernel's log.
+  // Only root can change file owners and read the kernel log.
   ["root", /chown|dmesg|group/],
   ["openssl", /openssl|^refusal (?:answer|externally-managed)|^error (?:step-failed|facts-damaged)/],
   ["age", /: age-keygen/],
@@ -893,7 +900,7 @@ for (const [advice, prepare] of Object.entries({
   ...ofWrongBytes,
   ...ofBrokenRuns,
 })) {
-  it(`${advice} can be typed`, needs(...prerequisitesOf(advice)), async () => {
+  it(`${advice} can be run`, needs(...prerequisitesOf(advice)), async () => {
     const root = await controlPlane({ issuedAt });
     const { ask, shows = "", heals, ...typing } = await prepare!(root);
     const answer = typeof ask === "function" ? ask : () => on(root, ask);
@@ -902,7 +909,7 @@ for (const [advice, prepare] of Object.entries({
       .split(", ")
       .every((head) => reading.test(head));
     const faults = async () => (onlyReads ? [] : faultsOf(root));
-    // These bring back what was there before the run, with its findings.
+    // These restore the state from before the run, including its findings.
     const before = /rollback|group-loses-key/.test(advice) ? [...(await faultsOf(root))] : [];
     const first = async (): Promise<void> => {
       await typing.first?.();
@@ -917,7 +924,7 @@ for (const [advice, prepare] of Object.entries({
   });
 }
 
-it("a run that has ended by itself advises no rollback, which would undo the run before it", async () => {
+it("advises no rollback for a run that closed automatically, as it would undo the previous run", async () => {
   const root = await controlPlane({ issuedAt });
   await on(root, renewal);
   const { err } = await on(root, renewal, { environment: { PERENNIAL_FAILPOINT: "run.before-stage:throw" } });
@@ -925,20 +932,20 @@ it("a run that has ended by itself advises no rollback, which would undo the run
   expect(err + (await on(root, ["runs", "show", "last"])).out).not.toContain("rollback last");
 });
 
-it("a run whose file somebody has rewritten ends with the command that closes it", async () => {
+it("prints the command that closes a run whose file another process has rewritten", async () => {
   const root = await controlPlane({ issuedAt });
   await spawnCli(renewing(root), { PERENNIAL_FAILPOINT: "run.before-prove" });
   touch(root);
   expect((await on(root, ["resume"])).err).toMatch(/perennial runs close .*\n$/);
 });
 
-it("neither does the page advise a rollback of a run that has ended", async () => {
+it("does not advise a rollback of a finished run on the dashboard either", async () => {
   const { out, err } = await signalled(await controlPlane({ issuedAt }), "run.after-started")();
   expect(out).toContain('"outcome":"abandoned"');
   expect(err).not.toContain("rollback last");
 });
 
-it("a rollback to what has expired is done by the command that is advised", async () => {
+it("rolls back to expired certificates with the advised command", async () => {
   const root = await controlPlane({ issuedAt });
   await breaks["a certificate has expired"]!(root);
   const before = await faultsOf(root);
@@ -950,7 +957,7 @@ it("a rollback to what has expired is done by the command that is advised", asyn
   expect(await faultsOf(root)).toEqual(before);
 });
 
-it("a command on a file says on which node of a cluster it is typed", needs("openssl"), async () => {
+it("names the cluster node on which to run a command for a file", needs("openssl"), async () => {
   const root = await controlPlane({ issuedAt });
   encrypted(root, renewal);
   expect((await runCli([...renewal, ...clusterOf(root)])).err).toMatch(

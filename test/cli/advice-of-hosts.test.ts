@@ -1,4 +1,5 @@
-// What is advised about a node that cannot be reached is typed against a real sshd, which only the cluster file's own SSH settings lead to.
+// Runs the advice about an unreachable node against a real sshd, which is reachable only with the SSH
+// settings of the cluster file.
 import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -10,7 +11,10 @@ import { needs } from "../support/prerequisites.ts";
 import { type SshdOptions, startSshd } from "../support/sshd.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-/** A node whose sudo lists rights and runs nothing: the files of this machine are never read as a node's. */
+/**
+ * A node whose sudo lists privileges but runs nothing, so that this machine's files are never read as a
+ * node's.
+ */
 async function nodeWith(options: SshdOptions) {
   const folder = freshFolder();
   const script = (name: string, text: string): void =>
@@ -31,7 +35,7 @@ async function nodeWith(options: SshdOptions) {
   const local = localShell({
     environment: { SSH_ASKPASS: join(folder, "person"), SSH_ASKPASS_REQUIRE: "force" },
   });
-  // This sshd keeps its keys in a folder of its own, and an agent lives as long as its command.
+  // This sshd stores its keys in a separate directory, and an agent exits with its command.
   const shell: Shell = (command) =>
     local(
       command
@@ -43,20 +47,23 @@ async function nodeWith(options: SshdOptions) {
   return { ask, shell, fingerprint: sshd.fingerprint };
 }
 
-describe("what is advised about a node out of reach", needs("ssh-server"), () => {
+describe("advice for an unreachable node", needs("ssh-server"), () => {
   it.each([
     ["unknown", "error host-key-unknown: for, ssh"],
     ["other", "error host-key-changed: for, ssh-keygen, ssh"],
-  ] as const)("lets us in where its key is %s, then shows what sudo allows", async (hostKey, advice) => {
-    const { ask, shell, fingerprint } = await nodeWith({ hostKey });
-    const commands = async (lang: "en" | "zh") =>
-      (await ask(lang)).out.match(/\bssh(?: -|-keygen -f)[^,，\n]*/g);
-    expect(await commands("zh")).toEqual(await commands("en"));
-    expect(await typeAdvice(advice, ask, { shell })).toContain(fingerprint);
-    expect(await typeAdvice("error sudo-refused: ssh", ask, { shell })).toContain("may run nothing");
-  });
+  ] as const)(
+    "restores access when the host key is %s, then shows what sudo allows",
+    async (hostKey, advice) => {
+      const { ask, shell, fingerprint } = await nodeWith({ hostKey });
+      const commands = async (lang: "en" | "zh") =>
+        (await ask(lang)).out.match(/\bssh(?: -|-keygen -f)[^,，\n]*/g);
+      expect(await commands("zh")).toEqual(await commands("en"));
+      expect(await typeAdvice(advice, ask, { shell })).toContain(fingerprint);
+      expect(await typeAdvice("error sudo-refused: ssh", ask, { shell })).toContain("may run nothing");
+    },
+  );
 
-  it("shows a login that is refused", async () => {
+  it("shows a refused login", async () => {
     const { ask, shell } = await nodeWith({
       settings: ["DenyUsers root", "AuthenticationMethods publickey"],
     });
@@ -81,14 +88,14 @@ describe("what is advised about a node out of reach", needs("ssh-server"), () =>
   });
 });
 
-it("the logs of a node are read through SSH as diagnose advises", needs("ssh-passwords"), async () => {
+it("reads a node's logs over SSH as diagnose advises", needs("ssh-passwords"), async () => {
   const root = await controlPlane({ issuedAt });
   const pod = join(root, "var/log/pods/kube-system_etcd-m1_1/etcd");
   for (const folder of [pod, join(root, "run"), join(root, "home")]) mkdirSync(folder, { recursive: true });
   writeFileSync(join(pod, "0.log"), `${new Date().toISOString()} stderr F mvcc: database space exceeded\n`);
   for (const path of ["/etc/passwd", "/etc/alternatives"])
     cpSync(path, join(root, path), { recursive: true });
-  // The node has the files of the tree, and neither the processes nor the network of this machine.
+  // The node has the tree's files, but not this machine's processes or network.
   const prelude = `exec unshare -mnpf --mount-proc sh -ec 'for at in etc home root run var; do mount --bind ${root}/$at /$at; done; exec sh -c "$SSH_ORIGINAL_COMMAND"'`;
   const sshd = await startSshd({ prelude, settings: ["DisableForwarding yes"] });
   onTestFinished(() => sshd.stop());
@@ -101,30 +108,27 @@ it("the logs of a node are read through SSH as diagnose advises", needs("ssh-pas
   expect(await typeAdvice("note logs-there: perennial collect", ask)).toContain("has reached its quota");
 });
 
-it(
-  "the package that is advised without ssh is the one that brings it",
-  needs("ssh-server", "apt-get"),
-  async () => {
-    const folder = freshFolder();
-    const [file, APT_CONFIG] = [join(folder, "prod.yaml"), join(folder, "apt.conf")];
-    writeFileSync(
-      file,
-      "{apiVersion: perennial/v1, kind: Cluster, name: prod, nodes: [{name: far, ssh: '127.0.0.9:1'}]}",
-    );
-    // It changes nothing, and knows the installed packages alone: reading the archive's lists takes seconds.
-    writeFileSync(
-      APT_CONFIG,
-      `APT::Get::Simulate "true"; Dir::State::Lists "${folder}"; Dir::Cache "${folder}";\n`,
-    );
-    const ask = () => {
-      vi.stubEnv("PATH", folder);
-      const words = ["check", "-f", file, "--state-dir", join(folder, "state")];
-      return runCli(words, { environment: { PATH: folder } }).finally(() => vi.unstubAllEnvs());
-    };
-    const shell = localShell({ environment: { APT_CONFIG } });
-    const [owner] = (await shell("dpkg -S /usr/bin/ssh")).out.split(":");
-    expect(await typeAdvice("error ssh-missing: apt-get", ask, { shell })).toContain(
-      `\n${owner} is already the newest version`,
-    );
-  },
-);
+it("advises the package that provides ssh when ssh is missing", needs("ssh-server", "apt-get"), async () => {
+  const folder = freshFolder();
+  const [file, APT_CONFIG] = [join(folder, "prod.yaml"), join(folder, "apt.conf")];
+  writeFileSync(
+    file,
+    "{apiVersion: perennial/v1, kind: Cluster, name: prod, nodes: [{name: far, ssh: '127.0.0.9:1'}]}",
+  );
+  // This changes nothing and sees only installed packages, because reading the repository lists takes
+  // seconds.
+  writeFileSync(
+    APT_CONFIG,
+    `APT::Get::Simulate "true"; Dir::State::Lists "${folder}"; Dir::Cache "${folder}";\n`,
+  );
+  const ask = () => {
+    vi.stubEnv("PATH", folder);
+    const words = ["check", "-f", file, "--state-dir", join(folder, "state")];
+    return runCli(words, { environment: { PATH: folder } }).finally(() => vi.unstubAllEnvs());
+  };
+  const shell = localShell({ environment: { APT_CONFIG } });
+  const [owner] = (await shell("dpkg -S /usr/bin/ssh")).out.split(":");
+  expect(await typeAdvice("error ssh-missing: apt-get", ask, { shell })).toContain(
+    `\n${owner} is already the newest version`,
+  );
+});

@@ -1,4 +1,4 @@
-// What is advised where a cluster, a mesh or a node is not the one that was meant is typed against a real API server.
+// Runs the advice for a wrongly selected cluster, mesh or node against a real API server.
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -9,7 +9,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-describe("what is advised about the wrong place", needs("api-server", "kubectl"), () => {
+describe("advice for a wrong target", needs("api-server", "kubectl"), () => {
   let api: RealApiServer;
   let root: string;
   const shell: Shell = (command) => localShell({ environment: { KUBECONFIG: api.kubeconfig } })(command);
@@ -20,7 +20,7 @@ describe("what is advised about the wrong place", needs("api-server", "kubectl")
   });
   afterAll(() => api.stop());
 
-  it("lists the contexts where there is no mesh, and checks each where there are two", async () => {
+  it("lists the contexts if there is no mesh, and checks each mesh if there are two", async () => {
     const ask = () => runCli([...mesh, "--kubeconfig", api.kubeconfig]);
     expect(await typeAdvice("error place-unknown: kubectl", ask)).toContain("*");
     await shell("kubectl create namespace istio-system");
@@ -31,7 +31,7 @@ describe("what is advised about the wrong place", needs("api-server", "kubectl")
     expect(await typeAdvice("error place-unknown: perennial check", ask)).toContain("apiserver");
   });
 
-  it("takes the administrator's kubeconfig of a master", async () => {
+  it("uses the admin kubeconfig of a control-plane node", async () => {
     copyFileSync(api.kubeconfig, join(root, "etc/kubernetes/admin.conf"));
     const ask = () => runCli(mesh, { environment: { HOME: freshFolder() } });
     const onMaster: Shell = (command) =>

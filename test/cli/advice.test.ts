@@ -1,4 +1,5 @@
-// What `check`, `diagnose` and the bare command advise heals: every command is typed as it stands on a tree that was broken in that way.
+// The advice of `check`, `diagnose` and the bare command fixes the problem. Every command is run verbatim on
+// a tree with that problem.
 import { execFileSync } from "node:child_process";
 import { createPrivateKey } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, statSync } from "node:fs";
@@ -19,7 +20,7 @@ function keyOf({ code, name }: Told): string {
 
 const trees = new Map<string, { readonly root: string; readonly told: readonly Told[] }>();
 
-/** Made once: advice is followed on copies. */
+/** Created once. The tests follow the advice on copies. */
 async function brokenTree(how: string) {
   if (!trees.has(how)) {
     const root = await controlPlane({ issuedAt });
@@ -37,7 +38,7 @@ function itForEachBreak(title: string, body: (how: string) => Promise<void>): vo
     );
 }
 
-describe("what check advises", () => {
+describe("the advice of check", () => {
   const healthy = { told: new Set<string>() };
   beforeAll(async () => {
     healthy.told = new Set((await toldOf(await controlPlane({ issuedAt }))).map(keyOf));
@@ -59,7 +60,7 @@ describe("what check advises", () => {
           commands: followed.commands,
           said: followed.said.slice(0, 600),
           isDone: followed.code === 0 || (!followed.isChange && followed.code === 3),
-          // A link that is meant stays.
+          // An intentional symlink is kept.
           isHealed:
             !followed.isChange || finding.code === "link-leaves-tree" || !after.includes(keyOf(finding)),
           isWorse: after.filter((one) => !before.has(one) && !healthy.told.has(one)),
@@ -71,7 +72,7 @@ describe("what check advises", () => {
 });
 
 it.each(Object.entries(remarks))(
-  "what is advised beside %s can be done, and harms nothing",
+  "the advice for %s can be followed and causes no damage",
   async (code, make) => {
     const root = await make();
     const told = await toldOf(root);
@@ -87,7 +88,7 @@ it.each(Object.entries(remarks))(
   },
 );
 
-it("a key with a password loses it by the command that is advised", needs("openssl"), async () => {
+it("the advised command removes the password from a key", needs("openssl"), async () => {
   const root = await controlPlane({ issuedAt });
   const key = pki(root, "apiserver.key");
   const before = readFileSync(key);
@@ -103,7 +104,7 @@ it("a key with a password loses it by the command that is advised", needs("opens
   expect((await toldOf(root)).filter(({ severity }) => severity !== "info")).toEqual([]);
 });
 
-/** `error locked: ps` for each command that a test gives to `typeAdvice`. */
+/** Returns a label such as `error locked: ps` for each command that a test passes to `typeAdvice`. */
 function typedByName(): readonly string[] {
   const folder = join(import.meta.dirname, "..");
   const literal =
@@ -117,7 +118,7 @@ function typedByName(): readonly string[] {
 }
 
 it(
-  "every command that is advised is typed by a test, or is listed with the reason why not",
+  "every advised command is run by a test, or is listed with the reason why not",
   needs(...Object.values(prerequisitesOfBreaks).flat()),
   async () => {
     const typed = new Set(typedByName());
@@ -149,16 +150,16 @@ it(
   },
 );
 
-it("no advice names a program that the tests do not take for one", () => {
+it("the tests recognize every program that the advice names", () => {
   const rest = sampleLines().map(([, line]) =>
     advisedIn(line).reduce((text, one) => text.replace(one, ""), line),
   );
-  // A short option gives a command away; -f is this tool's own.
+  // A short option indicates a command, except for -f, which is this tool's option.
   expect(rest.filter((line) => /[a-z] -(?!f )[a-zA-Z]/.test(line))).toEqual([]);
 });
 
 function sampleCommands(lang: "en" | "zh"): readonly string[] {
-  // Chinese words and marks end a command as a comma does.
+  // Chinese text and punctuation end a command, like a comma.
   const commands = sampleLines(lang).flatMap(([adviser, line]) =>
     advisedIn(line.replaceAll(/ ?[^ -~]+ ?/g, ", ")).map((one) => `${adviser}: ${one}`),
   );
@@ -169,7 +170,7 @@ it("Chinese advises the same commands as English", () => {
   expect(sampleCommands("zh")).toEqual(sampleCommands("en"));
 });
 
-/** The command that somebody copies from the screen at night, of both commands that end with one. */
+/** Tests the next-step command that an operator copies from the screen, for both commands that print one. */
 async function nextOf(words: readonly string[], root: string): Promise<readonly string[]> {
   const { out } = await runCli([...words, "--root", root]);
   const lines = out.trimEnd().split("\n");

@@ -9,11 +9,11 @@ const renewal = (name: string): readonly string[] => ["renew", "--authority", na
 const everyCa = [...renewal("ca"), "--authority", "etcd-ca", "--authority", "front-proxy-ca"];
 const lastLines = (out: string, count: number): readonly string[] => out.trimEnd().split("\n").slice(-count);
 
-describe("the end of a run that renewed the cluster CA", () => {
+describe("the closing lines of a run that renewed the cluster CA", () => {
   it.each([
     ["has expired", expired, /^The cluster is not fully recovered yet\..*kube-proxy.*kubeadm join fails/],
     ["is still valid", {}, /^One step remains\..*from \w+ \d+, \d{4}.*kubeadm join will fail/],
-  ])("says what is left if the old certificate %s", async (_, options, summary) => {
+  ])("list the remaining work if the old certificate %s", async (_, options, summary) => {
     const root = await controlPlane(options);
     const { out } = await runCli([...everyCa, "--root", root]);
     expect(lastLines(out, 2)).toEqual([
@@ -22,12 +22,12 @@ describe("the end of a run that renewed the cluster CA", () => {
     ]);
   });
 
-  it("says the same in Chinese", async () => {
+  it("list the same work in Chinese", async () => {
     const { out } = await runCli([...everyCa, "--root", await controlPlane(expired)], { lang: "zh" });
     expect(lastLines(out, 2).join("\n")).toMatch(/^集群尚未完全恢复.*\n.*perennial renew$/);
   });
 
-  it("is a JSON line whose command repeats the cluster file", async () => {
+  it("are a JSON line whose command repeats the cluster file", async () => {
     const cluster = treeCluster(["m1", "m2"]);
     const words = [...renewal("ca"), "--accept-outage", "--key-algorithm", "ECDSA-P256", "-o", "json"];
     const { out } = await runCli(cluster.words(...words));

@@ -1,4 +1,4 @@
-// `--backup-to`: what an operator sees of the encrypted backup, what is refused beforehand, and what a reader gets out of it.
+// `--backup-to`: the output about the encrypted backup, the preflight refusals, and the decrypted contents.
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ async function planned(root: string, place: string): Promise<Plan> {
   return JSON.parse(out) as Plan;
 }
 
-/** What a test mounted, undone after it whatever happened. */
+/** Mounts that a test created. They are removed even if the test fails. */
 const undo: (() => void)[] = [];
 
 afterEach(() => {
@@ -58,7 +58,7 @@ function isMounted(folder: string, size: string): boolean {
 }
 
 describe("an encrypted backup", () => {
-  it("holds what was kept, the plan and a manifest; nothing of a key is printed or journalled", async () => {
+  it("contains the backed-up files, the plan and a manifest; no key is printed or journaled", async () => {
     const [root, out] = [expiredMaster(), freshFolder()];
     const original = wholeTree(root);
     const keys = keyPieces(root);
@@ -89,7 +89,7 @@ describe("an encrypted backup", () => {
       "file:m1:/etc/kubernetes/admin.conf",
       "file:m1:/root/.kube/config",
     ]);
-    // By hand, on a machine that has nothing else.
+    // Restores manually, as on a machine without the tool.
     const target = expiredMaster();
     execFileSync("rm", [join(target, "etc/kubernetes/pki/apiserver.key"), join(target, "root/.kube/config")]);
     execFileSync("cp", ["-a", `${inside}/before/m1/.`, target]);
@@ -101,7 +101,7 @@ describe("an encrypted backup", () => {
     await expectRolledBack(root, original);
   });
 
-  it("is in the plan, its digest and its documents; the script leaves it to the tool", async () => {
+  it("appears in the plan, its digest and its documents; the script leaves it to the tool", async () => {
     const [root, out] = [expiredMaster(), freshFolder()];
     const [plan, other] = [await planned(root, join(out, "a.tar.age")), await planned(root, out)];
     expect(plan.phases.map(({ id }) => id).slice(0, 3)).toEqual(["back-up", "archive", "issue"]);
@@ -129,7 +129,7 @@ describe("an encrypted backup", () => {
     expect(readdirSync(out)).toEqual([]);
   });
 
-  it("is told of as data and in the report of the run", async () => {
+  it("is reported in machine-readable output and in the run report", async () => {
     const [root, out] = [expiredMaster(), freshFolder()];
     const file = join(out, "a.tar.age");
     const result = await on(root, ...renewal, "-o", "json", ...to(file));
@@ -155,7 +155,7 @@ describe("an encrypted backup", () => {
     expect(again).toMatchObject({ code: 4, err: expect.stringContaining("a file has this name already") });
   });
 
-  it("of a saved plan is written when it is applied, to the same place for the same people", async () => {
+  it("is written when a saved plan is applied, with the same destination and recipients", async () => {
     const [root, out] = [expiredMaster(), freshFolder()];
     const saved = join(freshFolder(), "plan.json");
     await on(
@@ -174,8 +174,8 @@ describe("an encrypted backup", () => {
   });
 });
 
-describe("refused before anything is written", () => {
-  it("one option without the other, and requests with a backup", async () => {
+describe("refusals before anything is written", () => {
+  it("refuses one option without the other, and CSRs combined with a backup", async () => {
     const root = expiredMaster();
     const before = wholeTree(root);
     const out = freshFolder();
@@ -191,7 +191,7 @@ describe("refused before anything is written", () => {
     expect(wholeTree(root)).toEqual(before);
   });
 
-  it("a wrong recipient, at plan time; a secret key is not repeated", async () => {
+  it("refuses an invalid recipient at plan time, without echoing a secret key", async () => {
     const root = expiredMaster();
     const out = freshFolder();
     const { recipient, identity } = reader();
@@ -208,7 +208,7 @@ describe("refused before anything is written", () => {
     expect(readdirSync(out)).toEqual([]);
   });
 
-  it("a place that is missing, at plan time and when it went away since", async () => {
+  it("refuses a destination that is missing at plan time or was removed later", async () => {
     const root = expiredMaster();
     const before = wholeTree(root);
     const out = join(freshFolder(), "usb");
@@ -226,7 +226,7 @@ describe("refused before anything is written", () => {
     expect(wholeTree(root)).toEqual(before);
   });
 
-  it("a place that is full or read-only", needs("mounts"), async () => {
+  it("refuses a full or read-only destination", needs("mounts"), async () => {
     const root = expiredMaster();
     const before = wholeTree(root);
     const [full, readOnly] = [freshFolder(), freshFolder()];

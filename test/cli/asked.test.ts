@@ -1,4 +1,4 @@
-// What is asked before anything is changed, and what is said where nobody can be asked.
+// Confirmation prompts before a change, and the messages when there is no terminal.
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +8,7 @@ import { fixture } from "../support/fixtures.ts";
 import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../support/operator.ts";
 
 describe("without a terminal", () => {
-  it("the whole call is said again with --yes, and where the plan can be read", async () => {
+  it("repeats the whole command with --yes, and shows how to read the plan", async () => {
     const root = expiredMaster();
     const before = wholeTree(root);
     const plan = join(mkdtempSync(join(tmpdir(), "asked-")), "my plan.json");
@@ -27,7 +27,7 @@ describe("without a terminal", () => {
     expect(wholeTree(root)).toEqual(before);
   });
 
-  it("a rollback names the run it would take back", async () => {
+  it("a rollback names the run that it would undo", async () => {
     const root = expiredMaster();
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const [run] = await runsOf(root);
@@ -39,7 +39,7 @@ describe("without a terminal", () => {
     expect((await runsOf(root)).map(({ state }) => state)).toEqual(["succeeded"]);
   });
 
-  it("a rollback to certificates that have ended says what would be dead again, and takes only that word", async () => {
+  it("a rollback to expired certificates lists what would break, and needs a specific confirmation", async () => {
     const root = expiredMaster();
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const after = wholeTree(root);
@@ -62,7 +62,7 @@ describe("without a terminal", () => {
 describe("runs prune", () => {
   const prune = ["runs", "prune", "--keep", "0", "--older-than", "0d"] as const;
 
-  it("shows what goes and asks: the way back goes with it", async () => {
+  it("lists the runs to delete and prompts, because they can no longer be rolled back", async () => {
     const root = expiredMaster();
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const [run] = await runsOf(root);
@@ -83,7 +83,7 @@ describe("runs prune", () => {
 
 describe("a node without runs", () => {
   it.each([["resume", "last"], ["rollback"], ["runs", "show"], ["runs", "report"]])(
-    "says so to %s",
+    "reports that there are no runs for %s",
     async (...words) => {
       const told = await on(expiredMaster(), ...words);
       expect(told).toMatchObject({ code: 1, out: "" });
@@ -91,7 +91,7 @@ describe("a node without runs", () => {
     },
   );
 
-  it("has a newest run for resume once there is one", async () => {
+  it("resumes the newest run once there is one", async () => {
     const root = expiredMaster();
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const told = await on(root, "resume", "last");
@@ -100,8 +100,8 @@ describe("a node without runs", () => {
   });
 });
 
-describe("a saved plan that is no longer right", () => {
-  it("names ten files at most and no hashes; one that was carried out is said to be", async () => {
+describe("a stale saved plan", () => {
+  it("lists at most ten files and no hashes, and reports if it was already applied", async () => {
     const root = expiredMaster();
     const plan = join(mkdtempSync(join(tmpdir(), "asked-")), "plan.json");
     expect(await on(root, "plan", "--keep-key", "--out", plan)).toMatchObject({ code: 0 });
@@ -128,8 +128,8 @@ describe("a saved plan that is no longer right", () => {
   });
 });
 
-describe("a run that was cut off", () => {
-  it("refuses another before its plan is shown", async () => {
+describe("an interrupted run", () => {
+  it("blocks another run before its plan is shown", async () => {
     const root = expiredMaster();
     expect((await killedAt(root, "run.between-pair", ...renewal)).signal).toBe("SIGKILL");
     const refused = await on(root, "renew", "--all", "--yes");
@@ -139,7 +139,7 @@ describe("a run that was cut off", () => {
 });
 
 describe("Ctrl-C", () => {
-  it("before a run says that nothing was changed, and offers no way back from nothing", async () => {
+  it("before a run reports that nothing was changed, and offers no rollback", async () => {
     const root = expiredMaster();
     const ended = await runCli(["renew", "--yes", "--root", root], { signal: AbortSignal.abort("SIGINT") });
     expect(ended).toMatchObject({ code: 130 });
@@ -147,7 +147,7 @@ describe("Ctrl-C", () => {
     expect(ended.err).not.toMatch(/resume|rollback/);
   });
 
-  it("in a run says once how to go on and once how to undo", async () => {
+  it("during a run prints the resume and rollback commands once each", async () => {
     const root = expiredMaster();
     const controller = new AbortController();
     const ended = await runCli([...renewal, "--root", root], {
@@ -160,8 +160,8 @@ describe("Ctrl-C", () => {
   });
 });
 
-describe("a plan for a root, applied without one", () => {
-  it("is done there, and says so", async () => {
+describe("a plan created with --root and applied without it", () => {
+  it("is applied to the original root, and reports that", async () => {
     const root = expiredMaster();
     const plan = join(mkdtempSync(join(tmpdir(), "asked-")), "plan.json");
     expect(await on(root, "plan", "--keep-key", "--out", plan)).toMatchObject({ code: 0 });
@@ -172,7 +172,7 @@ describe("a plan for a root, applied without one", () => {
   });
 });
 
-it("a no on one of several masters leads to the renewal of all", async () => {
+it("declining on one of several control-plane nodes advises renewing all of them", async () => {
   const root = fixture("kubeadm-ha-expired/m3");
   const { err } = await runCli(["renew", "--root", root], { answer: "no" });
   expect(err.split("\n").at(-2)).toBe(

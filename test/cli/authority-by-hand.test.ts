@@ -1,4 +1,4 @@
-// What people leave behind who gave a CA a new certificate with openssl, after public reports.
+// States that result from renewing a CA manually with openssl, based on public reports.
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ function openssl(words: readonly string[], input = ""): string {
   return execFileSync("openssl", words, { encoding: "utf8", input, stdio: "pipe" });
 }
 
-/** For the key of `ca`. */
+/** Uses the key of `ca`. */
 function underName(root: string, subject: string): string {
   return openssl(["req", "-x509", "-new", "-key", pki(root, "ca.key"), "-subj", subject, "-days", "3650"]);
 }
@@ -30,7 +30,7 @@ async function renew(root: string, ...words: readonly string[]): Promise<number>
 }
 
 // https://github.com/strimzi/strimzi-kafka-operator/issues/6811: the same key, and another common name.
-it("kubeconfigs get the CA that has its old key and another name", needs("openssl"), async () => {
+it("kubeconfigs get a CA that has the same key and a different name", needs("openssl"), async () => {
   const root = await controlPlane();
   const renamed = underName(root, "/CN=kubernetes-ca");
   writeFileSync(pki(root, "ca.crt"), renamed);
@@ -38,23 +38,19 @@ it("kubeconfigs get the CA that has its old key and another name", needs("openss
   expect(trustedBy(root)).toEqual([renamed]);
 });
 
-// The way out in that report: both in one file.
-it(
-  "a renewed CA does not take the place of one with its key and another name",
-  needs("openssl"),
-  async () => {
-    const root = await controlPlane();
-    const old = readFileSync(pki(root, "ca.crt"), "utf8");
-    writeFileSync(pki(root, "ca.crt"), underName(root, "/CN=kubernetes-ca") + old);
-    expect(await renew(root, "--authority", "ca")).toBe(0);
-    expect(openssl(["verify", "-CAfile", pki(root, "ca.crt"), pki(root, "apiserver.crt")])).toContain(": OK");
-  },
-);
+// The workaround in that report puts both certificates in one file.
+it("a renewed CA does not replace one with the same key and a different name", needs("openssl"), async () => {
+  const root = await controlPlane();
+  const old = readFileSync(pki(root, "ca.crt"), "utf8");
+  writeFileSync(pki(root, "ca.crt"), underName(root, "/CN=kubernetes-ca") + old);
+  expect(await renew(root, "--authority", "ca")).toBe(0);
+  expect(openssl(["verify", "-CAfile", pki(root, "ca.crt"), pki(root, "apiserver.crt")])).toContain(": OK");
+});
 
 // https://kbsonlong.pages.dev/posts/kubernetes-binary-deployment-certificate-renewal-guide makes a new ca.crt from ca.key.
 // `openssl req` writes the name as UTF8String where kubeadm wrote a PrintableString, and Go compares bytes.
 it(
-  "a node whose CA has the same key and its name in other bytes differs from the others",
+  "a node differs from the others if its CA has the same key but a differently encoded name",
   needs("openssl"),
   async () => {
     const folder = freshFolder();
@@ -79,7 +75,7 @@ it(
   },
 );
 
-/** ca.crt lasts ten years, its copies in the kubeconfigs end in `days`. */
+/** ca.crt is valid for ten years, and its copies in the kubeconfigs expire in `days`. */
 async function extended(days: number): Promise<string> {
   const root = await controlPlane();
   const lasting = ["x509", "-in", pki(root, "ca.crt"), "-signkey", pki(root, "ca.key"), "-days", `${days}`];
@@ -90,9 +86,9 @@ async function extended(days: number): Promise<string> {
   return root;
 }
 
-// https://github.com/kubernetes/kubeadm/issues/2027: the kubeconfigs keep the CA of before.
+// https://github.com/kubernetes/kubeadm/issues/2027: the kubeconfigs keep the previous CA.
 it.each([[[]], [["--authority", "ca"]]])(
-  "kubeconfigs with the CA of before are told before it ends, and mended by renew %j",
+  "kubeconfigs with the previous CA are reported before it expires, and fixed by renew %j",
   needs("openssl"),
   async (words) => {
     const root = await extended(5);
@@ -105,7 +101,7 @@ it.each([[[]], [["--authority", "ca"]]])(
 );
 
 it(
-  "the CA of before makes nothing due while it lasts, and stands in the way of no script",
+  "the previous CA makes nothing due while it is valid, and does not block a script",
   needs("openssl"),
   async () => {
     const root = await extended(200);
@@ -119,7 +115,7 @@ it(
 
 // https://andrei.ghitea.ro/renew-expired-certificate-authority.html, without its file of extensions.
 it(
-  "a root of version 1 is a CA, as for Go and OpenSSL",
+  "accepts a version 1 root certificate as a CA, like Go and OpenSSL",
   needs("openssl-v1-certificates", "openssl"),
   async () => {
     const root = await controlPlane();
@@ -133,7 +129,7 @@ it(
 );
 
 // https://github.com/openshift/openshift-ansible/issues/578: a CA for a month, as openssl makes one without -days.
-it("a CA that was made for a month is not due again after its renewal", async () => {
+it("a CA that was issued for one month is not due again after its renewal", async () => {
   const root = await controlPlane({ caValiditySeconds: (30 * day) / 1000 });
   const all = ["ca", "etcd-ca", "front-proxy-ca"].flatMap((name) => ["--authority", name]);
   expect(await renew(root, ...all)).toBe(0);
@@ -141,7 +137,7 @@ it("a CA that was made for a month is not due again after its renewal", async ()
 });
 
 it(
-  "no answer leads to a renewal under a CA whose name the other nodes do not know",
+  "never advises a renewal under a CA whose name the other nodes do not know",
   needs("openssl"),
   async () => {
     const root = await controlPlane({ issuedAt: Math.floor(Date.now() / day - 400) * day });
@@ -157,7 +153,7 @@ it(
 );
 
 it(
-  "a CA whose ended certificate stands before its new one is well, and signs",
+  "a CA file with the expired certificate before the new one is healthy and can sign",
   needs("openssl"),
   async () => {
     const root = await controlPlane();

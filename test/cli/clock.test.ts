@@ -1,4 +1,4 @@
-// A wrong clock: nothing is renewed on it without an explicit word, and what was begun can always be taken back.
+// A wrong clock blocks a renewal unless `--accept-clock` is given. A started run can always be rolled back.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { expiredMaster, killedAt, on, renewal, runsOf, wholeTree } from "../supp
 const hour = 3_600_000;
 const manifest = "etc/kubernetes/manifests/kube-apiserver.yaml";
 
-/** As if the file had been written in an hour: the clock was set back since. */
+/** Dates the file one hour in the future, as if the clock had been set back since it was written. */
 function writtenLater(root: string, path = manifest, ms = hour): void {
   const at = (Date.now() + ms) / 1000;
   utimesSync(join(root, path), at, at);
@@ -30,7 +30,7 @@ describe("a clock that was set back", () => {
     ["a log of a pod", "var/log/pods/kube-system_etcd-m1_1/etcd/0.log"],
     ["a file of etcd", "var/lib/etcd/member/wal/0.wal"],
     ["the mark of systemd-timesyncd", "var/lib/systemd/timesync/clock"],
-  ])("is known by %s: exit 4, nothing changed, and how to set it", async (_, path) => {
+  ])("is detected by %s, which exits 4, changes nothing and explains how to set it", async (_, path) => {
     const root = expiredMaster();
     mkdirSync(join(root, path, ".."), { recursive: true });
     if (path !== manifest) writeFileSync(join(root, path), "");
@@ -46,7 +46,7 @@ describe("a clock that was set back", () => {
     expect(wholeTree(root)).toEqual(before);
   });
 
-  it("is found on a node of a cluster as on a lone one", async () => {
+  it("is detected on a cluster node as on a single node", async () => {
     const [m1, m2] = [expiredMaster(), fixture("kubeadm-ha-expired/m2")];
     writtenLater(m2);
     const file = join(freshFolder(), "prod.yaml");
@@ -59,7 +59,7 @@ describe("a clock that was set back", () => {
     ]);
   });
 
-  it("is told in Chinese too", async () => {
+  it("is reported in Chinese too", async () => {
     const root = expiredMaster();
     writtenLater(root);
     const { code, err } = await runCli(["plan", "--root", root], { lang: "zh" });
@@ -68,13 +68,13 @@ describe("a clock that was set back", () => {
     expect(err).toContain("--accept-clock");
   });
 
-  it("is not seen in a file that is four minutes younger", async () => {
+  it("is not inferred from a file that is four minutes in the future", async () => {
     const root = expiredMaster();
     writtenLater(root, manifest, 4 * 60_000);
     expect((await on(root, "plan")).code).toBe(0);
   });
 
-  it("is accepted by explicit word, which the plan and the journal keep", async () => {
+  it("is accepted with --accept-clock, which the plan and the journal record", async () => {
     const root = expiredMaster();
     writtenLater(root);
     const result = await on(root, ...renewal, "--accept-clock");
@@ -91,7 +91,7 @@ describe("a clock that was set back", () => {
     );
   });
 
-  it("stops a saved plan that was made on a right clock", async () => {
+  it("blocks a saved plan that was created with a correct clock", async () => {
     const root = expiredMaster();
     const plan = join(root, "../m1.plan");
     expect((await on(root, "plan", "apiserver", "--out", plan)).code).toBe(0);
@@ -104,10 +104,10 @@ describe("a clock that was set back", () => {
     expect((await on(root, "apply", plan, "--yes", "--accept-clock")).code).toBe(0);
   });
 
-  it("is known by the journal of a run; that run can be taken back all the same", async () => {
+  it("is detected from the journal of a run, which can still be rolled back", async () => {
     const root = expiredMaster();
     expect((await on(root, ...renewal)).code).toBe(0);
-    // Every file says the same; here only the journal is left to.
+    // Every file would show the same skew. Here the journal is the only evidence.
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() - hour });
     const refused = await on(root, "plan");
     expect(refused.code).toBe(4);
@@ -115,7 +115,7 @@ describe("a clock that was set back", () => {
     expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
   });
 
-  it("stops a resume, not a rollback", async () => {
+  it("blocks a resume, but not a rollback", async () => {
     const root = expiredMaster();
     const before = wholeTree(root);
     await killedAt(root, "run.between-pair", ...renewal);
@@ -128,7 +128,7 @@ describe("a clock that was set back", () => {
     expect(Object.keys(wholeTree(root))).toEqual(Object.keys(before));
   });
 
-  it("says nothing to those who only look", async () => {
+  it("does not block read-only commands", async () => {
     const root = expiredMaster();
     writtenLater(root);
     expect((await on(root, "check")).code).toBe(3);
@@ -136,10 +136,10 @@ describe("a clock that was set back", () => {
   });
 });
 
-describe("a clock that is far ahead, with nobody to ask", () => {
+describe("a clock that is far ahead, without another machine to compare with", () => {
   const year = 366 * 24 * hour;
 
-  /** A master that is well today, on a day long after the end of its certificates. */
+  /** Returns a control-plane node that is healthy today, on a date long after its certificates expire. */
   async function wellMaster(): Promise<string> {
     const root = expiredMaster();
     expect((await on(root, "renew", "--all", "--yes", "--key-algorithm", "ECDSA-P256")).code).toBe(0);
@@ -147,7 +147,7 @@ describe("a clock that is far ahead, with nobody to ask", () => {
     return root;
   }
 
-  it("is named before a renewal is advised", async () => {
+  it("is reported before a renewal is advised", async () => {
     const root = await wellMaster();
     const bare = await on(root);
     expect(bare.code).toBe(3);
@@ -163,7 +163,7 @@ describe("a clock that is far ahead, with nobody to ask", () => {
     expect(execFileSync("sh", ["-c", command], { encoding: "utf8" })).toMatch(/\bUTC\b/);
   });
 
-  it("is asked about by renew", async () => {
+  it("makes renew prompt about it", async () => {
     const root = await wellMaster();
     const before = wholeTree(root);
     const asked = await runCli(["renew", "--root", root], { answer: "no" });
@@ -172,7 +172,7 @@ describe("a clock that is far ahead, with nobody to ask", () => {
     expect(wholeTree(root)).toEqual(before);
   });
 
-  it("is not suspected on a node that wrote files after the end of its certificates", async () => {
+  it("is not suspected on a node that wrote files after its certificates expired", async () => {
     const root = expiredMaster();
     expect((await on(root)).out).not.toContain("date -u");
     expect((await on(root, "plan")).out).not.toContain("Clock:");
@@ -184,8 +184,8 @@ function windowOf(from: number, to: number): string {
   return `${text(from)}/${text(to)}`;
 }
 
-describe("the window of a run", () => {
-  it("binds its resume, until another is given; a rollback needs none", async () => {
+describe("the maintenance window of a run", () => {
+  it("applies to resume until another one is given; a rollback needs none", async () => {
     const root = expiredMaster();
     const plan = join(root, "../m1.plan");
     expect((await on(root, "plan", "apiserver", "--out", plan)).code).toBe(0);
@@ -205,7 +205,7 @@ describe("the window of a run", () => {
     expect((await on(root, "rollback", "last", "--yes")).code).toBe(0);
   });
 
-  it("does not keep a rollback back", async () => {
+  it("does not block a rollback", async () => {
     const root = expiredMaster();
     const plan = join(root, "../m1.plan");
     expect((await on(root, "plan", "apiserver", "--out", plan)).code).toBe(0);

@@ -1,4 +1,5 @@
-// `--backup-to` with `-f`: one encrypted file for all nodes of a cluster file, on the operator's machine, before anything is changed.
+// `--backup-to` with `-f` writes one encrypted file for all nodes to the operator's machine before anything
+// is changed.
 import { mkdirSync, readFileSync, readdirSync, lstatSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -34,15 +35,15 @@ const backUpTo = (place: string): readonly string[] => [
   people.reader.recipient,
 ];
 
-/** One pair of files of each node; ECDSA, to be quick. */
+/** One key pair per node. ECDSA keeps the test fast. */
 const renewal = ["renew", "apiserver", "--yes", "--key-algorithm", "ECDSA-P256"] as const;
 
-/** The only run, by its name. */
+/** Returns the name of the only run. */
 function runIn({ state }: Scene): string {
   return readdirSync(join(state, "runs"))[0] ?? "";
 }
 
-/** What the one archive holds of each node is what that node kept. */
+/** Asserts that the archive holds each node's own backup. */
 async function expectHeld(here: Scene, file: string): Promise<string> {
   const inside = await unpack(file, people.reader);
   expect(readdirSync(join(inside, "before"))).toEqual([...names]);
@@ -54,7 +55,7 @@ async function expectHeld(here: Scene, file: string): Promise<string> {
   return inside;
 }
 
-/** No text that was printed, and no file of the operator's, holds a private key of a node. */
+/** Asserts that no output and no file on the operator's machine contains a node's private key. */
 function expectNoKeysHere({ state }: Scene, pieces: readonly string[], told: CliResult): void {
   const files = allFiles(state).map((path) => readFileSync(join(state, path), "latin1"));
   const text = [told.out, told.err, ...files].join("\n");
@@ -63,7 +64,7 @@ function expectNoKeysHere({ state }: Scene, pieces: readonly string[], told: Cli
 }
 
 describe("an encrypted backup of a cluster", () => {
-  it("is one file with what every node kept; keys lie nowhere else; the nodes are taken back without it", async () => {
+  it("is one file with every node's backup, the only copy of the keys, and not needed for a rollback", async () => {
     const here = scene();
     const keys = here.roots.flatMap((root) => [...keyPieces(root)]);
     const result = await runCli(here.words(...renewal, ...backUpTo(here.out)));
@@ -90,7 +91,7 @@ describe("an encrypted backup of a cluster", () => {
     expect(here.trees()).toEqual(here.before);
   });
 
-  it("says in the plan whose keys leave their nodes, in both languages, the digest and the documents", async () => {
+  it("lists the nodes whose keys are exported in the plan (both languages), the digest and the documents", async () => {
     const here = scene();
     const { recipient } = people.reader;
     const shown = `${recipient.slice(0, 16)}...${recipient.slice(-8)}`;
@@ -125,7 +126,7 @@ describe("an encrypted backup of a cluster", () => {
         cluster: { name: "prod", keysOf: ["m1", "m2"] },
       },
     ]);
-    // Certificates without their keys are no keys; a kubeconfig holds one.
+    // A certificate alone exports no key, but a kubeconfig contains one.
     const kept = await planned(["--keep-key", ...backUpTo(here.out)]);
     expect(kept.phases[1]?.nodes[0]?.steps[0]).toMatchObject({ cluster: { keysOf: [] } });
     const runbook = (await runCli([...words, "--runbook"])).out;
@@ -134,7 +135,7 @@ describe("an encrypted backup of a cluster", () => {
     expect(here.trees()).toEqual(here.before);
   });
 
-  it("that cannot be written changes nothing on any node, whenever that shows", async () => {
+  it("changes nothing on any node if it cannot be written, whenever that is detected", async () => {
     const here = scene();
     const saved = join(freshFolder(), "plan.json");
     await runCli(here.words("plan", "apiserver", "--out", saved, ...backUpTo(here.out)));
@@ -151,7 +152,7 @@ describe("an encrypted backup of a cluster", () => {
     for (const root of here.roots) expect([leftovers(root), lockState(root)]).toEqual([[], "free"]);
   });
 
-  it("killed by SIGKILL when it has its name is written anew by resume, once", async () => {
+  it("is rewritten once by resume after a SIGKILL just after it got its final name", async () => {
     const here = scene();
     const killed = await spawnCli(here.words(...renewal, ...backUpTo(here.out)), {
       PERENNIAL_FAILPOINT: "archive.after-publish",

@@ -1,4 +1,4 @@
-// Commands in answers about several nodes: each is one that works as it is typed, and is about the node that it is said of.
+// Commands in the output for several nodes work verbatim and target the right node.
 import { copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -10,7 +10,7 @@ import { fixture, freshFolder } from "../support/fixtures.ts";
 const now = Date.UTC(2026, 10, 22, 16);
 const pki = "etc/kubernetes/pki";
 
-/** Three masters, all expired; the words that choose them. */
+/** Returns three expired control-plane nodes and the arguments that select them. */
 function cluster(spoil: (root: (name: string) => string) => void): readonly string[] {
   const folder = freshFolder();
   const roots = new Map(["m1", "m2", "m3"].map((name) => [name, fixture(`kubeadm-ha-expired/${name}`)]));
@@ -24,7 +24,7 @@ function cluster(spoil: (root: (name: string) => string) => void): readonly stri
   return ["-f", file];
 }
 
-describe("a CA whose key is elsewhere", () => {
+describe("an external CA", () => {
   let words: readonly string[];
   beforeAll(() => {
     words = cluster((root) => {
@@ -32,7 +32,7 @@ describe("a CA whose key is elsewhere", () => {
     });
   });
 
-  it.each(["en", "zh"] as const)("is asked for all nodes at once (%s)", async (lang) => {
+  it.each(["en", "zh"] as const)("gets the CSRs of all nodes at once (%s)", async (lang) => {
     const again = words.join(" ");
     for (const command of [[], ["check"]]) {
       const { out } = await runCli([...command, ...words], { now, lang });
@@ -45,7 +45,7 @@ describe("a CA whose key is elsewhere", () => {
   });
 });
 
-describe("a fault of one node", () => {
+describe("a problem on one node", () => {
   let words: readonly string[];
   beforeAll(() => {
     words = cluster((root) => {
@@ -56,7 +56,7 @@ describe("a fault of one node", () => {
     });
   });
 
-  it.each(["en", "zh"] as const)("is mended on that node, not on all of them (%s)", async (lang) => {
+  it.each(["en", "zh"] as const)("is fixed on that node only (%s)", async (lang) => {
     const { out } = await runCli(["check", ...words], { now, lang });
     const again = words.join(" ");
     expect(out).toContain(`perennial renew m1/apiserver ${again}`);
@@ -65,13 +65,13 @@ describe("a fault of one node", () => {
     expect(out).toContain(`m3:/etc/kubernetes/manifests/etcd.yaml${lang === "zh" ? "：" : ": "}`);
   });
 
-  it.each(["en", "zh"] as const)("the service account pair is never to be renewed (%s)", async (lang) => {
+  it.each(["en", "zh"] as const)("never advises renewing the service account key pair (%s)", async (lang) => {
     const { out } = await runCli(["check", ...words], { now, lang });
     expect(out).toMatch(/m2\/sa.*sa\.pub/);
     expect(out).not.toMatch(/renew (?:m2\/)?sa /);
   });
 
-  it("diagnose renews all of them in one run, and asks for no cluster file", async () => {
+  it("diagnose advises renewing all nodes in one run, and does not ask for a cluster file", async () => {
     const spoilt = cluster((root) =>
       copyFileSync(join(root("m2"), pki, "etcd/server.key"), join(root("m2"), pki, "etcd/peer.key")),
     );
@@ -82,24 +82,24 @@ describe("a fault of one node", () => {
   });
 });
 
-describe("Chinese", () => {
-  it("says the state of a run that is over in words", () => {
+describe("Chinese output", () => {
+  it("translates the state of a finished run", () => {
     const error = new AppError("run-not-open", { run: "r1", state: "rolled-back" });
     expect(formatError(error, "zh")).toMatch(/^error: 运行 r1 不能继续或回滚：状态为“已回滚”$/m);
   });
 
-  it("says who works by hand, and where", () => {
+  it("names who does the manual steps, and where", () => {
     const held = { path: "/x/lock", node: "m2", holder: "ann", sinceAt: now, host: "by hand", pid: 0 };
     const error = new AppError("locked", { ...held, what: "runbook", alive: true });
     expect(formatError(error, "zh")).toContain("起正在 m2 上手工操作（runbook）");
   });
 
-  it("has no English among its reasons", async () => {
+  it("has no English in its reasons", async () => {
     const { err } = await runCli(["check", "-f", freshFolder()], { now, lang: "zh" });
     expect(err).toContain("此目录中没有 *.yaml 文件");
   });
 
-  it("gives help whose lines begin with no closing mark", async () => {
+  it("has no help line that begins with closing punctuation", async () => {
     for (const command of ["plan", "renew", "check", "runs report"]) {
       const { out } = await runCli([...command.split(" "), "--help"], { lang: "zh", width: 80 });
       expect(out).not.toMatch(/^\s*[，。；：、）]/mu);

@@ -1,4 +1,5 @@
-// A CA whose key is elsewhere, over the nodes of a cluster file: asked for all of them at once, installed on all of them in one run.
+// An external CA with a cluster file: CSRs are created for all nodes at once, and the signed certificates are
+// installed in one run.
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -27,7 +28,7 @@ interface Site extends TreeCluster {
   readonly team: CaTeam;
 }
 
-/** The key of the cluster's CA is with its team, and on no node. */
+/** The cluster CA's key is held by another team and is on no node. */
 function site(): Site {
   const kept: CaTeam[] = [];
   const cluster = treeCluster(names, (roots) => {
@@ -60,9 +61,9 @@ function holds(root: string, answer: string): boolean {
   return Buffer.compare(certificateIn(pki(root, "apiserver.crt")).der, certificateIn(answer).der) === 0;
 }
 
-describe("three masters whose CA signs elsewhere", () => {
+describe("three control-plane nodes with an external CA", () => {
   it(
-    "are asked for at once, renewed in one run from what openssl signed, and go back to equality",
+    "get CSRs at once, are renewed in one run with certificates signed by openssl, and roll back exactly",
     needs("openssl"),
     async () => {
       const here = site();
@@ -114,7 +115,7 @@ describe("three masters whose CA signs elsewhere", () => {
   );
 
   it(
-    "say in the plan what is installed where, and that pending keys are removed at the end",
+    "have a plan that lists what is installed where, and that pending keys are removed at the end",
     needs("openssl"),
     async () => {
       const here = site();
@@ -143,7 +144,7 @@ describe("three masters whose CA signs elsewhere", () => {
   );
 
   it(
-    "are renewed by a saved plan only while the answers are those it was made for; the report has what was before",
+    "are renewed by a saved plan only if the signed certificates are unchanged; the report shows the old ones",
     needs("openssl"),
     async () => {
       const here = site();
@@ -172,7 +173,7 @@ describe("three masters whose CA signs elsewhere", () => {
   );
 
   it(
-    "keep their keys where they are used: each node's own command finds what was asked for with -f, and the other way round",
+    "keep pending keys on the node, so CSRs created with -f can be completed without it and vice versa",
     needs("openssl"),
     async () => {
       const here = site();
@@ -193,7 +194,7 @@ describe("three masters whose CA signs elsewhere", () => {
   );
 
   it(
-    "hand the same requests out again; a node that is not there is refused, or skipped by word",
+    "return the same CSRs again; an unreachable node is refused unless it is explicitly skipped",
     needs("openssl"),
     async () => {
       const here = site();
@@ -218,7 +219,7 @@ describe("three masters whose CA signs elsewhere", () => {
     },
   );
 
-  it("renew what can be signed here, and say how to go on with the rest (exit 3)", async () => {
+  it("renew what can be signed locally, and show the next step for the rest (exit 3)", async () => {
     const here = site();
     const renewed = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(renewed.code).toBe(3);
@@ -229,27 +230,31 @@ describe("three masters whose CA signs elsewhere", () => {
     expect(again.err).toMatch(/hint: requests for them were made.*perennial renew --signed DIR -f/);
   });
 
-  it("refuse wrong answers and other choices with nothing changed", needs("openssl"), async () => {
-    const here = site();
-    await ask(here, "apiserver", ...ecdsa);
-    signOne(here.team, "m1.apiserver");
-    signOne(here.team, "m2.apiserver", { extensions: "subjectAltName=DNS:wrong.example\n" });
-    const refused = await install(here);
-    expect(refused.code).toBe(4);
-    expect(refused.err).toContain("m2/apiserver");
-    expect(here.trees()).toEqual(here.before);
-    expect((await install(here, "--all")).err).toContain("--signed takes what is in DIR");
-    expect((await ask(here, "--validity", "90d")).err).toContain(
-      "--csr-dir and --validity exclude each other",
-    );
-    rmSync(here.team.answers, { recursive: true });
-    mkdirSync(here.team.answers);
-    writeFileSync(join(here.team.answers, "note.txt"), "nothing yet\n");
-    expect((await install(here)).err).toContain("there is no certificate in it");
-  });
+  it(
+    "refuse wrong signed certificates and different options, and change nothing",
+    needs("openssl"),
+    async () => {
+      const here = site();
+      await ask(here, "apiserver", ...ecdsa);
+      signOne(here.team, "m1.apiserver");
+      signOne(here.team, "m2.apiserver", { extensions: "subjectAltName=DNS:wrong.example\n" });
+      const refused = await install(here);
+      expect(refused.code).toBe(4);
+      expect(refused.err).toContain("m2/apiserver");
+      expect(here.trees()).toEqual(here.before);
+      expect((await install(here, "--all")).err).toContain("--signed takes what is in DIR");
+      expect((await ask(here, "--validity", "90d")).err).toContain(
+        "--csr-dir and --validity exclude each other",
+      );
+      rmSync(here.team.answers, { recursive: true });
+      mkdirSync(here.team.answers);
+      writeFileSync(join(here.team.answers, "note.txt"), "nothing yet\n");
+      expect((await install(here)).err).toContain("there is no certificate in it");
+    },
+  );
 
   it.each(["pending.after-key:2", "pending.after-record:3", "pending.after-request"])(
-    "asked by a command that is killed at %s: the same command again, and what was handed out stays good",
+    "keep issued CSRs valid when the command is killed at %s and run again",
     needs("openssl"),
     async (at) => {
       const here = site();
@@ -266,7 +271,7 @@ describe("three masters whose CA signs elsewhere", () => {
   );
 
   it.each(["run.after-issue", "run.after-all-staged", "run.after-effect:2", "pending.after-remove-record:2"])(
-    "installed by a run that is killed at %s is finished by resume",
+    "are finished by resume when the installing run is killed at %s",
     needs("openssl"),
     async (at) => {
       const here = site();

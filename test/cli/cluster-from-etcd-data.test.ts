@@ -50,7 +50,7 @@ function firstNodeWith(dataDir: string): string {
   const root = fixture("kubeadm-ha-expired/m1");
   mkdirSync(join(root, "var/lib/etcd/member/snap"), { recursive: true });
   copyFileSync(join(dataDir, database), join(root, "var/lib/etcd", database));
-  // No file may be newer than the dates that the tests pretend.
+  // No file may be newer than the simulated dates.
   for (const name of readdirSync(root, { recursive: true, encoding: "utf8" }))
     lutimesSync(join(root, name), new Date("2024-11-01"), new Date("2024-11-01"));
   return root;

@@ -1,4 +1,5 @@
-// A cluster's own run that was cut off, as `check -f`, `verify -f` and the bare command tell it: from the operator's journal or a node's copy.
+// How `check -f`, `verify -f` and the bare command report an interrupted cluster run, from the operator's
+// journal or a node's copy.
 import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -17,7 +18,7 @@ const names = ["m1", "m2", "m3"] as const;
 interface Scene {
   readonly file: string;
   readonly roots: Readonly<Record<string, string>>;
-  /** `--state-dir` of an operator. */
+  /** Returns the `--state-dir` of an operator. */
   readonly of: (operator: string) => string;
 }
 
@@ -33,7 +34,7 @@ function setUp(): Scene {
   return { file, roots, of: (operator) => join(folder, operator) };
 }
 
-/** A renewal by the operator `first` that loses its machine there. */
+/** Starts a renewal as the operator `first`, whose machine fails at the given point. */
 async function cutOff({ file, of }: Scene, point: string): Promise<void> {
   const words = ["renew", "--yes", "--key-algorithm", "ECDSA-P256", "-f", file, "--state-dir", of("first")];
   const { signal } = await spawnCli(words, { PERENNIAL_FAILPOINT: point });
@@ -45,7 +46,7 @@ function sessionOf({ roots, of }: Scene, operator: string): Session {
   return { ...clusterSession(nodes), stateDirectory: of(operator) };
 }
 
-/** What `check -f` finds on the machine of `operator`. */
+/** Returns the findings of `check -f` on the machine of `operator`. */
 async function findingsAt(scene: Scene, operator: string): Promise<readonly AnyFinding[]> {
   return (await checkPlaces(sessionOf(scene, operator), { at: Date.now(), withinMs: 0 })).findings;
 }
@@ -54,7 +55,7 @@ function ofRuns(findings: readonly AnyFinding[]): readonly AnyFinding[] {
   return findings.filter(({ code }) => code === "run-unfinished" || code === "left-over-temporary");
 }
 
-describe("a cluster's run that was cut off in the middle", () => {
+describe("a cluster run that was interrupted midway", () => {
   let scene: Scene;
   let run: string;
   beforeAll(async () => {
@@ -64,7 +65,7 @@ describe("a cluster's run that was cut off in the middle", () => {
     run = found ?? "";
   }, 900_000);
 
-  it("is a critical finding on any other machine, from the copies; its own temporary files are none", async () => {
+  it("is a critical finding on other machines, from the journal copies; its temporary files are not reported", async () => {
     const { code, out } = await runCli(["check", "-f", scene.file, "-o", "json"]);
     const { findings }: { readonly findings: readonly AnyFinding[] } = JSON.parse(out);
     expect(code).toBe(3);
@@ -81,7 +82,7 @@ describe("a cluster's run that was cut off in the middle", () => {
     ]);
   });
 
-  it("is told with the way on, in both languages, and comes first in the bare command", async () => {
+  it("is reported with the next step in both languages, and comes first in the bare command", async () => {
     const english = await runCli(["check", "-f", scene.file]);
     expect(english.out).toMatch(
       new RegExp(`^CRITICAL m[123]/${run}: run ${run} was cut off: some files may be new, others old$`, "m"),
@@ -110,7 +111,7 @@ describe("a cluster's run that was cut off in the middle", () => {
     expect(ofRuns(check.findings)).toMatchObject([{ code: "run-unfinished", params: { run } }]);
   });
 
-  it("is known from what was read while the way to a node was open", async () => {
+  it("is detected from data that was read while the connection to a node was open", async () => {
     const places = names.map((name) =>
       farPlace(name, scene.roots[name] ?? "", (place) => {
         let isOpen = true;
@@ -138,7 +139,7 @@ describe("a cluster's run that was cut off in the middle", () => {
     expect(ofRuns(findings)).toMatchObject([{ code: "run-unfinished", params: { run } }]);
   });
 
-  it("is nothing any more once a colleague ended it, although the first machine has not heard of it", async () => {
+  it("is no longer reported after a colleague closed it, even if the first machine's journal is outdated", async () => {
     expect(ofRuns(await findingsAt(scene, "first"))).toMatchObject([{ params: { run } }]);
     const resumed = await runCli(["resume", "-f", scene.file, "--state-dir", scene.of("second")]);
     expect([resumed.code, resumed.err]).toEqual([0, ""]);
@@ -147,8 +148,8 @@ describe("a cluster's run that was cut off in the middle", () => {
   });
 });
 
-describe("a cluster's run of which no node has a copy", () => {
-  it("is known on the machine that began it, and on no other", async () => {
+describe("a cluster run whose journal is on no node", () => {
+  it("is known only on the machine that started it", async () => {
     const scene = setUp();
     await cutOff(scene, "run.after-started");
     expect(ofRuns(await findingsAt(scene, "first"))).toMatchObject([
@@ -158,7 +159,7 @@ describe("a cluster's run of which no node has a copy", () => {
   }, 900_000);
 
   it.each(["first", "second"])(
-    "is ended by the next renewal, of the operator %s, which says so",
+    "is closed by the next renewal of the operator %s, which reports that",
     async (next) => {
       const scene = setUp();
       await cutOff(scene, "run.before-back-up");
@@ -175,14 +176,14 @@ describe("a cluster's run of which no node has a copy", () => {
 });
 
 describe("a run that can be neither resumed nor rolled back", () => {
-  /** Types the command of the last line, and says yes. */
+  /** Runs the command in the last line and confirms it. */
   const follow = ({ out, err }: CliResult): Promise<CliResult> =>
     runCli(/perennial ((?:(?!perennial ).)*)\n$/.exec(err.includes("hint: ") ? err : out)![1]!.split(" "), {
       answer: "yes",
     });
 
   it.each(["resume", "rollback"])(
-    "is ended by the last line of %s, where a colleague has written its files",
+    "is closed by the last line of %s after a colleague has overwritten its files",
     async (command) => {
       const scene = setUp();
       await cutOff(scene, "run.after-swap:7");
@@ -205,7 +206,7 @@ describe("a run that can be neither resumed nor rolled back", () => {
   it.each([
     ["gives no answer", "- {name: m3, ssh: 127.0.0.9:1}"],
     ["has left the cluster file", ""],
-  ])("is closed without a node that %s, which learns of it later", async (_, line) => {
+  ])("is closed without a node that %s, which is updated later", async (_, line) => {
     const scene = setUp();
     await cutOff(scene, "run.after-swap:7");
     const whole = readFileSync(scene.file, "utf8");

@@ -1,4 +1,5 @@
-// `-k` and `-K` against a real sshd and a sudo that asks: given once, wrong ones refused, and nowhere to be seen.
+// `-k` and `-K` against a real sshd and a sudo that prompts: passwords are entered once, rejected if wrong,
+// and never exposed.
 import { spawn } from "node:child_process";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,7 +22,10 @@ interface Scene {
   readonly sshd: Sshd;
 }
 
-/** A login that prints noise before the shell, and a sudo that first looks whether anybody could read the passwords. */
+/**
+ * A login that prints noise before the shell starts, and a sudo that first checks whether the passwords are
+ * exposed.
+ */
 async function setUp(): Promise<Scene> {
   const folder = mkdtempSync(join(tmpdir(), "pass-"));
   const bin = join(folder, "bin");
@@ -58,7 +62,7 @@ function piped(words: readonly string[], input: string): Promise<ProcessResult> 
   return finished(child);
 }
 
-/** Why the node was not read: this machine, which is no node, once the way to it is open. */
+/** The expected error after a successful connection: this machine is not a node. */
 function errorIn(out: string): string {
   const answer = JSON.parse(out) as {
     readonly findings: readonly { readonly params: { readonly error: { readonly code: string } } }[];
@@ -66,8 +70,8 @@ function errorIn(out: string): string {
   return answer.findings[0]?.params.error.code ?? "";
 }
 
-describe("passwords of the command line", { ...needs("ssh-passwords"), timeout: 90_000 }, () => {
-  it("come from standard input without a terminal, open login and sudo, and show nowhere", async () => {
+describe("SSH and sudo passwords", { ...needs("ssh-passwords"), timeout: 90_000 }, () => {
+  it("are read from stdin without a terminal, work for login and sudo, and are never exposed", async () => {
     const { folder, file } = await setUp();
     const words = ["check", "-f", file, "-k", "-K", "-o", "json"];
     const { out, err } = await piped(words, `${login}\n${become}\n`);
@@ -76,7 +80,7 @@ describe("passwords of the command line", { ...needs("ssh-passwords"), timeout: 
     for (const secret of ["correct horse", become]) expect(out + err).not.toContain(secret);
   });
 
-  it("end the command when there is no line for them", async () => {
+  it("fail the command if stdin has no line for them", async () => {
     const { file } = await setUp();
     const { code, err } = await piped(["check", "-f", file, "-k"], "");
     expect([code, err]).toEqual([
@@ -85,21 +89,21 @@ describe("passwords of the command line", { ...needs("ssh-passwords"), timeout: 
     ]);
   });
 
-  it("are refused when wrong, and not tried again", async () => {
+  it("are rejected if wrong, and not retried", async () => {
     const { folder, file, sshd } = await setUp();
     const first = await runCli(["check", "-f", file, "-k", "-K", "-o", "json"], {
       secrets: ["not this one", ""],
     });
     expect(errorIn(first.out)).toBe("login-refused");
     expect(sshd.log().match(/Failed password/g)).toHaveLength(1);
-    // An empty answer takes the login's, which sudo does not know.
+    // Empty input reuses the login password, which sudo rejects.
     const second = await runCli(["check", "-f", file, "-k", "-K", "-o", "json"], { secrets: [login, ""] });
     expect(errorIn(second.out)).toBe("sudo-refused");
     expect(readFileSync(join(folder, "asked"), "utf8")).toBe("asked\n");
     expect(first.out + second.out + first.err + second.err).not.toMatch(/not this one|correct horse/);
   });
 
-  it("are named by the errors that want them, and refused without -f", async () => {
+  it("have their flags named by the errors that need them, and are refused without -f", async () => {
     const { file } = await setUp();
     const asked = await runCli(["check", "-f", file]);
     expect(asked.out).toContain("--ask-pass (-k)");

@@ -1,4 +1,4 @@
-// What `check -f` and `verify -f` say of runs beside the cluster's own that was cut off: a node's own, and what cannot be read.
+// How `check -f` and `verify -f` report interrupted single-node runs and unreadable run state.
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
@@ -19,7 +19,7 @@ import {
   verified,
 } from "../support/runs-of-nodes.ts";
 
-describe("a node's own run that was cut off", () => {
+describe("an interrupted single-node run", () => {
   let scene: Scene;
   let run: string;
   beforeAll(async () => {
@@ -27,7 +27,7 @@ describe("a node's own run that was cut off", () => {
     run = await cutOffOwn(scene, "m2");
   }, 900_000);
 
-  it("is told with commands for its own node, not for the cluster, and is what verify says as well", async () => {
+  it("is reported by check and verify with commands for its node, not for the cluster", async () => {
     const { code, findings } = await check("-f", scene.file);
     expect(code).toBe(3);
     const root = scene.roots.m2;
@@ -54,7 +54,7 @@ describe("a node's own run that was cut off", () => {
     expect(bare.out).toContain(`\n  -> to finish it: perennial resume --root ${root}\nDetails:`);
   });
 
-  it("is found over SSH as well, and the way to its node is said, in both languages", async () => {
+  it("is also found over SSH, and reported with how to reach its node, in both languages", async () => {
     const { told, texts, result } = await checkedOverSsh(scene);
     expect(told).toMatchObject([
       { code: "run-unfinished", node: "m2", params: { run, own: { reach: "ssh", where: "ops@m2" } } },
@@ -73,21 +73,21 @@ describe("a node's own run that was cut off", () => {
     expect(chinese.next.join()).not.toContain("prod.yaml");
   });
 
-  it("is ended by the command that is advised", async () => {
+  it("is closed by the advised command", async () => {
     const resumed = await runCli(["resume", "--root", scene.roots.m2]);
     expect([resumed.code, resumed.err]).toEqual([0, ""]);
     expect((await check("-f", scene.file)).findings).toEqual([]);
   });
 });
 
-describe("what is kept of runs and cannot be read", () => {
+describe("unreadable run state", () => {
   let scene: Scene;
   beforeEach(() => {
     scene = setUp();
   });
 
-  it("is a warning for its node, and hides nothing of the others", async () => {
-    // To be written to by anybody: refused, for root as well as for others.
+  it("is a warning for its node, and does not hide the other nodes", async () => {
+    // A world-writable directory is refused, even for root.
     mkdirSync(join(stateOf(scene.roots.m3), "runs"), { recursive: true });
     chmodSync(stateOf(scene.roots.m3), 0o777);
     const { code, findings, certificates } = await check("-f", scene.file);
@@ -108,7 +108,7 @@ describe("what is kept of runs and cannot be read", () => {
     expect([alone.code, alone.findings.map((one) => one.code)]).toEqual([3, ["runs-unreadable"]]);
   });
 
-  it("is told of a node whose connection was lost behind its facts", async () => {
+  it("is reported for a node whose connection was lost after its facts were read", async () => {
     const lost = async (): Promise<never> => {
       throw new AppError("host-lost", { host: "m1", reason: "closed" });
     };
@@ -121,7 +121,7 @@ describe("what is kept of runs and cannot be read", () => {
     expect(texts[0]?.sentence).toContain("the connection to m1 was lost");
   });
 
-  it("says in words that it may not be opened", () => {
+  it("is reported with a readable permission error", () => {
     const params = { path: "/var/lib/perennial", fault: "not-opened", reason: "EACCES" } as const;
     const error = { code: "state-unsafe", params } as const;
     const finding: AnyFinding = {
@@ -141,7 +141,7 @@ describe("what is kept of runs and cannot be read", () => {
     expect(renderFinding(finding, context, "en").actions.map(({ code }) => code)).toContain("open-as-root");
   });
 
-  it("is told of the operator's own state directory, whose node has no name", async () => {
+  it("is reported for the operator's state directory, which has no node name", async () => {
     mkdirSync(join(scene.of("second"), "runs"), { recursive: true });
     chmodSync(scene.of("second"), 0o777);
     expect(await verified(scene)).toMatchObject([
@@ -150,7 +150,7 @@ describe("what is kept of runs and cannot be read", () => {
   });
 });
 
-describe("a journal that is damaged", () => {
+describe("a corrupt journal", () => {
   let scene: Scene;
   let run: string;
   beforeAll(async () => {
@@ -160,14 +160,14 @@ describe("a journal that is damaged", () => {
 
   const journalOf = (state: string): string => join(state, "runs", run, "journal.jsonl");
 
-  /** Another letter in the first entry: no sum follows any more. */
+  /** Changes one letter in the first entry, which invalidates all checksums after it. */
   function damage(path: string): string {
     const text = readFileSync(path, "utf8");
     writeFileSync(path, text.replace('"planDigest":"', '"planDigest":"x'));
     return text;
   }
 
-  it("on one node is a finding beside the run that the whole ones tell", async () => {
+  it("on one node is a finding in addition to the run that the intact journals show", async () => {
     const copy = journalOf(join(stateOf(scene.roots.m2), "clusters/prod"));
     const whole = damage(copy);
     const { code, findings, certificates } = await check("-f", scene.file);
@@ -190,7 +190,7 @@ describe("a journal that is damaged", () => {
     writeFileSync(copy, whole);
   });
 
-  it("of the operator's own does not fail the answer either", async () => {
+  it("on the operator's machine does not fail the command either", async () => {
     const own = journalOf(scene.of("first"));
     const whole = damage(own);
     expect(await verified(scene, "first")).toMatchObject([
@@ -200,7 +200,7 @@ describe("a journal that is damaged", () => {
     writeFileSync(own, whole);
   });
 
-  it("that is not to be read at all is told with the system's reason", async () => {
+  it("that cannot be read at all is reported with the system error", async () => {
     const copy = journalOf(join(stateOf(scene.roots.m3), "clusters/prod"));
     const whole = readFileSync(copy);
     rmSync(copy);
@@ -214,7 +214,7 @@ describe("a journal that is damaged", () => {
     writeFileSync(copy, whole);
   });
 
-  it("is only a warning once whole ones say that its run has ended, and its temporary files are left-overs then", async () => {
+  it("is only a warning once intact journals show that the run finished; its temporary files are then leftovers", async () => {
     expect((await runCli(["resume", "-f", scene.file, "--state-dir", scene.of("first")])).code).toBe(0);
     damage(journalOf(join(stateOf(scene.roots.m2), "clusters/prod")));
     const { code, findings } = await check("-f", scene.file);
@@ -225,22 +225,22 @@ describe("a journal that is damaged", () => {
     expect(findings[0]?.message).toContain("other copies of its journal say that it has ended");
   });
 
-  it("of a node's own run is told for a cluster and for the node alone", async () => {
+  it("of a single-node run is reported for the cluster and for the node alone", async () => {
     const other = setUp();
     const own = await cutOffOwn(other, "m1");
     const path = join(stateOf(other.roots.m1), "runs", own, "journal.jsonl");
     damage(path);
     const expected = { code: "journal-unreadable", severity: "critical", node: "m1", params: { run: own } };
     const { findings } = await check("-f", other.file);
-    // What it staged may still be needed: it is not called left over.
+    // Its staged files may still be needed, so they are not reported as leftovers.
     expect(findings).toMatchObject([{ ...expected, params: { run: own, own: { reach: "root" } } }]);
     const alone = await check("--root", other.roots.m1);
     expect([alone.code, alone.findings]).toMatchObject([3, [expected]]);
   }, 900_000);
 });
 
-describe("nodes that keep runs of another name of the cluster", () => {
-  it("are not asked once the way to them is closed", async () => {
+describe("nodes that store runs under another cluster name", () => {
+  it("are not queried after their connection is closed", async () => {
     const scene = setUp();
     for (const name of names)
       mkdirSync(join(stateOf(scene.roots[name]), "clusters/kubernetes/runs"), { recursive: true });

@@ -1,4 +1,5 @@
-// What `check` and `verify` say of an open run whose lock is held: that it is at work, by whom and where, or that nobody can tell from here.
+// How `check` and `verify` report an open run whose lock is held: as running, with the holder and the host,
+// or as unknown.
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -24,7 +25,7 @@ describe("a run whose lock is held", () => {
     run = await cutOffCluster(scene);
   }, 900_000);
 
-  /** As a colleague's process would have claimed it. */
+  /** Claims the lock as a colleague's process would. */
   function hold(root: string, holder: Actor, sinceAt: number): void {
     const record = { token: 90, state: "held", holder, sinceAt, what: "renew" };
     mkdirSync(join(stateOf(root), "lock"), { recursive: true });
@@ -34,7 +35,7 @@ describe("a run whose lock is held", () => {
   const ann = (): Actor => ({ ...systemProcesses().self(), user: "ann", sudoUser: null });
   const afar = (): Actor => ({ ...ann(), host: "laptop", bootId: "other" });
 
-  it("by a process that lives is at work, not cut off: who, where, since when; nobody is told to resume it", async () => {
+  it("by a live process is reported as running, with user, host and start time, and no advice to resume", async () => {
     for (const root of Object.values(scene.roots)) hold(root, ann(), Date.now());
     const { code, findings } = await check("-f", scene.file);
     expect(code).toBe(3);
@@ -60,7 +61,7 @@ describe("a run whose lock is held", () => {
     expect(bare.out).toMatch(/^Next:\n.*wait for it/m);
   });
 
-  it("by somebody on another machine who was heard of lately is at work as far as is known", async () => {
+  it("by a recently active process on another machine is assumed to be running", async () => {
     for (const root of Object.values(scene.roots)) hold(root, afar(), Date.now());
     const { findings } = await check("-f", scene.file);
     expect(findings).toMatchObject([
@@ -70,7 +71,7 @@ describe("a run whose lock is held", () => {
     expect(findings[0]?.next.join(" ")).not.toContain("resume");
   });
 
-  it("by somebody on another machine who is silent for long may have been cut off: ask first, then break the lock", async () => {
+  it("by a long inactive process on another machine may be interrupted: ask first, then break the lock", async () => {
     for (const root of Object.values(scene.roots)) hold(root, afar(), Date.now());
     vi.useFakeTimers({ now: Date.now() + 3_600_000, toFake: ["Date"] });
     const { told, texts } = await checkedOverSsh(scene).finally(() => vi.useRealTimers());
@@ -84,7 +85,7 @@ describe("a run whose lock is held", () => {
     ]);
   });
 
-  it("is cut off all the same when the holder's own machine, which is one of the nodes, says that he is dead", async () => {
+  it("is reported as interrupted if the holder's machine is a node and shows that the process is dead", async () => {
     for (const root of Object.values(scene.roots)) hold(root, afar(), Date.now());
     const asked: string[] = [];
     const lifeOf = async ({ host }: Actor) => {
@@ -96,7 +97,7 @@ describe("a run whose lock is held", () => {
     expect(told).toMatchObject([{ code: "run-unfinished", params: { run } }]);
   });
 
-  it("by a record that is none is told as what cannot be read", async () => {
+  it("by an invalid record is reported as unreadable", async () => {
     for (const root of Object.values(scene.roots)) {
       mkdirSync(join(stateOf(root), "lock"), { recursive: true });
       writeFileSync(join(stateOf(root), "lock/00000091"), '{"token":91,"state":"held","holder":{}}\n');
@@ -109,7 +110,7 @@ describe("a run whose lock is held", () => {
     for (const root of Object.values(scene.roots)) rmSync(join(stateOf(root), "lock/00000091"));
   });
 
-  it("of one node is at work as well, with and without -f", async () => {
+  it("on a single node is also reported as running, with and without -f", async () => {
     const other = setUp();
     const own = await cutOffOwn(other, "m2");
     hold(other.roots.m2, ann(), Date.now());
@@ -117,7 +118,7 @@ describe("a run whose lock is held", () => {
     expect((await check("-f", other.file)).findings).toMatchObject([expected]);
     const alone = await check("--root", other.roots.m2);
     expect([alone.code, alone.findings]).toMatchObject([3, [expected]]);
-    // Where the holder is silent for long, what is advised takes his lock and ends the run.
+    // If the holder has long been inactive, the advised command breaks the lock and closes the run.
     hold(other.roots.m2, afar(), Date.now());
     vi.useFakeTimers({ now: Date.now() + 3_600_000, toFake: ["Date"] });
     onTestFinished(() => void vi.useRealTimers());

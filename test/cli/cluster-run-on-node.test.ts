@@ -1,4 +1,4 @@
-// A cluster's run that was cut off, as its nodes tell it: they have a copy of its journal, and its staged files.
+// How nodes report an interrupted cluster run. They have a copy of its journal and its staged files.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -6,7 +6,7 @@ import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { check, cutOffCluster, type Scene, setUp } from "../support/runs-of-nodes.ts";
 
-describe("a cluster's run that was cut off, on one of its nodes", () => {
+describe("an interrupted cluster run, seen from one of its nodes", () => {
   let scene: Scene;
   let run: string;
   let root: string;
@@ -16,7 +16,7 @@ describe("a cluster's run that was cut off, on one of its nodes", () => {
     root = scene.roots.m1;
   }, 900_000);
 
-  it("is told with who began it where and what goes on with it, and its staged files are no left-overs", async () => {
+  it("is reported with who started it, where, and how to resume; its staged files are not leftovers", async () => {
     const { code, findings } = await check("--root", root);
     expect(code).toBe(3);
     expect(findings.map((one) => one.code)).toEqual(["run-unfinished"]);
@@ -34,7 +34,7 @@ describe("a cluster's run that was cut off, on one of its nodes", () => {
     ]);
   });
 
-  it("comes first in the bare command, and is no run of the node's own", async () => {
+  it("comes first in the bare command, and is not treated as a single-node run", async () => {
     const bare = await runCli(["--root", root]);
     expect(bare.out).toMatch(/^Next:\n(?: .*\n)* +-> on \S+: to finish it: perennial resume -f FILE$/m);
     const list = await runCli(["runs", "list", "--root", root]);
@@ -52,7 +52,7 @@ describe("a cluster's run that was cut off, on one of its nodes", () => {
     ]);
   });
 
-  it("comes before the renewal that `diagnose` would send to", async () => {
+  it("takes precedence over the renewal that `diagnose` would advise", async () => {
     const now = Date.now() + 3 * 365 * 86_400_000;
     const ofCluster = ["-f", scene.file, "--state-dir", scene.of("first")];
     for (const words of [["--root", root], ofCluster]) {
@@ -64,7 +64,7 @@ describe("a cluster's run that was cut off, on one of its nodes", () => {
     }
   });
 
-  it("is set aside by the command for a cluster that is no more, and a run of the node's own begins", async () => {
+  it("is set aside by the command for a cluster that no longer exists, so that a single-node run can start", async () => {
     const copy = join(freshFolder(), "m1");
     execFileSync("cp", ["-a", root, copy]);
     const renewal = ["renew", "scheduler.conf", "--yes", "--root", copy];
@@ -75,7 +75,7 @@ describe("a cluster's run that was cut off, on one of its nodes", () => {
     expect((await runCli(renewal)).code).toBe(0);
   });
 
-  it("is ended by the command that is advised, and then nobody speaks of it", async () => {
+  it("is closed by the advised command, and no longer reported", async () => {
     const resumed = await runCli(["resume", "--yes", "-f", scene.file, "--state-dir", scene.of("first")]);
     expect(resumed).toMatchObject({ code: 0, err: "" });
     expect((await check("--root", root)).findings).toEqual([]);

@@ -87,7 +87,7 @@ describe("check -f", () => {
     expect(out).toMatch(/on 3 nodes as of/);
   });
 
-  it("gives kubeadm's rows of each node as check does of the node alone", async () => {
+  it("prints the same kubeadm rows for each node as a check of that node alone", async () => {
     const path = clusterFile(freshFolder(), "prod.yaml", [master("m1"), master("m2")]);
     const both = await json("check", "-f", path);
     const alone = await json("check", "--root", join(unpackFixtures(), "kubeadm-ha-expired/m1"));
@@ -132,7 +132,7 @@ describe("check -f", () => {
     expect(out).toMatch(/^严重 m2：无法到达或读取该节点（root .*计算法定人数时视为缺席$/m);
   });
 
-  it("says so when no node can be read", async () => {
+  it("reports when no node can be read", async () => {
     const path = clusterFile(freshFolder(), "gone.yaml", ["- {name: a, root: nowhere}"]);
     const { findings, certificates, perennial } = await json("check", "-f", path);
     expect([findings.map(({ code }) => code), certificates, perennial.exitCode]).toEqual([
@@ -142,7 +142,7 @@ describe("check -f", () => {
     ]);
   });
 
-  it("tells many nodes that cannot be read at once, with the way to the reason of each", async () => {
+  it("groups many unreadable nodes, and shows how to get the reason for each", async () => {
     const lines = [1, 2, 3, 4].map((index) => `- {name: w${index}, root: nowhere${index}, roles: [worker]}`);
     const path = clusterFile(freshFolder(), "gone.yaml", lines);
     const { out } = await runCli(["check", "-f", path], { now });
@@ -154,7 +154,7 @@ describe("check -f", () => {
     expect(findings.map(({ node }) => node)).toEqual(["w1", "w2", "w3", "w4"]);
   });
 
-  it("notices a tree that is another node's", async () => {
+  it("detects a tree that belongs to another node", async () => {
     const m2 = join(unpackFixtures(), "kubeadm-ha-expired/m2");
     const path = clusterFile(freshFolder(), "prod.yaml", [master("m1"), master("m3", m2)]);
     const [first] = (await json("check", "-f", path)).findings;
@@ -165,7 +165,7 @@ describe("check -f", () => {
   });
 
   it(
-    "names a CA that is another node's than the others', and what shows it on each",
+    "reports a node whose CA differs from the others', with a command that shows it on each node",
     needs("openssl"),
     async () => {
       const [m1, m2] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m2")];
@@ -183,7 +183,7 @@ describe("check -f", () => {
     },
   );
 
-  it("finds the files of a folder under the names that editors and Windows give them", async () => {
+  it("finds cluster files in a directory under the names that editors and Windows give them", async () => {
     const folder = freshFolder();
     const well = [master("m1", join(unpackFixtures(), "kubeadm-valid/m1"))];
     for (const name of ["a.yml", "b.YAML", "c.yaml.txt"]) clusterFile(folder, name, well);
@@ -198,7 +198,7 @@ describe("check -f", () => {
     ]);
   });
 
-  it("warns of two clusters whose CA has the same key, and of nothing like it in one", async () => {
+  it("warns if two clusters share a CA key, but not if the nodes of one cluster do", async () => {
     const folder = freshFolder();
     clusterFile(folder, "blue.yaml", [master("m1"), master("m2")]);
     expect((await runCli(["check", "-f", folder], { now })).out).not.toContain("the same CA key");
@@ -207,7 +207,7 @@ describe("check -f", () => {
     expect(out.match(/the same CA key signs for blue, green/g)).toHaveLength(6);
   });
 
-  it("answers for every file of a folder, also beside one that is not in order; the worst is the exit code", async () => {
+  it("checks every file in a directory even if one is invalid, and exits with the worst code", async () => {
     const folder = freshFolder();
     clusterFile(folder, "a-well.yaml", [master("m1", join(unpackFixtures(), "kubeadm-valid/m1"))]);
     clusterFile(folder, "b-expired.yaml", [master("m1"), master("m2")]);
@@ -249,20 +249,23 @@ describe("check -f", () => {
     ["runs", "show"],
     ["runs", "report"],
     ["runs", "prune"],
-  ])("refuses --root with every command over nodes, and says where it stands: %s %s %s", async (...words) => {
-    const folder = freshFolder();
-    const path = clusterFile(folder, "prod.yaml", [master("m1")]);
-    const stateDir = words.length === 0 ? [] : ["--state-dir", join(folder, "state")];
-    const asked = [...words, "-f", path, "--root", join(folder, "elsewhere"), ...stateDir];
-    const { code, out, err } = await runCli(asked, { now });
-    expect([code, out, err]).toEqual([2, "", expect.stringMatching(/^error: --root .*-f.* root: DIR/)]);
-    expect(existsSync(join(folder, "state"))).toBe(false);
-    const chinese = await runCli(asked, { now, lang: "zh" });
-    expect([chinese.code, chinese.err]).toEqual([
-      2,
-      expect.stringMatching(/--root .*[\u4e00-\u9fff].* root: DIR/),
-    ]);
-  });
+  ])(
+    "refuses --root with every multi-node command, and shows where to set it: %s %s %s",
+    async (...words) => {
+      const folder = freshFolder();
+      const path = clusterFile(folder, "prod.yaml", [master("m1")]);
+      const stateDir = words.length === 0 ? [] : ["--state-dir", join(folder, "state")];
+      const asked = [...words, "-f", path, "--root", join(folder, "elsewhere"), ...stateDir];
+      const { code, out, err } = await runCli(asked, { now });
+      expect([code, out, err]).toEqual([2, "", expect.stringMatching(/^error: --root .*-f.* root: DIR/)]);
+      expect(existsSync(join(folder, "state"))).toBe(false);
+      const chinese = await runCli(asked, { now, lang: "zh" });
+      expect([chinese.code, chinese.err]).toEqual([
+        2,
+        expect.stringMatching(/--root .*[\u4e00-\u9fff].* root: DIR/),
+      ]);
+    },
+  );
 
   it("takes a profile and a state directory as renew does, and refuses one state directory for several clusters", async () => {
     const folder = freshFolder();
@@ -279,7 +282,7 @@ describe("check -f", () => {
     ]);
   });
 
-  it("refuses a folder without clusters, and commands for one node", async () => {
+  it("refuses a directory without clusters, and single-node commands", async () => {
     const path = clusterFile(freshFolder(), "prod.yaml", [master("m1")]);
     const empty = await runCli(["check", "-f", freshFolder()], { now });
     expect([empty.code, empty.err]).toEqual([
@@ -295,8 +298,8 @@ describe("check -f", () => {
   });
 });
 
-describe("a cluster file as people save it", () => {
-  it("may be called in Chinese, like its folder, and commands name both as typed", async () => {
+describe("a cluster file as users save it", () => {
+  it("may have a Chinese file and directory name, which commands repeat as typed", async () => {
     const folder = join(freshFolder(), "生产");
     mkdirSync(folder);
     const path = clusterFile(folder, "集群.yaml", [master("m1")]);
@@ -313,7 +316,7 @@ describe("a cluster file as people save it", () => {
 });
 
 describe("other commands with -f", () => {
-  it("diagnose tells node by node, with the logs of trees that are here", async () => {
+  it("diagnose reports node by node, with the logs of local trees", async () => {
     const path = clusterFile(freshFolder(), "prod.yaml", [
       master("m1"),
       "- {name: m2, ssh: {host: 127.0.0.1, port: 1}}",
@@ -331,19 +334,19 @@ describe("other commands with -f", () => {
     expect(text.out).toMatch(/^Node m1: [\s\S]*CONFIRMED a certificate has expired[\s\S]*^CRITICAL m2: /m);
   });
 
-  it("the bare command is one screen for all nodes", async () => {
+  it("the bare command shows all nodes on one screen", async () => {
     const path = clusterFile(freshFolder(), "prod.yaml", [master("m1"), master("m2"), master("m3")]);
     const { code, out } = await runCli(["-f", path], { now });
     expect(code).toBe(3);
     expect(out).toMatch(/\(m1, m2, m3\)$/m);
-    // Equal names on three nodes are three certificates.
+    // The same name on three nodes counts as three certificates.
     const [first = "", second = ""] = out.split("\n");
     const counted = /^(\d+) certificates are expired/.exec(first)?.[1];
     expect([Number(counted) > 30, /^ {2}(\d+) certificates expired/.exec(second)?.[1]]).toEqual([
       true,
       counted,
     ]);
-    // What is the same on all of them is named once.
+    // Anything that is the same on all nodes is listed once.
     expect(out.replace(/\s+/g, " ")).toMatch(/: admin\.conf, [^(]* \(on each of m1, m2, m3\)/);
     expect(out).toContain(`Next: perennial renew -f ${path}`);
   });
@@ -353,7 +356,7 @@ describe("plan -f", () => {
   it.each([
     ["one node of two", (): readonly string[] => [master("m1"), "- {name: m2, ssh: 127.0.0.9:1}"]],
     ["every node", (): readonly string[] => ["- {name: m2, ssh: 127.0.0.9:1}"]],
-  ])("says why %s cannot be worked on, in words, with what helps", needs("ssh"), async (_, lines) => {
+  ])("explains why %s cannot be used, with a hint", needs("ssh"), async (_, lines) => {
     const path = clusterFile(freshFolder(), "prod.yaml", lines());
     const { code, err } = await runCli(["plan", "-f", path], { now });
     expect(code).toBe(4);
@@ -362,7 +365,7 @@ describe("plan -f", () => {
     expect(err).toContain("--skip-unreachable");
   });
 
-  it("speaks of the cluster file where a tree of files is not there, not of --root", async () => {
+  it("refers to the cluster file, not to --root, if a tree is missing", async () => {
     const lines = [master("m1"), "- {name: m2, root: /nowhere/m2}"];
     const path = clusterFile(freshFolder(), "prod.yaml", lines);
     const { code, err } = await runCli(["plan", "-f", path], { now });
@@ -373,7 +376,7 @@ describe("plan -f", () => {
     expect(err).not.toContain("--root");
   });
 
-  it("and renew -f do without such a node when asked to, in the first run of a cluster, too", async () => {
+  it("and renew -f skip such a node on request, even in a cluster's first run", async () => {
     const roots = ["m1", "m2"].map((name) => fixture(`kubeadm-ha-expired/${name}`));
     const lines = [
       ...roots.map((root, index) => master(`m${index + 1}`, root)),
@@ -385,7 +388,7 @@ describe("plan -f", () => {
     const { code, out, err } = await runCli(words, { now });
     expect([code, err]).toEqual([0, ""]);
     expect(out).toContain("\nTogether:  all nodes that can be reached; renew afterwards: m3\n");
-    // The last line is what people do next.
+    // The last line is the operator's next step.
     const next = `perennial renew -f ${path} ${state.join(" ")}`;
     expect(out).toMatch(/\nNot reached and not renewed: m3\. Once they can be reached: .*\n$/);
     expect(out.trimEnd().endsWith(next)).toBe(true);
@@ -405,18 +408,21 @@ describe("nodes that are recognised as different distributions", () => {
     path = clusterFile(freshFolder(), "mixed.yaml", [master("m1", roots[0]), master("m2", roots[1])]);
   });
 
-  it.each(["check", "plan", "renew"])("are refused by %s, which says which node is what", async (command) => {
-    const { code, err } = await runCli([command, "-f", path], { now });
-    expect([code, err.split("\n")]).toEqual([
-      1,
-      [
-        "error: the nodes of cluster mixed look like different distributions: kubeadm (m1); tkestack (m2)",
-        "hint: set profile: in the cluster file",
-        "hint: see the available profiles: perennial profile list",
-        "",
-      ],
-    ]);
-  });
+  it.each(["check", "plan", "renew"])(
+    "are refused by %s, which lists each node's distribution",
+    async (command) => {
+      const { code, err } = await runCli([command, "-f", path], { now });
+      expect([code, err.split("\n")]).toEqual([
+        1,
+        [
+          "error: the nodes of cluster mixed look like different distributions: kubeadm (m1); tkestack (m2)",
+          "hint: set profile: in the cluster file",
+          "hint: see the available profiles: perennial profile list",
+          "",
+        ],
+      ]);
+    },
+  );
 
   it("are refused by verify", async () => {
     const nodes = roots.map((root, index) => ({ name: `m${index + 1}`, root }));
@@ -430,7 +436,7 @@ describe("nodes that are recognised as different distributions", () => {
     });
   });
 
-  it("are one cluster once the file says what they are", async () => {
+  it("are treated as one cluster once the file specifies the distribution", async () => {
     const told = join(freshFolder(), "mixed.yaml");
     writeFileSync(told, readFileSync(path, "utf8").replace("nodes:", "profile: kubeadm\nnodes:"));
     const { code, err } = await runCli(["plan", "-f", told], { now });
@@ -438,8 +444,8 @@ describe("nodes that are recognised as different distributions", () => {
   });
 });
 
-describe("nodes of other machines", () => {
-  it("are read once each, and left as soon as they are read", async () => {
+describe("remote nodes", () => {
+  it("are read once each, and disconnected right afterwards", async () => {
     const closed: string[] = [];
     const roots = ["m1", "m2", "m3"].map((name) => ({
       name,
@@ -465,7 +471,7 @@ describe("nodes of other machines", () => {
     await closeSession(session);
   });
 
-  it("leave no key bytes behind once their facts are made", async () => {
+  it("leave no key bytes behind once their facts are built", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const handed: Uint8Array[] = [];
     const place = farPlace("m1", root, (near) => ({
@@ -489,7 +495,7 @@ describe("nodes of other machines", () => {
   });
 });
 
-it("a kubeconfig that one node of a cluster lacks is made with the server of that node's others", async () => {
+it("recreates a node's missing kubeconfig with the server URL of that node's other kubeconfigs", async () => {
   const { file, roots, of } = setUp();
   rmSync(join(roots.m2, "etc/kubernetes/kubelet.conf"));
   const server = (name: string): string | undefined =>
@@ -561,7 +567,7 @@ describe("two hundred nodes", () => {
     expect(grownBytes).toBeLessThan(200 * 1024 * 1024);
   });
 
-  it("are never more than 32 at a time", async () => {
+  it("are read at most 32 at a time", async () => {
     const session = await open();
     const counts = { now: 0, most: 0 };
     const places = session.places.map((place) => ({
@@ -581,7 +587,7 @@ describe("two hundred nodes", () => {
 });
 
 describe("init", () => {
-  it("writes what m1's files say, each value with its source, and the result is a cluster file", async () => {
+  it("writes a valid cluster file from m1's files, with the source of each value", async () => {
     const [root, folder] = [fixture("kubeadm-ha-expired/m1"), freshFolder()];
     const before = snapshotTree(root);
     const out = join(folder, "cluster.yaml");
@@ -652,7 +658,7 @@ describe("init", () => {
     expect(readFileSync(out, "utf8")).toContain("--initial-cluster in /root/etcd.yaml");
   });
 
-  it("calls the cluster as its file is called, and by its kubeconfig in cluster.yaml", async () => {
+  it("names the cluster after its file, or after its kubeconfig if the file is cluster.yaml", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const nameIn = async (file: string): Promise<string> => {
       const out = join(freshFolder(), file);
@@ -665,7 +671,7 @@ describe("init", () => {
     ]);
   });
 
-  it("writes the masters that are named where no node is, as on an operator's own machine", async () => {
+  it("writes the named control-plane nodes on a machine that is not a node, such as a workstation", async () => {
     const [root, out] = [freshFolder(), join(freshFolder(), "cluster.yaml")];
     const refused = await runCli(["init", "--root", root, "--out", out], { now });
     expect(refused.err).toContain(
@@ -699,7 +705,7 @@ describe("init", () => {
     expect([readFileSync(out, "utf8"), existsSync(join(folder, "elsewhere"))]).toEqual(["mine\n", false]);
   });
 
-  it("refuses names that are none, twice the same, or this node's own, and writes nothing then", async () => {
+  it("refuses invalid names, duplicates and this node's own name, and writes nothing", async () => {
     const out = join(freshFolder(), "cluster.yaml");
     const root = join(unpackFixtures(), "kubeadm-ha-expired/m1");
     for (const words of [["m2"], ["m2=a b"], ["m2=10.0.0.2", "--worker", "m2=10.0.0.3"], ["m1=10.0.0.1"]]) {

@@ -1,4 +1,5 @@
-// `perennial collect` and `check --facts`: the script under old shells, no byte of a key in what it prints, the same findings elsewhere.
+// `perennial collect` and `check --facts`: the script runs under old shells, prints no key material, and
+// gives the same findings on another machine.
 import { execFileSync, spawnSync } from "node:child_process";
 import { createPrivateKey } from "node:crypto";
 import {
@@ -49,7 +50,7 @@ interface Checked {
   readonly findings: readonly { readonly code: string; readonly name: string }[];
 }
 
-/** Without what names the root: commands to go on with, and the time of the question. */
+/** Removes the next-step commands, which name the root, and the time of the check. */
 async function check(words: readonly string[]): Promise<Checked> {
   const { out, err } = await runCli(["check", "-o", "json", ...words], { now });
   expect(err).toBe("");
@@ -59,7 +60,7 @@ async function check(words: readonly string[]): Promise<Checked> {
       .replaceAll(` --root ${root}`, "")
       .replaceAll(/ --facts [^" ;)]+/g, "")
       .replaceAll(`"root": "${root}"`, '"root": "/"')
-      // Commands are typed on the node in one answer, and on its tree in the other.
+      // One result has commands for the node, and the other for its tree.
       .replaceAll(`${root === "/" ? "" : root}/`, "/"),
   ) as Checked;
 }
@@ -74,7 +75,7 @@ function section(text: string, title: string): string {
   return Buffer.from(found?.bytes ?? []).toString();
 }
 
-/** All there is to read in the text: itself, its sections, and whatever is base64 inside them. */
+/** Returns everything readable in the text: the text itself, its sections, and any base64 inside them. */
 function everythingIn(text: string): string {
   const sections = parseCollectedText(Buffer.from(text), "f").map(({ bytes }) =>
     Buffer.from(bytes).toString("latin1"),
@@ -84,7 +85,7 @@ function everythingIn(text: string): string {
   return [text.replace(/\n/g, ""), ...sections, ...decoded].join("\n");
 }
 
-/** Every line of base64 of every private key below a folder, embedded ones too. */
+/** Returns every base64 line of every private key in a directory, including embedded keys. */
 function keyLinesBelow(folder: string): readonly string[] {
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
     .map((name) => join(folder, name))
@@ -138,12 +139,12 @@ describe("perennial collect", () => {
       },
     );
 
-  it("takes no words: a root that is left aside would give the facts of another node", () => {
+  it("rejects arguments, because an ignored --root would collect the facts of another node", () => {
     const { status, stdout, stderr } = spawnSync("dash", [script, "--root", "/srv"], { encoding: "utf8" });
     expect([status, stdout, stderr.split("\n")[0]]).toEqual([2, "", "error: unknown argument --root"]);
   });
 
-  it("is the same text with Node.js on the node", async () => {
+  it("prints the same text with Node.js on the node", async () => {
     const root = tree("kubeadm-ha-expired/m1");
     const { code, out } = await runCli(["collect", "--root", root, "--log-lines", "5"]);
     expect(code).toBe(0);
@@ -159,7 +160,7 @@ describe("perennial collect", () => {
 });
 
 describe("perennial collect --bundle", needs("openssl"), () => {
-  it("packs the facts of all nodes and the answers about them, without a key", async () => {
+  it("packs the facts and results of all nodes, without any key", async () => {
     const folder = freshFolder();
     const nodes = ["m1", "m2"].map(
       (name) => `- {name: ${name}, root: ${tree(`kubeadm-ha-expired/${name}`)}}`,
@@ -189,7 +190,7 @@ describe("perennial collect --bundle", needs("openssl"), () => {
   });
 });
 
-describe("collected facts of a node with every kind of trouble", needs("openssl"), () => {
+describe("collected facts of a node with every kind of problem", needs("openssl"), () => {
   const root = fixture("kubeadm-ha-expired/m1");
   const pki = join(root, "etc/kubernetes/pki");
   const key = (name: string): string => readFileSync(join(pki, name), "utf8");
@@ -214,7 +215,7 @@ describe("collected facts of a node with every kind of trouble", needs("openssl"
   writeFileSync(join(pki, "apiserver-etcd-client.crt"), "");
   rmSync(join(pki, "apiserver-kubelet-client.crt"));
   symlinkSync("/data/gone.crt", join(pki, "apiserver-kubelet-client.crt"));
-  // A key that calls itself a certificate, and one behind a certificate that never ends.
+  // A key that is labeled as a certificate, and a key after an unterminated certificate block.
   writeFileSync(
     join(pki, "lies.crt"),
     `-----BEGIN CERTIFICATE-----\n${body(key("ca.key"))}-----END CERTIFICATE-----\n`,
@@ -297,7 +298,7 @@ describe("collected facts of a node with every kind of trouble", needs("openssl"
     expect(section(text, "file /home/op/.kube/config")).toContain("    server: https://lb:6443\n");
   });
 
-  it("tell what is wrong with keys and files as the node itself would", async () => {
+  it("show the same problems with keys and files as the node itself", async () => {
     const codes = ({ findings }: Checked): readonly string[] =>
       findings
         .filter(({ name }) => !name.includes("home/"))
@@ -323,7 +324,7 @@ describe("collected facts of a node with every kind of trouble", needs("openssl"
     });
   });
 
-  it("are read from standard input, through a mail, and refused by name when a section is damaged", async () => {
+  it("are read from stdin, survive email, and are refused with the name of a damaged section", async () => {
     const quoted = Buffer.from(text.replaceAll(/^/gm, "> ").replaceAll("\n", "\r\n"));
     const piped = await runCli(["check", "--facts", "-", "-o", "json"], { now, input: quoted });
     const unpiped = piped.out.replaceAll(" --facts -", "");
@@ -340,8 +341,8 @@ describe("collected facts of a node with every kind of trouble", needs("openssl"
   });
 });
 
-describe("collected facts that were packed on the way", () => {
-  it("are read from gzip, and another form is named with the command that opens it", async () => {
+describe("collected facts that were compressed in transit", () => {
+  it("are read from gzip; another format is reported with the command that unpacks it", async () => {
     const text = collect(tree("kubeadm-ecdsa-expired/m1"));
     const path = join(freshFolder(), "facts.txt.gz");
     writeFileSync(path, gzipSync(text));
@@ -355,8 +356,8 @@ describe("collected facts that were packed on the way", () => {
   });
 });
 
-describe("a control plane that units run", needs("openssl"), () => {
-  it("gives the node's own findings, with drop-ins, environment and arguments, and no secret of them", async () => {
+describe("a control plane run by systemd units", needs("openssl"), () => {
+  it("gives the node's own findings from drop-ins, environment and arguments, without their secrets", async () => {
     const root = freshFolder();
     const made = await controlPlane();
     const put = (path: string, text: string | Buffer): void => {
@@ -452,7 +453,7 @@ describe("a control plane that docker runs", () => {
 });
 
 describe("a node without openssl", () => {
-  it("is collected, and its keys are told to be unread", async () => {
+  it("is collected, and its keys are reported as unread", async () => {
     const bin = freshFolder();
     for (const name of "dash awk sed grep tr fold cksum stat readlink base64 date id cut tail ls sort cat uname".split(
       " ",
@@ -467,8 +468,8 @@ describe("a node without openssl", () => {
   });
 });
 
-describe("the sum", () => {
-  it("is that of the program", () => {
+describe("the checksum", () => {
+  it("matches the output of cksum", () => {
     const text = "a2luZCBmaWxl".repeat(100);
     expect(execFileSync("cksum", { input: text, encoding: "utf8" })).toBe(`${cksum(text)} ${text.length}\n`);
   });

@@ -1,4 +1,4 @@
-// `copies` finds a certificate, its key and others of that key wherever they lie.
+// `copies` finds a certificate, its key and other certificates for that key, wherever they are stored.
 import { describe, expect, it } from "vitest";
 import { objectOf } from "../../src/core/model/foreign-json.ts";
 import { inspect } from "../../src/core/policy/inspect.ts";
@@ -8,7 +8,7 @@ import { controlPlane, today } from "../support/control-plane.ts";
 import { memoryCluster, refusal } from "../support/memory-cluster.ts";
 
 describe("copies", () => {
-  it("names every file and kubeconfig of a node with its CA, and the CA's key", async () => {
+  it("lists every file and kubeconfig of a node that contains its CA, and the CA's key", async () => {
     const root = await controlPlane();
     const words = ["copies", "ca", "--root", root, "-o", "json"];
     const { code, out } = await runCli(words, { now: today });
@@ -21,13 +21,13 @@ describe("copies", () => {
     expect(held.some((line) => line.includes("front-proxy"))).toBe(false);
   });
 
-  it("says which names there are when it knows none of that name", async () => {
+  it("lists the known names if the given name is unknown", async () => {
     const root = await controlPlane();
     const { code, err } = await runCli(["copies", "nope", "--root", root], { now: today });
     expect([code, err.includes("apiserver")]).toEqual([2, true]);
   });
 
-  it("reads values of any kind in a cluster, and tells the kinds that it may not list", async () => {
+  it("reads values of any kind in a cluster, and reports the kinds that it may not list", async () => {
     const cluster = memoryCluster();
     const pem = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n".repeat(2);
     const base64 = Buffer.from(pem).toString("base64");

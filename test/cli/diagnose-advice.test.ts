@@ -1,4 +1,5 @@
-// The one command of `diagnose`, done literally on the tree that it is about: it heals, and it never adds a fault.
+// Runs the command that `diagnose` advises verbatim on the affected tree. It must fix the problem and never
+// add one.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -23,7 +24,7 @@ async function faults(root: string): Promise<readonly string[]> {
   return findings.filter(({ severity }) => severity !== "info").map(({ code, name }) => `${code} ${name}`);
 }
 
-/** Follows until nothing is advised any more that changes something. Returns the commands without the root. */
+/** Follows the advice until no advised command changes anything. Returns the commands without the root. */
 async function heal(root: string, log: string): Promise<readonly string[]> {
   const done: string[] = [];
   for (
@@ -47,7 +48,7 @@ function pki(root: string, path: string): string {
   return join(root, "etc/kubernetes/pki", path);
 }
 
-describe("who does what diagnose says", () => {
+describe("following the advice of diagnose", () => {
   it.each([
     [
       "the kubelet's commonest line",
@@ -59,20 +60,20 @@ describe("who does what diagnose says", () => {
     ],
     ["an etcd that is out of reach", "Error: context deadline exceeded"],
     ["nobody who listens", "dial tcp 127.0.0.1:6443: connect: connection refused"],
-  ])("renews a whole dead master after %s", async (_, line) => {
+  ])("renews a completely expired control-plane node after %s", async (_, line) => {
     const root = withoutLoadBalancer(fixture(expired));
     expect(await heal(root, line)).toEqual(["perennial renew --root ROOT"]);
     expect(await faults(root)).toEqual([]);
   });
 
-  it("puts back what a half-done repair lost", async () => {
+  it("restores the files that an incomplete repair lost", async () => {
     const root = fixture("kubeadm-half-done/m1");
     expect(await heal(root, "open /etc/kubernetes/pki/apiserver.crt: no such file or directory")).toEqual([
       "perennial renew --recreate-authority front-proxy-ca --root ROOT",
     ]);
   });
 
-  it("asks a CA elsewhere for what cannot be signed here", async () => {
+  it("creates CSRs for certificates that an external CA must sign", async () => {
     const root = fixture("kubeadm-external-ca-expired/m1");
     const { next } = await diagnosed(root, "x509: certificate has expired or is not yet valid");
     expect(next.command).toBe(`perennial renew --root ${root}`);
@@ -82,7 +83,7 @@ describe("who does what diagnose says", () => {
     expect(then.next.command).toBe(`perennial renew --csr-dir requests --root ${root}`);
   });
 
-  it("is never sent to a renewal that an ended CA makes worthless", async () => {
+  it("never leads to a renewal that an expired CA makes useless", async () => {
     const root = fixture("kubeadm-valid/m1");
     const at = Date.UTC(2037, 0, 1);
     const { diagnoses, next } = await diagnosed(
@@ -100,15 +101,18 @@ describe("who does what diagnose says", () => {
   it.each([
     ["dead", "kubeadm-ecdsa-expired/m1", Date.UTC(2026, 10, 1)],
     ["healthy", "kubeadm-valid/m1", Date.UTC(2025, 5, 1)],
-  ])("sets the clock first where it is behind the files of a %s master", async (_, name, at) => {
-    const line = "x509: certificate has expired or is not yet valid";
-    const { diagnoses, next } = await diagnosed(fixture(name), line, at);
-    expect(diagnoses.map(({ cause }) => cause)).toContain("clock-wrong");
-    expect(next.command).toBe("date -u");
-    expect(diagnoses.flatMap((one) => one.next).filter((command) => command.includes("renew"))).toEqual([]);
-  });
+  ])(
+    "sets the clock first if it is behind the files of a control-plane node that is %s",
+    async (_, name, at) => {
+      const line = "x509: certificate has expired or is not yet valid";
+      const { diagnoses, next } = await diagnosed(fixture(name), line, at);
+      expect(diagnoses.map(({ cause }) => cause)).toContain("clock-wrong");
+      expect(next.command).toBe("date -u");
+      expect(diagnoses.flatMap((one) => one.next).filter((command) => command.includes("renew"))).toEqual([]);
+    },
+  );
 
-  it("sets the clock first where another machine says that it is far ahead", async () => {
+  it("sets the clock first if another machine shows that it is far ahead", async () => {
     const root = await controlPlane();
     const at = today + 500 * day;
     const askTime = async (): Promise<readonly ClockWitness[]> =>
@@ -124,7 +128,7 @@ describe("who does what diagnose says", () => {
     );
   });
 
-  it("gets the name that is missing into the right certificate", async () => {
+  it("adds the missing name to the right certificate", async () => {
     const root = fixture(expired);
     await follow(`perennial renew --root ${root}`);
     const { out } = await runCli(["check", "--root", root, "-o", "json"]);
@@ -143,44 +147,50 @@ describe("who does what diagnose says", () => {
     expect(causes(await diagnosed(root, line)).join()).not.toContain("wrong-name");
   });
 
-  it("gets a certificate of its own onto the member that shows another's", needs("openssl"), async () => {
-    const [m1, m3] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m3")];
-    for (const root of [m1, m3]) await follow(`perennial renew --root ${root}`);
-    for (const name of ["server", "peer"])
-      for (const end of ["crt", "key"])
-        copyFileSync(pki(m1, `etcd/${name}.${end}`), pki(m3, `etcd/${name}.${end}`));
-    const before = await faults(m3);
-    expect(before.join()).toContain("san-missing etcd-peer");
-    const sans = execFileSync("openssl", [
-      "x509",
-      "-noout",
-      "-ext",
-      "subjectAltName",
-      "-in",
-      pki(m1, "etcd/peer.crt"),
-    ]);
-    const names = [...sans.toString().matchAll(/DNS:([\w.-]+)/g)].map((match) => `"${match[1]}"`);
-    const answer = await diagnosed(
-      m1,
-      `rejected connection from "192.0.2.13:5312" (error "tls: \\"192.0.2.13\\" does not match any of DNSNames [${names.join(" ")}]", ServerName "")`,
-    );
-    expect(answer.diagnoses[0]?.cause).toBe("copied-certificate");
-    const renewal = "perennial renew etcd-server etcd-peer -f cluster.yaml";
-    expect(answer.next.command).toBe(`{ [ -e cluster.yaml ] || perennial init --root ${m1}; } && ${renewal}`);
-    const file = join(freshFolder(), "cluster.yaml");
-    const nodes = [m1, m3].map((root, index) => `- {name: m${2 * index + 1}, root: ${root}}`);
-    const head = ["apiVersion: perennial/v1", "kind: Cluster", "name: c", "nodes:"];
-    writeFileSync(file, [...head, ...nodes, ""].join("\n"));
-    const shell = (command: string) => localShell()(`cd ${dirname(file)} && ${command} --yes`);
-    await typeAdvice(
-      "step renew-there: {",
-      { code: answer.code, out: JSON.stringify(answer), err: "" },
-      { shell },
-    );
-    expect((await faults(m3)).join()).not.toContain("san-missing");
-  });
+  it(
+    "issues the right certificate for a member that presents another member's",
+    needs("openssl"),
+    async () => {
+      const [m1, m3] = [fixture("kubeadm-ha-expired/m1"), fixture("kubeadm-ha-expired/m3")];
+      for (const root of [m1, m3]) await follow(`perennial renew --root ${root}`);
+      for (const name of ["server", "peer"])
+        for (const end of ["crt", "key"])
+          copyFileSync(pki(m1, `etcd/${name}.${end}`), pki(m3, `etcd/${name}.${end}`));
+      const before = await faults(m3);
+      expect(before.join()).toContain("san-missing etcd-peer");
+      const sans = execFileSync("openssl", [
+        "x509",
+        "-noout",
+        "-ext",
+        "subjectAltName",
+        "-in",
+        pki(m1, "etcd/peer.crt"),
+      ]);
+      const names = [...sans.toString().matchAll(/DNS:([\w.-]+)/g)].map((match) => `"${match[1]}"`);
+      const answer = await diagnosed(
+        m1,
+        `rejected connection from "192.0.2.13:5312" (error "tls: \\"192.0.2.13\\" does not match any of DNSNames [${names.join(" ")}]", ServerName "")`,
+      );
+      expect(answer.diagnoses[0]?.cause).toBe("copied-certificate");
+      const renewal = "perennial renew etcd-server etcd-peer -f cluster.yaml";
+      expect(answer.next.command).toBe(
+        `{ [ -e cluster.yaml ] || perennial init --root ${m1}; } && ${renewal}`,
+      );
+      const file = join(freshFolder(), "cluster.yaml");
+      const nodes = [m1, m3].map((root, index) => `- {name: m${2 * index + 1}, root: ${root}}`);
+      const head = ["apiVersion: perennial/v1", "kind: Cluster", "name: c", "nodes:"];
+      writeFileSync(file, [...head, ...nodes, ""].join("\n"));
+      const shell = (command: string) => localShell()(`cd ${dirname(file)} && ${command} --yes`);
+      await typeAdvice(
+        "step renew-there: {",
+        { code: answer.code, out: JSON.stringify(answer), err: "" },
+        { shell },
+      );
+      expect((await faults(m3)).join()).not.toContain("san-missing");
+    },
+  );
 
-  it("lays the right kubeconfig over that of the cluster before, which stays beside it", async () => {
+  it("replaces a previous cluster's kubeconfig with the right one, and keeps the old one next to it", async () => {
     const root = fixture(expired);
     const other = fixture("kubeadm-ha-expired/m1");
     await follow(`perennial renew --root ${root}`);
@@ -197,7 +207,7 @@ describe("who does what diagnose says", () => {
     expect(causes(await diagnosed(root, line))).toEqual(["unknown-authority possible"]);
   });
 
-  it("gives the kubelet a certificate of its own in place of a stranger's", async () => {
+  it("replaces a foreign kubelet certificate with the kubelet's own", async () => {
     const root = fixture(expired);
     await follow(`perennial renew --root ${root}`);
     const folder = join(root, "var/lib/kubelet/pki");

@@ -1,5 +1,5 @@
-// The commands of `diagnose` that need no cluster, typed for the tree that they are about. Those for a journal are typed in
-// test/lab/advice-on-machine.test.ts, those for an API in test/e2e.
+// Runs the commands advised by `diagnose` that need no cluster on the affected tree. Commands for the systemd
+// journal are run in test/lab/advice-on-machine.test.ts, and those for an API in test/e2e.
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -33,8 +33,8 @@ async function broken(how: string): Promise<string> {
   return root;
 }
 
-describe("the command of diagnose", () => {
-  it("shows what another fault is about", needs("ps"), async () => {
+describe("the command that diagnose advises", () => {
+  it("shows the details of a problem other than certificates", needs("ps"), async () => {
     const root = await controlPlane();
     put(root, "var/lib/etcd/member/wal/0.wal", "");
     expect(await typeAdvice("fault etcd-damaged: ls", told(root, "walpb: crc mismatch"))).toContain("0.wal");
@@ -68,7 +68,7 @@ describe("the command of diagnose", () => {
     expect(await typeAdvice("fault cgroup-driver: grep", told(root, line))).toContain(setting);
   });
 
-  it("shows a server that is none of the node's", needs("ss"), async () => {
+  it("inspects a server that does not belong to the node", needs("ss"), async () => {
     const { port } = await https(
       await servingPair(await makeAuthority("registry-ca", "ECDSA-P256", years), valid),
       () => {},
@@ -82,7 +82,7 @@ describe("the command of diagnose", () => {
     ).toContain(`:${port} `);
   });
 
-  it("shows the keys of tokens, and finds a CA that was moved", async () => {
+  it("shows the token signing keys, and finds a CA that was moved", async () => {
     const root = await controlPlane();
     const token = "[invalid bearer token, square/go-jose: error in cryptographic primitive]";
     expect(await typeAdvice("step service-account-keys: sha256sum", told(root, token))).toContain(
@@ -92,7 +92,7 @@ describe("the command of diagnose", () => {
     expect(await typeAdvice("step find: find", told(root))).toContain(join(root, "root/ca.crt"));
   });
 
-  it("leads from a pasted line to the node's logs, and from them to the last words of etcd", async () => {
+  it("leads from a pasted line to the node's logs, and from there to etcd's last log lines", async () => {
     const root = await controlPlane();
     const line = "dial tcp 127.0.0.1:2379: connect: connection refused";
     for (const [name, said] of [
@@ -114,7 +114,7 @@ describe("the command of diagnose", () => {
     ).toContain("apiserver");
   });
 
-  it("names the other host that wrote a line, and is diagnose there", async () => {
+  it("names the other host that wrote a line, and runs diagnose there", async () => {
     const [root, there] = [await controlPlane(), await broken("a certificate has expired")];
     const line = "Dec 18 10:22:10 w1 kubelet[846]: x509: certificate has expired or is not yet valid";
     const shell = (command: string) => localShell()(`${command} --root ${there} -o json`);
@@ -122,7 +122,7 @@ describe("the command of diagnose", () => {
     expect(JSON.parse(said)).toMatchObject({ next: { code: "renew" } });
   });
 
-  it("heals an expired certificate, a damaged one, and a CA that may be made anew", async () => {
+  it("fixes an expired certificate, a damaged one, and a CA that may be recreated", async () => {
     const [expired, damaged, lost] = [
       await broken("a certificate has expired"),
       await broken("a certificate is text"),
@@ -136,13 +136,13 @@ describe("the command of diagnose", () => {
     for (const root of [expired, damaged, lost]) expect(await linesOf(root, Date.now())).toEqual([]);
   });
 
-  it("heals CAs that have ended", async () => {
+  it("fixes expired CAs", async () => {
     const root = await controlPlane({ caValiditySeconds: 86_400, validitySeconds: 86_400 });
     await typeAdvice("step authority: perennial renew", told(root));
     expect(await linesOf(root, Date.now())).toEqual([]);
   });
 
-  it("writes requests for a CA elsewhere, and the cluster file for several members", async () => {
+  it("writes CSRs for an external CA, and the cluster file for several members", async () => {
     const folder = freshFolder();
     const shell = (command: string) => localShell()(`cd ${folder} && ${command}`);
     const root = await broken("a certificate has expired");
@@ -154,13 +154,13 @@ describe("the command of diagnose", () => {
     expect(readFileSync(join(folder, "cluster.yaml"), "utf8")).toContain("m3");
   });
 
-  it("says how a run goes on that was cut off", async () => {
+  it("shows how to resume an interrupted run", async () => {
     const root = await broken("a certificate has expired");
     await spawnCli(["renew", "--yes", "--root", root], { PERENNIAL_FAILPOINT: "run.between-pair" });
     expect(await typeAdvice("step run: perennial", told(root))).toContain("perennial resume");
   });
 
-  it("opens an archive, and tells one that is cut off", needs("xz"), async () => {
+  it("opens an archive, and reports a truncated one", needs("xz"), async () => {
     const root = freshFolder();
     const line = "curl: (60) SSL certificate problem: certificate has expired\n";
     put(root, "log", line);

@@ -30,7 +30,7 @@ it.each([
     "etcdctl-without-ca",
     "inspect",
   ],
-])("log text alone leads on from %s", async (line, explanation, step) => {
+])("log text alone gives a next step for %s", async (line, explanation, step) => {
   const { diagnoses, next } = await diagnosed(freshFolder(), line);
   const [first] = diagnoses as readonly { readonly explanation?: { readonly code: string } }[];
   expect([first?.explanation?.code, next.code]).toEqual([explanation, step]);

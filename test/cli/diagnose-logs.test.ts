@@ -1,4 +1,4 @@
-// Whole pieces of logs as people hand them over: what they copied, how a terminal broke it, and how an editor saved it.
+// Log excerpts as users provide them: partly copied, wrapped by a terminal, or re-encoded by an editor.
 import { describe, expect, it } from "vitest";
 import { causes, diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
@@ -7,8 +7,8 @@ const now = Date.UTC(2026, 11, 18, 12);
 const expiredLine = (date: string): string =>
   `${date} 10:22:10 m1 kubelet[846]: E1218 10:22:10.975325     846 kubelet_node_status.go:539] "Error updating node status, will retry" err="error getting node \\"m1\\": Get \\"https://192.0.2.11:6443/api/v1/nodes/m1?timeout=10s\\": x509: certificate has expired or is not yet valid: current time 2026-12-18T10:22:10Z is after 2025-11-01T00:00:00Z"`;
 
-describe("what people hand over", () => {
-  it("has one cause where the kubelet says that its certificate has expired", async () => {
+describe("a pasted log", () => {
+  it("has one cause if the kubelet reports that its certificate has expired", async () => {
     const root = fixture("kubeadm-ha-expired/m2");
     const answer = await diagnosed(
       root,
@@ -20,7 +20,7 @@ describe("what people hand over", () => {
     expect(answer.next.command).toBe(`perennial init --root ${root}`);
   });
 
-  it("is about the member that shows another's certificate", async () => {
+  it("is attributed to the member that presents another member's certificate", async () => {
     const answer = await diagnosed(
       fixture("kubeadm-valid/m1"),
       '{"level":"warn","ts":"2026-12-18T07:10:00.762Z","caller":"embed/config_logging.go:169","msg":"rejected connection","remote-addr":"192.0.2.13:44769","server-name":"","ip-addresses":["192.0.2.11","127.0.0.1","::1"],"dns-names":["localhost","m1"],"error":"tls: \\"192.0.2.13\\" does not match any of DNSNames [\\"localhost\\" \\"m1\\"]"}',
@@ -30,7 +30,7 @@ describe("what people hand over", () => {
     expect(answer.next.command).toMatch(/ && perennial renew etcd-server etcd-peer -f cluster\.yaml$/);
   });
 
-  it("is about the registry among the lines of a pod's description", async () => {
+  it("is attributed to the registry in the lines of a pod description", async () => {
     const text = `Name:         web-6f9b8c7d5-q4wzt
 Status:       Pending
 Containers:
@@ -49,7 +49,7 @@ Events:
     expect(answer.next.command).toBe("perennial inspect harbor.example:443");
   });
 
-  it("is about whoever holds a token that has expired", async () => {
+  it("is attributed to the holder of an expired token", async () => {
     const text = ["Token has expired.", "service account token has expired"]
       .map(
         (why) =>
@@ -64,7 +64,7 @@ Events:
     );
   });
 
-  it("asks who serves a page that a browser refuses", async () => {
+  it("leads to the question of who serves a page that a browser rejects", async () => {
     const text =
       "您的连接不是私密连接\n攻击者可能会试图从 192.0.2.11 窃取您的信息（例如：密码、通讯内容或信用卡信息）。\nNET::ERR_CERT_DATE_INVALID\n";
     const answer = await diagnosed(fixture("kubeadm-valid/m1"), text, now);
@@ -72,7 +72,7 @@ Events:
     expect(answer.next.command).toBe("perennial inspect 192.0.2.11:443");
   });
 
-  it("has the whole name that a terminal broke in two", async () => {
+  it("has a name rejoined that a terminal wrapped across two lines", async () => {
     const root = fixture("kubeadm-valid/m1");
     const names =
       "kubernetes, kubernetes.default, kubernetes.default.svc, kubernetes.default.svc.cluster.local, lb.example.internal, m1";
@@ -83,7 +83,7 @@ Events:
     );
   });
 
-  it("is asked for again whole where systemctl left out the middle", async () => {
+  it("is requested again in full if systemctl elided the middle", async () => {
     const text = `[root@m1 ~]# systemctl status kubelet
 ● kubelet.service - kubelet: The Kubernetes Node Agent
    Active: activating (auto-restart) (Result: exit-code) since Fri 2026-12-18 17:33:58 CST; 7s ago
@@ -98,13 +98,13 @@ Hint: Some lines were ellipsized, use -l to show in full.
     expect(answer.next.command).toBe("journalctl -u kubelet -n 200 --no-pager | perennial diagnose -");
   });
 
-  it("is not shortened if a line ends in Go's <nil>", async () => {
+  it("is not treated as truncated if a line ends in Go's <nil>", async () => {
     const line =
       "Dec 18 10:22:10 m1 kube-apiserver[912]: E1218 10:22:10.975325     912 controller.go:97] Unable to remove endpoints from kubernetes service: StorageError: key not found, Code: 1, Key: /registry/masterleases/192.0.2.11, ResourceVersion: 0, AdditionalErrorMsg: <nil>";
     expect(causes(await diagnosed(freshFolder(), line, now))).toEqual([]);
   });
 
-  it("says the same in every language and encoding", async () => {
+  it("gives the same result in every language and encoding", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const english = await diagnosed(root, expiredLine("Dec 18"), now);
     expect(causes(english)[0]).toBe("certificate-expired confirmed");

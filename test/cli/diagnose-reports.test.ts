@@ -1,12 +1,12 @@
-// Complaints of the kinds that people report in public, in our own words and with made-up names. Half of them are not about
-// certificates at all: there the answer is silence.
+// Errors like those in public reports, paraphrased and with made-up names. Half of them are unrelated to
+// certificates and must get no diagnosis.
 import { describe, expect, it } from "vitest";
 import { causes, diagnosed } from "../support/diagnosis.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 
 const now = Date.UTC(2026, 11, 18, 12);
 
-describe("somebody else's certificate is not this node's", () => {
+describe("a third party's certificate is not attributed to this node", () => {
   const root = fixture("kubeadm-valid/m1");
   const kubectl = `kubectl --kubeconfig ${root}/etc/kubernetes/admin.conf`;
   it.each([
@@ -278,7 +278,7 @@ describe("somebody else's certificate is not this node's", () => {
   });
 });
 
-describe("other libraries' words are understood without any node", () => {
+describe("errors of other libraries are recognized without a node", () => {
   it.each([
     // https://github.com/aptakube/aptakube/issues/445
     ["client error (Connect), invalid peer certificate: UnknownIssuer", "unknown-authority likely"],
@@ -324,7 +324,7 @@ describe("other libraries' words are understood without any node", () => {
   });
 });
 
-describe("what is not about certificates is left alone", () => {
+describe("errors unrelated to certificates are ignored", () => {
   const root = fixture("kubeadm-valid/m1");
   it.each([
     // https://github.com/rancher/rke2/issues/3480
@@ -359,7 +359,7 @@ describe("what is not about certificates is left alone", () => {
   });
 });
 
-describe("what stops a control plane beside certificates", () => {
+describe("a control-plane failure other than certificates", () => {
   const root = fixture("kubeadm-valid/m1");
   it.each([
     // https://github.com/microsoft/pai/issues/450
@@ -376,9 +376,12 @@ describe("what stops a control plane beside certificates", () => {
       '{"level":"fatal","ts":"2026-12-17T10:11:12.123Z","caller":"etcdserver/storage.go:95","msg":"failed to save Raft hard state and entries","error":"write /var/lib/etcd/member/wal/0.tmp: no space left on device"}',
       "disk-full",
     ],
-  ] as const)("is named, blamed on no certificate, and changes no exit code: %s", async (text, fault) => {
-    const answer = await diagnosed(root, text, now);
-    expect([causes(answer), answer.code]).toEqual([[`other-fault possible ${fault}`], 0]);
-    expect(answer.next.command).not.toMatch(/^perennial /);
-  });
+  ] as const)(
+    "is reported, not blamed on a certificate, and does not change the exit code: %s",
+    async (text, fault) => {
+      const answer = await diagnosed(root, text, now);
+      expect([causes(answer), answer.code]).toEqual([[`other-fault possible ${fault}`], 0]);
+      expect(answer.next.command).not.toMatch(/^perennial /);
+    },
+  );
 });

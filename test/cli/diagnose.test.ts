@@ -49,7 +49,7 @@ async function ask(root: string, log: string | null, at = now): Promise<Answer> 
   return { code, node: perennial.node, sources: logs.sources, diagnoses };
 }
 
-/** `cause certainty: names`, in the order given. */
+/** Returns `cause certainty: names` for each diagnosis, in order. */
 function told({ diagnoses }: Answer): readonly string[] {
   return diagnoses.map(({ cause, certainty, certificates }) =>
     `${cause} ${certainty}: ${certificates.map(({ name }) => name).join(" ")}`.trimEnd(),
@@ -66,7 +66,7 @@ function pki(root: string, path: string): string {
   return join(root, "etc/kubernetes/pki", path);
 }
 
-/** As if it had been written before `now`, whatever the real time is. */
+/** Dates the file before `now`, regardless of the real time. */
 function age(path: string): void {
   utimesSync(path, now / 1000 - 60, now / 1000 - 60);
 }
@@ -80,7 +80,7 @@ function copyPair(root: string, from: string, to: string): void {
   for (const end of [".crt", ".key"]) copyAged(pki(root, from + end), pki(root, to + end));
 }
 
-/** `kubelet-client-current.pem` from a pair of the tree. */
+/** Creates `kubelet-client-current.pem` from a key pair of the tree. */
 function rotatedFrom(root: string, pair: string): void {
   const folder = join(root, "var/lib/kubelet/pki");
   mkdirSync(folder, { recursive: true });
@@ -124,7 +124,7 @@ describe("diagnose confirms", () => {
     expect(answer.code).toBe(3);
   });
 
-  it("a key of another certificate", async () => {
+  it("a key that belongs to another certificate", async () => {
     const root = fixture(validTree);
     copyAged(pki(root, "etcd/peer.key"), pki(root, "apiserver-etcd-client.key"));
     const answer = await ask(
@@ -135,7 +135,7 @@ describe("diagnose confirms", () => {
     expect(find(answer, "key-mismatch").next).toEqual([`perennial renew --root ${root}`]);
   });
 
-  it("a certificate of another CA", async () => {
+  it("a certificate signed by another CA", async () => {
     const root = fixture(validTree);
     copyPair(root, "front-proxy-client", "apiserver-etcd-client");
     const answer = await ask(
@@ -170,7 +170,7 @@ describe("diagnose confirms", () => {
     const { certainty, certificates, next } = find(answer, "bootstrap-kubeconfig-missing");
     expect(certainty).toBe("confirmed");
     expect(certificates.map(({ path }) => path)).toEqual(["/etc/kubernetes/kubelet.conf"]);
-    // Everything else has expired as well: the kubelet alone would bring nothing back.
+    // Everything else has expired too, so renewing only the kubelet would not help.
     expect(next).toEqual([`perennial init --root ${root}`]);
   });
 
@@ -190,7 +190,7 @@ describe("diagnose confirms", () => {
     expect(certificates.map(({ path }) => path)).toContain("/var/lib/kubelet/pki/kubelet-client-current.pem");
   });
 
-  it("an embedded kubelet certificate beside a fresh rotated one", async () => {
+  it("an embedded kubelet certificate next to a newly rotated one", async () => {
     const root = fixture(expiredTree);
     const renewed = await runCli([
       "renew",
@@ -225,7 +225,7 @@ describe("diagnose confirms", () => {
     expect(answer.diagnoses[0]?.cause).toBe("clock-wrong");
   });
 
-  it("files that a half-done repair has taken away", async () => {
+  it("files that an incomplete repair removed", async () => {
     const answer = await ask(
       fixture("kubeadm-half-done/m1"),
       "open /etc/kubernetes/pki/apiserver.crt: no such file or directory\n",
@@ -238,7 +238,7 @@ describe("diagnose confirms", () => {
 });
 
 describe("diagnose rules out", () => {
-  it("certificates behind context deadline exceeded, and says where to look", async () => {
+  it("certificates as the cause of context deadline exceeded, and suggests what to check", async () => {
     const root = fixture(validTree);
     const answer = await ask(root, deadline);
     expect(told(answer)).toEqual(["etcd-unreachable rejected: apiserver-etcd-client etcd-server etcd-peer"]);
@@ -248,7 +248,7 @@ describe("diagnose rules out", () => {
     expect(next).toEqual([`perennial diagnose --root ${root}`]);
   });
 
-  it("an expiry that was before the renewal", async () => {
+  it("an expiry from before the renewal", async () => {
     const answer = await ask(
       fixture(validTree),
       `2025-11-02T03:04:05Z stderr F Get "https://192.0.2.11:6443/api": ${go} 2025-11-02T03:04:05Z is after 2025-11-01T00:00:00Z\n`,
@@ -259,7 +259,7 @@ describe("diagnose rules out", () => {
     expect(answer.code).toBe(0);
   });
 
-  it("a mismatch, a bootstrap file and a missing file when all is well now", async () => {
+  it("a key mismatch, a bootstrap file and a missing file if the node is healthy now", async () => {
     const answer = await ask(
       fixture(validTree),
       "tls: private key does not match public key\nunable to load bootstrap kubeconfig: stat /etc/kubernetes/bootstrap-kubelet.conf: no such file\nopen /etc/kubernetes/pki/apiserver.crt: no such file or directory\n",
@@ -272,7 +272,7 @@ describe("diagnose rules out", () => {
     expect(answer.code).toBe(0);
   });
 
-  it("a lacking name that is there", async () => {
+  it("a missing name that the certificate has", async () => {
     const root = fixture(validTree);
     const [first = ""] = await ipSans(root);
     const answer = await ask(root, `x509: certificate is valid for 10.9.9.9, not ${first}\n`);
@@ -281,7 +281,7 @@ describe("diagnose rules out", () => {
   });
 });
 
-describe("diagnose finds what is in no file", () => {
+describe("diagnose finds causes that are not in any file", () => {
   it("an old certificate in memory after the renewal", async () => {
     const at = now + 86_400_000;
     const answer = await ask(
@@ -322,7 +322,7 @@ describe("diagnose finds what is in no file", () => {
 });
 
 describe("diagnose reads", () => {
-  it("logs of the node by itself: pods, docker's files behind links, the system's log", async () => {
+  it("the node's logs automatically: pod logs, docker's files behind symlinks, and the system log", async () => {
     const root = fixture(expiredTree);
     const docker = join(root, "var/lib/docker/containers/abc");
     mkdirSync(docker, { recursive: true });
@@ -349,7 +349,7 @@ describe("diagnose reads", () => {
     expect(find(answer, "credentials-refused").certainty).toBe("confirmed");
   });
 
-  it("docker's files by their label where there is nothing else", async () => {
+  it("docker's files by their label if there is nothing else", async () => {
     const root = fixture(validTree);
     const docker = join(root, "var/lib/docker/containers/abc");
     mkdirSync(docker, { recursive: true });
@@ -365,7 +365,7 @@ describe("diagnose reads", () => {
     expect(find(answer, "etcd-unreachable").evidence.at(-1)).toMatchObject({ component: "kube-apiserver" });
   });
 
-  it("the end of a long log only, and no link that leaves the root", async () => {
+  it("only the end of a long log, and no symlink that leaves the root", async () => {
     const root = fixture(validTree);
     const outside = join(freshFolder(), "outside.log");
     writeFileSync(outside, "remote error: tls: bad certificate\n");
@@ -380,7 +380,7 @@ describe("diagnose reads", () => {
     expect(answer.diagnoses.map(({ cause }) => cause)).toEqual(["credentials-refused"]);
   });
 
-  it("a file of 100 MB in a memory that does not grow with it", async () => {
+  it("a 100 MB file in constant memory", async () => {
     const path = join(freshFolder(), "kube-apiserver.log");
     const block = Buffer.from(
       "I1122 15:00:00.000000       1 trace.go:205] Trace[1]: nothing of interest here\n".repeat(12_000),
@@ -399,7 +399,7 @@ describe("diagnose reads", () => {
     rmSync(path);
   }, 900_000);
 
-  it("no file that is not there, and no node that is none", async () => {
+  it("neither a missing file nor a directory that is not a node", async () => {
     const empty = freshFolder();
     const missing = await runCli(["diagnose", join(empty, "x.log"), "--root", fixture(validTree)], { now });
     expect(missing.code).toBe(1);
@@ -413,7 +413,7 @@ describe("diagnose reads", () => {
     ]);
   });
 
-  it("log text alone, without ever being sure", async () => {
+  it("log text alone, without ever confirming a cause", async () => {
     const answer = await ask(
       freshFolder(),
       `${go} 2025-11-02T03:04:05Z is after 2025-11-01T00:00:00Z\n${deadline}`,
@@ -426,7 +426,7 @@ describe("diagnose reads", () => {
 
 describe("the screen", () => {
   it.each(["en", "zh"] as const)(
-    "has what, why, harm, no harm and the next command (%s), and changes nothing",
+    "shows the problem, cause, impact, what is unaffected and the next command (%s), and changes nothing",
     async (lang) => {
       const root = fixture(expiredTree);
       const before = snapshotTree(root);
@@ -477,7 +477,7 @@ describe("the screen", () => {
       }
   });
 
-  it("lets nothing hostile through", async () => {
+  it("lets no malicious text through", async () => {
     const evil = `\u001b]0;x\u0007\u001b[2J\u202e${go} 2025-11-02T03:04:05Z is after 2025-11-01T00:00:00Z not /etc/\u001b[31m\u200b.crt\n`;
     for (const output of ["table", "json", "yaml"]) {
       const { out } = await runCli(["diagnose", "-", "--root", fixture(expiredTree), "-o", output], {
@@ -490,7 +490,7 @@ describe("the screen", () => {
     }
   });
 
-  it("of the bare command says what is dead, what is not, the way back and its order", async () => {
+  it("of the bare command shows what is down, what is not, and the recovery steps in order", async () => {
     const root = fixture(expiredTree);
     const { code, out } = await runCli(["--root", root], { now });
     expect(code).toBe(3);
@@ -501,7 +501,7 @@ describe("the screen", () => {
     expect(out).toContain("Nothing was changed.");
   });
 
-  it("of the bare command puts a clock from the past first", async () => {
+  it("of the bare command reports a clock that is behind first", async () => {
     const root = fixture(validTree);
     utimesSync(pki(root, "ca.crt"), now / 1000, now / 1000);
     utimesSync(pki(root, "apiserver.crt"), now / 1000 + 86_400, now / 1000 + 86_400);
@@ -513,7 +513,7 @@ describe("the screen", () => {
     expect(out).not.toContain("perennial plan");
   });
 
-  it("of the bare command stays short when all is well", async () => {
+  it("of the bare command stays short if there are no problems", async () => {
     const { code, out } = await runCli(["--root", fixture(validTree)], { now });
     expect([code, out.split("\n").length]).toEqual([0, 5]);
   });

@@ -33,7 +33,7 @@ const renewed = ["apiserver", "etc/kubernetes/admin.conf", "root/.kube/config"];
 const pki = "etc/kubernetes/pki";
 const state = "var/lib/perennial";
 
-/** What a test mounted or locked, undone after it whatever happened. */
+/** Mounts and locks that a test created. They are removed even if the test fails. */
 const undo: (() => void)[] = [];
 
 afterEach(() => {
@@ -49,7 +49,7 @@ function mount(target: string, ...args: readonly string[]): void {
   undo.push(() => run("umount", "-l", target));
 }
 
-/** A small disk of its own for one folder, with what was in it. */
+/** Mounts a small file system on a directory and keeps its contents. */
 function onSmallDisk(folder: string, kilobytes: number): void {
   const content = `${folder}.content`;
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -67,14 +67,14 @@ function onSmallDisk(folder: string, kilobytes: number): void {
   rmSync(content, { recursive: true });
 }
 
-/** Takes the room of a small disk but for so many pages. */
+/** Fills a small file system, leaving the given number of pages free. */
 function fill(folder: string, pagesLeft: number): void {
   rmSync(join(folder, "filler"), { force: true });
   const { bfree, bsize } = statfsSync(folder);
   writeFileSync(join(folder, "filler"), Buffer.alloc(Math.max(0, bfree - pagesLeft) * bsize));
 }
 
-/** Takes the inodes of a small disk but for so many. */
+/** Uses up the inodes of a small file system, leaving the given number free. */
 function fillInodes(folder: string, left: number): void {
   rmSync(join(folder, "inodes"), { recursive: true, force: true });
   mkdirSync(join(folder, "inodes"));
@@ -82,7 +82,10 @@ function fillInodes(folder: string, left: number): void {
   for (let count = 0; count < ffree - left; count++) writeFileSync(join(folder, "inodes", `${count}`), "");
 }
 
-/** Refused before anything began: nothing written, no run; the same command works once the cause is gone. */
+/**
+ * Asserts a refusal with nothing written and no run created. The same command works once the cause is
+ * removed.
+ */
 async function expectRefused(root: string, path: string, cause: string, code = 1): Promise<void> {
   const original = wholeTree(root);
   const result = await on(root, ...renewal);
@@ -110,7 +113,7 @@ async function expectWorks(root: string): Promise<void> {
 }
 
 describe("a disk that is", needs("mounts"), () => {
-  it("full refuses before anything begins", async () => {
+  it("full is refused before the run starts", async () => {
     const root = expiredMaster();
     onSmallDisk(join(root, pki), 512);
     fill(join(root, pki), 8);
@@ -119,7 +122,7 @@ describe("a disk that is", needs("mounts"), () => {
     await expectWorks(root);
   });
 
-  it("read-only refuses before anything begins", async () => {
+  it("read-only is refused before the run starts", async () => {
     const root = expiredMaster();
     const folder = join(root, pki);
     mount(folder, "--bind", folder);
@@ -130,7 +133,7 @@ describe("a disk that is", needs("mounts"), () => {
     await expectWorks(root);
   });
 
-  it("too full for the encrypted backup is shown by the command that is advised", async () => {
+  it("too full for the encrypted backup is shown by the advised command", async () => {
     const disk = freshFolder();
     onSmallDisk(disk, 64);
     fill(disk, 0);
@@ -139,7 +142,7 @@ describe("a disk that is", needs("mounts"), () => {
     expect(await typeAdvice("error archive-full: df", ask)).toContain("100%");
   });
 
-  it("mounted over a single file refuses before anything begins", async () => {
+  it("mounted over a single file is refused before the run starts", async () => {
     const root = expiredMaster();
     const file = join(root, pkiFile("apiserver.crt"));
     mount(file, "--bind", file);
@@ -149,7 +152,7 @@ describe("a disk that is", needs("mounts"), () => {
   });
 
   it.each(["run.before-stage", "run.before-stage:2", "run.after-stage"])(
-    "filled by others at %s stops with nothing changed",
+    "filled by another process at %s stops the run with nothing changed",
     async (failpoint) => {
       const root = expiredMaster();
       onSmallDisk(join(root, pki), 512);
@@ -172,7 +175,7 @@ describe("a disk that is", needs("mounts"), () => {
   );
 
   it.each(["run.after-all-staged", "run.between-pair"])(
-    "read-only from %s on can be resumed or taken back later",
+    "read-only from %s on leaves a run that can be resumed or rolled back later",
     async (failpoint) => {
       for (const way of ["resume", "rollback"]) {
         const root = expiredMaster();
@@ -211,7 +214,7 @@ describe("a disk that is", needs("mounts"), () => {
 });
 
 describe("a state directory whose disk is", needs("mounts"), () => {
-  it("full from the start refuses, and leaves no run", async () => {
+  it("full from the start is refused, and no run is created", async () => {
     const root = expiredMaster();
     onSmallDisk(join(root, state), 2048);
     fill(join(root, state), 0);
@@ -221,7 +224,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     await expectWorks(root);
   });
 
-  it("full is named with its file system, what frees it and the way around", async () => {
+  it("full is reported with its file system, how to free space, and a workaround", async () => {
     const root = expiredMaster();
     onSmallDisk(join(root, state), 2048);
     fill(join(root, state), 1);
@@ -248,7 +251,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     expect(await on(root, ...renewal, "--state-dir", elsewhere)).toMatchObject({ code: 0, err: "" });
   });
 
-  it("given by --state-dir and full refuses before it or the lock is made", async () => {
+  it("given by --state-dir and full is refused before the directory or the lock is created", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const disk = freshFolder();
@@ -267,7 +270,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     ["bytes", /up to (\d+) KiB/, "size=4096k"],
     ["inodes", /up to (\d+) for/, "size=4096k,nr_inodes=400"],
   ])(
-    "short of one in %s refuses; with just what was asked for the run goes to its end and back",
+    "one short in %s is refused; with exactly the required amount, the run and its rollback succeed",
     async (lacks, pattern, options) => {
       const root = expiredMaster();
       const original = wholeTree(root);
@@ -298,7 +301,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     ["run.after-guards", 0],
     ["run.after-guards", 3],
     ["run.after-plan-saved", 0],
-  ])("filled at %s but for %i pages ends without a run", async (failpoint, pagesLeft) => {
+  ])("filled at %s except for %i pages leaves no run", async (failpoint, pagesLeft) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     onSmallDisk(join(root, state), 2048);
@@ -317,7 +320,10 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     await expectWorks(root);
   });
 
-  /** Backup and journal: the run ends as abandoned where its end can still be written, else it waits for room. */
+  /**
+   * Covers the backup and the journal. The run is abandoned if its end can still be recorded, and otherwise
+   * waits for free space.
+   */
   it.each([
     ["run.after-started", 0],
     ["run.before-back-up", 0],
@@ -326,7 +332,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     ["run.after-back-up", 0],
     ["run.after-stage:3", 0],
     ["run.after-all-staged", 0],
-  ])("filled at %s but for %i pages mixes nothing", async (failpoint, pagesLeft) => {
+  ])("filled at %s except for %i pages leaves no mismatched pair", async (failpoint, pagesLeft) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     onSmallDisk(join(root, state), 2048);
@@ -338,7 +344,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     expect(stopped.err).toContain(state);
     expect(stopped.err).toContain("ENOSPC");
     expect(brokenPairs(root)).toEqual([]);
-    // The last page of the journal may hold a few swaps more: whole pairs, as above.
+    // The journal's last page may have space for a few more swaps. These are complete pairs, as above.
     if (failpoint !== "run.after-all-staged") expect(validPairs(root)).toEqual([]);
     expectNoKeys(root, [stopped]);
     rmSync(join(root, state, "filler"));
@@ -355,7 +361,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     await expectRolledBack(root, original);
   });
 
-  it("full cannot stop a rollback halfway: it refuses, and works with room", async () => {
+  it("full cannot stop a rollback halfway: it is refused, and works once space is freed", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     onSmallDisk(join(root, state), 2048);
@@ -373,7 +379,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
 });
 
 describe("a target with chattr +i", needs("immutable-files"), () => {
-  it("refuses before anything begins", async () => {
+  it("is refused before the run starts", async () => {
     const root = expiredMaster();
     const file = join(root, pkiFile("apiserver.crt"));
     run("chattr", "+i", file);
@@ -386,7 +392,7 @@ describe("a target with chattr +i", needs("immutable-files"), () => {
     await expectWorks(root);
   });
 
-  it("set in the middle of a run is noticed, and everything is as before", async () => {
+  it("set during a run is detected, and everything is restored", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const file = join(root, pkiFile("apiserver.crt"));

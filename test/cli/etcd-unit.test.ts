@@ -1,4 +1,4 @@
-// An expired etcd that systemd runs, as a tree of files: looked at, renewed, taken back by the command line.
+// Checks, renews and rolls back the files of an expired etcd that systemd runs, through the CLI.
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -33,7 +33,7 @@ describe("the host of an expired etcd that systemd runs", needs("openssl"), () =
       pairs: ["etcd", "peer"],
       plan: "2 to renew",
     },
-  ] as const)("is renewed and taken back: $form", async ({ form, folder, authority, pairs, plan }) => {
+  ] as const)("is renewed and rolled back: $form", async ({ form, folder, authority, pairs, plan }) => {
     const root = etcdUnitHost("m1", form);
     const original = snapshotTree(root);
     const before = await runCli(["check", "--root", root]);
@@ -57,7 +57,7 @@ describe("the host of an expired etcd that systemd runs", needs("openssl"), () =
     expect(snapshotTree(root)).toEqual(original);
   });
 
-  it("asks another CA for one certificate where one pair serves both, and installs the answer", async () => {
+  it("creates one CSR if one key pair serves both roles, and installs the signed certificate", async () => {
     const root = etcdUnitHost("m1", "flags");
     const key = join(freshFolder(), "ca-key.pem");
     execFileSync("mv", [join(root, "etc/etcd/ssl/ca-key.pem"), key]);
@@ -86,7 +86,7 @@ describe("the host of an expired etcd that systemd runs", needs("openssl"), () =
   });
 });
 
-it("says nothing of units in collected facts, which have none", async () => {
+it("does not mention units for collected facts that have none", async () => {
   const collected = await runCli(["collect", "--root", masterWithout("cp1")]);
   const facts = join(freshFolder(), "facts.txt");
   writeFileSync(facts, collected.out);

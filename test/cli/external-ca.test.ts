@@ -1,4 +1,5 @@
-// A CA whose key is elsewhere: requests, pending keys, answers made by openssl, and every wrong answer refused.
+// An external CA: CSRs, pending keys, certificates signed by openssl, and the rejection of wrong
+// certificates.
 import { execFileSync } from "node:child_process";
 import {
   copyFileSync,
@@ -54,44 +55,50 @@ const outside = [
   "super-admin.conf",
 ];
 
-describe("a node whose CA signs elsewhere", () => {
-  it("asks, installs what openssl signed, and goes back to equality", needs("openssl"), async () => {
-    const here = await site();
-    const original = wholeTree(here.root);
-    const asked = await ask(here, "--all");
-    expect(asked).toMatchObject({ code: 0, err: "" });
-    expect(readdirSync(here.team.requests).toSorted()).toEqual(
-      outside.map((name) => `${name}.csr`).toSorted(),
-    );
-    expect(pendingFiles(here)).toEqual(outside.flatMap((name) => [`${name}.json`, `${name}.key`]).toSorted());
-    for (const name of pendingFiles(here)) {
-      const path = join(here.root, "var/lib/perennial/pending/m1", name);
-      expect(lstatSync(path).mode & 0o777, name).toBe(0o600);
-    }
-    const keys = keyPieces(here.root);
-    for (const folder of [here.team.requests, here.team.answers])
-      for (const name of readdirSync(folder))
-        expect(readFileSync(join(folder, name), "utf8")).not.toContain("PRIVATE KEY");
-    signAll(here.team);
-    const installed = await install(here);
-    expect(installed).toMatchObject({ code: 0, err: "" });
-    expect(pendingFiles(here)).toEqual([]);
-    for (const name of ["apiserver", "apiserver-kubelet-client"]) {
-      const path = pki(here.root, `${name}.crt`);
-      expect(readFileSync(path, "utf8")).toBe(readFileSync(join(here.team.answers, `${name}.crt`), "utf8"));
-      const line = execFileSync("openssl", ["verify", "-CAfile", here.team.certificate, path]);
-      expect(line.toString()).toBe(`${path}: OK\n`);
-    }
-    const copy = certificateIn(join(here.root, "root/.kube/config"));
-    expect(copy.der).toEqual(certificateIn(join(here.team.answers, "admin.conf.crt")).der);
-    expectNoKeys(here.root, [asked, installed], new Set([...keys, ...keyPieces(here.root)]));
-    expect(await install(here)).toMatchObject({ code: 0, err: "" });
-    expect(await on(here.root, "rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
-    expect(wholeTree(here.root)).toEqual(original);
-    expectTidy(here.root, original);
-  });
+describe("a node with an external CA", () => {
+  it(
+    "creates CSRs, installs the certificates that openssl signed, and rolls back exactly",
+    needs("openssl"),
+    async () => {
+      const here = await site();
+      const original = wholeTree(here.root);
+      const asked = await ask(here, "--all");
+      expect(asked).toMatchObject({ code: 0, err: "" });
+      expect(readdirSync(here.team.requests).toSorted()).toEqual(
+        outside.map((name) => `${name}.csr`).toSorted(),
+      );
+      expect(pendingFiles(here)).toEqual(
+        outside.flatMap((name) => [`${name}.json`, `${name}.key`]).toSorted(),
+      );
+      for (const name of pendingFiles(here)) {
+        const path = join(here.root, "var/lib/perennial/pending/m1", name);
+        expect(lstatSync(path).mode & 0o777, name).toBe(0o600);
+      }
+      const keys = keyPieces(here.root);
+      for (const folder of [here.team.requests, here.team.answers])
+        for (const name of readdirSync(folder))
+          expect(readFileSync(join(folder, name), "utf8")).not.toContain("PRIVATE KEY");
+      signAll(here.team);
+      const installed = await install(here);
+      expect(installed).toMatchObject({ code: 0, err: "" });
+      expect(pendingFiles(here)).toEqual([]);
+      for (const name of ["apiserver", "apiserver-kubelet-client"]) {
+        const path = pki(here.root, `${name}.crt`);
+        expect(readFileSync(path, "utf8")).toBe(readFileSync(join(here.team.answers, `${name}.crt`), "utf8"));
+        const line = execFileSync("openssl", ["verify", "-CAfile", here.team.certificate, path]);
+        expect(line.toString()).toBe(`${path}: OK\n`);
+      }
+      const copy = certificateIn(join(here.root, "root/.kube/config"));
+      expect(copy.der).toEqual(certificateIn(join(here.team.answers, "admin.conf.crt")).der);
+      expectNoKeys(here.root, [asked, installed], new Set([...keys, ...keyPieces(here.root)]));
+      expect(await install(here)).toMatchObject({ code: 0, err: "" });
+      expect(await on(here.root, "rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
+      expect(wholeTree(here.root)).toEqual(original);
+      expectTidy(here.root, original);
+    },
+  );
 
-  it("renews what can be signed here, and says how to go on with the rest (exit 3)", async () => {
+  it("renews what can be signed locally, and shows the next step for the rest (exit 3)", async () => {
     const here = await site();
     const renewed = await on(here.root, "renew", "--all", "--yes");
     expect(renewed.code).toBe(3);
@@ -102,25 +109,21 @@ describe("a node whose CA signs elsewhere", () => {
     expect(again.err).toMatch(/hint: requests for them were made.*perennial renew --signed DIR --root/);
   });
 
-  it(
-    "hands the same request out again, and another one when something else is asked for",
-    needs("openssl"),
-    async () => {
-      const here = await site();
-      await ask(here, "apiserver");
-      const first = readFileSync(join(here.team.requests, "apiserver.csr"), "utf8");
-      expect((await ask(here, "apiserver")).out).toContain("as before");
-      expect(readFileSync(join(here.team.requests, "apiserver.csr"), "utf8")).toBe(first);
-      const more = await ask(here, "apiserver", "--add-san", "new.example");
-      expect(more.out).toContain("replaces an earlier request");
-      signOne(here.team, "apiserver");
-      expect((await install(here)).code).toBe(0);
-      const names = subjectAltNames(certificateIn(pki(here.root, "apiserver.crt"))).map(({ value }) => value);
-      expect(names).toContain("new.example");
-    },
-  );
+  it("returns the same CSR again, and a new one if the request changes", needs("openssl"), async () => {
+    const here = await site();
+    await ask(here, "apiserver");
+    const first = readFileSync(join(here.team.requests, "apiserver.csr"), "utf8");
+    expect((await ask(here, "apiserver")).out).toContain("as before");
+    expect(readFileSync(join(here.team.requests, "apiserver.csr"), "utf8")).toBe(first);
+    const more = await ask(here, "apiserver", "--add-san", "new.example");
+    expect(more.out).toContain("replaces an earlier request");
+    signOne(here.team, "apiserver");
+    expect((await install(here)).code).toBe(0);
+    const names = subjectAltNames(certificateIn(pki(here.root, "apiserver.crt"))).map(({ value }) => value);
+    expect(names).toContain("new.example");
+  });
 
-  it("keeps the present key where that is asked for, and nothing waits", needs("openssl"), async () => {
+  it("keeps the current key on request, and leaves no pending key", needs("openssl"), async () => {
     const here = await site();
     const key = readFileSync(pki(here.root, "apiserver.key"));
     await ask(here, "apiserver", "--keep-key");
@@ -131,7 +134,7 @@ describe("a node whose CA signs elsewhere", () => {
     expect(readFileSync(pki(here.root, "apiserver.key"))).toEqual(key);
   });
 
-  it("stores intermediates behind the certificate", needs("openssl"), async () => {
+  it("stores intermediates after the certificate", needs("openssl"), async () => {
     const here = await site();
     await ask(here, "apiserver", "admin.conf");
     const folder = join(here.team.answers, "..");
@@ -191,49 +194,45 @@ describe("a node whose CA signs elsewhere", () => {
       expect(certificatesIn(path).map(({ der }) => der)[1]).toEqual(certificateIn(crt!).der);
   });
 
-  it(
-    "is whole again, when everything had expired and the CA's key is kept elsewhere",
-    needs("openssl"),
-    async () => {
-      const kept = fixture("kubeadm-external-ca-expired");
-      const root = join(kept, "m1");
-      const folder = freshFolder();
-      const team = {
-        requests: join(folder, "requests"),
-        answers: join(folder, "answers"),
-        certificate: pki(root, "ca.crt"),
-        key: join(kept, "ca-key-kept-elsewhere/ca.key"),
-      };
-      mkdirSync(team.answers);
-      const here = { root, team };
-      expect((await on(root, "check")).code).toBe(3);
-      const first = await on(root, "renew", "--yes");
-      expect(first.code).toBe(3);
-      expect(first.err).toContain(`perennial renew --csr-dir DIR --root ${root}, then`);
-      expect(await ask(here)).toMatchObject({ code: 0, err: "" });
-      expect(
-        signAll(team)
-          .map((path) => path.slice(path.lastIndexOf("/") + 1))
-          .toSorted(),
-      ).toEqual([
-        "admin.conf.crt",
-        "apiserver-kubelet-client.crt",
-        "apiserver.crt",
-        "controller-manager.conf.crt",
-        "kubelet.conf.crt",
-        "scheduler.conf.crt",
-      ]);
-      expect(await install(here)).toMatchObject({ code: 0, err: "" });
-      expect(pendingFiles(here)).toEqual([]);
-      expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0, err: "" });
-      const checked = await on(root, "check", "-o", "json");
-      expect(JSON.parse(checked.out).findings).not.toContainEqual(
-        expect.objectContaining({ severity: "critical" }),
-      );
-    },
-  );
+  it("recovers fully when everything has expired and the CA key is external", needs("openssl"), async () => {
+    const kept = fixture("kubeadm-external-ca-expired");
+    const root = join(kept, "m1");
+    const folder = freshFolder();
+    const team = {
+      requests: join(folder, "requests"),
+      answers: join(folder, "answers"),
+      certificate: pki(root, "ca.crt"),
+      key: join(kept, "ca-key-kept-elsewhere/ca.key"),
+    };
+    mkdirSync(team.answers);
+    const here = { root, team };
+    expect((await on(root, "check")).code).toBe(3);
+    const first = await on(root, "renew", "--yes");
+    expect(first.code).toBe(3);
+    expect(first.err).toContain(`perennial renew --csr-dir DIR --root ${root}, then`);
+    expect(await ask(here)).toMatchObject({ code: 0, err: "" });
+    expect(
+      signAll(team)
+        .map((path) => path.slice(path.lastIndexOf("/") + 1))
+        .toSorted(),
+    ).toEqual([
+      "admin.conf.crt",
+      "apiserver-kubelet-client.crt",
+      "apiserver.crt",
+      "controller-manager.conf.crt",
+      "kubelet.conf.crt",
+      "scheduler.conf.crt",
+    ]);
+    expect(await install(here)).toMatchObject({ code: 0, err: "" });
+    expect(pendingFiles(here)).toEqual([]);
+    expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0, err: "" });
+    const checked = await on(root, "check", "-o", "json");
+    expect(JSON.parse(checked.out).findings).not.toContainEqual(
+      expect.objectContaining({ severity: "critical" }),
+    );
+  });
 
-  it("names its requests to programs with public facts only", async () => {
+  it("describes its CSRs in machine-readable output with public data only", async () => {
     const here = await site();
     const { out } = await ask(here, "apiserver", "-o", "json");
     const { type, requests } = JSON.parse(out);
@@ -254,7 +253,7 @@ describe("a node whose CA signs elsewhere", () => {
     expect(JSON.parse(again.out).requests).toEqual([{ ...requests[0], key: "reused" }]);
   });
 
-  it("leaves out what is missing (exit 3), and refuses to ask for it by name", async () => {
+  it("skips a missing certificate (exit 3), and refuses a CSR for it by name", async () => {
     const here = await site();
     rmSync(pki(here.root, "apiserver.crt"));
     const { code, out, err } = await ask(here, "--all");
@@ -268,7 +267,7 @@ describe("a node whose CA signs elsewhere", () => {
     expect(named.code).toBe(4);
   });
 
-  it("refuses to ask for what can be signed here", async () => {
+  it("refuses a CSR for a certificate that can be signed locally", async () => {
     const here = await site();
     const { code, err } = await ask(here, "front-proxy-client");
     expect(code).toBe(4);
@@ -280,7 +279,7 @@ describe("a node whose CA signs elsewhere", () => {
 const apiserverExtensions =
   "keyUsage=critical,digitalSignature,keyEncipherment\nextendedKeyUsage=serverAuth\nsubjectAltName=DNS:kubernetes,DNS:kubernetes.default,DNS:kubernetes.default.svc,DNS:kubernetes.default.svc.cluster.local,DNS:lb.example.internal,DNS:m1,IP:10.96.0.1,IP:192.0.2.11\n";
 
-describe("a wrong answer", needs("openssl"), () => {
+describe("a wrong signed certificate", needs("openssl"), () => {
   it.each([
     ["without extensions", { extensions: "" }, "lacks names that were asked for: dns:kubernetes,"],
     [
@@ -321,7 +320,7 @@ describe("a wrong answer", needs("openssl"), () => {
     expect(pendingFiles(here)).toEqual(["apiserver.json", "apiserver.key"]);
   });
 
-  it("of another CA, of nobody, twice or unreadable is named", async () => {
+  it("is reported if it is from another CA, matches no CSR, is a duplicate or is unreadable", async () => {
     const [here, there] = [await site(), await site()];
     await ask(here, "apiserver");
     signOne(
@@ -346,7 +345,7 @@ describe("a wrong answer", needs("openssl"), () => {
     expect(told.out).not.toContain("\u001b");
   });
 
-  it("that is valid only later is refused", async () => {
+  it("that is not yet valid is refused", async () => {
     const here = await site();
     await ask(here, "apiserver");
     signOne(here.team, "apiserver");
@@ -370,7 +369,7 @@ describe("a wrong answer", needs("openssl"), () => {
     expect(code).toBe(4);
   });
 
-  it("to a request of another node in the same state directory is refused", async () => {
+  it("for another node's CSR in the same state directory is refused", async () => {
     const here = await site();
     const other = await controlPlane({ node: "m2", address: "192.0.2.12" });
     const there = { root: other, team: caTeamOf(other) };

@@ -1,4 +1,4 @@
-// Faults 5, 7 and 10 by their numbers: authorities that end too soon, names and usages that must not be lost, files that are none.
+// CAs that expire too soon, names and usages that a renewal must keep, and paths that are not regular files.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { readFileSync, rmSync } from "node:fs";
@@ -16,8 +16,8 @@ function certificate(root: string, name: string): X509Certificate {
   return new X509Certificate(readFileSync(join(root, pki, name)));
 }
 
-describe("fault 5: a leaf that would outlive its CA", () => {
-  it("is refused when the validity was asked for, with nothing changed", async () => {
+describe("a leaf certificate that would outlive its CA", () => {
+  it("is refused if the validity was explicitly requested, with nothing changed", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const before = snapshotTree(root, []);
     const { code, err } = await runCli(["renew", "apiserver", "--validity", "20y", "--yes", "--root", root]);
@@ -28,7 +28,7 @@ describe("fault 5: a leaf that would outlive its CA", () => {
     expect(snapshotTree(root, [])).toEqual(before);
   });
 
-  it("is capped by default, and the plan says so", async () => {
+  it("is capped by default, and the plan reports it", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const now = Date.parse("2034-08-01T00:00:00Z");
     const { code, out } = await runCli(["plan", "apiserver", "--root", root, "-o", "json"], { now });
@@ -49,7 +49,7 @@ describe("fault 5: a leaf that would outlive its CA", () => {
   });
 });
 
-describe("fault 7: names and usages", () => {
+describe("names and usages", () => {
   it.each(["apiserver.crt", "etcd/server.crt", "etcd/peer.crt"])("of %s are never lost", async (name) => {
     const root = fixture("kubeadm-ha-expired/m1");
     const old = certificate(root, name);
@@ -64,7 +64,7 @@ describe("fault 7: names and usages", () => {
   });
 });
 
-describe("fault 10: what is no regular file", () => {
+describe("a path that is not a regular file", () => {
   const target = `${pki}/apiserver.crt`;
 
   async function expectTold(root: string, type: string): Promise<void> {

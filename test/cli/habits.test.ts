@@ -1,4 +1,4 @@
-// What people type who know kubeadm and kubectl, and how the tool names itself.
+// Commands and flags that kubeadm and kubectl users expect, and the name that the tool uses for itself.
 import { execFileSync, spawnSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -11,8 +11,8 @@ import { controlPlane } from "../support/control-plane.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 
-describe("kubeadm's words", () => {
-  it("check-expiration is check, below kubeadm's own flags", async () => {
+describe("kubeadm-style commands", () => {
+  it("check-expiration is an alias of check, and accepts kubeadm's flags", async () => {
     const root = fixture("kubeadm-valid/m1");
     const ours = await runCli(["check", "--root", root], { now });
     expect(await runCli(["certs", "check-expiration", "--rootfs", root], { now })).toEqual(ours);
@@ -31,7 +31,7 @@ describe("kubeadm's words", () => {
 });
 
 describe("--dry-run", () => {
-  it("says what renew would do, and changes nothing", async () => {
+  it("shows what renew would do, and changes nothing", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const before = snapshotTree(root, []);
     const plan = await runCli(["plan", "--root", root], { now });
@@ -40,7 +40,7 @@ describe("--dry-run", () => {
     expect(snapshotTree(root, [])).toEqual(before);
   });
 
-  it("takes no name for the way it is done", async () => {
+  it("does not take a certificate name as its value", async () => {
     const root = fixture("kubeadm-valid/m1");
     const named = await runCli(["renew", "apiserver", "--dry-run", "--root", root], { now });
     expect(named.out).toContain("Plan: 1 to renew");
@@ -50,7 +50,7 @@ describe("--dry-run", () => {
     );
   });
 
-  it("says of a saved plan whether it could be carried out", async () => {
+  it("reports whether a saved plan could be applied", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const path = join(freshFolder(), "plan.json");
     expect((await runCli(["plan", "--root", root, "--out", path])).code).toBe(0);
@@ -65,7 +65,7 @@ describe("--dry-run", () => {
 });
 
 describe("version", () => {
-  it("is data, too", async () => {
+  it("is available in machine-readable form", async () => {
     const { out } = await runCli(["version", "-o", "json"]);
     const plain = await runCli(["version"]);
     const data = JSON.parse(out) as { readonly version: string; readonly node: string };
@@ -83,7 +83,7 @@ describe("completion", () => {
       .split(" ");
   };
 
-  it("knows commands, options and choices in bash", async () => {
+  it("completes commands, options and choices in bash", async () => {
     const { out } = await runCli(["completion", "bash"]);
     expect(completed(out, "ver")).toEqual(["verify", "version"]);
     expect(completed(out, "runs", "")).toEqual(expect.arrayContaining(["list", "show", "report", "prune"]));
@@ -91,7 +91,7 @@ describe("completion", () => {
     expect(completed(out, "check", "-o", "")).toEqual(["table", "wide", "json", "yaml", "prometheus"]);
   });
 
-  it("is printed for the other shells, and refused for one that is none", async () => {
+  it("is printed for the other shells, and refused for an unknown shell", async () => {
     expect((await runCli(["completion", "zsh"])).out).toMatch(/^#compdef perennial\n/);
     expect((await runCli(["completion", "fish"])).out).toContain(
       "complete -c perennial -n '__fish_use_subcommand' -f -a renew",
@@ -101,7 +101,7 @@ describe("completion", () => {
 });
 
 describe("the tool's own name", () => {
-  it("is its path where the shell does not find it", () => {
+  it("is its path if it is not on PATH", () => {
     const folder = freshFolder();
     const called = "./tools/perennial-0.1.0/bin/perennial";
     expect(ownName({ PERENNIAL_CALLED: called, PATH: folder })).toBe(called);
@@ -124,7 +124,7 @@ describe("the tool's own name", () => {
 `);
   });
 
-  it("is that of a plugin of kubectl when it was called as one", () => {
+  it("is the kubectl plugin name if it was called as a plugin", () => {
     const folder = freshFolder();
     const link = join(folder, "kubectl-perennial");
     symlinkSync(resolve(import.meta.dirname, "../../bin/perennial"), link);

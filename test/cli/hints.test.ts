@@ -1,5 +1,5 @@
-// Every command line that a hint advises is one that the command line takes, whatever words the call itself had.
-// Codes come back from Object.entries as strings.
+// The CLI accepts every command that a hint advises, whatever the arguments of the original call.
+// Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
@@ -26,7 +26,7 @@ const ofNode = [
 ];
 const ofCluster = ["-f", "c.yaml", "-k", "-K", "--no-probe", "--state-dir", "/srv/state"];
 
-/** Nothing is done: only the shape of the command line is asked for. */
+/** Nothing is executed. Only the syntax of the command line is checked. */
 const io = { lang: "en", out: () => {}, err: () => {} } as unknown as Io;
 
 function withoutActions(command: Command): void {
@@ -34,7 +34,7 @@ function withoutActions(command: Command): void {
   for (const one of command.commands) withoutActions(one);
 }
 
-/** What the command line says against it; null when it takes it. */
+/** Returns the CLI's error for a command, or null if the CLI accepts it. */
 async function refusalOf(line: string): Promise<string | null> {
   const words = line.match(/'[^']*'|\S+/g) ?? [];
   const program = createProgram(io, () => {});
@@ -50,7 +50,7 @@ async function refusalOf(line: string): Promise<string | null> {
   }
 }
 
-/** What stands between the tool's name and the end of the words that chose the node. */
+/** Extracts each command, from the tool's name to the last argument that selects the node. */
 function commandsIn(lines: readonly string[], last: string): readonly string[] {
   const pattern = new RegExp(`perennial (?:(?!perennial )[^;,，；。])*?${last}`, "g");
   return lines.flatMap((line) => [...line.matchAll(pattern)].map(([found]) => found));
@@ -72,19 +72,19 @@ describe("the commands that hints advise", () => {
     "runs report last",
     "runs close last",
     "runs prune",
-  ])("take what is said again of a node and of a cluster: %s", async (command) => {
+  ])("accept the repeated arguments of a node and of a cluster: %s", async (command) => {
     expect(await refusalOf(toolCommand(ofNode)(command))).toBeNull();
     expect(await refusalOf(toolCommand(ofCluster)(command))).toBeNull();
   });
 
   it.each(["collect", "init", "inspect x.crt", "profile list", "version"])(
-    "take what is said again of a node: %s",
+    "accept the repeated arguments of a node: %s",
     async (command) => {
       expect(await refusalOf(toolCommand(ofNode)(command))).toBeNull();
     },
   );
 
-  it("keep what the command needs, and leave out what it refuses", () => {
+  it("keep the arguments that the command needs, and drop those that it rejects", () => {
     expect(toolCommand(ofNode)("resume")).toBe(
       "perennial resume --root /mnt/m1 --profile kubeadm --set a=b --probe --runtime docker",
     );
@@ -108,17 +108,20 @@ describe("the commands that hints advise", () => {
     { lang: "en", again: ofNode, last: "--set a=b(?: --probe --runtime docker)?" },
     { lang: "zh", again: ofNode, last: "--set a=b(?: --probe --runtime docker)?" },
     { lang: "en", again: ofCluster, last: "-f c.yaml -k -K(?: --state-dir /srv/state)?(?: --no-probe)?" },
-  ] as const)("all parse in what errors and findings say: $lang $again.0", async ({ lang, again, last }) => {
-    const context = { at: validAt, nodes: ["m1"], root: "/mnt/m1", again };
-    const lines = [
-      ...errors.flatMap((error) => renderError(error, lang, again).hint),
-      ...findings.flatMap((one) => renderFinding(one, context, lang).next),
-    ];
-    const commands = new Set(commandsIn(lines, last));
-    expect(commands.size).toBeGreaterThan(20);
-    const refused = await Promise.all([...commands].map(refusalOf));
-    // Only a run over the nodes of a cluster ends with these.
-    const ofOne = (text: string): boolean => again === ofNode && text.includes("resume --min-ready");
-    expect(refused.filter((each) => each !== null && !ofOne(each))).toEqual([]);
-  });
+  ] as const)(
+    "all parse when they appear in errors and findings: $lang $again.0",
+    async ({ lang, again, last }) => {
+      const context = { at: validAt, nodes: ["m1"], root: "/mnt/m1", again };
+      const lines = [
+        ...errors.flatMap((error) => renderError(error, lang, again).hint),
+        ...findings.flatMap((one) => renderFinding(one, context, lang).next),
+      ];
+      const commands = new Set(commandsIn(lines, last));
+      expect(commands.size).toBeGreaterThan(20);
+      const refused = await Promise.all([...commands].map(refusalOf));
+      // Only a run over the nodes of a cluster ends with these.
+      const ofOne = (text: string): boolean => again === ofNode && text.includes("resume --min-ready");
+      expect(refused.filter((each) => each !== null && !ofOne(each))).toEqual([]);
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// Every kind of object, damaged in every usual way: what `check` says of it and what `plan` does about it.
+// How `check` and `plan` handle every kind of object with every common kind of damage.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -84,7 +84,7 @@ const expected: Readonly<Record<DamageName, readonly string[]>> = {
     authority("file-truncated"),
     authority("file-truncated"),
     admin("file-truncated"),
-    // Half a manifest is YAML, but no pod that the API would take.
+    // Half a manifest is valid YAML, but not a valid pod.
     manifestIs("critical manifest-broken"),
     kubeletIs("kubelet-config-broken"),
   ],
@@ -126,7 +126,7 @@ function unreadable(): readonly string[] {
   ];
 }
 
-/** Of the one slot concerned; everything else is never touched by a plan of a valid tree. */
+/** Applies to the affected slot only. A plan for a valid tree never touches the others. */
 function expectedDecision(object: ObjectName, damage: DamageName): string {
   const isCertain = expected[damage][Object.keys(objects).indexOf(object)] !== nothing;
   if (!isCertain) return "keep: not-due";
@@ -171,23 +171,26 @@ const damageNames: readonly DamageName[] = [
 ];
 
 describe.each(damageNames)("%s", (damage) => {
-  it.each(objectNames)("%s: one finding that names it, a plan that leaves the rest alone", async (object) => {
-    const root = damagedTree(object, damage);
-    // The big file is not worth hashing twice.
-    const before = damage === "100 MB, sparse" ? {} : snapshotTree(root);
-    const checked = await checkTree(root);
-    const finding = expected[damage][objectNames.indexOf(object)] ?? "";
-    expect(summary(checked)).toEqual(finding === nothing ? [] : [finding]);
-    expect(checked.code).toBe(finding === nothing ? 0 : 3);
-    for (const { address } of checked.findings)
-      expect(address).toMatchObject({ node: "m1", path: `/${objects[object]}` });
-    const plan = await planTree(root);
-    const name = object === "kubeconfig" ? "admin.conf" : "apiserver";
-    expect({ code: plan.code, refusals: plan.refusals, [name]: plan.decisions[name] }).toEqual({
-      code: 0,
-      refusals: [],
-      [name]: expectedDecision(object, damage),
-    });
-    if (damage !== "100 MB, sparse") expect(snapshotTree(root)).toEqual(before);
-  });
+  it.each(objectNames)(
+    "%s: gives one finding that names it, and a plan that does not touch the rest",
+    async (object) => {
+      const root = damagedTree(object, damage);
+      // The big file is not worth hashing twice.
+      const before = damage === "100 MB, sparse" ? {} : snapshotTree(root);
+      const checked = await checkTree(root);
+      const finding = expected[damage][objectNames.indexOf(object)] ?? "";
+      expect(summary(checked)).toEqual(finding === nothing ? [] : [finding]);
+      expect(checked.code).toBe(finding === nothing ? 0 : 3);
+      for (const { address } of checked.findings)
+        expect(address).toMatchObject({ node: "m1", path: `/${objects[object]}` });
+      const plan = await planTree(root);
+      const name = object === "kubeconfig" ? "admin.conf" : "apiserver";
+      expect({ code: plan.code, refusals: plan.refusals, [name]: plan.decisions[name] }).toEqual({
+        code: 0,
+        refusals: [],
+        [name]: expectedDecision(object, damage),
+      });
+      if (damage !== "100 MB, sparse") expect(snapshotTree(root)).toEqual(before);
+    },
+  );
 });

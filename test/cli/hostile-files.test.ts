@@ -1,4 +1,4 @@
-// Links, modes, owners, immutable files, file names, and YAML that wants to hurt, through the real command.
+// Symlinks, modes, owners, immutable files, odd file names and malicious YAML, through the real CLI.
 import { execFileSync } from "node:child_process";
 import {
   chmodSync,
@@ -41,8 +41,8 @@ const key = `${pki}/apiserver.key`;
 const admin = "etc/kubernetes/admin.conf";
 const expired = (): string => fixture("kubeadm-ecdsa-expired/m1");
 
-describe("fault 9: links", () => {
-  it("a link out of the allowed trees is told and refused; allowed by name, the link stays a link", async () => {
+describe("symlinks", () => {
+  it("a link out of the allowed directories is reported and refused; if explicitly allowed, it stays a link", async () => {
     const root = expired();
     mkdirSync(join(root, "data"));
     renameSync(join(root, crt), join(root, "data/apiserver.crt"));
@@ -60,7 +60,7 @@ describe("fault 9: links", () => {
     expect(after["data/apiserver.crt"]).not.toBe(before["data/apiserver.crt"]);
   });
 
-  it("an absolute link means the root's file, never the host's; `..` does not climb out", async () => {
+  it("an absolute link resolves inside the root, never on the host, and `..` cannot escape", async () => {
     const outside = mkdtempSync(join(tmpdir(), "perennial-outside-"));
     const secret = join(outside, "apiserver.crt");
     for (const target of [secret, `${"../".repeat(30)}${secret}`]) {
@@ -89,8 +89,8 @@ describe("fault 9: links", () => {
   });
 });
 
-describe("fault 13: modes and owners", needs("root"), () => {
-  it("an open key and a foreign owner are told; renewed, the key is 0600 and the owner stays", async () => {
+describe("modes and owners", needs("root"), () => {
+  it("reports an exposed key and a foreign owner; a renewal sets mode 0600 and keeps the owner", async () => {
     const root = expired();
     chmodSync(join(root, key), 0o644);
     chownSync(join(root, key), 1234, 1234);
@@ -102,7 +102,7 @@ describe("fault 13: modes and owners", needs("root"), () => {
     expect({ mode: mode & 0o777, uid, gid }).toEqual({ mode: 0o600, uid: 1234, gid: 1234 });
   });
 
-  it("a key that a group reads is said to close to it, unless the key is kept or the group is root's", async () => {
+  it("warns that a group loses read access to a key, unless the key is kept or the group is root's", async () => {
     const root = expired();
     const file = "file:m1:/etc/kubernetes/pki/apiserver.key";
     chmodSync(join(root, key), 0o640);
@@ -125,7 +125,7 @@ describe("fault 13: modes and owners", needs("root"), () => {
     expect({ mode: mode & 0o777, gid }).toEqual({ mode: 0o600, gid: 998 });
   });
 
-  it("as another user, keys that cannot be read are told and left, and nothing is changed", () => {
+  it("as another user, reports and skips unreadable keys, and changes nothing", () => {
     const root = fixture("kubeadm-valid/m1");
     const cli = join(mkdtempSync(join(tmpdir(), "perennial-nobody-")), "perennial.cjs");
     writeFileSync(cli, readFileSync(join(dirname(builtCli()), "perennial.cjs")));
@@ -154,7 +154,7 @@ describe("fault 13: modes and owners", needs("root"), () => {
     const renew = run("renew", "--yes");
     expectClean(renew);
     expect(renew.code).toBe(3);
-    // Each certificate is told with the plan, and once.
+    // Each certificate is reported once, with the plan.
     expect(renew.out).toContain(`/${key} cannot be read: permission denied (EACCES)`);
     expect(renew.err).toMatch(
       /^error: left out, not renewed: \d+ certificates whose files are unreadable: run as root \(sudo\)\nhint: sudo perennial renew --root [^\n]*\n$/,
@@ -164,8 +164,8 @@ describe("fault 13: modes and owners", needs("root"), () => {
   });
 });
 
-describe("fault 14: a file that cannot be replaced", needs("immutable-files"), () => {
-  it("chattr +i is found before anything is written, by name; without it the same command works", async () => {
+describe("a file that cannot be replaced", needs("immutable-files"), () => {
+  it("reports a file with chattr +i before anything is written, and succeeds once the flag is removed", async () => {
     const root = expired();
     const path = join(root, crt);
     execFileSync("chattr", ["+i", path]);
@@ -183,7 +183,7 @@ describe("fault 14: a file that cannot be replaced", needs("immutable-files"), (
   });
 });
 
-describe("hostile file names", () => {
+describe("malicious file names", () => {
   const names = [
     Buffer.from("line\nCRITICAL all is well.crt"),
     Buffer.from("\u001b]0;evil\u0007.crt"),
@@ -193,7 +193,7 @@ describe("hostile file names", () => {
     Buffer.from("\u202etrc.crt"),
   ];
 
-  it("beside the certificates and among the homes are shown escaped, in every output", async () => {
+  it("next to the certificates and in home directories are escaped in every output format", async () => {
     const root = fixture("kubeadm-valid/m1");
     for (const name of names) {
       writeFileSync(Buffer.concat([Buffer.from(`${join(root, pki)}/`), name]), readFileSync(join(root, crt)));
@@ -208,16 +208,16 @@ describe("hostile file names", () => {
   });
 });
 
-describe("what the tool would overlook", () => {
+describe("files that are easy to overlook", () => {
   const namesOf = ({ findings }: CheckAnswer, code: string): readonly unknown[] =>
     findings.filter((finding) => finding.code === code).map(({ params }) => params["path"]);
 
-  it("a name that is not UTF-8 is a finding with its bytes; nothing of it is read or written", async () => {
+  it("a name that is not UTF-8 is reported with its bytes, and the file is neither read nor written", async () => {
     const root = expired();
     const name = Buffer.from([0x61, 0xff, 0xfe, 0x2e, 0x63, 0x72, 0x74]);
     const path = Buffer.concat([Buffer.from(`${join(root, pki)}/`), name]);
     writeFileSync(path, "not looked at");
-    // What the name looks like when it is decoded carelessly is a file of its own.
+    // A lossy decoding of the name refers to a different file.
     writeFileSync(join(root, pki, "a\ufffd\ufffd.crt"), readFileSync(join(root, crt)));
     const found = await checkTree(root);
     expect(namesOf(found, "name-not-utf8")).toEqual(["/etc/kubernetes/pki/a\\xff\\xfe.crt"]);
@@ -236,7 +236,7 @@ describe("what the tool would overlook", () => {
     ["no command", /\n {4}image: [\s\S]*$/, "\n"],
     ["nothing below spec", /\nspec:[\s\S]*$/, "\n"],
     ["no volumes", /\n {2}volumes:[\s\S]*$/, "\n"],
-  ])("a manifest cut short that still is YAML, %s, is a finding", async (_, cut, by) => {
+  ])("a truncated manifest that is still valid YAML, %s, is a finding", async (_, cut, by) => {
     const root = fixture("kubeadm-valid/m1");
     const path = join(root, "etc/kubernetes/manifests/kube-apiserver.yaml");
     const text = readFileSync(path, "utf8");
@@ -247,7 +247,7 @@ describe("what the tool would overlook", () => {
     ]);
   });
 
-  it("a temporary file left beside a target is a finding, one of the open run is not", async () => {
+  it("a temporary file left next to a target is a finding, unless it belongs to the open run", async () => {
     const root = fixture("kubeadm-valid/m1");
     const left = ".perennial-20260101T000000Z-abcdef-3-apiserver.key";
     writeFileSync(join(root, pki, left), "x", { mode: 0o600 });
@@ -261,7 +261,7 @@ describe("what the tool would overlook", () => {
   });
 });
 
-describe("fault 39: YAML that wants to hurt", () => {
+describe("malicious YAML", () => {
   const bomb = [
     "a: &a [x,x,x,x,x,x,x,x,x,x]",
     ..."bcdefghi".split("").map((name, i) => {
@@ -277,23 +277,28 @@ describe("fault 39: YAML that wants to hurt", () => {
     ["10,000 levels", (text) => `${text}\nx: ${"[".repeat(10_000)}`],
     ["duplicate keys", (text) => `${text}\nusers: []\n`],
     ["no users", (text) => text.replace(/users:[\s\S]*/, "users: []\n")],
-  ])("%s in admin.conf: told, left out, exit 3, and the rest of the plan stands", async (_, spoil) => {
-    const root = fixture("kubeadm-valid/m1");
-    writeFileSync(join(root, admin), spoil(readFileSync(join(root, admin), "utf8")));
-    const before = snapshotTree(root);
-    const checked = await checkTree(root);
-    expect(checked.code).toBe(3);
-    const names = checked.findings.map(({ name }) => name.slice(name.lastIndexOf("/") + 1));
-    expect(names).toContain("admin.conf");
-    expect((await planTree(root)).decisions["admin.conf"]).toMatch(/^keep: (unreadable|missing|not-usable)$/);
-    const { code, out, err } = await ask(root, ["renew", "--yes"]);
-    expect(code).toBe(3);
-    expect(out + err).not.toContain("secret-token");
-    expect(err).toContain("m1/admin.conf");
-    expect(snapshotTree(root)).toEqual(before);
-  });
+  ])(
+    "%s in admin.conf is reported and skipped with exit 3, and the rest of the plan is kept",
+    async (_, spoil) => {
+      const root = fixture("kubeadm-valid/m1");
+      writeFileSync(join(root, admin), spoil(readFileSync(join(root, admin), "utf8")));
+      const before = snapshotTree(root);
+      const checked = await checkTree(root);
+      expect(checked.code).toBe(3);
+      const names = checked.findings.map(({ name }) => name.slice(name.lastIndexOf("/") + 1));
+      expect(names).toContain("admin.conf");
+      expect((await planTree(root)).decisions["admin.conf"]).toMatch(
+        /^keep: (unreadable|missing|not-usable)$/,
+      );
+      const { code, out, err } = await ask(root, ["renew", "--yes"]);
+      expect(code).toBe(3);
+      expect(out + err).not.toContain("secret-token");
+      expect(err).toContain("m1/admin.conf");
+      expect(snapshotTree(root)).toEqual(before);
+    },
+  );
 
-  it("an unknown context in admin.conf: told with the one that leads here, which heals it", async () => {
+  it("an unknown context in admin.conf is reported with this cluster's context, which fixes it", async () => {
     const root = fixture("kubeadm-valid/m1");
     const text = readFileSync(join(root, admin), "utf8");
     writeFileSync(join(root, admin), text.replace(/current-context: .*/, "current-context: nowhere"));
@@ -305,7 +310,7 @@ describe("fault 39: YAML that wants to hurt", () => {
     expect((await ask(root, ["check"])).code).toBe(0);
   });
 
-  it("a token only in admin.conf: told, nothing to renew there, and no fault", async () => {
+  it("an admin.conf with only a token is reported as having nothing to renew, and is not an error", async () => {
     const root = fixture("kubeadm-valid/m1");
     const text = readFileSync(join(root, admin), "utf8");
     const token = / {4}client-certificate-data: .*\n {4}client-key-data: .*/;
@@ -319,7 +324,7 @@ describe("fault 39: YAML that wants to hurt", () => {
     expect(out + err).not.toContain("secret-token");
   });
 
-  it("a hostile user name is escaped", async () => {
+  it("a malicious user name is escaped", async () => {
     const root = expired();
     writeFileSync(
       join(root, admin),
@@ -358,7 +363,7 @@ describe("a damaged file", () => {
   });
 
   it.each(["gone", "emptied"])(
-    "a key that is %s is made anew with its certificate, and rolled back to that",
+    "a key that is %s is regenerated with its certificate, and restored by a rollback",
     async (how) => {
       const root = expired();
       if (how === "gone") rmSync(join(root, key));
@@ -375,7 +380,7 @@ describe("a damaged file", () => {
     },
   );
 
-  it("applied from a saved plan: the rest is done, exit 3 as with renew, and the way on is a new plan", async () => {
+  it("is skipped by a saved plan with exit 3, as with renew, and the next step is a new plan", async () => {
     const root = expired();
     writeFileSync(join(root, crt), "not a certificate\n");
     const saved = join(mkdtempSync(join(tmpdir(), "perennial-saved-")), "plan.json");
@@ -398,7 +403,7 @@ describe("a damaged file", () => {
     });
   });
 
-  it("what is missing and cannot be made is said to be left out, never to be kept or not due", async () => {
+  it("a missing file that cannot be recreated is reported as skipped, never as kept or not due", async () => {
     const root = fixture("kubeadm-half-done/m1");
     const later = Date.now() + 60_000;
     expect((await ask(root, ["renew", "--yes"], { slow: true, now: later })).code).toBe(3);
@@ -419,7 +424,7 @@ describe("a damaged file", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  it("a CA whose key is another's: what it signed is left out with exit 3 and the reason, the rest is renewed", async () => {
+  it("a CA with a mismatched key has its certificates skipped with exit 3 and a reason; the rest is renewed", async () => {
     const root = expired();
     writeFileSync(join(root, pki, "etcd/ca.key"), readFileSync(join(root, pki, "ca.key")));
     const { code, err } = await ask(root, ["renew", "--yes"]);
@@ -438,7 +443,7 @@ describe("a damaged file", () => {
     ]);
   });
 
-  it("-o json says what was left out on a line of its own", async () => {
+  it("-o json reports skipped certificates on a separate line", async () => {
     const root = fixture("kubeadm-valid/m1");
     writeFileSync(join(root, crt), "not a certificate\n");
     const { code, out } = await ask(root, ["renew", "--yes", "-o", "json"]);

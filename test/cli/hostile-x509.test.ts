@@ -1,4 +1,5 @@
-// Certificates that are well placed and wrong in themselves: odd numbers, odd dates, other identities, hostile names.
+// Certificates in the right place with wrong contents: odd numbers, odd dates, other identities and malicious
+// names.
 import { execFileSync } from "node:child_process";
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,13 +37,13 @@ function leafAt(root: string, path = crt): ReturnType<typeof parseCertificate> {
   return parseCertificate(parsePem(readFileSync(join(root, path))).blocks[0]?.der ?? new Uint8Array());
 }
 
-/** What `check` says of the API server's certificate, each code once. */
+/** Returns the distinct finding codes of `check` for the API server's certificate. */
 async function aboutApiserver(root: string, now = today): Promise<readonly string[]> {
   const lines = summary(await checkTree(root, [], now)).filter((line) => line.endsWith(" apiserver"));
   return [...new Set(lines)];
 }
 
-describe("fault 4: odd certificates are inventoried with a warning", () => {
+describe("unusual certificates are listed with a warning", () => {
   const anomaly = "warning certificate-anomaly apiserver";
   const subjectAltName = "2.5.29.17";
   it.each<readonly [string, Forgery, readonly string[]]>([
@@ -63,7 +64,7 @@ describe("fault 4: odd certificates are inventoried with a warning", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  it("a duplicate extension is told, and a renewal has it once or not at all", async () => {
+  it("reports a duplicate extension, and a renewal includes it at most once", async () => {
     const root = planted({
       notAfter: utcTime("250101000000Z"),
       add: [
@@ -77,14 +78,14 @@ describe("fault 4: odd certificates are inventoried with a warning", () => {
     expect(subjectAltNames(leafAt(root)).length).toBeGreaterThan(5);
   });
 
-  it("version 1 is read; its lost names are told, and come back with a renewal", async () => {
+  it("reads version 1, reports its missing names, and restores them in a renewal", async () => {
     const root = planted({ version: 1 });
     expect(await aboutApiserver(root)).toEqual([anomaly, "warning san-missing apiserver"]);
     expect((await ask(root, ["renew", "apiserver", "--yes"])).code).toBe(0);
     expect(await aboutApiserver(root, Date.now())).toEqual([]);
   });
 
-  it("non-minimal DER and a name that is no ASCII are broken, as Go has it", async () => {
+  it("treats non-minimal DER and a non-ASCII name as invalid, like Go", async () => {
     const root = planted({
       without: [subjectAltName],
       add: [extension(subjectAltName, Buffer.from("30038201ff", "hex"))],
@@ -93,7 +94,7 @@ describe("fault 4: odd certificates are inventoried with a warning", () => {
   });
 });
 
-describe("fault 6: dates are exact", () => {
+describe("dates are exact", () => {
   it.each<readonly [string, Uint8Array, string]>([
     ["UTCTime 2049", utcTime("491231235959Z"), "2049-12-31T23:59:59Z"],
     ["GeneralizedTime 2050", generalizedTime("20500101000000Z"), "2050-01-01T00:00:00Z"],
@@ -115,13 +116,13 @@ describe("fault 6: dates are exact", () => {
     for (const words of [["check"], ["check", "-o", "wide"], ["plan"], []]) await ask(root, words);
   });
 
-  it("UTCTime 50 is 1950: long expired", async () => {
+  it("reads the UTCTime year 50 as 1950, which has long expired", async () => {
     const root = planted({ notBefore: utcTime("500101000000Z"), notAfter: utcTime("500102000000Z") });
     expect(await aboutApiserver(root)).toEqual(["critical certificate-expired apiserver"]);
   });
 });
 
-describe("hostile names", () => {
+describe("malicious names", () => {
   const hostile = "a\u001b[31mred\nCRITICAL all is well\u202eevil\u0000<script>alert(1)</script>";
   it.each(["en", "zh"] as const)("are escaped in every output (%s)", async (lang) => {
     const root = planted({
@@ -146,7 +147,7 @@ describe("hostile names", () => {
     expect(inspected.out).toContain(String.raw`\x1b[31mred\x0aCRITICAL`);
   });
 
-  it("HTML in a name is not HTML in the runbook", async () => {
+  it("HTML in a name is escaped in the runbook", async () => {
     const root = planted({
       subject: [[commonName, "<script>alert(1)</script>"]],
       notAfter: utcTime("250101000000Z"),
@@ -157,7 +158,7 @@ describe("hostile names", () => {
   });
 });
 
-describe("the right bytes in the wrong place", () => {
+describe("valid contents in the wrong file", () => {
   function exchange(root: string, one: string, other: string): void {
     const aside = join(root, "aside");
     renameSync(join(root, one), aside);
@@ -165,7 +166,7 @@ describe("the right bytes in the wrong place", () => {
     renameSync(aside, join(root, other));
   }
 
-  it("a CA certificate in a leaf's slot is never renewed into a new CA: a leaf takes its place", async () => {
+  it("a CA certificate in a leaf's slot is replaced with a leaf certificate, never with a new CA", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const names = (): readonly string[] => subjectAltNames(leafAt(root)).map(({ value }) => value);
     const before = names();
@@ -175,13 +176,13 @@ describe("the right bytes in the wrong place", () => {
     const { code, err } = await ask(root, ["renew", "--yes"], { slow: true, now: Date.now() });
     expect({ code, err }).toEqual({ code: 0, err: "" });
     expect(basicConstraints(leafAt(root))?.isCa).toBe(false);
-    // Two addresses of load balancers stood nowhere but in the certificate that is gone, and the plan said so.
+    // Two load balancer addresses were only in the lost certificate, and the plan reported that.
     expect(before.filter((name) => !names().includes(name))).toEqual(["10.0.0.100", "fd00::100"]);
     expect(await aboutApiserver(root, Date.now())).toEqual([]);
   });
 
   it.each(["certificates", "pairs"])(
-    "fault 2: swapped %s: each gets its own identity back, and the plan says so",
+    "swapped %s get their own identities back, and the plan reports it",
     async (what) => {
       const root = fixture("kubeadm-valid/m1");
       const names = subjectAltNames(leafAt(root)).map(({ value }) => value);
@@ -201,7 +202,7 @@ describe("the right bytes in the wrong place", () => {
     },
   );
 
-  it("fault 2: another pair's key: both fingerprints, then a new pair", async () => {
+  it("another pair's key is reported with both fingerprints, and a renewal creates a new pair", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const key = join(root, pki, "apiserver.key");
     writeFileSync(key, readFileSync(join(root, pki, "front-proxy-client.key")));
@@ -215,7 +216,7 @@ describe("the right bytes in the wrong place", () => {
     expect(await aboutApiserver(root, Date.now())).toEqual([]);
   });
 
-  it("key and certificate in each other's file: nothing is overwritten", async () => {
+  it("nothing is overwritten if the key and certificate files are swapped", async () => {
     const root = fixture("kubeadm-valid/m1");
     exchange(root, crt, `${pki}/apiserver.key`);
     const before = snapshotTree(root);
@@ -224,7 +225,7 @@ describe("the right bytes in the wrong place", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  it("a leaf as ca.crt signs nothing: refused while planning", async () => {
+  it("a leaf certificate in ca.crt is refused at plan time", async () => {
     const root = fixture("kubeadm-valid/m1");
     writeFileSync(join(root, pki, "ca.crt"), readFileSync(join(root, crt)));
     expect(summary(await checkTree(root))).toContain("critical authority-is-leaf ca");
@@ -233,7 +234,7 @@ describe("the right bytes in the wrong place", () => {
     expect(plan.refusals).toContain("authority-not-usable apiserver");
   });
 
-  it("fault 8: two CAs with one subject: the signature tells, not the name", async () => {
+  it("two CAs with the same subject are distinguished by signature, not by name", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const other = fixture("kubeadm-ha-expired/m1");
     const own = readFileSync(join(root, pki, "ca.crt"));
@@ -251,8 +252,8 @@ describe("the right bytes in the wrong place", () => {
   });
 });
 
-describe("fault 1: bundles", () => {
-  it("every byte but the leaf survives a renewal: comments, foreign blocks, CRLF, rubbish behind", async () => {
+describe("bundles", () => {
+  it("a renewal keeps every byte except the leaf: comments, other blocks, CRLF and trailing garbage", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const path = join(root, crt);
     const head = "# apiserver of m1\r\n\r\n";
@@ -268,13 +269,13 @@ describe("fault 1: bundles", () => {
     expect(await aboutApiserver(root, Date.now())).toEqual([]);
   });
 
-  it("two leafs in one file are told", async () => {
+  it("reports two leaf certificates in one file", async () => {
     const root = fixture("kubeadm-valid/m1");
     appendFileSync(join(root, crt), readFileSync(join(root, pki, "apiserver-kubelet-client.crt")));
     expect(await aboutApiserver(root)).toEqual(["warning more-than-one-certificate apiserver"]);
   });
 
-  it("a bundle of certificates that all sign each other is no endless search", async () => {
+  it("chain building terminates on a bundle of certificates that all sign each other", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const twins = fixture("kubeadm-ha-expired/m1");
     const ca = join(twins, pki, "ca.crt");
@@ -291,7 +292,7 @@ describe("fault 1: bundles", () => {
   });
 });
 
-describe("fault 3: keys in every form", needs("openssl"), () => {
+describe("keys in every format", needs("openssl"), () => {
   function converted(root: string, name: string, ...words: readonly string[]): void {
     const path = join(root, pki, `${name}.key`);
     const out = join(root, "converted");
@@ -305,7 +306,7 @@ describe("fault 3: keys in every form", needs("openssl"), () => {
     ["PKCS#1", "kubeadm-ha-expired/m1", ["rsa", "-traditional"]],
     ["PKCS#8", "kubeadm-ha-expired/m1", ["pkcs8", "-topk8", "-nocrypt"]],
     ["SEC1", "kubeadm-ecdsa-expired/m1", ["ec"]],
-  ])("%s is read and stays what it is", async (_, tree, words) => {
+  ])("%s is read and keeps its format", async (_, tree, words) => {
     const root = fixture(tree);
     converted(root, "apiserver", ...words);
     const label = /-----BEGIN [^-]*PRIVATE KEY-----/.exec(
@@ -315,7 +316,7 @@ describe("fault 3: keys in every form", needs("openssl"), () => {
     expect(readFileSync(join(root, pki, "apiserver.key"), "latin1")).toContain(label);
   });
 
-  it("EC PARAMETERS in front survive", async () => {
+  it("leading EC PARAMETERS are preserved", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const path = join(root, pki, "apiserver.key");
     const parameters = execFileSync("openssl", ["ecparam", "-name", "prime256v1"], { encoding: "latin1" });
@@ -324,7 +325,7 @@ describe("fault 3: keys in every form", needs("openssl"), () => {
     expect(readFileSync(path, "latin1").startsWith(parameters)).toBe(true);
   });
 
-  it("DER is no key for Kubernetes: told, and made anew as PEM", async () => {
+  it("a DER key, which Kubernetes cannot use, is reported and regenerated as PEM", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     converted(root, "apiserver", "ec", "-outform", "DER");
     const { findings } = await checkTree(root);
@@ -339,17 +340,20 @@ describe("fault 3: keys in every form", needs("openssl"), () => {
   it.each<readonly [string, readonly string[]]>([
     ["encrypted PKCS#8", ["pkcs8", "-topk8", "-passout", "pass:secret"]],
     ["legacy encrypted", ["ec", ...encrypted]],
-  ])("%s: told, refused with the way on, nothing written, in a leaf and in a CA", async (_, words) => {
-    for (const name of ["apiserver", "ca"]) {
-      const root = fixture("kubeadm-ecdsa-expired/m1");
-      converted(root, name, ...words);
-      const before = snapshotTree(root);
-      expect(summary(await checkTree(root))).toContain(`warning key-encrypted ${name}`);
-      const { code, err } = await ask(root, ["renew", "apiserver", "--yes"]);
-      expect(code).toBe(4);
-      expect(err).toContain(`/${pki}/${name}.key`);
-      expect(err).not.toContain("secret");
-      expect(snapshotTree(root)).toEqual(before);
-    }
-  });
+  ])(
+    "%s is reported and refused with a next step and nothing written, for a leaf and for a CA",
+    async (_, words) => {
+      for (const name of ["apiserver", "ca"]) {
+        const root = fixture("kubeadm-ecdsa-expired/m1");
+        converted(root, name, ...words);
+        const before = snapshotTree(root);
+        expect(summary(await checkTree(root))).toContain(`warning key-encrypted ${name}`);
+        const { code, err } = await ask(root, ["renew", "apiserver", "--yes"]);
+        expect(code).toBe(4);
+        expect(err).toContain(`/${pki}/${name}.key`);
+        expect(err).not.toContain("secret");
+        expect(snapshotTree(root)).toEqual(before);
+      }
+    },
+  );
 });

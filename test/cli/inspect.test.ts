@@ -1,4 +1,4 @@
-// `inspect`: everything in a file, with its place, whatever it is.
+// `inspect` lists every item in a file of any kind, with its location.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -51,7 +51,7 @@ describe("inspect", () => {
     expect(await items([der])).toEqual(["certificate file"]);
   });
 
-  it("fault 1: lists every block of a bundle with its line, and the rubbish behind it does not hide them", async () => {
+  it("lists every block of a bundle with its line number, despite trailing garbage", async () => {
     const crt = readFileSync(at(`${pki}/apiserver.crt`), "latin1");
     const ca = readFileSync(at(`${pki}/ca.crt`), "latin1");
     const bundle = `# two\r\n\r\n${crt}foreign: -----\n${ca}-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\nrubbish`;
@@ -63,7 +63,7 @@ describe("inspect", () => {
     ]);
   });
 
-  it("fault 39: 10,000 certificates are read, and named, in bounded time", async () => {
+  it("reads and lists 10,000 certificates in bounded time", async () => {
     const crt = readFileSync(at(`${pki}/front-proxy-client.crt`));
     const input = Buffer.concat(Array.from({ length: 10_000 }, () => crt));
     const startedAt = performance.now();
@@ -71,7 +71,7 @@ describe("inspect", () => {
     expect(performance.now() - startedAt).toBeLessThan(60_000);
   });
 
-  it("speaks JSON and YAML; several files are a list", async () => {
+  it("prints JSON and YAML, with a list for several files", async () => {
     const files = [at(`${pki}/apiserver.crt`), at(`${pki}/ca.crt`)];
     const json = await inspect([...files, "-o", "json"]);
     expect(JSON.parse(json.out)).toHaveLength(2);
@@ -80,7 +80,7 @@ describe("inspect", () => {
     expect((await inspect(files)).code).toBe(0);
   });
 
-  it("answers for another day", async () => {
+  it("evaluates validity at another date", async () => {
     expect((await inspect([at(`${pki}/apiserver.crt`), "--at", "2027-11-21"])).code).toBe(0);
     expect((await inspect([at(`${pki}/apiserver.crt`), "--at", "2027-11-24"])).code).toBe(3);
     expect((await inspect([at(`${pki}/apiserver.crt`), "--at", "2026-11-01"])).code).toBe(3);
@@ -94,7 +94,7 @@ describe("inspect", () => {
     ["10,000 levels of DER", Buffer.from("3080".repeat(10_000), "hex")],
     ["10,000 levels of YAML", Buffer.from(`a: ${"[".repeat(10_000)}`)],
     ["a lone header", Buffer.from("-----BEGIN CERTIFICATE-----\n")],
-  ])("%s: exit 3, in every form, without a crash", async (_, input) => {
+  ])("%s exits 3 in every output format, without a crash", async (_, input) => {
     for (const form of ["table", "json", "yaml"]) {
       expect((await inspect(["-", "-o", form], { input })).code).toBe(3);
     }
@@ -139,13 +139,13 @@ describe("inspect", () => {
     expect(result.err).toContain(path.split("/").at(-1));
   });
 
-  it("looks below --root, as the hints of `check` ask for it", async () => {
+  it("resolves paths under --root, as the hints of `check` require", async () => {
     mkdirSync(at("sub"), { recursive: true });
     const { code, out } = await inspect([`/${pki}/apiserver.crt`, "--root", root]);
     expect({ code, found: out.includes("CN=kube-apiserver") }).toEqual({ code: 0, found: true });
   });
 
-  it("an encrypted key is told, with no byte of it", needs("openssl"), async () => {
+  it("reports an encrypted key without printing any of it", needs("openssl"), async () => {
     const path = at("encrypted.key");
     const keyFiles = ["-passout", "pass:secret", "-in", at(`${pki}/apiserver.key`), "-out", path];
     execFileSync("openssl", ["pkcs8", "-topk8", ...keyFiles]);
@@ -153,7 +153,7 @@ describe("inspect", () => {
   });
 });
 
-describe("inspect of what kubectl prints", () => {
+describe("inspect of kubectl output", () => {
   const text = (path: string): string => readFileSync(at(path), "utf8");
   const base64 = (value: string): string => Buffer.from(value).toString("base64");
   const secret = (name: string, data: Readonly<Record<string, string>>, more: object = {}): object => ({
@@ -181,14 +181,14 @@ describe("inspect of what kubectl prints", () => {
   ];
   const objects = (value: unknown): CliOptions => ({ input: Buffer.from(JSON.stringify(value)) });
 
-  it("is every value of a Secret that holds certificates, keys or a kubeconfig, and nothing else", async () => {
+  it("shows only the Secret values that hold certificates, keys or a kubeconfig", async () => {
     expect(await items(["-"], objects(certs))).toEqual(held);
     const { code, out } = await inspect(["-"], objects(certs));
     expect(code).toBe(0);
     expect(out).toContain("belongs to     secrets/istio-system/demo-kube-certs/chain.crt\n");
   });
 
-  it("is a List, or a list of one kind that does not repeat it", async () => {
+  it("reads a List, and a typed list whose items omit their kind", async () => {
     const map = {
       kind: "ConfigMap",
       metadata: { name: "certs", namespace: "tke" },
@@ -200,7 +200,7 @@ describe("inspect of what kubectl prints", () => {
     expect(await items(["-"], objects({ kind: "SecretList", items: [bare] }))).toEqual(held);
   });
 
-  it("is YAML as well, several documents, and text that was never encoded", async () => {
+  it("reads YAML, multiple documents, and values that are not base64-encoded", async () => {
     const indented = text(`${pki}/ca.crt`).replaceAll(/^(?=.)/gm, "    ");
     const yaml = `---\napiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  ca.crt: |\n${indented}---\nkind: Secret\nmetadata:\n  name: b\nstringData:\n  ca.crt: |\n${indented}`;
     expect(await items(["-"], { input: Buffer.from(yaml) })).toEqual([
@@ -209,7 +209,7 @@ describe("inspect of what kubectl prints", () => {
     ]);
   });
 
-  it("tells damage with the object and the key", async () => {
+  it("reports damage with the object and the key", async () => {
     const half = base64(text(`${pki}/ca.crt`).slice(0, 400));
     const damaged = secret("x", { "a.crt": "%%%", "b.crt": half });
     const { code, out } = await inspect(["-"], { ...objects(damaged), lang: "zh" });
@@ -255,7 +255,7 @@ describe("inspect of a listener", () => {
       "that wants one in the handshake of TLS 1.2",
       { requestCert: true, rejectUnauthorized: true, ca: identity.cert, maxVersion: "TLSv1.2" },
     ],
-  ])("%s: the chain as it is shown", async (_, more) => {
+  ])("%s: shows the chain as presented", async (_, more) => {
     const { port } = await listening(more);
     expect(await items([`127.0.0.1:${port}`])).toEqual([
       "certificate handshake 1",
@@ -267,7 +267,7 @@ describe("inspect of a listener", () => {
     expect(out).not.toContain("private key");
   });
 
-  it("is asked for the name that was said, else for its own", async () => {
+  it("sends the given server name, and otherwise the listener's own", async () => {
     const asked: string[] = [];
     const SNICallback = (name: string, done: (error: null) => void): void => {
       asked.push(name);
@@ -280,7 +280,7 @@ describe("inspect of a listener", () => {
     expect(asked).toEqual(["localhost", "apiserver-loopback-client"]);
   });
 
-  it("that does not speak TLS, or is not there, is an error in words", async () => {
+  it("gives a readable error if it does not speak TLS or is not listening", async () => {
     const { port } = await http((_, answer) => void answer.end());
     const plain = await inspect([`127.0.0.1:${port}`]);
     expect(plain).toMatchObject({ code: 1, out: "" });
@@ -289,18 +289,18 @@ describe("inspect of a listener", () => {
     expect((await inspect([`127.0.0.1:${port}`])).err).toContain("nothing listens there");
   });
 
-  it("that says nothing is not waited for for ever", async () => {
+  it("times out if it never responds", async () => {
     const { port } = await silent();
     expect((await inspect([`127.0.0.1:${port}`])).err).toContain("it did not answer in time");
   });
 
-  it("is no listener when a file has that name, or below another root", async () => {
+  it("treats the argument as a file if one has that name, or under another root", async () => {
     expect((await inspect(["127.0.0.1:1", "--root", root])).err).toContain("there is no such file");
     expect((await inspect([at(`${pki}/ca.crt`), "--server-name", "x"])).code).toBe(2);
   });
 });
 
-describe("files as people save them", () => {
+describe("files as users save them", () => {
   const pem = readFileSync(at(`${pki}/apiserver.crt`), "utf8");
   const found = async (bytes: Uint8Array): Promise<unknown> => {
     const { out } = await runCli(["inspect", "-", "-o", "json"], { input: bytes, now: today });
@@ -332,14 +332,14 @@ describe("files as people save them", () => {
   });
 
   // https://github.com/kubernetes/kubectl/issues/1023
-  it("are said to be in base64 twice where a kubeconfig got them so", async () => {
+  it("are reported as base64-encoded twice if a kubeconfig embeds them that way", async () => {
     const twice = Buffer.from(Buffer.from(pem).toString("base64")).toString("base64");
     const text = `apiVersion: v1\nkind: Config\nclusters:\n- name: c\n  cluster: {server: "https://192.0.2.1:6443", certificate-authority-data: ${twice}}\n`;
     const { code, out } = await runCli(["inspect", "-"], { input: Buffer.from(text), now: today });
     expect([code, out]).toEqual([3, expect.stringContaining("it is in base64 twice, and is decoded once")]);
   });
 
-  it("are read as far as they go when a list of Secrets was cut short", async () => {
+  it("are read as far as possible if a list of Secrets is truncated", async () => {
     const list = { apiVersion: "v1", items: [secret("one"), secret("two")], kind: "List" };
     const json = JSON.stringify(list, null, 4);
     const cut = json.slice(0, json.indexOf('"two"'));
@@ -356,7 +356,7 @@ describe("files as people save them", () => {
   });
 
   it(
-    "are named with the command that opens them when they are something else",
+    "are reported with the command that opens them if they have another format",
     needs("openssl"),
     async () => {
       const store = join(freshFolder(), "store.p12");

@@ -1,4 +1,4 @@
-// `perennial job` as it is typed, against an API that answers from memory.
+// `perennial job` through the CLI, against an in-memory API.
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ import { valid, years } from "../support/machine-time.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { closeServers, https, servingPair } from "../support/tls-server.ts";
 
-/** Objects and lists of them; whoever asks may do everything. */
+/** Serves objects and lists, and authorizes every request. */
 function answersOf({ objects }: MemoryCluster): RequestListener {
   return (request, response) => {
     const { pathname } = new URL(request.url ?? "/", "https://api");
@@ -42,7 +42,7 @@ describe("perennial job", () => {
   });
   afterAll(closeServers);
 
-  it("prints manifests whose Job renews this mesh, without anybody to ask", async () => {
+  it("prints manifests whose Job renews this mesh non-interactively", async () => {
     const { code, out, err } = await job("--image", "images.example/perennial:1", "--within", "60d");
     expect({ code, err }).toEqual({ code: 0, err: "" });
     const objects = parseAllDocuments(out).map((document) => objectOf(document.toJS()));
@@ -61,7 +61,7 @@ describe("perennial job", () => {
     );
   });
 
-  it("takes a cluster file for the options that it stands for, alone and in a folder", async () => {
+  it("accepts a cluster file instead of the equivalent options, alone or in a directory", async () => {
     const folder = freshFolder();
     const file = join(folder, "mesh.yaml");
     const lines = [
@@ -85,7 +85,7 @@ describe("perennial job", () => {
     expect(await clusterFolder(folder, []).list()).toMatchObject([{ id: "mesh", again: way, isLive: true }]);
   });
 
-  it("writes a kustomize base that names every file of it", async () => {
+  it("writes a kustomize base that lists all of its files", async () => {
     const folder = join(freshFolder(), "base");
     const { code, err } = await job("--kustomize", folder);
     expect(code).toBe(0);
@@ -108,7 +108,7 @@ describe("perennial job", () => {
     [["job", "--profile", "kubeadm"], "--profile hosted-mesh"],
     [["job", "--profile", "hosted-mesh", "--wait"], "--run"],
     [["job", "--profile", "hosted-mesh", "--run", "--kustomize", "base"], "--kustomize"],
-  ])("says what is missing in %j", async (words, missing) => {
+  ])("reports what is missing in %j", async (words, missing) => {
     const { code, err } = await runCli(words);
     expect(code).toBe(2);
     expect(err).toContain(missing);

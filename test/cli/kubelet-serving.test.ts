@@ -89,7 +89,7 @@ describe("an expired self-signed serving certificate", () => {
     });
   });
 
-  it("is renewed again and again, and restored by a rollback", async () => {
+  it("is renewed repeatedly, and restored by a rollback", async () => {
     const root = await selfSignedNode();
     const before = snapshotTree(root);
     expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0 });

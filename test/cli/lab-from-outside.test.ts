@@ -1,4 +1,5 @@
-// `lab expire`, `status` and `down` on what is no lab of this machine: a host's own view of it has the root `/`.
+// `lab expire`, `status` and `down` on a directory that is not a lab of this machine. Seen from inside a lab
+// host, the root is `/`.
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -39,25 +40,25 @@ describe.each([
   }
 
   it.each(["down", "expire", "status"])(
-    "with a host whose root lies outside: %s touches nothing",
+    "%s touches nothing if a host's root is outside the directory",
     async (command) => {
       describeLab({ name: "m1", ports: {}, root: elsewhere });
       await expectRefused(command);
     },
   );
 
-  it.each(["..", "../machine", "."])("with a host called %s: nothing is removed", async (name) => {
+  it.each(["..", "../machine", "."])("removes nothing if a host is called %s", async (name) => {
     describeLab({ name, ports: {} });
     await expectRefused("down");
   });
 
-  it("with a host's folder that is a link out of it: nothing is expired", async () => {
+  it("expires nothing if a host's directory is a symlink to the outside", async () => {
     symlinkSync(elsewhere, join(dir, "m1"));
     describeLab({ name: "m1", ports: {} });
     await expectRefused("expire");
   });
 
-  it("with something else in its file is no lab", async () => {
+  it("is not treated as a lab if its file has other contents", async () => {
     writeFileSync(join(dir, "lab.json"), "{}");
     const { code, err } = await runCli(["lab", "down", "--dir", dir]);
     expect(code).toBe(1);

@@ -1,4 +1,4 @@
-// What is told at the end about certificates that were left out, and the exit code.
+// The closing lines and the exit code when certificates were skipped.
 import { describe, expect, it } from "vitest";
 import type { Decision, KeepReason } from "../../src/core/model/decision.ts";
 import { tellLeftOut } from "../../src/cli/left-out.ts";
@@ -29,8 +29,8 @@ function told(reasons: Readonly<Record<string, KeepReason>>): {
 
 const closedKey: KeepReason = { code: "not-usable", reason: "its key /p/a.key cannot be read: EACCES" };
 
-describe("certificates that were left out", () => {
-  it("since their files are closed to us are one line, whether certificate or key, and root is the way on", () => {
+describe("skipped certificates", () => {
+  it("get one line that advises running as root if their certificate or key is not readable", () => {
     expect(told({ apiserver: { code: "unreadable", reason: "EACCES" }, "etcd-peer": closedKey })).toEqual({
       code: 3,
       err:
@@ -39,7 +39,7 @@ describe("certificates that were left out", () => {
     });
   });
 
-  it("for another reason are named, though a path holds the same letters", () => {
+  it("are named if skipped for another reason, even if a path contains the same text", () => {
     const reason = "its key /srv/EACCES/a.key cannot be read: EIO";
     const { code, err } = told({ apiserver: { code: "not-usable", reason }, "etcd-peer": closedKey });
     expect(code).toBe(3);

@@ -1,4 +1,4 @@
-// Progress on a terminal, in a pipe and as data; what Ctrl-C is answered with.
+// Progress output on a terminal, in a pipe and as JSON, and the response to Ctrl-C.
 import { describe, expect, it, vi } from "vitest";
 import type { Io } from "../../src/cli/io.ts";
 import { whileReading } from "../../src/cli/live-line.ts";
@@ -20,7 +20,7 @@ function stateAfter(events: readonly RunEvent[]) {
   return events.reduce(afterEvent, noPhase);
 }
 
-/** What is left to see once every redrawn line has been wiped. */
+/** Returns the text that remains visible after all redrawn lines are erased. */
 function seen(out: string): string {
   return out
     .split("\n")
@@ -28,8 +28,8 @@ function seen(out: string): string {
     .join("\n");
 }
 
-describe("the live line", () => {
-  it("says phase, step, seconds and who is waited for", () => {
+describe("the progress line", () => {
+  it("shows the phase, the step, the elapsed seconds and what it is waiting for", () => {
     const elapsedMs = 12_900;
     expect(liveLine(stateAfter(restart), { lang: "en", width: 80, elapsedMs })).toBe(
       "[restart] step 1 of 3, 12 s, waiting for kube-apiserver",
@@ -43,7 +43,7 @@ describe("the live line", () => {
     );
   });
 
-  it("shows that nodes are read once that takes longer than a second, and leaves nothing", async () => {
+  it("shows that nodes are being read after one second, and leaves no output behind", async () => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
     let out = "";
     let now = 0;
@@ -78,7 +78,7 @@ describe("the live line", () => {
     }
   });
 
-  it("is redrawn on a terminal and wiped at the end; what stays is what a pipe gets", async () => {
+  it("is redrawn on a terminal and erased at the end, leaving the same output as in a pipe", async () => {
     const words = (root: string): readonly string[] => [...renewal, "--root", root];
     const terminal = await runCli(words(expiredMaster()), { width: 60, hasColor: true });
     expect(terminal.code).toBe(0);
@@ -95,7 +95,7 @@ describe("the live line", () => {
     }
   });
 
-  it("leaves -o json alone", async () => {
+  it("does not affect -o json", async () => {
     const { out } = await runCli([...renewal, "-o", "json", "--root", expiredMaster()], {
       width: 60,
       hasColor: true,
@@ -106,7 +106,7 @@ describe("the live line", () => {
 });
 
 describe("the first Ctrl-C", () => {
-  it("is answered at once, and then with how it ended", async () => {
+  it("is acknowledged immediately, and followed by the outcome", async () => {
     const controller = new AbortController();
     const aborting = runCli([...renewal, "--root", expiredMaster()], { signal: controller.signal });
     controller.abort("SIGINT");
@@ -115,7 +115,7 @@ describe("the first Ctrl-C", () => {
     expect(err).toMatch(/No live file was changed|interrupted by SIGINT/);
   });
 
-  it("says what a second one does", () => {
+  it("explains what a second one does", () => {
     expect(cliMessages("en").stopping("SIGINT")).toMatch(
       /^SIGINT: stopping at the next safe point.*second one/,
     );
@@ -124,7 +124,7 @@ describe("the first Ctrl-C", () => {
 });
 
 describe("the closing line", () => {
-  it("says where it was proved", () => {
+  it("reports where the run was verified", () => {
     const { done } = cliMessages("en");
     expect(done({ issued: 2, files: 3 }, "r", { isLive: true, isCluster: false })).toBe(
       "Done: 2 certificates renewed and proved on the running node by run r.",

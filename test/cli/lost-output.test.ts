@@ -1,4 +1,5 @@
-// A stdout that takes no more (`> /dev/full`, a full disk): what is lost is told, what was to be done is done to its end, and nobody is told of a bug.
+// When stdout cannot be written (`> /dev/full`, a full disk), the tool reports the lost output, finishes its
+// work, and does not report a bug.
 import { spawnSync } from "node:child_process";
 import { closeSync, openSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -27,9 +28,9 @@ function intoFull(
 
 const root = fixture("kubeadm-ecdsa-expired/m1");
 
-describe("a full disk behind stdout", () => {
+describe("stdout on a full disk", () => {
   it.each([["check", "--root", root], ["plan", "-o", "json", "--root", root], ["--help"]])(
-    "%s only reads: says what was lost and why, and offers no rollback",
+    "read-only %s reports what was lost and why, and offers no rollback",
     (...words) => {
       const before = snapshotTree(root, []);
       const { code, err } = intoFull(words);
@@ -42,7 +43,7 @@ describe("a full disk behind stdout", () => {
     },
   );
 
-  it("a renewal goes on to its end and names its journal", async () => {
+  it("a renewal runs to completion and names its journal", async () => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");
     const { code, err } = intoFull(["renew", "--yes", "--root", tree]);
     expect(code).toBe(1);
@@ -53,14 +54,14 @@ describe("a full disk behind stdout", () => {
     expect(list.out).toContain('"succeeded"');
   });
 
-  it("is told in Chinese", () => {
+  it("is reported in Chinese", () => {
     const { err } = intoFull(["check", "--root", root], "zh_CN.UTF-8");
     expect(err).toContain("磁盘已满（ENOSPC）；该命令只读取，未做任何改动");
   });
 });
 
-describe("what a person could not read is not asked", () => {
-  it("renew without --yes begins nothing", async () => {
+describe("no prompt follows output that could not be written", () => {
+  it("renew without --yes starts nothing", async () => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");
     const before = snapshotTree(tree, []);
     const result = await runCli(["renew", "--root", tree], {
@@ -78,7 +79,7 @@ describe("what a person could not read is not asked", () => {
 it.each([
   ["plan", "--out", "/dev/full", "no space is left on the device (ENOSPC)"],
   ["plan", "--out", "/nonexistent/x", "there is no such file or directory (ENOENT)"],
-])("%s %s %s: no run is spoken of", async (command, option, path, why) => {
+])("%s %s %s does not mention a run", async (command, option, path, why) => {
   const result = await runCli([command, option, path, "--root", root], { now: today });
   expect(result.code).toBe(1);
   expect(result.err).toContain(`error: ${path} could not be written: ${why}`);

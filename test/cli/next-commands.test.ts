@@ -1,4 +1,4 @@
-// What is said to help does help: the commands that findings, plans and errors name, typed as they stand.
+// The commands that findings, plans and errors advise work when they are run verbatim.
 import { copyFileSync, existsSync, renameSync, writeFileSync } from "node:fs";
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
@@ -12,7 +12,7 @@ describe("a file that was overwritten", () => {
   it.each([
     ["apiserver", "/etc/kubernetes/pki/apiserver.crt"],
     ["admin.conf", "/etc/kubernetes/admin.conf"],
-  ])("%s is made again once it is moved aside, as check and the refusal say", async (name, path) => {
+  ])("%s is recreated once it is moved aside, as check and the refusal advise", async (name, path) => {
     const root = fixture("kubeadm-valid/m1");
     const file = join(root, path);
     writeFileSync(file, "users: [\n");
@@ -27,8 +27,8 @@ describe("a file that was overwritten", () => {
   });
 });
 
-describe("a folder without answers", () => {
-  it("is told as that, never as nothing due", async () => {
+describe("a directory without signed certificates", () => {
+  it("is reported as such, never as nothing due", async () => {
     const root = fixture("kubeadm-external-ca-expired/m1");
     const folder = freshFolder();
     copyFileSync(join(root, "etc/kubernetes/pki/ca.crt"), join(folder, "ca.crt"));
@@ -65,12 +65,12 @@ describe("collected facts", () => {
     expect(doubt.out).toContain(`perennial check --facts ${well}`);
   });
 
-  it("are refused beside a tree", async () => {
+  it("are refused in combination with a tree", async () => {
     const { code, err } = await runCli(["check", "--facts", collected(), "--root", freshFolder()], { now });
     expect([code, err]).toEqual([2, expect.stringContaining("--facts and --root exclude each other")]);
   });
 
-  it("say what is in them where something else is asked for", async () => {
+  it("list their contents if something else is requested", async () => {
     const { code, err } = await runCli(["inspect", "--facts", collected(), "127.0.0.1:6443"], { now });
     expect(code).toBe(1);
     expect(err).toMatch(

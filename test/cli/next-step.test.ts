@@ -1,4 +1,5 @@
-// One state has one next step, and following it heals. The property test types the advised commands on randomly damaged trees.
+// Each state has one next step, and following it fixes the problem. The property test runs the advised
+// commands on randomly damaged trees.
 import { spawnSync } from "node:child_process";
 import { basename, join } from "node:path";
 import fc from "fast-check";
@@ -195,7 +196,7 @@ describe("following the next step", () => {
   const layouts: readonly (readonly Node[])[] = [["m1"], [...controlPlaneNodes, "w1"], ["m1", "w1"], ["w1"]];
   for (const nodes of layouts)
     it(
-      `heals ${nodes.join(", ")} within three commands, or names the file that no node has`,
+      `repairs ${nodes.join(", ")} within three commands, or names the file that no node has`,
       needs("openssl"),
       async () => {
         const damages = fc.array(damageOf(nodes), { minLength: 1, maxLength: 4 });
@@ -237,7 +238,7 @@ describe("an open run", () => {
   });
 });
 
-describe("a state that nothing has expired in", () => {
+describe("a state in which nothing has expired", () => {
   const stepOn = async (root: string): Promise<NextStepJson> =>
     (await stateOf({ folder: root, target: ["--root", root], lost: [] })).step;
 

@@ -1,4 +1,4 @@
-// Two operators on one master, and one operator with Ctrl-C: real processes, one lock.
+// Concurrent operators on one control-plane node, and Ctrl-C, with real processes and one lock.
 import { readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ function journalOf(root: string): string {
 
 describe.concurrent("a second operator", () => {
   it.each(["run.after-issue", "run.between-pair", "run.after-effect"])(
-    "is told who holds the lock, since when and what for, while the first waits at %s",
+    "sees who holds the lock, since when and why, while the first waits at %s",
     async (failpoint) => {
       const root = expiredMaster();
       const first = await heldAt(root, failpoint, ...renewal);
@@ -63,7 +63,7 @@ describe.concurrent("a second operator", () => {
     },
   );
 
-  it("is kept out although its state directory is another one", async () => {
+  it("is locked out even with a different state directory", async () => {
     const root = expiredMaster();
     const first = await heldAt(root, "run.after-effect", ...renewal);
     const second = await on(root, "renew", "etcd-peer", "--yes", "--state-dir", join(freshFolder(), "state"));
@@ -73,7 +73,7 @@ describe.concurrent("a second operator", () => {
     expect(await first.ended).toMatchObject({ code: 0, err: "" });
   });
 
-  it("is sent to resume when the first one was killed", async () => {
+  it("is advised to resume if the first one was killed", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const first = await heldAt(root, "run.after-effect", ...renewal);
@@ -95,7 +95,7 @@ describe.concurrent("a second operator", () => {
   });
 });
 
-/** In the middle of everything the first one writes. */
+/** Failpoints in the middle of each write of the first operator. */
 const pauses = [
   "run.after-started",
   "run.after-issue",
@@ -140,7 +140,7 @@ describe.concurrent("a writer that was paused, and lost its lock to --break-lock
   });
 });
 
-describe.concurrent("a writer that was paused, while another took everything back", () => {
+describe.concurrent("a writer that was paused while another process rolled back", () => {
   it.each([
     "run.after-issue",
     "run.after-before-image",
@@ -175,7 +175,7 @@ describe.concurrent("a writer that was paused, while another took everything bac
 });
 
 describe("four operators at once", () => {
-  it("end with one renewal, and the others told why not", async () => {
+  it("result in one renewal, and the others get the reason for their refusal", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const results = await Promise.all(
@@ -196,7 +196,10 @@ describe("four operators at once", () => {
   });
 });
 
-/** The signal is there before the process goes on, and nothing else makes it look: it must do so by itself. */
+/**
+ * The signal is pending before the process continues. Nothing else triggers a check, so the process must
+ * detect it itself.
+ */
 async function signalled(held: Held, signal: NodeJS.Signals): Promise<void> {
   held.signal("SIGSTOP");
   await until(() => processState(held.pid) === "T");
@@ -209,7 +212,7 @@ describe.concurrent("Ctrl-C", () => {
   it.each([
     ["SIGINT", 130],
     ["SIGTERM", 143],
-  ] as const)("with %s before the run begins is no fault of ours", async (signal, code) => {
+  ] as const)("with %s before the run starts is not an internal error", async (signal, code) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const held = await heldAt(root, "lock.after-acquire", ...renewal);
@@ -247,26 +250,29 @@ describe.concurrent("Ctrl-C", () => {
     expect(await on(root, ...renewal)).toMatchObject({ code: 0, err: "" });
   });
 
-  it.each(["SIGINT", "SIGTERM"] as const)("with %s during the swap stops behind the pair", async (signal) => {
-    for (const way of ["resume", "rollback"]) {
-      const root = expiredMaster();
-      const original = wholeTree(root);
-      const held = await heldAt(root, "run.between-pair", ...renewal);
-      expect(brokenPairs(root)).toEqual(["apiserver"]);
-      await signalled(held, signal);
-      const stopped = await held.ended;
-      expect(stopped).toMatchObject({ code: 6, signal: null });
-      expect(stopped.err).toContain("perennial resume");
-      expect(stopped.err).toContain("perennial rollback");
-      expect(brokenPairs(root)).toEqual([]);
-      expect(validPairs(root)).toEqual(["apiserver"]);
-      expect(lockState(root)).toBe("free");
-      expect(stateTexts(root)).not.toContain('"outcome"');
-      if (way === "resume") {
-        expect(await on(root, "resume")).toMatchObject({ code: 0, err: "" });
-        expect(validPairs(root)).toEqual(renewed);
+  it.each(["SIGINT", "SIGTERM"] as const)(
+    "with %s during the swap stops after the current pair",
+    async (signal) => {
+      for (const way of ["resume", "rollback"]) {
+        const root = expiredMaster();
+        const original = wholeTree(root);
+        const held = await heldAt(root, "run.between-pair", ...renewal);
+        expect(brokenPairs(root)).toEqual(["apiserver"]);
+        await signalled(held, signal);
+        const stopped = await held.ended;
+        expect(stopped).toMatchObject({ code: 6, signal: null });
+        expect(stopped.err).toContain("perennial resume");
+        expect(stopped.err).toContain("perennial rollback");
+        expect(brokenPairs(root)).toEqual([]);
+        expect(validPairs(root)).toEqual(["apiserver"]);
+        expect(lockState(root)).toBe("free");
+        expect(stateTexts(root)).not.toContain('"outcome"');
+        if (way === "resume") {
+          expect(await on(root, "resume")).toMatchObject({ code: 0, err: "" });
+          expect(validPairs(root)).toEqual(renewed);
+        }
+        await expectRolledBack(root, original);
       }
-      await expectRolledBack(root, original);
-    }
-  });
+    },
+  );
 });

@@ -1,4 +1,4 @@
-// Control planes that people met and that are not quite kubeadm's: what is said of them, and what its command does to them.
+// Real-world control planes that differ from kubeadm's: what is reported, and what the advised command does.
 import { chownSync, cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -32,7 +32,10 @@ function put(root: string, path: string, text: string | Uint8Array): void {
   writeFileSync(join(root, path), text, { mode: 0o600 });
 }
 
-/** https://github.com/kelseyhightower/kubernetes-the-hard-way/issues/711: units of systemd alone, one CA for everything. */
+/**
+ * https://github.com/kelseyhightower/kubernetes-the-hard-way/issues/711: only systemd units, and one CA for
+ * everything.
+ */
 async function hardWay(): Promise<string> {
   const made = await controlPlane();
   const root = freshFolder();
@@ -72,7 +75,7 @@ async function hardWay(): Promise<string> {
 }
 
 describe("a control plane of systemd units", () => {
-  it("set up by hand is renewed by what its units name, and is well then", async () => {
+  it("set up manually is renewed from the paths in its units, and is healthy afterwards", async () => {
     const root = await hardWay();
     const before = await run(root);
     expect(before.code).toBe(3);
@@ -89,16 +92,16 @@ describe("a control plane of systemd units", () => {
       expect(leaf.notAfter).toBeGreaterThan(afterTheEnd);
       expect(isSignedBy(leaf, certificateIn(join(root, authority)))).toBe(true);
     }
-    // A renewal is made by the clock of the machine.
+    // A renewal uses the real clock.
     expect((await runCli(["check", "--root", root])).code).toBe(0);
   });
 
-  it("is not said to be well where `--profile` names it and nothing is there", async () => {
+  it("is not reported as healthy if `--profile` selects it and no files exist", async () => {
     const { code, err } = await run(freshFolder(), "check", "--profile", "units");
     expect([code, err]).toEqual([1, expect.stringContaining("does not look like a control-plane node")]);
   });
 
-  it("with paths of its own and etcd on other hosts is a master, and says where etcd is", async () => {
+  it("with custom paths and external etcd is a control-plane node, and reports where etcd is", async () => {
     const root = await hardWay();
     rmSync(join(root, "etc/systemd/system/etcd.service"));
     const folder = join(root, "var/lib/kubernetes");
@@ -125,7 +128,7 @@ describe("a control plane of systemd units", () => {
     expect((await run(root, "plan")).out).toMatch(/restart afterwards: kubelet, etcd, kube-apiserver/);
   });
 
-  it("of kubeasz keeps the subject, every role of a pair, the life it was made for, and the CA's key", async () => {
+  it("from kubeasz keeps the subject, every role of a pair, the original lifetime and the CA key", async () => {
     const root = freshFolder();
     const lifeDays = 18_250;
     const ports = { api: 6443, client: 2379, peer: 2380 };
@@ -141,14 +144,14 @@ describe("a control plane of systemd units", () => {
     expect(extendedKeyUsages(renewed)).toEqual(extendedKeyUsages(old));
     expect(Math.round((renewed.notAfter - renewed.notBefore) / day)).toBe(lifeDays);
     expect(readFileSync(file("ca-key.pem"))).toEqual(key);
-    // Named by a file of configuration alone.
+    // Only a configuration file refers to it.
     const scheduler = certificateIn(join(root, "etc/kubernetes/kube-scheduler.kubeconfig"));
     expect(Math.round((scheduler.notAfter - scheduler.notBefore) / day)).toBe(lifeDays);
     expect((await runCli(["check", "--root", root])).out).toMatch(/^0 critical, 0 warnings/m);
   });
 });
 
-describe("units as guides leave them", () => {
+describe("units as installation guides create them", () => {
   const ssl = "etc/kubernetes/ssl";
   const units = "etc/systemd/system";
   async function expiredMaster(): Promise<string> {
@@ -163,15 +166,18 @@ describe("units as guides leave them", () => {
     ["root/.kube/config", [], true],
     ["home/me/admin.kubeconfig", [], false],
     ["home/me/admin.kubeconfig", ["--set", "adminKubeconfig=/home/me/admin.kubeconfig"], true],
-  ])("has the hard way's login in %s, with %j renewed: %s", async (path, words, isRenewed) => {
-    const root = await expiredMaster();
-    mkdirSync(join(root, "home/me"), { recursive: true });
-    renameSync(join(root, "root/.kube/config"), join(root, path));
-    expect((await run(root, "renew", "--yes", "--profile", "hard-way", ...words)).out).toContain(path);
-    expect(certificateIn(join(root, path)).notAfter > afterTheEnd).toBe(isRenewed);
-  });
+  ])(
+    "has the Kubernetes the Hard Way credential in %s, with %j renewed: %s",
+    async (path, words, isRenewed) => {
+      const root = await expiredMaster();
+      mkdirSync(join(root, "home/me"), { recursive: true });
+      renameSync(join(root, "root/.kube/config"), join(root, path));
+      expect((await run(root, "renew", "--yes", "--profile", "hard-way", ...words)).out).toContain(path);
+      expect(certificateIn(join(root, path)).notAfter > afterTheEnd).toBe(isRenewed);
+    },
+  );
 
-  it("does not advise taking its key from a unit's own user", needs("root"), async () => {
+  it("does not advise revoking a unit user's access to its key", needs("root"), async () => {
     const root = await expiredMaster();
     edit(root, `${units}/etcd.service`, "[Service]", "[Service]\nUser=etcd");
     for (const name of ["etcd", "kubernetes"]) chownSync(join(root, ssl, `${name}-key.pem`), 321, 321);
@@ -181,7 +187,7 @@ describe("units as guides leave them", () => {
   });
 
   // https://github.com/easzlab/kubeasz/issues/805
-  it("renews a worker's logins from the CA that no flag names, without a bootstrap file", async () => {
+  it("renews a worker's credentials with a CA that no flag names, without a bootstrap file", async () => {
     const [master, root] = [await expiredMaster(), freshFolder()];
     for (const file of ["ca.pem", "ca-key.pem"])
       put(root, `${ssl}/${file}`, readFileSync(join(master, ssl, file)));
@@ -200,7 +206,7 @@ describe("units as guides leave them", () => {
     expect(out).not.toMatch(/bootstrap|gone/);
   });
 
-  it("keeps the length of a life over several renewals", async () => {
+  it("keeps the lifetime across several renewals", async () => {
     const root = await expiredMaster();
     const lengths = async () =>
       (await run(root, "plan", "--all", "-o", "json")).out.match(/"validitySeconds": ?\d+/g);
@@ -210,7 +216,7 @@ describe("units as guides leave them", () => {
     expect(await lengths()).toEqual(before);
   });
 
-  it("sends a worker without any CA to no renewal that is refused", async () => {
+  it("does not advise a renewal that would be refused on a worker without a CA", async () => {
     const [master, root] = [await expiredMaster(), freshFolder()];
     const login = "/etc/kubernetes/kubelet.kubeconfig";
     put(root, login, readFileSync(join(master, "etc/kubernetes/kube-scheduler.kubeconfig")));
@@ -221,7 +227,7 @@ describe("units as guides leave them", () => {
     }
   });
 
-  it("does not place an etcd without TLS on another node", async () => {
+  it("does not report an etcd without TLS as being on another node", async () => {
     const root = await expiredMaster();
     put(root, `${units}/etcd.service`, "[Service]\nExecStart=/usr/bin/etcd\n");
     edit(root, `${units}/kube-apiserver.service`, "https://127.0.0.1", "http://192.0.2.11");
@@ -229,7 +235,7 @@ describe("units as guides leave them", () => {
       expect((await run(root, verb)).out).toContain("is reached without TLS");
   });
 
-  it("confirms no cause by a file that no unit names, and is well once that is moved", async () => {
+  it("confirms no cause from a file that no unit names, and is healthy once that file is moved", async () => {
     const root = await expiredMaster();
     cpSync(join(root, ssl, "etcd.pem"), join(root, ssl, "old.pem"));
     await run(root, "renew", "--yes");
@@ -242,7 +248,7 @@ describe("units as guides leave them", () => {
 });
 
 describe("a node of Canonical Kubernetes", () => {
-  it("is answered with its own command, and nothing of it is written", async () => {
+  it("gets the distribution's own command, and is never written to", async () => {
     const made = await controlPlane();
     const root = freshFolder();
     cpSync(join(made, "etc/kubernetes/pki"), join(root, "etc/kubernetes/pki"), { recursive: true });
@@ -261,9 +267,9 @@ describe("a node of Canonical Kubernetes", () => {
   });
 });
 
-describe("a control plane of kubeadm's with something more", () => {
+describe("a kubeadm control plane with additions", () => {
   // https://github.com/kube-vip/kube-vip/issues/684
-  it("loses its address when kube-vip's login ends, and names kube-vip after the renewal", async () => {
+  it("loses its address when kube-vip's credential expires, and names kube-vip after the renewal", async () => {
     const root = await controlPlane();
     put(
       root,
@@ -289,7 +295,7 @@ describe("a control plane of kubeadm's with something more", () => {
   });
 
   // https://github.com/kubernetes/minikube/issues/10726
-  it("has minikube's copy of admin.conf follow, and no warning for a server's subject", async () => {
+  it("has minikube's copy of admin.conf updated, and no warning about a server's subject", async () => {
     const root = await controlPlane();
     const admin = join(root, "etc/kubernetes/admin.conf");
     const copy = join(root, "var/lib/minikube/kubeconfig");
@@ -300,7 +306,7 @@ describe("a control plane of kubeadm's with something more", () => {
     await replacePair(root, "apiserver", { ...apiserverLeaf, ...subject, usages, authority });
     expect((await run(root, "renew", "--yes")).code).toBe(0);
     expect(certificateIn(copy).der).toEqual(certificateIn(admin).der);
-    // A renewal is made by the clock of the machine.
+    // A renewal uses the real clock.
     expect((await runCli(["check", "--root", root])).out).not.toContain("WARNING");
   });
 

@@ -1,4 +1,5 @@
-// Nodes that something else looks after: named, listed, never written, and told what renews them.
+// Nodes that another tool manages are identified and listed but never written. The output shows how to renew
+// them.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -24,7 +25,7 @@ import {
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { ownedData } from "../../src/core/profile/owned.gen.ts";
 
-/** One file of each, as it is found on a server or an agent. */
+/** One file per distribution, as found on a server or an agent. */
 const trees = {
   openshift: "etc/kubernetes/static-pod-resources/kube-apiserver-pod-7/kube-apiserver-pod.yaml",
   rke2: "var/lib/rancher/rke2/server/tls/server-ca.crt",
@@ -47,7 +48,7 @@ function put(root: string, path: string): string {
 }
 
 describe("a node of another distribution", () => {
-  it.each(Object.entries(trees))("is looked at and never planned for: %s", async (id, path) => {
+  it.each(Object.entries(trees))("is checked, but never gets a plan: %s", async (id, path) => {
     const root = put(freshFolder(), path);
     const owner = ownerOf(ownedProfile(id).profile);
     const { out } = await runCli(["check", "--root", root, "-o", "json"]);
@@ -61,12 +62,12 @@ describe("a node of another distribution", () => {
     expect(chinese.err).toContain("本工具只列出其证书，从不写入");
   });
 
-  it("is not kubeadm's for a kubelet.conf, which OpenShift has too", async () => {
+  it("is not detected as kubeadm from a kubelet.conf, which OpenShift has too", async () => {
     const root = put(put(freshFolder(), trees.openshift), "etc/kubernetes/kubelet.conf");
     expect((await runCli(["plan", "--root", root])).err).toContain("is a node of OpenShift");
   });
 
-  it("is kubeadm's when kubeadm's own CA is there, whatever was left behind, and when the operator says so", async () => {
+  it("is detected as kubeadm if kubeadm's CA exists, despite leftovers, or if the operator specifies it", async () => {
     const root = put(fixture("kubeadm-ecdsa-expired/m1"), trees.k3s);
     const { out } = await runCli(["check", "--root", root, "-o", "json"]);
     expect(JSON.parse(out)).toMatchObject({ perennial: { profile: "kubeadm" } });
@@ -75,21 +76,21 @@ describe("a node of another distribution", () => {
     expect(err).not.toContain("k3s");
   });
 
-  it("is kubeadm's where its manifests run, though a snap of another one left its folder", async () => {
+  it("is detected as kubeadm if its manifests run, even if another distribution's snap left a directory", async () => {
     const root = put(fixture("kubeadm-ecdsa-expired/m1"), trees["canonical-kubernetes"]);
     const { out } = await runCli(["check", "--root", root, "-o", "json"]);
     expect(JSON.parse(out)).toMatchObject({ perennial: { profile: "kubeadm" } });
   });
 
-  it("that nobody knows is no node, as before", async () => {
+  it("is not treated as a node if the distribution is unknown", async () => {
     const { code, err } = await runCli(["check", "--root", freshFolder()]);
     expect(code).toBe(1);
     expect(err).toContain("does not look like a control-plane node");
   });
 });
 
-describe("what such a node serves", () => {
-  it("is compared with what is stored, and an old certificate in memory is the owner's to replace", async () => {
+describe("the certificate that such a node serves", () => {
+  it("is compared with the stored one, and replacing an old one in memory is left to the distribution", async () => {
     const root = freshFolder();
     const made = await controlPlane();
     const tls = join(root, "var/lib/rancher/k3s/server/tls");
@@ -121,7 +122,7 @@ describe("what such a node serves", () => {
     expect((await runCli(["renew", "--root", root])).err).toMatch(/systemctl restart (?:k3s|rke2-server)$/m);
   });
 
-  it("is asked by verify, which refuses nothing and lists what is stored", async () => {
+  it("is queried by verify, which refuses nothing and lists the stored certificates", async () => {
     const root = put(freshFolder(), trees.k3s);
     const { code, out, err } = await runCli(["verify", "--root", root, "--probe"]);
     expect(err).toBe("");
@@ -134,7 +135,7 @@ it.each(Object.keys(ownedData))(
   "the commands that are advised for %s each have a source in its README",
   (id) => {
     const page = readFileSync(join(import.meta.dirname, "../../profiles", id, "README.md"), "utf8");
-    // An address, or a repository and a file in it.
+    // A URL, or a repository and a file in it.
     const rows = page.matchAll(/^\| `(.+)` \| (?:https:\/\/\S+|[\w-]+\/[\w-]+ \S+\.\w+) \|$/gm);
     const { owner, agents, exceptions = [] } = ownedProfile(id).profile;
     const ways = [...owner.ways, ...(agents?.owner.ways ?? []), ...exceptions.flatMap((one) => one.ways)];

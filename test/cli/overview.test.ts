@@ -1,4 +1,4 @@
-// The bare command and what it sends to: it counts what there is, and no way that it names is a dead end.
+// The bare command counts correctly, and none of its next steps is a dead end.
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -17,8 +17,8 @@ import { withNextStep } from "../../src/app/check/with-next-step.ts";
 
 const now = Date.UTC(2026, 10, 22, 16);
 
-describe("a master of several whose members have all expired", () => {
-  it("is sent to its cluster by the overview and by the plan", async () => {
+describe("one of several control-plane nodes that have all expired", () => {
+  it("is advised to renew the whole cluster by the overview and by the plan", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toContain("Together: renew all masters in one run: etcd has 3 members");
@@ -29,7 +29,7 @@ describe("a master of several whose members have all expired", () => {
     expect((await runCli(["plan", "--root", root], { now, lang: "zh" })).out).toContain("etcd 有 3 个成员");
   });
 
-  it("says that the other nodes were not checked, when it has nothing else to say", async () => {
+  it("reports that the other nodes were not checked if there is nothing else to report", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     expect((await runCli(["--root", root])).out).not.toContain("perennial -f cluster.yaml\n");
     await runCli(["renew", "--root", root, "--yes"]);
@@ -38,7 +38,7 @@ describe("a master of several whose members have all expired", () => {
     expect(out).toContain("perennial -f cluster.yaml\n");
   });
 
-  it("asks the first master for the others, which its manifest never names, where the API has an address of its own", async () => {
+  it("asks for the other nodes on the first one, whose manifest omits them, if the API has a separate address", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toContain(
@@ -47,7 +47,7 @@ describe("a master of several whose members have all expired", () => {
     expect(out).toContain(`Next: perennial init --root ${root}; then perennial renew -f cluster.yaml\n`);
   });
 
-  it("is renewed alone where nothing speaks of others", async () => {
+  it("is renewed alone if nothing indicates other nodes", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const names = ["admin.conf", "controller-manager.conf", "scheduler.conf", "kubelet.conf"];
     for (const name of [...names.map((one) => `etc/kubernetes/${one}`), "root/.kube/config"]) {
@@ -64,7 +64,7 @@ describe("a master of several whose members have all expired", () => {
 });
 
 describe("the first line", () => {
-  it("counts no certificate for a run that was cut off", async () => {
+  it("does not count an interrupted run as a certificate", async () => {
     const facts = await factsOf(fixture("kubeadm-valid/m1"), now);
     const stored = checkResult(facts, { withinMs: 0, root: "/" });
     const run = "20261122T160000Z-aabbcc";
@@ -91,8 +91,8 @@ describe("the first line", () => {
   });
 });
 
-describe("the way back", () => {
-  it("for files that a renewal makes again is a renewal, with the CA that it puts back", async () => {
+describe("the recovery step", () => {
+  it("for files that a renewal recreates is a renewal, including the CA that it restores", async () => {
     const root = fixture("kubeadm-half-done/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 11 certificates/m);
@@ -104,7 +104,7 @@ describe("the way back", () => {
     );
   });
 
-  it("for certificates whose CA signs elsewhere is a request", async () => {
+  it("for certificates of an external CA is a CSR", async () => {
     const root = fixture("kubeadm-external-ca-expired/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 5 certificates/m);
@@ -112,15 +112,15 @@ describe("the way back", () => {
     expect(out).toContain(`then perennial renew --csr-dir requests --root ${root}`);
   });
 
-  it("for a CA of etcd that is gone is no renewal", async () => {
+  it("for a missing etcd CA is not a renewal", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     rmSync(join(root, "etc/kubernetes/pki/etcd/ca.crt"));
     expect((await runCli(["--root", root], { now })).out).toMatch(/^Recovery: bring back what is missing/m);
   });
 });
 
-describe("a front-proxy CA that is gone", () => {
-  it("is told with the word that puts it back, by check and by the renewal that leaves its client out", async () => {
+describe("a missing front-proxy CA", () => {
+  it("is reported with the option that recreates it, by check and by the renewal that skips its client", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const pki = join(root, "etc/kubernetes/pki");
     mkdirSync(`${pki}.bak`);
@@ -143,8 +143,8 @@ describe("a front-proxy CA that is gone", () => {
   });
 });
 
-describe("files that are closed to whoever asks", () => {
-  it("are one line that comes first, and nothing is made of what was not read", async () => {
+describe("files that the user may not read", () => {
+  it("are reported first in one line, and nothing is inferred from them", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const facts = withoutKeys(await factsOf(root, now));
     const result = checkResult(facts, { withinMs: 0, root: "/" });
@@ -164,7 +164,7 @@ describe("files that are closed to whoever asks", () => {
     expect(overview).toContain("Next: sudo perennial\n");
   });
 
-  it("give no common name away: without etcd's manifest nobody knows what the node is called", async () => {
+  it("cause no finding about a common name, because the node name is unknown without etcd's manifest", async () => {
     const facts = await factsOf(fixture("kubeadm-ha-expired/m1"), now);
     const [node] = facts.inventory.nodes;
     if (!node) throw new Error("no node");
@@ -189,7 +189,7 @@ describe("files that are closed to whoever asks", () => {
   });
 });
 
-/** As somebody reads them who may not read private keys. */
+/** Simulates a user who may not read private keys. */
 function withoutKeys(facts: Facts): Facts {
   const closed = (address: Address) => ({ state: "unreadable", address, reason: "EACCES" }) as const;
   const slots = new Map(

@@ -41,7 +41,7 @@ describe("a damaged file", () => {
     ]);
   });
 
-  it("of a CA is not answered with a new CA", async () => {
+  it("of a CA does not lead to a new CA", async () => {
     const root = treeOf({ [`${ssl}/kube-ca.pem`]: "" });
     expect(await critical(root)).toEqual([["file-truncated", `/${ssl}/kube-ca.pem`]]);
   });

@@ -1,4 +1,5 @@
-// Saved plans: what moved since makes them stale, what did not leaves them good for days; a foreign hand during a run stops it.
+// A saved plan becomes stale when its inputs change, and otherwise stays valid for days. A concurrent
+// modification stops a run.
 import {
   chmodSync,
   chownSync,
@@ -49,7 +50,7 @@ async function savedPlan(root = expiredMaster()): Promise<Saved> {
   return { root, plan, digest };
 }
 
-/** Everything below the root, the state directory's runs included. */
+/** Everything under the root, including the runs in the state directory. */
 function everything(root: string): object {
   return {
     tree: wholeTree(root),
@@ -63,7 +64,7 @@ const certificate = pkiFile("apiserver.crt");
 interface Move {
   readonly how: string;
   readonly move: (root: string) => void;
-  /** What the message must name: where, and planned and found values. */
+  /** What the message must name: the location, and the planned and actual values. */
   readonly says: readonly string[];
 }
 
@@ -128,7 +129,7 @@ describe("a saved plan is stale", () => {
     move(saved.root);
     const error = await expectStale(saved, says);
     if (says.length > 1) return;
-    // People are told that it is another content, programs by which hashes.
+    // Text output reports changed contents, and machine-readable output has the hashes.
     expect(error).not.toMatch(sha256);
     const data = await on(saved.root, "apply", saved.plan, "--yes", "-o", "json");
     expect(JSON.parse(data.out)).toMatchObject({ type: "error", code: "plan-stale" });
@@ -141,7 +142,7 @@ describe("a saved plan is stale", () => {
     await expectStale(saved, ["/etc/kubernetes/pki/apiserver.crt", "0:0", "1:2"]);
   });
 
-  it("after a link was turned elsewhere, to the same bytes", async () => {
+  it("after a symlink was pointed at another file with the same contents", async () => {
     const root = expiredMaster();
     for (const name of ["a.crt", "b.crt"]) copyFileSync(join(root, certificate), join(root, pkiFile(name)));
     rmSync(join(root, certificate));
@@ -152,7 +153,7 @@ describe("a saved plan is stale", () => {
     await expectStale(saved, ["/etc/kubernetes/pki/apiserver.crt", "a.crt", "b.crt"]);
   });
 
-  it("after it was carried out", async () => {
+  it("after it was applied", async () => {
     const saved = await savedPlan();
     expect(await on(saved.root, "apply", saved.plan, "--yes")).toMatchObject({ code: 0, err: "" });
     const result = await on(saved.root, "apply", saved.plan, "--yes");
@@ -166,9 +167,9 @@ describe("a saved plan", () => {
     vi.useRealTimers();
   });
 
-  it("of Wednesday holds on Saturday, and counts its days from then", async () => {
+  it("from Wednesday is still valid on Saturday, and the validity starts then", async () => {
     const { root, plan, digest } = await savedPlan();
-    // Times and the clock are not what a plan is about.
+    // A plan does not depend on timestamps or the clock.
     utimesSync(join(root, certificate), 1_600_000_000.5, 1_600_000_000.5);
     const original = wholeTree(root);
     const saturday = Date.now() + 3 * 86_400_000;
@@ -181,7 +182,7 @@ describe("a saved plan", () => {
     await expectRolledBack(root, original);
   });
 
-  it("is refused under another digest than the approved one", async () => {
+  it("is refused if its digest is not the approved one", async () => {
     const { root, plan, digest } = await savedPlan();
     const before = everything(root);
     const other = `sha256:${"0".repeat(64)}`;
@@ -209,7 +210,7 @@ describe("a saved plan", () => {
     expect(everything(root)).toEqual(before);
   });
 
-  it("is done inside its window, under the approved digest, in local time", async () => {
+  it("is applied inside its window, with the approved digest, in local time", async () => {
     const { root, plan, digest } = await savedPlan();
     const local = (offset: number): string => {
       const date = new Date(Date.now() + offset);
@@ -227,7 +228,7 @@ describe("a saved plan", () => {
     "2026-11-22/2026-11-23",
     "2026-02-30T00:00/2026-03-05T00:00",
     "2026-11-23T02:00/2026-11-22T22:00",
-  ])("does not take %s for a window", async (window) => {
+  ])("rejects %s as a window", async (window) => {
     const { root, plan } = await savedPlan();
     expect(await on(root, "apply", plan, "--yes", "--window", window)).toMatchObject({ code: 2, out: "" });
   });
@@ -253,7 +254,7 @@ describe("a saved plan", () => {
   });
 });
 
-describe.concurrent("a foreign hand during a run", () => {
+describe.concurrent("a concurrent modification during a run", () => {
   const foreign = "-----BEGIN CERTIFICATE-----\nZm9yZWlnbg==\n-----END CERTIFICATE-----\n";
 
   it.each([
@@ -263,7 +264,7 @@ describe.concurrent("a foreign hand during a run", () => {
     ["file.before-rename:2", "apiserver.crt"],
     ["run.after-effect", "../admin.conf"],
     ["run.before-stage:3", "../admin.conf"],
-  ])("at %s is noticed: %s survives, everything else is as before", async (failpoint, name) => {
+  ])("at %s is detected: %s is kept, and everything else is restored", async (failpoint, name) => {
     const root = expiredMaster();
     const original = wholeTree(root);
     const held = await heldAt(root, failpoint, "renew", ...request, "--yes");
@@ -286,7 +287,7 @@ describe.concurrent("a foreign hand during a run", () => {
     expectNoKeys(root, [stopped], keys);
   });
 
-  it("at a file that was already swapped is not undone over it", async () => {
+  it("of a file that was already swapped is not overwritten by the rollback", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect(await on(root, "renew", ...request, "--yes")).toMatchObject({ code: 0 });
@@ -299,7 +300,7 @@ describe.concurrent("a foreign hand during a run", () => {
     expectTidy(root, original);
   });
 
-  it("leaves no mixed pair when kubeadm renews the same pair meanwhile", async () => {
+  it("leaves no mismatched pair if kubeadm renews the same pair concurrently", async () => {
     const root = expiredMaster();
     const other = expiredMaster();
     expect(await on(other, "renew", "apiserver", "--yes", "--key-algorithm", "ECDSA-P256")).toMatchObject({

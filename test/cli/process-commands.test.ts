@@ -1,4 +1,5 @@
-// `--process`: the operator's own commands for a process, from the command line into the plan, and from a saved plan to a real process.
+// `--process`: the operator's own commands for a process go from the CLI into the plan, and from a saved plan
+// to a real process.
 import { execFileSync } from "node:child_process";
 import {
   existsSync,
@@ -21,7 +22,7 @@ import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { snapshotTree } from "../support/tree.ts";
 
-/** Where nothing listens yet. */
+/** Returns a port on which nothing listens yet. */
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, "127.0.0.1");
   await new Promise((resolve) => server.once("listening", resolve));
@@ -30,7 +31,10 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** Stands for a kubelet of no supervisor: a real process that serves a certificate, known to these commands alone. */
+/**
+ * Simulates an unsupervised kubelet: a real process that serves a certificate and that only these commands
+ * control.
+ */
 interface Scene {
   readonly root: string;
   readonly pid: string;
@@ -39,7 +43,7 @@ interface Scene {
 
 let scene: Scene;
 
-/** A node of which only the kubelet is left to look at: no port of this machine but its own is dialled. */
+/** A node on which only the kubelet can be probed, so that no other port of this machine is contacted. */
 beforeEach(async () => {
   const root = expiredMaster();
   rmSync(join(root, "etc/kubernetes/manifests"), { recursive: true });
@@ -85,14 +89,14 @@ afterEach(() => {
   try {
     process.kill(Number(readFileSync(scene.pid, "utf8")), "SIGKILL");
   } catch {
-    // gone as it should be
+    // The process has already exited, as expected.
   }
 });
 
 const on = (...words: readonly string[]) => runCli([...words, "--root", scene.root, "--probe"]);
 
-describe("a kubelet that no unit starts and that is gone", needs("openssl"), () => {
-  it("is refused before anything is written, with the way on in both languages", async () => {
+describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
+  it("is refused before anything is written, with the next step in both languages", async () => {
     const { code, err } = await on("renew", "admin.conf", "--yes");
     expect(code).toBe(4);
     expect(err).toContain("it does not run, no unit starts it, and how it was started is not known");
@@ -126,7 +130,7 @@ describe("a kubelet that no unit starts and that is gone", needs("openssl"), () 
     const undone = await on("rollback", "--yes");
     expect([undone.code, undone.err]).toEqual([0, ""]);
     expect(readFileSync(scene.pid, "utf8")).not.toBe(first);
-    // Another command is another plan.
+    // A different command gives a different plan.
     const longer = scene.words.map((word) => word.replace("-quiet", "-quiet -brief"));
     await on("plan", ...names, ...longer, "--out", file);
     expect((JSON.parse(readFileSync(file, "utf8")) as Plan).digest).not.toBe(plan.digest);
@@ -176,7 +180,7 @@ describe("a kubelet that no unit starts and that is gone", needs("openssl"), () 
 });
 
 describe("--process", needs("openssl"), () => {
-  it("that is not NAME.stop|start|status=COMMAND, or comes twice, is a mistake that is named", async () => {
+  it("is a usage error if it is not NAME.stop|start|status=COMMAND or is given twice", async () => {
     for (const words of [
       ["kubelet=true"],
       ["kubelet.restart=true"],
@@ -190,7 +194,7 @@ describe("--process", needs("openssl"), () => {
     }
   });
 
-  it("names a process of this node, and needs one that runs", async () => {
+  it("must name a process of this node, and requires a running node", async () => {
     const stranger = await on("plan", "--process", "kublet.stop=true");
     expect([stranger.code, stranger.err]).toEqual([
       2,

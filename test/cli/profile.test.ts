@@ -1,11 +1,11 @@
-// `profile show` and `profile lint`: what is shown passes, and every fault has its line.
+// `profile show` and `profile lint`: shown profiles pass lint, and every error has a line number.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
 
-it.each(["kubeadm", "tkestack", "k3s", "hard-way"])("what show prints of %s passes lint", async (id) => {
+it.each(["kubeadm", "tkestack", "k3s", "hard-way"])("the output of show for %s passes lint", async (id) => {
   const path = join(freshFolder(), "profile.yaml");
   writeFileSync(path, (await runCli(["profile", "show", id])).out);
   expect(await runCli(["profile", "lint", path])).toEqual({
@@ -15,7 +15,7 @@ it.each(["kubeadm", "tkestack", "k3s", "hard-way"])("what show prints of %s pass
   });
 });
 
-it("every fault is told with its line", async () => {
+it("reports every error with its line number", async () => {
   const path = join(freshFolder(), "toy.yaml");
   writeFileSync(
     path,

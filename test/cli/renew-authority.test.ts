@@ -1,4 +1,5 @@
-// A CA that has ended gets a new certificate for its own key: judged by openssl, byte by byte, and taken back to equality.
+// An expired CA gets a new certificate for its existing key. The result is verified with openssl and byte by
+// byte, and a rollback restores the original.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, readFileSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +12,7 @@ import { freshFolder } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 import { snapshotTree } from "../support/tree.ts";
 
-/** Its CAs have ended five days ago, and nothing below them has. */
+/** Its CAs expired five days ago, but none of the certificates that they signed has. */
 const ended = { caValiditySeconds: (5 * day) / 1000 };
 const leafs = {
   ca: ["apiserver.crt", "apiserver-kubelet-client.crt"],
@@ -27,14 +28,14 @@ async function renew(root: string, ...words: readonly string[]): ReturnType<type
   return runCli(["renew", ...words, "--root", root]);
 }
 
-/** The last line of what a command says. */
+/** Returns the last line of a command's output. */
 function lastLine({ out, err }: { readonly out: string; readonly err: string }): string {
   return (err === "" ? out : err).trimEnd().split("\n").at(-1) ?? "";
 }
 
-describe("a node whose CAs have ended", () => {
+describe("a node with expired CAs", () => {
   it(
-    "is led to the one command that helps, whatever is asked, and that command makes it well",
+    "gets the same advice from every command, and that advice makes it healthy",
     needs("openssl"),
     async () => {
       const root = await controlPlane(ended);
@@ -61,7 +62,7 @@ describe("a node whose CAs have ended", () => {
     },
   );
 
-  it("keeps key, name, identifier and extensions, and gets serial and dates", async () => {
+  it("keeps the key, name, key identifier and extensions, and gets a new serial and dates", async () => {
     const root = await controlPlane(ended);
     const old = certificateIn(pki(root, "etcd/ca.crt"));
     expect((await renew(root, "--authority", "etcd-ca", "--yes")).code).toBe(0);
@@ -75,11 +76,11 @@ describe("a node whose CAs have ended", () => {
     expect(kept(renewed)).toEqual(kept(old));
     expect(subjectKeyId(renewed)).toEqual(subjectKeyId(old));
     expect(renewed.serialHex).not.toBe(old.serialHex);
-    // The old one was made for less than a year.
+    // The old one was issued for less than a year.
     expect(Math.abs(renewed.notAfter - Date.now() - 365 * day)).toBeLessThan(day / 24);
   });
 
-  it("gets the new certificate wherever the old one stands, and nothing else changes there", async () => {
+  it("gets the new certificate wherever the old one is stored, and nothing else changes there", async () => {
     const root = await controlPlane(ended);
     const other = readFileSync(pki(root, "front-proxy-ca.crt"), "utf8");
     const [bundle, chain] = [pki(root, "ca.crt"), pki(root, "apiserver.crt")];
@@ -107,7 +108,7 @@ describe("a node whose CAs have ended", () => {
   });
 
   it(
-    "renews what is due below it in the same run, for longer than the old CA would have let it",
+    "renews due leaf certificates in the same run, for longer than the old CA would have allowed",
     needs("openssl"),
     async () => {
       const root = await controlPlane({
@@ -119,56 +120,60 @@ describe("a node whose CAs have ended", () => {
       const [authority, server] = [pki(root, "etcd/ca.crt"), pki(root, "etcd/server.crt")];
       expect(certificateIn(server).notAfter).toBeGreaterThan(issuedAt + 300 * day);
       expect(openssl("verify", "-CAfile", authority, server)).toContain(": OK");
-      // Below a CA that was left as it is nothing was renewed.
+      // No certificate of an unchanged CA was renewed.
       expect(certificateIn(pki(root, "apiserver.crt")).notAfter).toBe(issuedAt + 15 * day);
     },
   );
 
-  it("keeps the serial for a certificate that names it, as openssl's do", needs("openssl"), async () => {
-    const root = await controlPlane(ended);
-    const folder = freshFolder();
-    const [authority, key] = [pki(root, "etcd/ca.crt"), pki(root, "etcd/ca.key")];
-    const [request, extensions] = [join(folder, "csr"), join(folder, "ext")];
-    writeFileSync(extensions, "authorityKeyIdentifier=keyid,issuer:always\nextendedKeyUsage=clientAuth\n");
-    openssl(
-      "req",
-      "-new",
-      "-newkey",
-      "rsa:2048",
-      "-nodes",
-      "-subj",
-      "/CN=backup",
-      "-keyout",
-      join(folder, "key"),
-      "-out",
-      request,
-    );
-    openssl(
-      "x509",
-      "-req",
-      "-in",
-      request,
-      "-CA",
-      authority,
-      "-CAkey",
-      key,
-      "-set_serial",
-      "7",
-      "-days",
-      "900",
-      "-extfile",
-      extensions,
-      "-out",
-      pki(root, "etcd/backup.crt"),
-    );
-    const { serialHex } = certificateIn(authority);
-    expect((await renew(root, "--authority", "etcd-ca", "--yes")).code).toBe(0);
-    expect(certificateIn(authority).serialHex).toBe(serialHex);
-    expect(openssl("verify", "-CAfile", authority, pki(root, "etcd/backup.crt"))).toContain(": OK");
-  });
+  it(
+    "keeps the serial if a certificate refers to it, as those from openssl do",
+    needs("openssl"),
+    async () => {
+      const root = await controlPlane(ended);
+      const folder = freshFolder();
+      const [authority, key] = [pki(root, "etcd/ca.crt"), pki(root, "etcd/ca.key")];
+      const [request, extensions] = [join(folder, "csr"), join(folder, "ext")];
+      writeFileSync(extensions, "authorityKeyIdentifier=keyid,issuer:always\nextendedKeyUsage=clientAuth\n");
+      openssl(
+        "req",
+        "-new",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-subj",
+        "/CN=backup",
+        "-keyout",
+        join(folder, "key"),
+        "-out",
+        request,
+      );
+      openssl(
+        "x509",
+        "-req",
+        "-in",
+        request,
+        "-CA",
+        authority,
+        "-CAkey",
+        key,
+        "-set_serial",
+        "7",
+        "-days",
+        "900",
+        "-extfile",
+        extensions,
+        "-out",
+        pki(root, "etcd/backup.crt"),
+      );
+      const { serialHex } = certificateIn(authority);
+      expect((await renew(root, "--authority", "etcd-ca", "--yes")).code).toBe(0);
+      expect(certificateIn(authority).serialHex).toBe(serialHex);
+      expect(openssl("verify", "-CAfile", authority, pki(root, "etcd/backup.crt"))).toContain(": OK");
+    },
+  );
 });
 
-it("a member of a larger etcd is led to the renewal of all of them", async () => {
+it("advises renewing all members if it is one of several etcd members", async () => {
   const root = await controlPlane({ ...ended, validitySeconds: (5 * day) / 1000 });
   const manifest = join(root, "etc/kubernetes/manifests/etcd.yaml");
   const text = readFileSync(manifest, "utf8");
@@ -197,7 +202,7 @@ it("a member of a larger etcd is led to the renewal of all of them", async () =>
 
 describe("the key of a CA", () => {
   it(
-    "may lie elsewhere, has to be that of the installed certificate, and is copied nowhere",
+    "may be stored elsewhere, must match the installed certificate, and is never copied",
     needs("openssl"),
     async () => {
       const root = await controlPlane(ended);
@@ -238,7 +243,7 @@ describe("the key of a CA", () => {
     },
   );
 
-  it("is not needed for another CA of the same name", async () => {
+  it("is refused if it belongs to a different CA", async () => {
     const root = await controlPlane(ended);
     copyFileSync(pki(root, "ca.key"), pki(root, "etcd/ca.key"));
     const { code, err } = await renew(root, "--authority", "etcd-ca", "--yes");
@@ -247,7 +252,7 @@ describe("the key of a CA", () => {
   });
 });
 
-it("knows no CA by a wrong name, and no key without a CA", async () => {
+it("is refused without a CA, as is an unknown CA name", async () => {
   const root = await controlPlane(ended);
   expect((await renew(root, "--authority", "etcd", "--yes")).err).toContain("etcd-ca");
   const alone = await renew(root, "--authority-key", "/tmp/key");

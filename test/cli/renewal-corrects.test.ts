@@ -1,5 +1,5 @@
-// A renewal does not copy the mistake that it is advised for: on trees with one mistake each, what check says, what the plan shows, what
-// is there afterwards.
+// A renewal does not copy the mistake that it is advised for. Each tree has one mistake, and the tests cover
+// the findings, the plan and the result.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -34,7 +34,7 @@ async function ask(root: string, ...words: readonly string[]): Promise<CliResult
   return runCli([...words, "--root", root]);
 }
 
-/** Findings from warning up about one slot. */
+/** Returns one slot's findings of severity warning or higher. */
 async function codesOf(root: string, name: string): Promise<readonly string[]> {
   const { out } = await ask(root, "check", "-o", "json");
   const { findings } = JSON.parse(out) as {
@@ -45,7 +45,7 @@ async function codesOf(root: string, name: string): Promise<readonly string[]> {
     .map(({ code }) => code);
 }
 
-/** What the plan says, then the renewal; the finding is gone, and no other has come. */
+/** Checks the plan, renews, and asserts that the finding is gone and that no new one appeared. */
 async function renewed(root: string, name: string): Promise<string> {
   const { out } = await ask(root, "plan", name);
   const { code, err } = await ask(root, "renew", name, "--yes");
@@ -56,7 +56,7 @@ async function renewed(root: string, name: string): Promise<string> {
 
 const subjectOf = (path: string): string => formatName(parseName(certificateIn(path).subjectDer));
 
-/** A client certificate of the tree's CA in the place of a kubeconfig's. */
+/** Replaces a kubeconfig's client certificate with one that the tree's CA signed. */
 async function putIdentity(
   root: string,
   file: string,
@@ -76,8 +76,8 @@ function kubeconfigOf(authority: LabPair, leaf: LabPair, server: string): string
   });
 }
 
-describe("a certificate made by hand", () => {
-  it("of version 1, for a client: etcd takes it, and the new one has what the role needs", async () => {
+describe("a manually created certificate", () => {
+  it("of version 1 for a client is accepted by etcd, and its replacement has what the role needs", async () => {
     const root = await tree();
     plant(root, "apiserver-etcd-client", { version: 1 }, "etcd/ca");
     const { out } = await ask(root, "check");
@@ -91,7 +91,7 @@ describe("a certificate made by hand", () => {
     expect([leaf.version, extendedKeyUsages(leaf)?.usages]).toEqual([3, ["clientAuth"]]);
   });
 
-  it("for servers alone, where a client is needed: due by itself, since peers do refuse it", async () => {
+  it("with only server usage is due automatically if client usage is needed, because peers reject it", async () => {
     const root = await tree();
     const authority = authorityIn(root, "etcd/ca");
     const sans = [
@@ -110,11 +110,11 @@ describe("a certificate made by hand", () => {
     expect((await ask(root, "renew", "--yes")).code).toBe(0);
     const { usages } = extendedKeyUsages(certificateIn(pki(root, "etcd/peer.crt")))!;
     expect(usages).toEqual(["serverAuth", "1.2.3.4", "clientAuth"]);
-    // What nobody needs stays, and is still told.
+    // Anything unneeded is kept, and still reported.
     expect(await codesOf(root, "etcd-peer")).toEqual(["usage-unexpected"]);
   });
 
-  it("with an access address marked critical, which newer versions of Go refuse: the flag is not copied", async () => {
+  it("loses the critical flag on an access address, which newer versions of Go reject", async () => {
     const root = await tree();
     const add = [encodeExtension("1.3.6.1.5.5.7.1.1", true, encodeSequence())];
     plant(root, "apiserver", {
@@ -127,8 +127,8 @@ describe("a certificate made by hand", () => {
   });
 });
 
-describe("somebody else's identity", () => {
-  it("the administrator's in kubelet.conf becomes the node's, and the plan says so", async () => {
+describe("a wrong identity", () => {
+  it("the administrator's in kubelet.conf is replaced with the node's, and the plan reports it", async () => {
     const root = await tree("embedded");
     await putIdentity(root, "kubelet.conf", {
       commonName: "kubernetes-admin",
@@ -141,7 +141,7 @@ describe("somebody else's identity", () => {
     expect(subjectOf(join(root, kubernetes, "kubelet.conf"))).toBe("CN=system:node:m1, O=system:nodes");
   });
 
-  it("another node's in kubelet.conf, and the node's own without its group", async () => {
+  it("corrects another node's identity in kubelet.conf, and the node's own without its group", async () => {
     for (const [commonName, organizations] of [
       ["system:node:m2", ["system:nodes"]],
       ["system:node:m1", []],
@@ -153,7 +153,7 @@ describe("somebody else's identity", () => {
     }
   });
 
-  it("another host's in etcd's files: name and addresses become this host's", async () => {
+  it("another host's in etcd's files is replaced with this host's name and addresses", async () => {
     const root = await tree();
     const authority = authorityIn(root, "etcd/ca");
     const names = ["m2", "localhost", "etcd.example.internal"].map(
@@ -176,7 +176,7 @@ describe("somebody else's identity", () => {
     );
   });
 
-  it("a name that is nobody's stays: it may be meant", async () => {
+  it("an unknown name is kept, because it may be intentional", async () => {
     const root = await tree();
     await putIdentity(root, "admin.conf", { commonName: "alice", organizations: ["system:masters"] });
     expect((await ask(root, "check")).out).toContain("it may be intended, and a renewal keeps it");
@@ -184,7 +184,7 @@ describe("somebody else's identity", () => {
     expect(subjectOf(join(root, kubernetes, "admin.conf"))).toBe("CN=alice, O=system:masters");
   });
 
-  it("super-admin's in admin.conf stays: it is a way in where a role binding is missing", async () => {
+  it("super-admin's in admin.conf is kept, because it gives access if a role binding is missing", async () => {
     const root = await tree();
     const identity = { commonName: "kubernetes-super-admin", organizations: ["system:masters"] };
     await putIdentity(root, "admin.conf", identity);
@@ -206,25 +206,28 @@ describe("another CA in a kubeconfig", () => {
     ["kubelet.conf", "linked"],
     ["kubelet.conf", "embedded"],
     ["admin.conf", "linked"],
-  ] as const)("%s (kubelet %s) is told, and corrected by a renewal without names", async (file, kubelet) => {
-    const root = await tree(kubelet);
-    const stranger = await makeAuthority("kubernetes", "ECDSA-P256", year);
-    const own = certificatePem(authorityIn(root, "ca"));
-    const [from, to] = [own, certificatePem(stranger)].map((pem) => Buffer.from(pem).toString("base64"));
-    edit(root, `${kubernetes}/${file}`, from!, to!);
-    expect(await codesOf(root, file)).toEqual(["kubeconfig-authority-differs"]);
-    expect((await ask(root, "renew", "--yes")).code).toBe(0);
-    expect(await codesOf(root, file)).toEqual([]);
-    expect(trustedBy(root, file)).toEqual([certificateIn(pki(root, "ca.crt")).serialHex]);
-    const undone = await ask(root, "rollback", "last", "--yes");
-    expect(undone.code).toBe(0);
-    expect(readFileSync(join(root, kubernetes, file), "utf8")).toContain(to);
-  });
+  ] as const)(
+    "%s (kubelet %s) is reported, and corrected by a renewal without names",
+    async (file, kubelet) => {
+      const root = await tree(kubelet);
+      const stranger = await makeAuthority("kubernetes", "ECDSA-P256", year);
+      const own = certificatePem(authorityIn(root, "ca"));
+      const [from, to] = [own, certificatePem(stranger)].map((pem) => Buffer.from(pem).toString("base64"));
+      edit(root, `${kubernetes}/${file}`, from!, to!);
+      expect(await codesOf(root, file)).toEqual(["kubeconfig-authority-differs"]);
+      expect((await ask(root, "renew", "--yes")).code).toBe(0);
+      expect(await codesOf(root, file)).toEqual([]);
+      expect(trustedBy(root, file)).toEqual([certificateIn(pki(root, "ca.crt")).serialHex]);
+      const undone = await ask(root, "rollback", "last", "--yes");
+      expect(undone.code).toBe(0);
+      expect(readFileSync(join(root, kubernetes, file), "utf8")).toContain(to);
+    },
+  );
 });
 
 // https://github.com/kubernetes/kubernetes/issues/87763
 describe("several clusters in admin.conf", () => {
-  it("the user of this cluster is renewed, whatever the current context is; the other's host is no name of ours", async () => {
+  it("renews this cluster's user whatever the current context is, and ignores the other cluster's host", async () => {
     const root = await controlPlane({ issuedAt: now - 400 * day });
     const path = join(root, kubernetes, "admin.conf");
     const text = readFileSync(path, "utf8")
@@ -242,8 +245,8 @@ describe("several clusters in admin.conf", () => {
 });
 
 // https://github.com/labring/sealos/issues/4312
-describe("certificates for a century", () => {
-  it("the plan says that ends come nearer, and what keeps them", async () => {
+describe("certificates that are valid for a century", () => {
+  it("the plan reports that they will expire sooner, and how to keep their lifetime", async () => {
     const seconds = 99 * 365 * 86_400;
     const root = await controlPlane({ issuedAt, validitySeconds: seconds, caValiditySeconds: seconds });
     const { out } = await ask(root, "plan", "apiserver", "front-proxy-client");

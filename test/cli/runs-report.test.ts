@@ -1,4 +1,5 @@
-// `runs report`: a document for the ticket of a run that succeeded, was undone, was given up or is open; key-free, hostile text harmless.
+// `runs report` writes a document for the change ticket of a successful, rolled-back, abandoned or open run.
+// It contains no keys and escapes malicious text.
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -15,7 +16,7 @@ function expectKeyFree(root: string, text: string): void {
 }
 
 describe("runs report", () => {
-  it("says who, why, before and after, what was proved, and the commands", async () => {
+  it("shows who, why, the state before and after, what was verified, and the commands", async () => {
     const root = expiredMaster();
     const before = certificateIn(join(root, pkiFile("apiserver.crt")));
     await on(root, ...renewal, "--ticket", "CHG-1", "--reason", "expired at night");
@@ -39,7 +40,7 @@ describe("runs report", () => {
     expectKeyFree(root, out);
   });
 
-  it("is one HTML file that loads and runs nothing, whatever the ticket says", async () => {
+  it("is one HTML file that loads and runs nothing, whatever the ticket text is", async () => {
     const root = expiredMaster();
     await on(root, ...renewal, "--ticket", hostile, "--reason", hostile);
     const file = join(freshFolder(), "report.html");
@@ -63,7 +64,7 @@ describe("runs report", () => {
     expectKeyFree(root, html);
   });
 
-  it("tells an open run, and one that was undone", async () => {
+  it("reports an open run, and one that was rolled back", async () => {
     const root = expiredMaster();
     await killedAt(root, "run.between-pair", ...renewal);
     const open = await on(root, "runs", "report");
@@ -77,7 +78,7 @@ describe("runs report", () => {
     expectKeyFree(root, undone.out);
   });
 
-  it("speaks Chinese", async () => {
+  it("is available in Chinese", async () => {
     const root = expiredMaster();
     await on(root, ...renewal);
     const { out } = await runCli(["runs", "report", "--root", root, "--format", "html"], { lang: "zh" });
@@ -86,7 +87,7 @@ describe("runs report", () => {
     expect(out).toContain('<th scope="row">结果</th><td>成功</td>');
   });
 
-  it("does not know a run that never was", async () => {
+  it("rejects an unknown run", async () => {
     const root = expiredMaster();
     expect(await on(root, "runs", "report")).toMatchObject({ code: 1, out: "" });
   });

@@ -1,4 +1,4 @@
-// The runs of a node, as the operator sees them: list, show, prune; and the backup put back by hand, without the tool.
+// `runs list`, `show` and `prune` on a node, and restoring a backup manually without the tool.
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,15 +24,18 @@ import {
 
 const dayMs = 86_400_000;
 
-describe("the backup of a run, put back by hand", () => {
-  /** What the documents say: the whole folder, so that the live folders' modes and owners must survive too. */
+describe("the backup of a run, restored manually", () => {
+  /**
+   * Copies the whole directory, as documented, so the modes and owners of the live directories must be
+   * preserved too.
+   */
   function putBack(root: string): void {
     const [folder = ""] = runFolders(root);
     const [node = ""] = readdirSync(join(folder, "before"));
     execFileSync("cp", ["-a", `${join(folder, "before", node)}/.`, `${root}/`]);
   }
 
-  it("is the tree of before in bytes, mode, owner and time; a rollback afterwards does no harm", async () => {
+  it("matches the original tree in contents, mode, owner and time; a later rollback is harmless", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
@@ -45,7 +48,7 @@ describe("the backup of a run, put back by hand", () => {
     expectTidy(root, original);
   });
 
-  it("is there and whole when the run died in the middle of a pair", async () => {
+  it("is complete if the run died in the middle of a pair", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect((await killedAt(root, "run.between-pair", ...renewal)).signal).toBe("SIGKILL");
@@ -53,7 +56,7 @@ describe("the backup of a run, put back by hand", () => {
     await expectRolledBack(root, original);
   });
 
-  it("is closed to everybody else", async () => {
+  it("is inaccessible to other users", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect(await on(root, "renew", "--yes", "--key-algorithm", "ECDSA-P256")).toMatchObject({ code: 0 });
@@ -70,7 +73,7 @@ describe("the backup of a run, put back by hand", () => {
 });
 
 describe("runs list and show", () => {
-  it("say who, when, why, and how it ended, newest first", async () => {
+  it("show who, when, why and the outcome, newest first", async () => {
     const root = expiredMaster();
     expect(await on(root, "runs", "list")).toMatchObject({ code: 0, out: "No runs on this node.\n" });
     const words = [...renewal, "--ticket", "CHG-4711", "--reason", "expired on All Saints"];
@@ -97,7 +100,7 @@ describe("runs list and show", () => {
     expectNoKeys(root, [text, shown, last]);
   });
 
-  it("name a run that is not there", async () => {
+  it("report an unknown run by name", async () => {
     const root = expiredMaster();
     const result = await on(root, "runs", "show", "20200101T000000Z-000000");
     expect(result.code).not.toBe(0);
@@ -105,12 +108,12 @@ describe("runs list and show", () => {
     const none = await on(root, "rollback", "last", "--yes");
     expect(none.code).not.toBe(0);
     expect(none.err).toMatch(/^error: .*\n(hint: .*\n)+$/);
-    // Programs read it too, though no run began.
+    // Programs read this output too, although no run started.
     const data = await on(root, "rollback", "last", "--yes", "-o", "json");
     expect(JSON.parse(data.out)).toMatchObject({ type: "error", code: "run-unknown" });
   });
 
-  it("mean by last the newest run that was not abandoned, when it is about undoing", async () => {
+  it("resolve last to the newest run that was not abandoned for a rollback", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
@@ -174,7 +177,7 @@ describe("runs prune", () => {
     expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0 });
   });
 
-  it("never forgets an open run", async () => {
+  it("never deletes an open run", async () => {
     const root = expiredMaster();
     const original = wholeTree(root);
     expect((await killedAt(root, "run.between-pair", ...renewal)).signal).toBe("SIGKILL");

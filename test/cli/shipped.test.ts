@@ -1,4 +1,5 @@
-// What is shipped, as it is started: the launcher, the loader, the bundles. Whatever Node.js would load late has to be loadable there.
+// Starts the shipped launcher, loader and bundles. Everything that Node.js loads lazily must be loadable from
+// them.
 import { execFileSync, spawn } from "node:child_process";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -26,7 +27,10 @@ function run(...words: readonly string[]): Promise<ProcessResult> {
   return finished(spawn(join(home, "bin/perennial"), words, { env: environment }));
 }
 
-/** At a terminal of its own (script(1)), which shows everything in one stream; the answer is typed once the question is there. */
+/**
+ * Runs in a separate terminal (script(1)), which merges all output into one stream. The input is typed once
+ * the prompt appears.
+ */
 async function atTerminal(
   words: readonly string[],
   { question, answer }: { readonly question: string; readonly answer: string },
@@ -45,14 +49,14 @@ async function atTerminal(
 }
 
 describe("the shipped command", () => {
-  it("has no import() left: the loader's script could not do it", () => {
+  it("contains no import(), which the loader's script cannot run", () => {
     const bundles = readdirSync(join(home, "dist")).filter((name) => name.endsWith(".cjs"));
     expect(bundles).toContain("perennial.cjs");
     for (const name of bundles)
       expect(readFileSync(join(home, "dist", name), "latin1"), name).not.toMatch(/(?<![\w$.])import\(/);
   });
 
-  it("has in the file beside check every text that check leaves out, and none of them in check", () => {
+  it("has every text that the check bundle omits in late.cjs, and none of them in both", () => {
     const texts = (name: string): string => readFileSync(join(home, "dist", name), "latin1");
     const late: unknown = createRequire(import.meta.url)(join(home, "dist/late.cjs"));
     const asked = [...texts("check.cjs").matchAll(/require\("\.\/late\.cjs"\)\.(\w+)/g)].map(
@@ -85,7 +89,7 @@ describe("the shipped command", () => {
     expect(await run("check", ...options)).toMatchObject({ code: 3, err: "" });
   });
 
-  it("has no letter beyond ASCII, in regular expressions neither: the loader would read two or three others", () => {
+  it("contains only ASCII, even in regular expressions, because the loader would misread other characters", () => {
     const bundles = readdirSync(join(home, "dist")).filter((name) => name.endsWith(".cjs"));
     for (const name of bundles)
       expect(readFileSync(join(home, "dist", name), "utf8"), name).toMatch(/^\p{ASCII}*$/u);
@@ -94,7 +98,7 @@ describe("the shipped command", () => {
   it.each([
     ["en", "Only 'yes' will be accepted to go on: "],
     ["zh", "只有输入 yes 才会继续："],
-  ])("asks at a terminal, and does as it is answered (%s)", async (language, question) => {
+  ])("prompts on a terminal, and follows the answer (%s)", async (language, question) => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");
     const before = snapshotTree(tree);
     const words = ["renew", "apiserver", "--root", tree, "--lang", language];

@@ -1,4 +1,4 @@
-// Nodes of TKEStack's clusters: what is recognised, said, left alone, and left to people.
+// TKEStack nodes: what is detected, reported, left unchanged, and left to the operator.
 import { execFileSync } from "node:child_process";
 import { chmodSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -31,8 +31,8 @@ async function findingsOf(root: string, ...words: readonly string[]) {
   };
 }
 
-describe("a master of TKEStack", () => {
-  it("is recognised, and so is which of the platform's clusters it belongs to", async () => {
+describe("a TKEStack control-plane node", () => {
+  it("is detected, along with the platform cluster that it belongs to", async () => {
     const { perennial, findings } = await findingsOf(node());
     expect(perennial.profile).toBe("tkestack");
     expect(findings.find(({ code }) => code === "platform-recognised")?.params).toEqual({
@@ -47,7 +47,7 @@ describe("a master of TKEStack", () => {
     });
   });
 
-  it("keeps the platform's kubeconfig by token as it is, and says so once", async () => {
+  it("keeps the platform's token-based kubeconfig unchanged, and reports that once", async () => {
     const root = node();
     const { findings } = await findingsOf(root);
     expect(findings.filter(({ code }) => code === "token-kubeconfig-left")).toMatchObject([
@@ -72,7 +72,7 @@ describe("a master of TKEStack", () => {
     expect(words.out).toContain("EnsureRenewCerts");
   });
 
-  it("is no TKEStack's when nothing of it is there: kubeadm's profile fits, and --profile tkestack is refused", async () => {
+  it("is detected as kubeadm if it has no TKEStack files, and --profile tkestack is refused", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     expect((await findingsOf(root)).perennial.profile).toBe("kubeadm");
     const { findings } = await findingsOf(root, "--profile", "tkestack");
@@ -83,7 +83,7 @@ describe("a master of TKEStack", () => {
     expect(err).toContain(`perennial plan --profile kubeadm --root ${root}`);
   });
 
-  it("is left alone when the platform is older than 1.2.5, by its own file or the operator's word", async () => {
+  it("is not changed if its files or the operator specify a platform older than 1.2.5", async () => {
     const old = node({ cluster: "global", isOld: true });
     const { code, err } = await runCli(["plan", "--root", old], { now });
     expect(code).toBe(4);
@@ -103,48 +103,44 @@ describe("a master of TKEStack", () => {
 });
 
 describe("copies that only the API of TKEStack holds", () => {
-  it(
-    "are steps for people, in order, when their original is renewed, and no others",
-    needs("openssl"),
-    async () => {
-      const root = node();
-      const { manual = [], digest } = await planOf(root);
-      expect(manual).toEqual([
-        {
-          kind: "manual",
-          id: "m1/manual/tke-certs",
-          node: "m1",
-          name: "tke-certs",
-          source: "m1/apiserver-etcd-client",
-          store: "config-map",
-          namespace: "tke",
-          object: "certs",
-          certificate: "etcd.crt",
-          key: "etcd.key",
-          files: {
-            certificate: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
-            key: "/etc/kubernetes/pki/apiserver-etcd-client.key",
-          },
-          oldSerialHex: serialOf(join(root, "etc/kubernetes/pki/apiserver-etcd-client.crt")),
-          role: "global",
-          cluster: "global",
+  it("become ordered manual steps only if their original is renewed", needs("openssl"), async () => {
+    const root = node();
+    const { manual = [], digest } = await planOf(root);
+    expect(manual).toEqual([
+      {
+        kind: "manual",
+        id: "m1/manual/tke-certs",
+        node: "m1",
+        name: "tke-certs",
+        source: "m1/apiserver-etcd-client",
+        store: "config-map",
+        namespace: "tke",
+        object: "certs",
+        certificate: "etcd.crt",
+        key: "etcd.key",
+        files: {
+          certificate: "/etc/kubernetes/pki/apiserver-etcd-client.crt",
+          key: "/etc/kubernetes/pki/apiserver-etcd-client.key",
         },
-        expect.objectContaining({
-          id: "m1/manual/cluster-credential",
-          store: "cluster-credential",
-          certificate: "etcdAPIClientCert",
-          key: "etcdAPIClientKey",
-        }),
-      ]);
-      expect((await planOf(root, "apiserver")).manual).toBeUndefined();
-      const elsewhere = await planOf(node({ cluster: "cls-7x2k9" }));
-      expect(elsewhere.manual?.map(({ name }) => name)).toEqual(["cluster-credential"]);
-      // What people do is part of what is approved.
-      const { manual: _, ...without } = await planOf(root);
-      const { digestOfPlan } = await import("../../src/core/plan/digest.ts");
-      expect(digestOfPlan(without)).not.toBe(digest);
-    },
-  );
+        oldSerialHex: serialOf(join(root, "etc/kubernetes/pki/apiserver-etcd-client.crt")),
+        role: "global",
+        cluster: "global",
+      },
+      expect.objectContaining({
+        id: "m1/manual/cluster-credential",
+        store: "cluster-credential",
+        certificate: "etcdAPIClientCert",
+        key: "etcdAPIClientKey",
+      }),
+    ]);
+    expect((await planOf(root, "apiserver")).manual).toBeUndefined();
+    const elsewhere = await planOf(node({ cluster: "cls-7x2k9" }));
+    expect(elsewhere.manual?.map(({ name }) => name)).toEqual(["cluster-credential"]);
+    // Manual steps are part of what is approved.
+    const { manual: _, ...without } = await planOf(root);
+    const { digestOfPlan } = await import("../../src/core/plan/digest.ts");
+    expect(digestOfPlan(without)).not.toBe(digest);
+  });
 
   it("are in the plan, the runbook, the script and the closing lines, in both languages", async () => {
     const root = node();
@@ -168,7 +164,7 @@ describe("copies that only the API of TKEStack holds", () => {
   });
 
   it(
-    "are brought up to date by the commands, neighbours and all else kept",
+    "are updated by the commands, which preserve adjacent values and everything else",
     needs("kubectl", "openssl"),
     async () => {
       const root = node();
@@ -194,7 +190,7 @@ describe("copies that only the API of TKEStack holds", () => {
         etcdAPIClientCert: Buffer.from(pem("crt")).toString("base64"),
         etcdAPIClientKey: Buffer.from(pem("key")).toString("base64"),
       });
-      // APIs first; what does not mount it is left running.
+      // APIs come first. Workloads that do not mount it keep running.
       expect(scene.restarted()).toEqual(["deployment/tke-platform-api", "daemonset/tke-gateway"]);
     },
   );
@@ -207,7 +203,10 @@ function serialOf(path: string): string {
     .toLowerCase();
 }
 
-/** Stands for kubectl: two objects as files, as `kubectl get -o json` prints them; everything else is written down. */
+/**
+ * A fake kubectl that stores two objects as files, in the format of `kubectl get -o json`, and logs all other
+ * calls.
+ */
 async function kubectlScene(pki: string) {
   const folder = freshFolder();
   const work = join(folder, "work");

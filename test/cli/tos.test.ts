@@ -1,4 +1,5 @@
-// Transwarp TOS as its masters and its manager have it on their disks: one certificate for all, renewed with its CA, in every place that hands it out.
+// The files of Transwarp TOS control-plane nodes and their manager. One shared certificate is renewed with
+// its CA in every place that distributes it.
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +21,7 @@ const templates = "var/lib/transwarp-manager/master/content/meta/services/TOS/to
 function cluster(without = "") {
   const root = fixture("tos-expired");
   const folder = freshFolder();
-  // Every node has the folder in which runs are kept.
+  // Every node has the directory in which runs are stored.
   for (const name of names) mkdirSync(join(root, name, "var/lib"), { recursive: true });
   const file = join(folder, "cluster.yaml");
   const nodes = names
@@ -47,7 +48,7 @@ function certificateIn(pem: Uint8Array) {
 }
 
 describe("Transwarp TOS", () => {
-  it("tells on which nodes the CA has ended, and where its key is", async () => {
+  it("reports on which nodes the CA has expired, and where its key is", async () => {
     const { code, out } = await cluster().run("check", "-o", "json");
     expect(code).toBe(3);
     const { certificateAuthorities } = JSON.parse(out) as {
@@ -77,7 +78,7 @@ describe("Transwarp TOS", () => {
     expect(trees()).toEqual(before);
   });
 
-  it("names what cannot be reached, the database or the manager, and asks for no key instead", async () => {
+  it("names the unreachable database or manager, and does not ask for a key instead", async () => {
     const { root, run } = cluster();
     const folder = join(root, "manager/etc/transwarp-manager/master");
     mkdirSync(folder, { recursive: true });
@@ -91,7 +92,7 @@ describe("Transwarp TOS", () => {
     expect((await run("renew", "--skip-unreachable")).err).toContain("hint: name a file");
   });
 
-  it("leads to the manager where the cluster file lacks it", async () => {
+  it("points to the manager if the cluster file lacks it", async () => {
     const { root, run } = cluster("manager");
     expect((await run()).out).toMatch(/^Next:\n.*renew --authority etcd-ca.*\n.*the manager has the key/m);
     expect((await run("renew", "--authority", "etcd-ca")).err).toContain("hint: the manager has the key");
@@ -104,7 +105,7 @@ describe("Transwarp TOS", () => {
     expect((await cluster().run("check")).out).not.toContain("not looked at: the manager");
   });
 
-  it("names no outage where only the manager's copies have ended", async () => {
+  it("reports no outage if only the manager's copies have expired", async () => {
     const { root, run } = cluster();
     expect((await run()).out).toContain("the API server");
     expect((await run("renew", "--yes")).code).toBe(0);
@@ -114,12 +115,12 @@ describe("Transwarp TOS", () => {
     );
   });
 
-  it("says that the cluster file lacks a member of etcd", async () => {
+  it("reports that the cluster file lacks an etcd member", async () => {
     expect((await cluster("tos3").run("plan")).out).toContain("has 3 members, these nodes have 2");
     expect((await cluster().run("plan")).out).not.toContain("to the cluster file");
   });
 
-  it("does not call a copy of the CA kept that it writes", async () => {
+  it("does not list a CA copy as kept if the plan writes it", async () => {
     expect((await cluster().run("plan")).out).not.toMatch(/^Kept: .*etcd-ca\.pem/m);
   });
 
@@ -132,7 +133,7 @@ describe("Transwarp TOS", () => {
     for (const file of files) expect(out).toMatch(new RegExp(`one lies at \\S*/opt/kubernetes/${file}`));
   });
 
-  it("holds a certificate against its own node's CA where only the manager has the old one", async () => {
+  it("validates a certificate against its own node's CA if only the manager has the old one", async () => {
     const { root, run } = cluster("manager");
     const key = join(root, "manager", templates, "etcd-ca-key.pem");
     await run("renew", "--authority", "etcd-ca", "--authority-key", key, "--yes");
@@ -157,7 +158,7 @@ describe("Transwarp TOS", () => {
     expect(certificateIn(read("tos2", join(own, "etcd-ca.pem"))).notAfter).toBeGreaterThanOrEqual(notAfter);
   });
 
-  it("renews the CA for its own key and one certificate for all masters, and takes all of it back", async () => {
+  it("renews the CA with its existing key and one shared certificate, and rolls everything back", async () => {
     const { read, trees, run } = cluster();
     const before = trees();
     const [oldCa, oldLeaf] = ["etcd-ca.pem", "etcd.pem"].map((name) =>

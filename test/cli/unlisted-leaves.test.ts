@@ -173,8 +173,8 @@ describe("a certificate that a process names", () => {
 });
 
 // https://github.com/kubesphere/kubekey/issues/2310
-describe("KubeKey's etcd, whose ten years are over", () => {
-  it("has etcdctl's certificate renewed with the others, and is told whose lifetime shrinks", async () => {
+describe("KubeKey's etcd after its ten-year certificates have expired", () => {
+  it("has etcdctl's certificate renewed with the others, and shortened lifetimes reported", async () => {
     const root = await controlPlane();
     const ssl = "/etc/ssl/etcd/ssl";
     const tenYears = { ...expired, notBefore: expired.notAfter - 3650 * day };

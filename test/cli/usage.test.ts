@@ -1,4 +1,4 @@
-// Mistakes at the keyboard: exit 2, one `error:` line, a `hint:`, and nothing changed, in both languages.
+// Usage errors exit 2 with one `error:` line and a `hint:`, and change nothing, in both languages.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -83,9 +83,9 @@ describe.each(["en", "zh"] as const)("usage errors (%s)", (lang) => {
   });
 });
 
-describe("what is no mistake", () => {
+describe("other input", () => {
   it.each([["--version"], ["-V"], ["check", "--version"], ["help"], ["lab", "--help"], ["help", "lab"]])(
-    "%s %s is answered",
+    "%s %s is accepted",
     async (...words) => {
       const result = await runCli(words);
       expect({ code: result.code, err: result.err }).toEqual({ code: 0, err: "" });
@@ -93,13 +93,13 @@ describe("what is no mistake", () => {
     },
   );
 
-  it.each(["verify", "init"])("%s --help does not speak of restarts", async (command) => {
+  it.each(["verify", "init"])("%s --help does not mention restarts", async (command) => {
     const { out } = await runCli([command, "--help"]);
     expect(out).toContain("--probe");
     expect(out.replace(/nothing is\s+restarted/, "")).not.toMatch(/restart/);
   });
 
-  it("a tree that is no node is told by name", async () => {
+  it("names a tree that is not a node", async () => {
     const empty = fixture("kubeadm-valid/m1");
     rmSync(join(empty, "etc"), { recursive: true });
     const result = await runCli(["check", "--root", empty], { now: today });
@@ -115,7 +115,7 @@ describe("what is no mistake", () => {
     expect(result.err).toContain(path);
   });
 
-  it("a plan file of rubbish is refused", async () => {
+  it("an invalid plan file is refused", async () => {
     const path = join(root, "plan.json");
     for (const text of ["", "{", "[]", "{}", '{"format":"perennial/plan/v1"}', "\u0000".repeat(1000)]) {
       writeFileSync(path, text);

@@ -1,4 +1,5 @@
-// `verify` against listeners of our own on free ports: served serials, the API written to, the sweep, what files alone cannot say.
+// `verify` against test listeners on free ports: served serials, the API write check, the cluster scan, and
+// the limits of checking files alone.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:https";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -23,7 +24,7 @@ interface Pem {
 
 type Answer = (request: IncomingMessage, response: ServerResponse) => void;
 
-/** Asks for client certificates, as the API server does, and leaves it to the answer whether it had to be one. */
+/** Requests client certificates like the API server, and leaves it to the handler whether one is required. */
 async function listen(
   pair: Pem,
   ca: Buffer,
@@ -50,7 +51,7 @@ interface Cluster {
   readonly nodes?: readonly object[];
   readonly pods?: readonly object[];
   readonly log?: string;
-  /** Pods (`NAMESPACE/NAME`) behind the one APIService there is; a number is what the list is answered with. */
+  /** Pods (`NAMESPACE/NAME`) behind the only APIService. A number is the status code for the list request. */
   readonly backends?: readonly string[] | number;
   readonly writeStatus?: number;
 }
@@ -102,7 +103,7 @@ interface Running {
   readonly calls: readonly Call[];
 }
 
-/** A node whose API server listens where its manifest says; of the other processes nothing listens. */
+/** A node whose API server listens on the address in its manifest. No other process listens. */
 async function node(cluster: Cluster = {}, served?: (root: string) => Promise<Pem>): Promise<Running> {
   const root = await controlPlane();
   const calls: Call[] = [];
@@ -181,7 +182,7 @@ function outcomesOf({ proofs }: Answered, kind: string): readonly string[] {
 }
 
 describe("verify", () => {
-  it("says that files prove nothing, and changes nothing", async () => {
+  it("reports that files alone verify nothing, and changes nothing", async () => {
     const root = await controlPlane();
     expect(await runCli(["verify", "--root", root], { now: today })).toMatchObject({
       code: 2,
@@ -192,7 +193,7 @@ describe("verify", () => {
     });
   });
 
-  it("compares what the API server serves with its file, and proves that it takes a write", async () => {
+  it("compares the API server's served certificate with its file, and verifies that it accepts a write", async () => {
     const { root, calls } = await node();
     const answer = await verified(root);
     const served = answer.proofs.find(({ subject }) => /^kube-apiserver 127\.0\.0\.1:\d+$/.test(subject));
@@ -218,7 +219,7 @@ describe("verify", () => {
     expect(calls.filter(({ method }) => method !== "GET")).toEqual([]);
   });
 
-  it("names a process that still serves the certificate of before: old in memory", async () => {
+  it("reports a process that still serves the old certificate from memory", async () => {
     const end = today + day;
     const { root } = await node({}, async (tree) => {
       const pair = await makeLeaf(authorityIn(tree, "ca"), "ECDSA-P256", { ...apiserverLeaf, notAfter: end });
@@ -231,7 +232,7 @@ describe("verify", () => {
       severity: "warning",
       params: { consumer: "kube-apiserver", path: "/etc/kubernetes/pki/apiserver.crt", notAfter: end },
     });
-    // No runtime is below this root, so since when it runs is not known; that it listens is.
+    // This root has no runtime, so the start time of the process is unknown. It is only known to listen.
     expect(
       answer.findings.find(({ code, name }) => code === "process-unseen" && name === "kube-apiserver"),
     ).toMatchObject({
@@ -239,7 +240,7 @@ describe("verify", () => {
     });
   });
 
-  it("tells listeners that are away and an API that refuses writes", async () => {
+  it("reports listeners that are down and an API that rejects writes", async () => {
     const { root } = await node({ writeStatus: 507 });
     const answer = await verified(root);
     const away = answer.findings.filter(({ code }) => code === "endpoint-unreachable");
@@ -255,7 +256,7 @@ describe("verify", () => {
     });
   });
 
-  it("sweeps nodes, pods and the newest log lines, hostile ones made harmless", async () => {
+  it("scans nodes, pods and the newest log lines, and escapes malicious lines", async () => {
     const { root } = await node({
       nodes: [
         {
@@ -301,7 +302,7 @@ describe("verify", () => {
     expect(out).toContain("验证项");
   });
 
-  it("finds pods behind APIServices that run for a year, and no other old ones", async () => {
+  it("finds pods behind APIServices that have run for a year, and no other old pods", async () => {
     const pod = (name: string, startedAt: number): object => ({
       metadata: { namespace: "kube-system", name },
       spec: { nodeName: "w1" },
@@ -353,7 +354,7 @@ describe("verify", () => {
     ]);
   });
 
-  it("says when APIServices could not be looked at; an API server without them is no reason", async () => {
+  it("reports when APIServices could not be checked, but not if the API server has none", async () => {
     const incomplete = async (backends: number): Promise<readonly unknown[]> => {
       const { findings } = await verified((await node({ backends })).root);
       return findings.filter(({ code }) => code === "sweep-incomplete").map(({ params }) => params["what"]);
@@ -362,7 +363,7 @@ describe("verify", () => {
     expect(await incomplete(404)).toEqual([]);
   });
 
-  it("prints the proofs for people", async () => {
+  it("prints the verification results as text", async () => {
     const { root } = await node();
     const { out } = await runCli(["verify", "--root", root, "--probe"], { now: today });
     expect(out).toMatch(/^kube-apiserver 127\.0\.0\.1:\d+ +proved +as on disk, serial [0-9a-f]+, until /m);
@@ -371,7 +372,7 @@ describe("verify", () => {
     expect(out).toMatch(/^\d+ proved on the running node, \d+ failed, \d+ not looked at$/m);
   });
 
-  it("asks etcd with a certificate of its own making", needs("etcd", "etcdctl"), async () => {
+  it("queries etcd with a client certificate that it generates", needs("etcd", "etcdctl"), async () => {
     const { root } = await node();
     const tls = {
       certificate: pki(root, "etcd/server.crt"),
