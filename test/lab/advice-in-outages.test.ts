@@ -1,4 +1,5 @@
-// Advice that takes an outage of its own, typed on a lab of three masters. It takes minutes, and runs with PERENNIAL_TEST_FULL=1.
+// Runs advice that needs a separate outage on a lab of three control-plane nodes. It takes minutes, and runs
+// with PERENNIAL_TEST_FULL=1.
 import { spawn } from "node:child_process";
 import { appendFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,13 +14,13 @@ import { needs } from "../support/prerequisites.ts";
 import { bootMachine } from "../support/systemd-machine.ts";
 import { localShell, type Shell, typeAdvice } from "../support/type-advice.ts";
 
-describe.sequential("what is advised to three masters", needs("full-run", "lab-hosts"), () => {
+describe.sequential("advice for three control-plane nodes", needs("full-run", "lab-hosts"), () => {
   let lab: FaultLab;
   const ask =
     (...words: readonly string[]) =>
     () =>
       runCli(lab.words(...words));
-  /** On a terminal of the host, where a question gets a yes. */
+  /** Runs on a terminal of the host, and confirms every prompt. */
   const on =
     (host: string): Shell =>
     (command) => {
@@ -49,7 +50,7 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
   });
   afterEach(() => lab.down());
 
-  it("closes a killed run whose file a colleague has rewritten, and the next renewal proves", async () => {
+  it("closes a killed run whose file a colleague has rewritten, and the next renewal is verified", async () => {
     const [first] = lab.order();
     const file = "etc/kubernetes/scheduler.conf";
     const renewal = ["renew", "scheduler.conf", "--yes"];
@@ -66,7 +67,7 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
     await proved();
   });
 
-  it("brings back a member whose own certificates have ended, and for which a gate stays shut", async () => {
+  it("recovers a member whose expired certificates make a gate fail", async () => {
     expire("m3");
     lab.kill("m3", "etcd");
     const plan = await lab.hurriedPlan({ gate: 3 }, "scheduler.conf");
@@ -77,35 +78,39 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
     await proved();
   });
 
-  it("leads from one master, whose etcd gives no snapshot, to the renewal of all", async () => {
+  it("leads from one node whose etcd cannot take a snapshot to the renewal of all nodes", async () => {
     await lab.outage();
     const failed = await answerOn("m1", "renew --yes --accept-outage");
     const said = await typeAdvice("error snapshot-failed: perennial init, perennial renew", failed, {
       shell: on("m1"),
     });
-    // This terminal tells no width, which is no reason to break lines.
+    // This terminal reports no width, which must not cause line wrapping.
     expect(said).toContain("all masters, in this one plan");
     await proved();
   });
 
-  it("has the client for the snapshot signed where the key of etcd's CA is", needs("openssl"), async () => {
-    expire("m1");
-    const team = caTeamOf(lab.path("m1", ""), "etcd/ca");
-    const refused = await answerOn("m1", "plan");
-    const advice = "refusal snapshot-impossible: perennial renew";
-    const shell = on("m1");
-    await typeAdvice(advice, refused, { shell, only: /--csr-dir/, fill: { DIR: "/requests" } });
-    lab.ssh("m1", "mkdir /answers");
-    signAll({ ...team, requests: lab.path("m1", "requests"), answers: lab.path("m1", "answers") });
-    expect(
-      await typeAdvice(advice, refused, { shell, only: /--signed/, fill: { DIR: "/answers" } }),
-    ).toContain("etcd saved and read back");
-    expect(await answerOn("m1", "renew --yes")).toMatchObject({ code: 0 });
-    expect(await answerOn("m1", "check")).toMatchObject({ code: 0 });
-    await proved();
-  });
+  it(
+    "has the snapshot's client certificate signed where the etcd CA key is stored",
+    needs("openssl"),
+    async () => {
+      expire("m1");
+      const team = caTeamOf(lab.path("m1", ""), "etcd/ca");
+      const refused = await answerOn("m1", "plan");
+      const advice = "refusal snapshot-impossible: perennial renew";
+      const shell = on("m1");
+      await typeAdvice(advice, refused, { shell, only: /--csr-dir/, fill: { DIR: "/requests" } });
+      lab.ssh("m1", "mkdir /answers");
+      signAll({ ...team, requests: lab.path("m1", "requests"), answers: lab.path("m1", "answers") });
+      expect(
+        await typeAdvice(advice, refused, { shell, only: /--signed/, fill: { DIR: "/answers" } }),
+      ).toContain("etcd saved and read back");
+      expect(await answerOn("m1", "renew --yes")).toMatchObject({ code: 0 });
+      expect(await answerOn("m1", "check")).toMatchObject({ code: 0 });
+      await proved();
+    },
+  );
 
-  it("shows the journal of a kubelet that does not report, and goes on", needs("systemd"), async () => {
+  it("shows the journal of a kubelet that does not report, and resumes", needs("systemd"), async () => {
     await lab.outage();
     const plan = await lab.hurriedPlan({ gate: 60, ready: 8 });
     const run = await lab.heldAt("run.before-ready:1", ["apply", plan, "--yes", "-o", "json"]);
@@ -115,7 +120,7 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
     run.letGo();
     const waiting = await run.ended;
 
-    // The lab's hosts have no journal: a unit of a real systemd says what that kubelet has said.
+    // The lab's hosts have no journal, so a unit of a real systemd replays that kubelet's log.
     const node = await bootMachine(freshFolder());
     onTestFinished(node.stop);
     const said = readFileSync(lab.path("m3", "var/log/messages"), "utf8").trim();
@@ -134,7 +139,7 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
   it.each([
     ["N", "3"],
     ["0", "0"],
-  ])("goes on without a node that stays silent, by --min-ready %s", async (word, N) => {
+  ])("continues without an unresponsive node with --min-ready %s", async (word, N) => {
     // Two nodes that the API server knows, and that never report.
     for (const name of ["w1", "w2"])
       lab.etcd("m1", "put", `/registry/api/v1/nodes/${name}`, JSON.stringify({ metadata: { name } }));
@@ -147,9 +152,9 @@ describe.sequential("what is advised to three masters", needs("full-run", "lab-h
     await lab.untilWell();
   });
 
-  it("shows the members and promotes a learner with the node's own etcdctl, where no container is known", async () => {
+  it("lists the members and promotes a learner with the node's etcdctl if no container is known", async () => {
     const url = `https://${lab.lab().hosts[0]!.address}`;
-    // etcd takes no member in before the others have been in touch for five seconds.
+    // etcd accepts a new member only after the others have been connected for five seconds.
     const add = () => lab.etcd("m1", "member", "add", "new", "--learner", `--peer-urls=${url}:2480`);
     const settings = (await vi.waitFor(add, { timeout: 60_000, interval: 500 })).match(/^ETCD_.*/gm)!;
     const flags = [

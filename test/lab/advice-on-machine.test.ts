@@ -1,5 +1,5 @@
-// What is advised about journals, units and the clock, typed on a terminal of a machine with a real systemd and the files of a kubeadm master.
-// Its kubelet is a unit that says lines of the real one.
+// Runs the advice about journals, units and the clock on a machine with a real systemd and the files of a
+// kubeadm control-plane node. Its kubelet is a unit that logs lines of the real one.
 import { execFileSync } from "node:child_process";
 import { copyFileSync, existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -47,7 +47,7 @@ describe("a machine with systemd", needs("systemd"), () => {
   );
   afterAll(() => node?.stop());
 
-  it("has no unit but the test's, and cannot change this machine's settings or programs", async () => {
+  it("has only the test's units, and cannot change this machine's settings or programs", async () => {
     const units = await node.must("systemctl list-units --type=service --plain --no-legend");
     expect(units.match(/^\S+/gm)).toEqual(["kubelet.service", "systemd-journald.service"]);
     expect(
@@ -56,7 +56,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     await expect(node.shell("journalctl -u kubelet")).rejects.toThrow("A PAGER WAITS");
   });
 
-  it("shows what the kubelet says of its files, on the node and from its disk elsewhere", async () => {
+  it("shows the kubelet's log about its files, on the node and from its disk on another machine", async () => {
     await breaks["a manifest is no YAML"]!(node.root);
     await breaks["the kubelet's rotation is overdue"]!(node.root);
     const found = await answer("check");
@@ -70,7 +70,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     expect(await typeAdvice("finding kubelet-config-broken: journalctl", ofDisk)).toContain(kubeletLines[0]);
   });
 
-  it("restarts the kubelet where that is advised", async () => {
+  it("restarts the kubelet as advised", async () => {
     const pids = [await node.must(kubeletPid)];
     const restarted = async () => pids.push(await node.must(`systemctl reset-failed; ${kubeletPid}`));
     const configure = (line: string) =>
@@ -91,7 +91,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     expect((await answer("plan kubelet.conf")).out).not.toContain("process-not-startable");
   });
 
-  it("has a unit seen, stopped and started by the driver, and shows the journal of that unit where it fails", async () => {
+  it("lets the driver query, stop and start a unit, and shows the unit's journal on failure", async () => {
     await service(
       "etcd3",
       "ExecStartPre=/bin/sh -c '! cat /trouble 2>/dev/null'",
@@ -135,7 +135,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     );
   });
 
-  it("is asked itself after a diagnosis elsewhere", async () => {
+  it("is diagnosed directly after a diagnosis on another machine", async () => {
     const input = Buffer.from("x509: certificate has expired or is not yet valid");
     const elsewhere = (root: string) => runCli(["diagnose", "-", "--root", root, "-o", "json"], { input });
     expect(
@@ -146,7 +146,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     ).toContain("kubelet");
   });
 
-  it("is checked as the host of another master's etcd", async () => {
+  it("is checked as the etcd host of another control-plane node", async () => {
     const root = await controlPlane({ issuedAt });
     rmSync(join(root, "etc/kubernetes/manifests/etcd.yaml"));
     edit(
@@ -159,7 +159,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     expect(await typeAdvice("finding external-etcd: perennial check", told, node)).toContain("etcd-peer");
   });
 
-  it("shows its runtimes, manifests and kubelet where a process is not found", async () => {
+  it("shows its runtimes, manifests and kubelet if a process is not found", async () => {
     const processes = openProcesses({
       host: localHost({ name: "m1" }),
       root: node.root,
@@ -189,7 +189,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     );
   });
 
-  it("shows the journal of an etcd that refuses a call", needs("etcd"), async () => {
+  it("shows the journal of an etcd that rejects a request", needs("etcd"), async () => {
     copyFileSync(programPath("etcd"), join(node.root, "own/etcd"));
     await service(
       "etcd",
@@ -213,7 +213,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     );
   });
 
-  it("has its journal diagnosed whole after a shortened line, a picture, and a file of the journal", async () => {
+  it("has its full journal diagnosed after an elided line, a screenshot, and a journal file", async () => {
     await node.must("echo 'failed to run Kubelet: running with swap on is not supported' >> /said");
     const cause = "swapon --show";
     const shortened = await diagnosed("Hint: Some lines were ellipsized, use -l to show in full.");
@@ -225,7 +225,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       );
   });
 
-  it("runs the daemon by the unit that is shipped, and restarts it for its first users", async () => {
+  it("runs the daemon with the shipped unit, and restarts it for its first users", async () => {
     const unit = readFileSync(join(import.meta.dirname, "../../deploy/perennial.service"), "utf8");
     node.put(
       "/etc/systemd/system/perennial.service",
@@ -236,7 +236,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       "/etc/perennial/clusters/c.yaml",
       "{apiVersion: perennial/v1, kind: Cluster, name: c, nodes: [{name: m1, root: /srv/m1}]}",
     );
-    // What a package has beside the bundle.
+    // The files that a package contains in addition to the bundle.
     node.put("/opt/perennial/web/index.html", "<!doctype html>");
     const sqlite = "node-sqlite3-wasm.wasm";
     copyFileSync(
@@ -280,7 +280,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     expect(await typeAdvice("step as-root: sudo", closed, { shell })).toMatch(/perennial renew.*\n$/);
   });
 
-  it("has kubeadm make what cannot be renewed", needs("kubernetes"), async () => {
+  it("lets kubeadm create what cannot be renewed", needs("kubernetes"), async () => {
     // Each kubeadm accepts only recent versions of its API and of Kubernetes.
     const apiVersion = await node.must(`${assets}/kubeadm config print init-defaults | grep -m1 ^apiVersion`);
     const version = await node.must(`${assets}/kubeadm version -o short`);
@@ -309,7 +309,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     await node.must("tar -xf /healthy.tar etc/kubernetes/manifests; perennial check");
   });
 
-  describe("and a clock that is wrong", needs("gcc", "c-headers", "dbus-daemon"), () => {
+  describe("with a wrong clock", needs("gcc", "c-headers", "dbus-daemon"), () => {
     const back =
       (...words: readonly string[]) =>
       () =>
@@ -319,11 +319,11 @@ describe("a machine with systemd", needs("systemd"), () => {
         });
     const ownClock = "export LD_PRELOAD=/own-kernel.so";
     const early = back("check");
-    // Provoked once, and typed with chrony as well.
+    // These errors are triggered once, and their advice is also run with chrony.
     let stepped: CliResult;
     let refused: CliResult;
 
-    // Nothing below is typed unless the kernel would refuse it.
+    // The commands below run only if the kernel would deny them.
     beforeAll(async () => {
       const sysTime = 1n << 25n;
       const sets = (await node.shell("grep -h ^Cap /proc/1/status /proc/self/status")).out.match(
@@ -361,7 +361,7 @@ describe("a machine with systemd", needs("systemd"), () => {
     });
 
     it("shows its time", async () => {
-      // Nothing was written on it since its certificates were young.
+      // Nothing has been written on this node since shortly after its certificates were issued.
       const silent = await controlPlane({ issuedAt: issuedAt - 500 * day });
       await localShell()(`find ${silent} -exec touch -h -d '400 days ago' {} +`);
       const ahead = (...words: readonly string[]) => runCli([...words, "--root", silent, "-o", "json"]);
@@ -378,7 +378,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       );
     });
 
-    it("is no reason to refuse once date has set it", async () => {
+    it("is no longer refused once date has set the clock", async () => {
       const plan = () => node.sh(`${ownClock}; perennial plan apiserver -o json`);
       const typing = {
         shell: (command: string) => node.shell(`${ownClock}; ${command}`),
@@ -406,7 +406,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       );
     });
 
-    it("shows its time after it was set in the middle of a run", async () => {
+    it("shows its time after the clock was set during a run", async () => {
       node.put("/clock", "0");
       const run = node.sh(
         `${ownClock}; PERENNIAL_FAILPOINT=run.after-issue:1:hold=/held perennial renew apiserver --no-probe --yes -o json`,
@@ -418,11 +418,11 @@ describe("a machine with systemd", needs("systemd"), () => {
       expect(await typeAdvice("error clock-stepped: date", stepped, node)).toContain("UTC");
     });
 
-    it("shows its time by chronyc", needs("chronyd"), async () => {
+    it("shows its time with chronyc", needs("chronyd"), async () => {
       for (const name of ["chronyd", "chronyc"])
         copyFileSync(findProgram(name)!, join(node.root, "own", name));
       node.put("/chrony.conf", "local stratum 7\nport 0");
-      // With -x it leaves the clock alone.
+      // With -x, chronyd does not adjust the clock.
       await service("chronyd", "Type=forking", "ExecStart=/usr/local/bin/chronyd -x -u root -f /chrony.conf");
       for (const [advice, told] of [
         ["finding certificate-not-yet-valid: chronyc", early],
@@ -432,7 +432,7 @@ describe("a machine with systemd", needs("systemd"), () => {
         expect(await typeAdvice(advice, told, node)).toMatch(/Stratum +: 7\n.*System time/s);
     });
 
-    it("is no reason to refuse once chronyc has stepped it", needs("chronyd"), async () => {
+    it("is no longer refused once chronyc has stepped the clock", needs("chronyd"), async () => {
       // The chronyd with the right time becomes the server of one with the wrong time.
       node.put(
         "/chrony.conf",
@@ -460,7 +460,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       expect(await plan()).not.toContain('"clock-');
     });
 
-    it("has its own swap turned off, by a process that may not touch the real one", async () => {
+    it("has its swap turned off by a process that cannot affect the real swap", async () => {
       node.put("/swaps", "Filename\tType\tSize\tUsed\tPriority\n/swap.img\tfile\t1024\t0\t-2");
       node.put("/etc/fstab", "");
       const shell = (command: string) =>

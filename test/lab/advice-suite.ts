@@ -1,4 +1,4 @@
-// What runs advise that fail or are refused on a running host, typed there. Each test leaves the host well.
+// Runs the advice of failed or refused runs on a running host. Each test leaves the host healthy.
 import { appendFileSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -12,7 +12,7 @@ export function describeAdvice(root: string): void {
   const live = (...words: readonly string[]) => [...words, "--root", root, "--probe"];
   const renewal = live("renew", "scheduler.conf", "--yes");
 
-  /** A file is away from the failpoint on, and back before the advice is typed. */
+  /** A file is removed at the failpoint and restored before the advice is run. */
   function without(name: string, point: string, words = renewal) {
     const [path, aside] = [join(root, "etc/kubernetes", name), join(root, "aside")];
     return async () => {
@@ -33,13 +33,13 @@ export function describeAdvice(root: string): void {
     writeFileSync(pki(root, "etcd/healthcheck-client.key"), keyPem(pair));
   }
 
-  describe("what is advised on a running host", () => {
+  describe("advice on a running host", () => {
     afterEach(async () => {
       const verify = () => runCli(live("verify"));
       await expect.poll(verify, { interval: 500 }).toMatchObject({ code: 0 });
     });
 
-    it("verifies it", async () => {
+    it("verifies the host", async () => {
       const said = await typeAdvice("error needs-probe: perennial verify", () =>
         runCli(["verify", "--root", root]),
       );
@@ -49,7 +49,7 @@ export function describeAdvice(root: string): void {
     it.each([
       "error probe-needed: perennial resume",
       "error probe-needed: perennial rollback, perennial renew",
-    ] as const)("ends a run that was killed: %s", async (advice) => {
+    ] as const)("closes a run that was killed: %s", async (advice) => {
       await spawnCli(renewal, { PERENNIAL_FAILPOINT: "run.after-all-staged" });
       await typeAdvice(advice, () => runCli(["resume", "--root", root]));
     });
@@ -63,7 +63,7 @@ export function describeAdvice(root: string): void {
       ["error bounce-failed: perennial rollback", "controller-manager.conf", "run.before-bounce"],
       ["error live-proof-failed: perennial verify, perennial resume", "admin.conf", "run.before-prove-live"],
       ["error live-proof-failed: perennial rollback", "admin.conf", "run.before-prove-live"],
-    ] as const)("ends a run that failed: %s", async (advice, name, point) => {
+    ] as const)("closes a run that failed: %s", async (advice, name, point) => {
       await expireOne();
       await typeAdvice(advice, without(name, point, live("renew", name, "etcd-healthcheck-client", "--yes")));
       if (advice.endsWith("rollback")) await runCli(["renew", "--yes", "--root", root]);
@@ -78,7 +78,7 @@ export function describeAdvice(root: string): void {
       writeFileSync(pki(root, "ca.crt"), alone);
     });
 
-    it("ends a rollback whose process did not come back", async () => {
+    it("finishes a rollback whose process did not restart", async () => {
       await runCli(renewal);
       const undoing = without(
         "manifests/kube-scheduler.yaml",

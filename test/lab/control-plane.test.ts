@@ -1,4 +1,4 @@
-// Trees made from scratch: as healthy as kubeadm's own on their first day, and expired when they are meant to be.
+// Generated trees are as healthy as kubeadm's on their first day, and expire when they should.
 import { mkdtempSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,8 +23,8 @@ async function findings(directory: string, now: number): Promise<readonly string
   return all.map(({ severity, code, name }) => `${severity} ${code} ${name}`);
 }
 
-describe("a control plane made from scratch", () => {
-  it("has no finding from warning up on its first day", async () => {
+describe("a generated control plane", () => {
+  it("has no finding of severity warning or higher on its first day", async () => {
     const found = await findings(await made(), issuedAt + day);
     expect(found.filter((line) => !line.startsWith("info"))).toEqual([]);
   });
@@ -34,12 +34,12 @@ describe("a control plane made from scratch", () => {
     expect(await findings(directory, issuedAt + day)).toEqual(["info holds-system-masters super-admin.conf"]);
   });
 
-  it("is expired after its validity: ten certificates, the kubelet's and the copy", async () => {
+  it("expires after its validity period: ten certificates, the kubelet's and the copy", async () => {
     const found = await findings(await made({ validitySeconds: 3600 }), issuedAt + day);
     expect(found.filter((line) => line.startsWith("critical certificate-expired"))).toHaveLength(12);
   });
 
-  it("keeps keys and kubeconfigs to their owner", async () => {
+  it("restricts keys and kubeconfigs to their owner", async () => {
     const directory = await made({ kubelet: "embedded" });
     const mode = (path: string): number => statSync(join(directory, path)).mode & 0o777;
     expect(mode("etc/kubernetes/pki/ca.key")).toBe(0o600);

@@ -1,4 +1,5 @@
-// A real etcd that was started as its unit says: saved, renewed under its feet, and proved by what its listeners present.
+// A real etcd, started as its unit specifies, is snapshotted, renewed while running, and verified through its
+// listeners.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +15,7 @@ afterAll(() => {
   for (const child of running) child.kill("SIGKILL");
 });
 
-/** The one member of its cluster, on loopback; returns its flags as the node sees them. */
+/** Starts a single-member cluster on loopback, and returns its flags as the node sees them. */
 async function alone(root: string): Promise<readonly string[]> {
   const [client, peer] = await freePorts(2);
   const file = join(root, "etc/systemd/system/etcd.service");
@@ -30,7 +31,7 @@ describe("a running etcd outside of pods", needs("lab"), () => {
   it("presents its new pair to clients and peers without a restart", async () => {
     const root = etcdUnitHost("m1", "flags");
     const flags = await alone(root);
-    // It has expired: a first renewal is one of files.
+    // It has expired, so the first renewal changes files only.
     expect((await runCli(["renew", "--root", root, "--yes"])).code).toBe(0);
     mkdirSync(join(root, "var/lib/etcd"), { recursive: true, mode: 0o700 });
     symlinkSync("/proc", join(root, "proc"));

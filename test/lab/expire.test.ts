@@ -1,4 +1,5 @@
-// A lab of one host with docker: its pods through docker, and the day that `lab expire` chooses, with what ends on it.
+// A single-host lab with docker: its pods, the date that `lab expire` chooses, and which certificates expire
+// then.
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -31,7 +32,7 @@ const leafs = [
 
 const read = (path: string): X509Certificate => new X509Certificate(readFileSync(join(pki, path)));
 
-/** `YYYY-MM-DDTHH:MM:SSZ`, the ends of the certificates named, each once. */
+/** Returns the distinct expiry dates of the named certificates, as `YYYY-MM-DDTHH:MM:SSZ`. */
 function endsOf(paths: readonly string[]): readonly string[] {
   return [...new Set(paths.map((path) => written(Date.parse(read(path).validTo))))];
 }
@@ -49,7 +50,7 @@ function keys(): Record<string, string> {
   return Object.fromEntries(Object.entries(snapshotTree(pki)).filter(([path]) => /\.(key|pub)$/.test(path)));
 }
 
-describe.sequential("the end of a lab's certificates", needs("lab"), () => {
+describe.sequential("the expiry date of a lab's certificates", needs("lab"), () => {
   beforeAll(async () => {
     const words = ["--pace", "0.05", "--key-algorithm", "ECDSA-P256", "--runtime", "docker"];
     const up = await lab("up", ...words);
@@ -60,7 +61,7 @@ describe.sequential("the end of a lab's certificates", needs("lab"), () => {
 
   describeRuntime(dir, { name: "docker", endpoint: null, socket: "var/run/docker.sock" });
 
-  it("is the day of --at, for every leaf and no authority; keys stay", async () => {
+  it("is set by --at for every leaf certificate and no CA; keys are kept", async () => {
     const [before, ends] = [keys(), endsOf(authorities)];
     const at = written(Date.now() - 3 * day);
     const expired = await lab("expire", "--at", at);
@@ -75,7 +76,7 @@ describe.sequential("the end of a lab's certificates", needs("lab"), () => {
       expect(read(path).checkIssued(read(path.includes("etcd") ? "etcd/ca.crt" : "ca.crt"))).toBe(true);
   });
 
-  it("may lie ahead: everything runs, and check counts the days", async () => {
+  it("may be in the future: everything keeps running, and check shows the days left", async () => {
     const at = written(Date.now() + 5 * day);
     expect((await lab("expire", "--at", at)).code).toBe(0);
     expect(endsOf(leafs)).toEqual([at]);
@@ -85,7 +86,7 @@ describe.sequential("the end of a lab's certificates", needs("lab"), () => {
     await expect.poll(async () => (await lab("status")).code, { timeout: 180_000, interval: 700 }).toBe(0);
   });
 
-  it("with --ca is the authorities' too: a plain renewal is refused, and what check says next mends them", async () => {
+  it("applies to the CAs too with --ca: a plain renewal is refused, and the next step of check fixes them", async () => {
     const before = keys();
     const at = written(Date.now() - 2 * day);
     expect((await lab("expire", "--ca", "--at", at)).code).toBe(0);
@@ -113,7 +114,7 @@ describe.sequential("the end of a lab's certificates", needs("lab"), () => {
     );
   });
 
-  it("cannot be chosen without the keys of the CAs: refused, nothing is touched", async () => {
+  it("cannot be set without the CA keys, and nothing is changed", async () => {
     const key = join(root, "etc/kubernetes/pki/front-proxy-ca.key");
     const bytes = readFileSync(key);
     rmSync(key);
@@ -126,7 +127,7 @@ describe.sequential("the end of a lab's certificates", needs("lab"), () => {
     writeFileSync(key, bytes, { mode: 0o600 });
   });
 
-  it("is no day at all when --at is none: nothing is touched", async () => {
+  it("is rejected if --at is not a date, and nothing is changed", async () => {
     const before = snapshotTree(join(root, "etc/kubernetes"));
     expect((await lab("expire", "--at", "yesterday-ish")).code).toBe(2);
     expect(snapshotTree(join(root, "etc/kubernetes"))).toEqual(before);

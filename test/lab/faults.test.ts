@@ -1,5 +1,5 @@
-// What goes wrong between three masters with IPv6 addresses, one fault after the other on one lab: each is refused, or stops where it is
-// and goes on. The members' own faults are in member-faults.test.ts.
+// Injects one failure after another into a lab of three control-plane nodes with IPv6 addresses. Each run is
+// refused, or stops and can be resumed. Failures of etcd members are in member-faults.test.ts.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import {
@@ -25,7 +25,7 @@ const scheduler = "etc/kubernetes/scheduler.conf";
 const client = "etc/kubernetes/pki/etcd/healthcheck-client";
 const renewal = ["renew", "scheduler.conf", "--yes"] as const;
 
-/** Programs of the host's own come first in its PATH. */
+/** Overrides a program on a host, whose own programs come first in its PATH. */
 function replaceProgram(host: string, name: string, script: string): () => void {
   const path = lab.path(host, `lab/sbin/${name}`);
   writeFileSync(path, `#!/bin/sh\n${script}\n`);
@@ -33,17 +33,17 @@ function replaceProgram(host: string, name: string, script: string): () => void 
   return () => rmSync(path);
 }
 
-describe.sequential("three masters with something wrong", needs("lab-hosts"), () => {
+describe.sequential("failures on three control-plane nodes", needs("lab-hosts"), () => {
   beforeAll(async () => {
     expect(await lab.up("--ipv6")).toMatchObject({ code: 0, err: "" });
   }, 900_000);
   afterAll(() => lab.down(), 60_000);
-  // One fault is not the next test's.
+  // Keeps one test's failure from affecting the next.
   afterEach(async ({ task }) => {
     if (task.result?.state === "fail") await lab.heal();
   }, 900_000);
 
-  it("have IPv6 addresses: the endpoint, the nodes, their certificates and their flags", async () => {
+  it("the endpoint, the nodes, their certificates and their flags use IPv6 addresses", async () => {
     const { endpoint, hosts } = await lab.status();
     for (const address of [endpoint, ...hosts.map((host) => host.address)]) expect(address).toMatch(/^fd/);
     for (const { name, address } of hosts) {
@@ -54,7 +54,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
     }
   });
 
-  it("fault 36: one clock is ten minutes ahead: refused before anything, the node named", long, async () => {
+  it("refuses to start if one clock is ten minutes ahead, and names the node", long, async () => {
     const before = lab.files(scheduler);
     const repair = replaceProgram("m2", "date", 'exec /bin/date -d "+600 seconds" "$@"');
     const { code, err } = await lab.perennial(...renewal);
@@ -65,7 +65,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   });
 
   it(
-    "fault 12: a file was changed since the plan: it is named, as data with both hashes, and nothing is written",
+    "reports a file that changed since the plan, with both hashes in JSON, and writes nothing",
     long,
     async () => {
       const plan = await lab.hurriedPlan({ gate: 30 }, "scheduler.conf");
@@ -85,31 +85,27 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
     },
   );
 
-  it(
-    "fault 38: the files of one node cannot be written: found on all nodes before anything",
-    long,
-    async () => {
-      const before = lab.files(scheduler);
-      const folder = "/etc/kubernetes";
-      lab.ssh("m3", `mount --bind ${folder} ${folder} && mount -o remount,bind,ro ${folder}`);
-      const readOnly = await lab.perennial(...renewal);
-      lab.ssh("m3", `umount ${folder}`);
-      expect(readOnly.code).not.toBe(0);
-      expect(readOnly.err).toMatch(/m3.*(EROFS|read-only)/is);
-      const repair = replaceProgram("m3", "sudo", "echo 'root is not in the sudoers file.' >&2; exit 1");
-      const file = join(lab.dir, "sudo.yaml");
-      const text = readFileSync(lab.file, "utf8");
-      writeFileSync(file, text.replace(/(name: m3[\s\S]*?\n      user: root\n)/, "$1      sudo: true\n"));
-      const noSudo = await lab.on(file, renewal);
-      repair();
-      expect(noSudo.code).toBe(4);
-      expect(noSudo.err).toMatch(/m3 cannot be reached.*sudo/s);
-      expect(lab.files(scheduler)).toEqual(before);
-    },
-  );
+  it("checks all nodes before it starts, and detects one whose files cannot be written", long, async () => {
+    const before = lab.files(scheduler);
+    const folder = "/etc/kubernetes";
+    lab.ssh("m3", `mount --bind ${folder} ${folder} && mount -o remount,bind,ro ${folder}`);
+    const readOnly = await lab.perennial(...renewal);
+    lab.ssh("m3", `umount ${folder}`);
+    expect(readOnly.code).not.toBe(0);
+    expect(readOnly.err).toMatch(/m3.*(EROFS|read-only)/is);
+    const repair = replaceProgram("m3", "sudo", "echo 'root is not in the sudoers file.' >&2; exit 1");
+    const file = join(lab.dir, "sudo.yaml");
+    const text = readFileSync(lab.file, "utf8");
+    writeFileSync(file, text.replace(/(name: m3[\s\S]*?\n      user: root\n)/, "$1      sudo: true\n"));
+    const noSudo = await lab.on(file, renewal);
+    repair();
+    expect(noSudo.code).toBe(4);
+    expect(noSudo.err).toMatch(/m3 cannot be reached.*sudo/s);
+    expect(lab.files(scheduler)).toEqual(before);
+  });
 
   it(
-    "a colleague is at work: told who, since when and on what; his killed run is ended from a node's copy, and cannot wake up",
+    "reports a colleague's active run; once killed, it is closed from a node's copy and cannot continue",
     long,
     async () => {
       const before = lab.files(scheduler);
@@ -132,7 +128,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
     },
   );
 
-  it("fault 17: one of three cannot be reached: refused, or done without it and told so", long, async () => {
+  it("refuses an unreachable node, or skips it and reports that", long, async () => {
     const [, second] = lab.order();
     const before = lab.files(scheduler);
     lab.link(second, "down");
@@ -153,7 +149,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   });
 
   it(
-    "fault 19: a member is down before the start: the gate says which, and the arithmetic",
+    "names a member that is down before the start in the gate, with the quorum calculation",
     long,
     async () => {
       const [first, , last] = lab.order();
@@ -179,7 +175,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
     },
   );
 
-  it("fault 22: a NOSPACE alarm and a learner: the gate names both, and how they go", long, async () => {
+  it("names a NOSPACE alarm and a learner in the gate, with how to clear them", long, async () => {
     const before = lab.files(scheduler);
     const plan = await lab.hurriedPlan({ gate: 3 }, "scheduler.conf");
     const added = lab.etcd(
@@ -201,7 +197,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
       runCli(lab.words("verify", "-o", "json")),
     );
     lab.etcd("m1", "member", "remove", learner);
-    // The lab's runtime has no exec; etcd's client is this machine's.
+    // The lab's runtime has no exec, so this machine's etcd client is used.
     const repair = replaceProgram("m1", "crictl", '[ "$1 $3" = "-r exec" ] && shift 4 && exec "$@"');
     const cure = /allow writes again: (.*)\n/.exec(err)?.[1] ?? "";
     expect(lab.ssh("m1", cure)).toContain("memberID:");
@@ -214,14 +210,14 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   });
 
   it(
-    "faults 31, 33: tool and far shell die between the halves of a pair over a slow link: resume goes on, no node is done twice",
+    "resumes without repeating a node after the tool and the remote shell die mid-pair on a slow link",
     long,
     async () => {
       const [first, second, last] = lab.order();
       const pair = [`${client}.key`, `${client}.crt`];
       const before = lab.files(...pair);
       lab.slow(second);
-      // The far shell waits before the second half, and dies when the test says so.
+      // The remote shell waits before the second file of the pair, until the test kills it.
       const held = lab.path(second, "run/held");
       const repair = replaceProgram(
         second,
@@ -254,7 +250,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   );
 
   it(
-    "fault 33: killed behind a stopped process: resume sees to it first; killed between two nodes: rollback takes all back",
+    "resume first starts a process that a killed run stopped; rollback undoes a run killed between nodes",
     long,
     async () => {
       const [, second] = lab.order();
@@ -270,7 +266,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   );
 
   it(
-    "fault 35: somebody writes the same file in mid-roll: his bytes stay, the others are not touched",
+    "keeps a file that another process writes during the roll, and does not touch the other nodes",
     long,
     async () => {
       const [first, second, last] = lab.order();
@@ -299,23 +295,27 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   it.each([
     ["run.before-swap:2", "error node-failed: perennial rollback"],
     ["run.before-stage", "error host-lost: perennial runs list, perennial resume"],
-  ] as const)("the far shell dies from %s on: what is advised ends the run", long, async (point, advice) => {
-    const [, second] = lab.order();
-    const mark = lab.path(second, "run/held");
-    const repair = replaceProgram(
-      second,
-      "sha256sum",
-      '[ -e /run/held ] && kill -9 0\nexec /usr/bin/sha256sum "$@"',
-    );
-    const run = await lab.heldAt(point, [...renewal, "-o", "json"]);
-    writeFileSync(mark, "");
-    run.letGo();
-    await typeAdvice(advice, await run.ended, { first: () => rmSync(mark) }).finally(repair);
-    expect(await runCli(lab.words("check"))).toMatchObject({ code: 0 });
-  });
+  ] as const)(
+    "the advice closes the run if the remote shell dies from %s on",
+    long,
+    async (point, advice) => {
+      const [, second] = lab.order();
+      const mark = lab.path(second, "run/held");
+      const repair = replaceProgram(
+        second,
+        "sha256sum",
+        '[ -e /run/held ] && kill -9 0\nexec /usr/bin/sha256sum "$@"',
+      );
+      const run = await lab.heldAt(point, [...renewal, "-o", "json"]);
+      writeFileSync(mark, "");
+      run.letGo();
+      await typeAdvice(advice, await run.ended, { first: () => rmSync(mark) }).finally(repair);
+      expect(await runCli(lab.words("check"))).toMatchObject({ code: 0 });
+    },
+  );
 
   it(
-    "fault 16: the way to a node is cut in mid-roll: the others stay, the error says how far it came, resume goes on",
+    "reports progress if a connection drops during the roll, leaves the other nodes alone, and resumes",
     long,
     async () => {
       const [first, second, last] = lab.order();
@@ -341,7 +341,7 @@ describe.sequential("three masters with something wrong", needs("lab-hosts"), ()
   );
 
   it(
-    "come back from an outage over IPv6, not one alone, though the tool was killed in the middle of it",
+    "recovers all nodes together from an outage over IPv6, although the tool was killed midway",
     long,
     async () => {
       await lab.untilWell();

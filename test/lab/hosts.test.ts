@@ -1,5 +1,5 @@
-// A lab of three masters and a worker, each with a root, processes and an address of its own: one etcd, rolls, outages that are real, the
-// ways back from them, and nothing left behind.
+// A lab of three control-plane nodes and a worker, each with its own root, processes and address. Covers the
+// shared etcd, rolling renewals, real outages, recovery and cleanup.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -30,7 +30,7 @@ function askEtcd(dir: string, host: string, ...words: readonly string[]): string
   );
 }
 
-describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), () => {
+describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
   const dir = join(base, "a b");
   const ssh = (host: string, script: string): string =>
     execFileSync("ssh", ["-F", join(dir, "ssh/config"), host, script], {
@@ -47,7 +47,7 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
 
   afterAll(() => downAnyway(dir));
 
-  it("are all well: three members, three API servers, one worker that is Ready", async () => {
+  it("are all healthy: three members, three API servers, and one Ready worker", async () => {
     expect(await statusOf(dir)).toMatchObject({
       kind: "rooms",
       etcd: { members: 3, healthy: 3, hasQuorum: true },
@@ -56,13 +56,13 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
     });
   });
 
-  it("have one etcd: what is written through one is read through another", () => {
+  it("share one etcd cluster: a write through one member is read through another", () => {
     expect(askEtcd(dir, "m1", "member", "list").trim().split("\n")).toHaveLength(3);
     askEtcd(dir, "m1", "put", "/trial", "written");
     expect(askEtcd(dir, "m3", "get", "--print-value-only", "/trial").trim()).toBe("written");
   });
 
-  it("are logged in to without anything of ~/.ssh, and each sees its own root and its own processes", () => {
+  it("accept logins without ~/.ssh, and each sees its own root and processes", () => {
     for (const host of [...masters, "w1"]) {
       const [name, digest, first, usr] = ssh(
         host,
@@ -90,7 +90,7 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
     expect(text.match(/name: (m1|m2|m3|w1)$/gm)).toHaveLength(4);
   });
 
-  it("are not made a second time in the same directory", async () => {
+  it("cannot be created twice in the same directory", async () => {
     const again = await lab(dir, "up", "--hosts", "3");
     expect(again.code).toBe(2);
     expect(again.err).toContain("a new or empty directory");
@@ -110,7 +110,7 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
   describeRolls(dir);
 
   it(
-    "are dead once everything has expired: names and keys kept, no quorum, no API, no kubelet",
+    "are down once everything has expired: names and keys kept, no quorum, no API, no kubelet",
     { timeout: 900_000 },
     async () => {
       const before = stored(dir, "m2", "etcd/server.crt");
@@ -141,7 +141,7 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
   );
 
   it(
-    "come back when every master's files are renewed, with what was in etcd",
+    "recover with their etcd data when every control-plane node's files are renewed",
     { timeout: 900_000 },
     async () => {
       for (const host of masters) {
@@ -159,7 +159,7 @@ describe.sequential("hosts with namespaces of their own", needs("lab-hosts"), ()
   describeRecoveries(dir);
 
   it(
-    "stand beside another lab that comes and goes: nothing is left of it, though its `up` was killed halfway",
+    "coexist with another lab, which is fully removed although its `up` was killed halfway",
     { timeout: 900_000 },
     async () => {
       const half = join(base, "c d");

@@ -1,4 +1,5 @@
-// Hosts without namespaces, on addresses of 127.0.0.0/8 and with an etcd that reads its files once; and what a lab of hosts refuses.
+// Hosts without namespaces, on 127.0.0.0/8, with an etcd that reads its files only at startup. Also covers
+// the arguments that a multi-host lab refuses.
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import type { X509Certificate } from "node:crypto";
 import { tmpdir } from "node:os";
@@ -22,7 +23,7 @@ function served(host: string, port: number): Promise<X509Certificate | null> {
   });
 }
 
-describe("hosts on loopback addresses, with an etcd that reads its files once", needs("lab"), () => {
+describe("hosts on loopback addresses, with an etcd that does not reload its files", needs("lab"), () => {
   const dir = join(base, "_l 1");
 
   beforeAll(async () => {
@@ -32,7 +33,7 @@ describe("hosts on loopback addresses, with an etcd that reads its files once", 
 
   afterAll(() => downAnyway(dir));
 
-  it("are all well, on addresses of their own, and cluster.yaml names their roots", async () => {
+  it("are all healthy on separate addresses, and cluster.yaml names their roots", async () => {
     expect(await statusOf(dir)).toMatchObject({
       kind: "loopback",
       etcd: { members: 2, healthy: 2 },
@@ -47,7 +48,7 @@ describe("hosts on loopback addresses, with an etcd that reads its files once", 
     expect(text).toMatch(/^name: lab_l-1$/m);
   });
 
-  it("do not notice a renewed certificate of etcd", async () => {
+  it("do not pick up a renewed etcd certificate", async () => {
     const { address = "", ports } = readLab(dir).hosts[0]!;
     const before = stored(dir, "m1", "etcd/peer.crt").serialNumber;
     expect(await runCli(["renew", "etcd-peer", "--root", join(dir, "m1"), "--yes"])).toMatchObject({
@@ -57,7 +58,7 @@ describe("hosts on loopback addresses, with an etcd that reads its files once", 
     expect((await served(address, ports.etcdPeer))?.serialNumber).toBe(before);
   });
 
-  it("are dead once etcd's CA has ended", { timeout: 900_000 }, async () => {
+  it("are down once the etcd CA has expired", { timeout: 900_000 }, async () => {
     expect((await lab(dir, "expire", "--ca", "etcd-ca")).code).toBe(0);
     expect(await statusOf(dir)).toMatchObject({
       etcd: { healthy: 0, hasQuorum: false },
@@ -66,7 +67,7 @@ describe("hosts on loopback addresses, with an etcd that reads its files once", 
     });
   });
 
-  it("come back with one new certificate of that CA for its own key", { timeout: 900_000 }, async () => {
+  it("recover with one new certificate for that CA's existing key", { timeout: 900_000 }, async () => {
     const old = stored(dir, "m1", "etcd/ca.crt");
     const words = ["-f", join(dir, "cluster.yaml"), "--state-dir", join(base, "state"), "--probe", "--yes"];
     const { code, out, err } = await spawnCli(["renew", "--authority", "etcd-ca", ...words]);
@@ -89,7 +90,7 @@ describe("hosts on loopback addresses, with an etcd that reads its files once", 
   });
 });
 
-describe("what a lab of several hosts refuses", () => {
+describe("arguments that a multi-host lab refuses", () => {
   const refused = [
     { words: ["--hosts", "0"], says: "a whole number from 1 to 7" },
     { words: ["--workers", "1"], says: "--hosts with it" },

@@ -1,5 +1,5 @@
-// Three members of an etcd that reads its certificates once, so that each has to be stopped: in which order, what is lost, what is left
-// when a member or the tool dies in between, and what two members may do.
+// Three etcd members that do not reload their certificates, so each must be stopped. Covers the order, lost
+// writes, a member or the tool dying midway, and a cluster of two members.
 import { spawn } from "node:child_process";
 import { chmodSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -24,11 +24,11 @@ type Write = readonly [number, number, number, number | null];
 interface Load {
   readonly members: readonly string[];
   readonly writes: readonly Write[];
-  /** By member: `[askedAt, heardAt, 1 when well]`. */
+  /** Per member: `[askedAt, heardAt, 1 if healthy]`. */
   readonly samples: readonly (readonly (readonly [number, number, number])[])[];
 }
 
-/** Writes one value after the other to one key while `action` goes on. */
+/** Writes successive values to one key while `action` runs. */
 async function underLoad(action: () => Promise<void>): Promise<Load> {
   const out = join(lab.dir, "load.json");
   const script = resolve(import.meta.dirname, "../../scripts/write-load.mjs");
@@ -46,10 +46,10 @@ async function underLoad(action: () => Promise<void>): Promise<Load> {
   return load;
 }
 
-/** On `host`, a member that does not start with any server certificate but the one it has now. */
+/** Makes the member on `host` fail to start with any server certificate except its current one. */
 function dislikeNewCertificates(host: string): () => void {
   const good = lab.hash(host, served);
-  // The lab knows its processes by their first word.
+  // The lab identifies its processes by their first argument.
   const text = `#!/bin/bash
 for word; do
   case $word in --cert-file=*) file=\${word#*=} ;; esac
@@ -72,18 +72,18 @@ exit 1
   };
 }
 
-describe.sequential("three members that have to be stopped", needs("lab-hosts"), () => {
+describe.sequential("three etcd members that must be restarted", needs("lab-hosts"), () => {
   beforeAll(async () => {
     expect(await lab.up("--etcd-31")).toMatchObject({ code: 0, err: "" });
   }, 900_000);
   afterAll(() => lab.down(), 60_000);
-  // One fault is not the next test's.
+  // Keeps one test's failure from affecting the next.
   afterEach(async ({ task }) => {
     if (task.result?.state === "fail") await lab.heal();
   }, 900_000);
 
   it(
-    "are stopped one by one under a write load, followers first, the leader once another one leads: no write fails, none is lost",
+    "are stopped one by one under write load, the leader last after a handover, and no write fails or is lost",
     long,
     async () => {
       const [, , leader] = lab.order();
@@ -103,39 +103,36 @@ describe.sequential("three members that have to be stopped", needs("lab-hosts"),
       expect(members).toEqual(masters);
       expect(writes.length).toBeGreaterThan(50);
       expect(writes.filter(([, , , revision]) => revision === null)).toEqual([]);
-      // Each acknowledged write is behind the one before, and the key has been written at least as often: nothing went back.
+      // Each acknowledged write follows the previous one, and the key has at least as many writes, so none
+      // was reverted.
       const revisions = writes.map(([, , , revision]) => revision ?? 0);
       expect(revisions).toEqual(revisions.toSorted((a, b) => a - b));
       const found = lab.etcd("m1", "get", "perennial-load", "-w", "json");
       expect(Number(/"version":(\d+)/.exec(found)?.[1])).toBeGreaterThanOrEqual(writes.length);
-      // Every one of them was away for a while, and somebody else took its writes.
+      // Each member was down for a while, and another one took its writes.
       for (const own of samples) expect(own.some(([, , isWell]) => isWell === 0)).toBe(true);
       expect(writes.some(([, , attempts]) => attempts > 1)).toBe(true);
     },
   );
 
-  it(
-    "fault 32: the tool is killed between stop and start of a member: resume sees to that member first",
-    long,
-    async () => {
-      const [first, second, last] = lab.order();
-      const killed = await lab.killedAt("run.after-stop:2", ...renewal);
-      expect(killed).toMatchObject({ signal: "SIGKILL" });
-      expect(stopped(killed.out)).toEqual([first, second]);
-      const { code, out } = await lab.perennial("resume");
-      expect(code).toBe(0);
-      expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
-      expect(stopped(out)).not.toContain(first);
-      expect([...out.matchAll(/\[roll\] (m\d) is done and proved/g)].map(([, host]) => host)).toEqual([
-        second,
-        last,
-      ]);
-      await lab.untilWell();
-    },
-  );
+  it("resume first starts a member if the tool was killed between its stop and start", long, async () => {
+    const [first, second, last] = lab.order();
+    const killed = await lab.killedAt("run.after-stop:2", ...renewal);
+    expect(killed).toMatchObject({ signal: "SIGKILL" });
+    expect(stopped(killed.out)).toEqual([first, second]);
+    const { code, out } = await lab.perennial("resume");
+    expect(code).toBe(0);
+    expect(/^\[restart\] (\S+) etcd: /m.exec(out)?.[1]).toBe(second);
+    expect(stopped(out)).not.toContain(first);
+    expect([...out.matchAll(/\[roll\] (m\d) is done and proved/g)].map(([, host]) => host)).toEqual([
+      second,
+      last,
+    ]);
+    await lab.untilWell();
+  });
 
   it(
-    "a member is killed in mid-roll: the gate waits until it is back, and no other is stopped before",
+    "the gate waits for a member that is killed during the roll, and no other is stopped meanwhile",
     long,
     async () => {
       const [first] = lab.order();
@@ -148,7 +145,7 @@ describe.sequential("three members that have to be stopped", needs("lab-hosts"),
   );
 
   it(
-    "fault 20: a member does not come back: its node alone is taken back and well again, the others stay",
+    "only the node of a member that does not restart is rolled back, and it is healthy again",
     long,
     async () => {
       const [first, second, last] = lab.order();
@@ -176,13 +173,14 @@ describe.sequential("three members that have to be stopped", needs("lab-hosts"),
   );
 
   it(
-    "fault 22: of two members none can be spared: refused with the arithmetic, done once the outage is accepted",
+    "a two-member cluster is refused with the quorum calculation, and renewed once the outage is accepted",
     long,
     async () => {
       const list = lab.etcd("m1", "member", "list");
       const [, id = ""] = /^([0-9a-f]+), started, m3,/m.exec(list) ?? [];
       lab.ssh("m3", "systemctl stop kubelet");
-      // etcd takes no member out of a cluster whose members have not been in touch for five seconds (strict-reconfig-check).
+      // etcd removes a member only after the members have been connected for five seconds
+      // (strict-reconfig-check).
       await expect
         .poll(() => lab.isDone("m1", "member", "remove", id), { timeout: 180_000, interval: 500 })
         .toBe(true);

@@ -1,4 +1,5 @@
-// A control plane that really runs: broken by expiry, repaired by the bundle as a process of its own, killed wherever it can be.
+// A running control plane is broken by expiry and repaired by the bundle, which runs as a separate process
+// and is killed at every possible point.
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -53,7 +54,7 @@ async function causes(): Promise<readonly string[]> {
   return diagnoses.map(({ cause, certainty }) => `${cause} ${certainty}`);
 }
 
-/** What `diagnose` tells to do next, as somebody reads it from the screen. */
+/** Returns the next step of `diagnose`, as an operator reads it from the screen. */
 async function lastLine(): Promise<string> {
   const { out } = await runCli(["diagnose", "--root", root]);
   return out.trimEnd().split("\n").at(-1) ?? "";
@@ -68,20 +69,20 @@ interface Advice {
 
 const askVerify = () => runCli(["verify", "--root", root, "--probe", "-o", "json"]);
 
-/** What `verify` finds on the running host, from warning up. */
+/** Returns the findings of `verify` on the running host, of severity warning or higher. */
 async function verified(answer?: CliResult): Promise<readonly Advice[]> {
   const { out } = answer ?? (await askVerify());
   const { findings } = JSON.parse(out) as { readonly findings: readonly Advice[] };
   return findings.filter(({ severity }) => severity !== "info");
 }
 
-/** Types a command as it stands, with the lab's crictl. */
+/** Runs a command verbatim, with the lab's crictl. */
 function type(command: string): string {
   const env = { ...process.env, PATH: `${join(dir, "bin")}:${process.env["PATH"]}` };
   return execFileSync("sh", ["-euc", command], { encoding: "utf8", env });
 }
 
-/** What a listener presents; null where nobody listens. */
+/** The certificate that a listener presents, or null if nothing listens. */
 function served(port: number): Promise<X509Certificate | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: "127.0.0.1", port, rejectUnauthorized: false }, () => {
@@ -109,13 +110,16 @@ function readEtcd(...words: readonly string[]): string {
   );
 }
 
-/** An etcd that reads its files once has to be stopped like the others; 3.4 is called 3.1 for that. */
+/**
+ * An etcd that does not reload its files must be stopped like the other processes. To test that, 3.4 poses as
+ * 3.1.
+ */
 async function callEtcdOld(): Promise<void> {
   const path = join(root, "etc/kubernetes/manifests/etcd.yaml");
   writeFileSync(path, readFileSync(path, "utf8").replace("etcd:3.4.13-0", "etcd:3.1.18"));
 }
 
-describe.sequential("a control plane of one host", needs("lab"), () => {
+describe.sequential("a single-host control plane", needs("lab"), () => {
   beforeAll(async () => {
     const up = await lab("up", "--pace", "0.05", "--key-algorithm", "ECDSA-P256");
     expect(up).toMatchObject({ code: 0, err: "" });
@@ -125,7 +129,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     if (existsSync(join(dir, "lab.json"))) await lab("down");
   });
 
-  it("listens on loopback only, and everything says that it is well", async () => {
+  it("listens on loopback only, and every check reports it as healthy", async () => {
     expect(await ailments()).toEqual(allWell);
     const pids = processesOf(readLab(dir)).map(({ pid }) => pid);
     expect(pids.length).toBeGreaterThanOrEqual(6);
@@ -135,7 +139,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     expect(elsewhere).toEqual([]);
   });
 
-  it.each(releases)("answers verify with every field that %s had", async (release) => {
+  it.each(releases)("gets verify output with every field that %s had", async (release) => {
     const { verify } = surfaceIn(unpackRelease(release, "surface.json")).answers;
     const words = ["verify", "--probe", "--root", root, "-o", "json"];
     const now = await answersTo({ verify: words }, (line) => runCli(line));
@@ -150,7 +154,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
   });
 
   it(
-    "has an etcd that hangs named by verify, whose commands show its log and ask the API",
+    "has a hung etcd reported by verify, whose commands show its log and query the API",
     needs("kubectl"),
     async () => {
       const etcd = processesOf(readLab(dir)).find(({ name }) => name === "etcd");
@@ -180,7 +184,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     },
   );
 
-  it("is dead once its certificates have ended: nothing is trusted, the API server and the kubelet have given up", async () => {
+  it("is down once its certificates expire: nothing is trusted, and the API server and the kubelet have exited", async () => {
     expect((await lab("expire")).code).toBe(0);
     expect(ended(await served(ports().etcd))).toBe(true);
     expect(await served(ports().apiServer)).toBe(null);
@@ -188,7 +192,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     expect(() => readEtcd("endpoint", "health")).toThrow();
   });
 
-  it("says in its logs why, and diagnose says which certificates", async () => {
+  it("logs the cause, and diagnose names the certificates", async () => {
     await expect
       .poll(causes, { timeout: 180_000 })
       .toEqual(
@@ -200,7 +204,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
       );
   });
 
-  it("has its dead processes named by verify, whose commands show their logs", async () => {
+  it("has its dead processes reported by verify, whose commands show their logs", async () => {
     const found = await verified();
     const codes = new Set(found.map(({ code }) => code));
     expect([...codes].toSorted()).toEqual([
@@ -216,7 +220,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     expect(await typeAdvice("finding process-down: perennial diagnose", dead)).toContain("has expired");
   });
 
-  it("is brought back by the command that diagnose ends with, and what is served is what is stored", async () => {
+  it("is recovered by the final command of diagnose, and serves the stored certificates", async () => {
     const before = stored("apiserver.crt").serialNumber;
     const next = await lastLine();
     expect(next).toBe(`perennial renew --root ${root}`);
@@ -236,7 +240,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
   });
 
   it(
-    "goes back to what had expired when that is asked for, and comes back again without admin.conf and with etcd's manifest elsewhere",
+    "rolls back to expired certificates on request, and recovers without admin.conf and with etcd's manifest moved",
     { timeout: 900_000 },
     async () => {
       const undone = await on(["rollback", "last", "--yes"]);
@@ -261,7 +265,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
 
   describeAdvice(root);
 
-  it("has a process with an old certificate in memory named, and restarted by the command for that", async () => {
+  it("has a process with an old certificate in memory reported, and restarted by the advised command", async () => {
     expect(await spawnCli(["renew", "scheduler.conf", "--yes", "--root", root])).toMatchObject({ code: 0 });
     const [old, ...others] = await verified();
     expect([old?.code, old?.name, others]).toEqual(["process-holds-old", "kube-scheduler", []]);
@@ -285,7 +289,8 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
       const points = [
         "run.before-snapshot",
         "run.after-snapshot",
-        // Kubelet, etcd and API server, one after the other; of the two that are restarted side by side chance says who comes to which point.
+        // The kubelet, etcd and the API server restart in sequence. The two parallel restarts reach their
+        // failpoints in any order.
         ...Array.from({ length: 3 }, () => bouncePoints).flat(),
         "run.before-bounce",
         "run.before-prove-live",
@@ -303,7 +308,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
   );
 
   it(
-    "goes back to the certificates of before, and serves them, though the rollback is killed twice",
+    "rolls back to the previous certificates and serves them, although the rollback is killed twice",
     { timeout: 900_000 },
     async () => {
       const before = stored("etcd/server.crt").serialNumber;
@@ -318,7 +323,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     },
   );
 
-  it("has an etcd that read its files once saved and restarted, though they were renewed beneath it", async () => {
+  it("has a non-reloading etcd snapshotted and restarted, although its files were renewed while it ran", async () => {
     expect(await spawnCli(["renew", "etcd-server", "--yes", "--root", root])).toMatchObject({ code: 0 });
     const found = await verified();
     expect(found.map(({ code }) => code).toSorted()).toEqual(["process-holds-old", "served-differs"]);
@@ -328,7 +333,7 @@ describe.sequential("a control plane of one host", needs("lab"), () => {
     expect(await verified()).toEqual([]);
   });
 
-  it("is gone after `down`, though its runtime was killed: no process, no file", async () => {
+  it("leaves no process or file after `down`, although its runtime was killed", async () => {
     const known = readLab(dir);
     const runtime = processesOf(known).find(({ name }) => name === "runtime");
     process.kill(runtime?.pid ?? 0, "SIGKILL");

@@ -1,4 +1,4 @@
-// The lab with Kubernetes' own programs where they are: what the stand-ins promise of them is what they do.
+// The lab with the real Kubernetes binaries, if available. They must behave as the fakes do.
 import { mkdtempSync, readlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ async function sick(): Promise<readonly string[]> {
   return host?.parts.filter(({ ailment }) => ailment !== null).map(({ name }) => name) ?? [];
 }
 
-/** What is really run under that name. */
+/** The program that actually runs under that name. */
 function executables(): readonly string[] {
   const found = processesOf(readLab(dir)).filter(({ name }) => programs.some((each) => each === name));
   return found.map(({ pid }) => readlinkSync(`/proc/${pid}/exe`)).sort();
@@ -37,18 +37,22 @@ describe.sequential("a lab with the real API server", needs("lab", "kubernetes")
 
   afterAll(() => lab("down"));
 
-  it("runs what the folder has, and everything is well", async () => {
+  it("runs the binaries from the directory, and is healthy", async () => {
     expect(executables()).toEqual(programs.map((name) => join(programPath("kubernetes"), name)));
     expect(await sick()).toEqual([]);
   });
 
-  it("dies with its certificates and is brought back by one command", { timeout: 900_000 }, async () => {
-    expect((await lab("expire")).code).toBe(0);
-    expect(await sick()).toContain("kube-apiserver");
-    const renewed = await spawnCli(["renew", "--yes", "--root", root, "--probe"]);
-    expect(renewed).toMatchObject({ code: 0, err: "" });
-    expect(renewed.out).toContain("the API accepts writes");
-    expect(await sick()).toEqual([]);
-    expect(executables()).toEqual(programs.map((name) => join(programPath("kubernetes"), name)));
-  });
+  it(
+    "goes down when its certificates expire, and is recovered by one command",
+    { timeout: 900_000 },
+    async () => {
+      expect((await lab("expire")).code).toBe(0);
+      expect(await sick()).toContain("kube-apiserver");
+      const renewed = await spawnCli(["renew", "--yes", "--root", root, "--probe"]);
+      expect(renewed).toMatchObject({ code: 0, err: "" });
+      expect(renewed.out).toContain("the API accepts writes");
+      expect(await sick()).toEqual([]);
+      expect(executables()).toEqual(programs.map((name) => join(programPath("kubernetes"), name)));
+    },
+  );
 });

@@ -1,4 +1,5 @@
-// What one command does to three masters and a worker over real SSH: rolled while they are well, brought back when everything has expired.
+// One command renews three control-plane nodes and a worker over real SSH: a rolling renewal while they are
+// healthy, and a recovery after everything has expired.
 import { appendFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
@@ -22,12 +23,12 @@ function serials(dir: string, path: string): readonly string[] {
   return masters.map((host) => stored(dir, host, path).serialNumber);
 }
 
-/** One folder of requests and one of answers for both teams. */
+/** Both teams share one directory of CSRs and one of signed certificates. */
 function shared({ requests, answers }: CaTeam): Pick<CaTeam, "requests" | "answers"> {
   return { requests, answers };
 }
 
-/** What a host keeps of the cluster's runs. */
+/** Lists the files that a host stores for the cluster's runs. */
 function kept(dir: string, host: string): readonly string[] {
   const clusters = join(dir, host, "var/lib/perennial/clusters");
   const runs = readdirSync(clusters).map((cluster) => join(clusters, cluster, "runs"));
@@ -35,23 +36,27 @@ function kept(dir: string, host: string): readonly string[] {
 }
 
 export function describeRolls(dir: string): void {
-  describe("three masters over SSH", () => {
-    it("are rolled node by node between gates, and every listener proves it", { timeout: long }, async () => {
-      const before = serials(dir, "apiserver.crt");
-      const { code, out, err } = await perennial(dir, "renew", "--all", "--yes");
-      expect({ code, err }).toEqual({ code: 0, err: "" });
-      for (const host of masters) expect(out).toContain(`[roll] ${host} is done and proved`);
-      expect(out.match(/\[gate\] etcd: all 3 members are healthy and agree/g)).toHaveLength(6);
-      expect(out).not.toContain("etcd: stopping");
-      const after = serials(dir, "apiserver.crt");
-      for (const [index] of masters.entries()) expect(after[index]).not.toBe(before[index]);
-      expect((await statusOf(dir)).etcd).toMatchObject({ hasQuorum: true });
-      // Old keys stay where they were, and every node has a copy of the journal.
-      for (const host of masters) expect(kept(dir, host)).toEqual(["before", "journal.jsonl", "plan.json"]);
-    });
+  describe("three control-plane nodes over SSH", () => {
+    it(
+      "are renewed node by node between gates, and every listener is verified",
+      { timeout: long },
+      async () => {
+        const before = serials(dir, "apiserver.crt");
+        const { code, out, err } = await perennial(dir, "renew", "--all", "--yes");
+        expect({ code, err }).toEqual({ code: 0, err: "" });
+        for (const host of masters) expect(out).toContain(`[roll] ${host} is done and proved`);
+        expect(out.match(/\[gate\] etcd: all 3 members are healthy and agree/g)).toHaveLength(6);
+        expect(out).not.toContain("etcd: stopping");
+        const after = serials(dir, "apiserver.crt");
+        for (const [index] of masters.entries()) expect(after[index]).not.toBe(before[index]);
+        expect((await statusOf(dir)).etcd).toMatchObject({ hasQuorum: true });
+        // Old keys stay where they were, and every node has a copy of the journal.
+        for (const host of masters) expect(kept(dir, host)).toEqual(["before", "journal.jsonl", "plan.json"]);
+      },
+    );
 
     it(
-      "are asked for their members when only one of them is worked on, and not written to",
+      "all have their etcd members queried when only one is renewed, and the others are not written to",
       { timeout: long },
       async () => {
         const before = new Map(masters.map((host) => [host, kept(dir, host)]));
@@ -63,7 +68,7 @@ export function describeRolls(dir: string): void {
     );
 
     it.each(["error workers-failed: perennial rollback", "error workers-failed: perennial resume"] as const)(
-      "have a worker whose file others write meanwhile: %s",
+      "have a worker whose file another process writes concurrently: %s",
       { timeout: long },
       async (advice) => {
         const path = join(dir, "w1/var/lib/kubelet/pki/kubelet-client-current.pem");
@@ -86,46 +91,42 @@ export function describeRolls(dir: string): void {
 }
 
 export function describeRecoveries(dir: string): void {
-  describe("three masters over SSH after an outage", () => {
-    it(
-      "are brought back by a CA whose keys are on no node",
-      { ...needs("openssl"), timeout: long },
-      async () => {
-        await lab(dir, "expire");
-        const teams = {
-          ca: caTeamOf(join(dir, "m1")),
-          "etcd-ca": caTeamOf(join(dir, "m1"), "etcd/ca"),
-        } as const;
-        for (const host of ["m2", "m3"])
-          for (const key of ["ca.key", "etcd/ca.key"]) rmSync(join(dir, host, "etc/kubernetes/pki", key));
-        const asked = await perennial(dir, "renew", "--csr-dir", teams.ca.requests, "-o", "json");
-        expect(asked).toMatchObject({ code: 0, err: "" });
-        const { requests } = JSON.parse(asked.out) as {
-          readonly requests: readonly {
-            readonly node: string;
-            readonly file: string;
-            readonly authority: string;
-          }[];
-        };
-        expect(new Set(requests.map(({ node }) => node))).toEqual(new Set([...masters, "w1"]));
-        for (const { file, authority } of requests) {
-          const team = { ...(authority === "ca" ? teams.ca : teams["etcd-ca"]), ...shared(teams.ca) };
-          signOne(team, basename(file, ".csr"));
-        }
-        const { code, out, err } = await perennial(dir, "renew", "--signed", teams.ca.answers, "--yes");
-        expect({ code, err }).toEqual({ code: 0, err: "" });
-        expect(out).toContain(`[issue] ${requests.length} signed certificates taken`);
-        expect(out).toContain("[gate] etcd: the quorum is there");
-        const now = await statusOf(dir);
-        expect(now.etcd).toMatchObject({ hasQuorum: true });
-        expect(now.apiServers).toMatchObject({ healthy: 3 });
-        expect(now.workers).toMatchObject({ count: 1, ready: 1 });
-        for (const host of [...masters, "w1"])
-          expect(readdirSync(join(dir, host, "var/lib/perennial/pending", host))).toEqual([]);
-      },
-    );
+  describe("three control-plane nodes over SSH after an outage", () => {
+    it("are recovered with an external CA", { ...needs("openssl"), timeout: long }, async () => {
+      await lab(dir, "expire");
+      const teams = {
+        ca: caTeamOf(join(dir, "m1")),
+        "etcd-ca": caTeamOf(join(dir, "m1"), "etcd/ca"),
+      } as const;
+      for (const host of ["m2", "m3"])
+        for (const key of ["ca.key", "etcd/ca.key"]) rmSync(join(dir, host, "etc/kubernetes/pki", key));
+      const asked = await perennial(dir, "renew", "--csr-dir", teams.ca.requests, "-o", "json");
+      expect(asked).toMatchObject({ code: 0, err: "" });
+      const { requests } = JSON.parse(asked.out) as {
+        readonly requests: readonly {
+          readonly node: string;
+          readonly file: string;
+          readonly authority: string;
+        }[];
+      };
+      expect(new Set(requests.map(({ node }) => node))).toEqual(new Set([...masters, "w1"]));
+      for (const { file, authority } of requests) {
+        const team = { ...(authority === "ca" ? teams.ca : teams["etcd-ca"]), ...shared(teams.ca) };
+        signOne(team, basename(file, ".csr"));
+      }
+      const { code, out, err } = await perennial(dir, "renew", "--signed", teams.ca.answers, "--yes");
+      expect({ code, err }).toEqual({ code: 0, err: "" });
+      expect(out).toContain(`[issue] ${requests.length} signed certificates taken`);
+      expect(out).toContain("[gate] etcd: the quorum is there");
+      const now = await statusOf(dir);
+      expect(now.etcd).toMatchObject({ hasQuorum: true });
+      expect(now.apiServers).toMatchObject({ healthy: 3 });
+      expect(now.workers).toMatchObject({ count: 1, ready: 1 });
+      for (const host of [...masters, "w1"])
+        expect(readdirSync(join(dir, host, "var/lib/perennial/pending", host))).toEqual([]);
+    });
 
-    it("are left alone where one of them cannot be reached", { timeout: long }, async () => {
+    it("are not changed if one of them is unreachable", { timeout: long }, async () => {
       const text = readFileSync(join(dir, "cluster.yaml"), "utf8");
       const file = join(dir, "with-m9.yaml");
       writeFileSync(

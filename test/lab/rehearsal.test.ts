@@ -1,5 +1,5 @@
-// A node that was collected elsewhere stands up again: what `check` finds there is what it finds in the facts, and it is renewed as the
-// node would be.
+// A rehearsal recreates a node from its collected facts. `check` gives the same findings for both, and the
+// rehearsal is renewed as the node would be.
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import {
   lstatSync,
@@ -25,7 +25,7 @@ import { needs } from "../support/prerequisites.ts";
 const now = Date.parse("2026-11-30T12:00:00Z");
 const long = 240_000;
 
-/** A node's text, in a folder of its own. */
+/** Writes a node's collected facts to a separate directory. */
 async function collected(root: string, name = "facts.txt", folder = freshFolder()): Promise<string> {
   const { code, out } = await runCli(["collect", "--root", root]);
   expect(code).toBe(0);
@@ -33,7 +33,7 @@ async function collected(root: string, name = "facts.txt", folder = freshFolder(
   return join(folder, name);
 }
 
-/** Without what names the root, and the hashes of what was made anew. */
+/** Omits everything that names the root, and the hashes of regenerated files. */
 async function check(words: readonly string[]): Promise<unknown> {
   const { out, err } = await runCli(["check", "-o", "json", ...words], { now });
   expect(err).toBe("");
@@ -41,7 +41,7 @@ async function check(words: readonly string[]): Promise<unknown> {
   const text = out
     .replaceAll(` --root ${root}`, "")
     .replaceAll(`"root": "${root}"`, '"root": "/"')
-    // Commands for files name them below the root.
+    // Commands for files use paths under the root.
     .replaceAll(`${root}/etc/`, "/etc/")
     .replaceAll(`${root}/root/`, "/root/")
     .replaceAll(/"sha256": "[0-9a-f]{64}"/g, '"sha256": ""')
@@ -60,7 +60,7 @@ interface Rehearsed {
   readonly said: string;
 }
 
-/** The tree of the only node of a rehearsal of these facts; files only. */
+/** Returns the tree of the only node in a files-only rehearsal of these facts. */
 async function rehearsed(facts: string): Promise<Rehearsed> {
   const dir = join(freshFolder(), "l");
   const words = ["lab", "up", "--dir", dir, "--like", facts, "--files-only"];
@@ -70,7 +70,7 @@ async function rehearsed(facts: string): Promise<Rehearsed> {
   return { root: join(dir, name), said: out };
 }
 
-/** Keys of RSA take their time: each tree is made once, and only looked at. */
+/** RSA keys are slow to generate, so each tree is created once and only read. */
 const known = new Map<string, Promise<Rehearsed & { readonly facts: string }>>();
 function rehearsalOf(tree: string): Promise<Rehearsed & { readonly facts: string }> {
   const made =
@@ -90,14 +90,14 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     "kubeadm-external-ca-expired/m1",
     "kubeadm-ecdsa-expired/m1",
     "kubeadm-valid/m1",
-  ])("of %s has the findings that the facts have", { timeout: 900_000 }, async (tree) => {
+  ])("of %s has the same findings as the facts", { timeout: 900_000 }, async (tree) => {
     const { facts, root } = await rehearsalOf(tree);
     const there = (await check(["--facts", facts])) as { readonly findings: readonly unknown[] };
     expect(there.findings.length).toBeGreaterThan(0);
     expect(await check(["--root", root])).toEqual(there);
   });
 
-  it("has the names, dates and serials of the node, a chain that holds, and no key of its", async () => {
+  it("has the node's names, dates and serials, a valid chain, and none of its keys", async () => {
     const original = join(unpackFixtures(), "kubeadm-ha-expired/m2");
     const { root, said } = await rehearsalOf("kubeadm-ha-expired/m2");
     for (const path of ["apiserver.crt", "etcd/server.crt", "front-proxy-client.crt", "ca.crt"]) {
@@ -121,7 +121,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     expect(said).toContain("the private keys in 16 files: new ones of the same kind and size");
   });
 
-  it("is renewed and proved as the node's own files would be", { timeout: 900_000 }, async () => {
+  it("is renewed and verified as the node's own files would be", { timeout: 900_000 }, async () => {
     const { root } = await rehearsed(await collected(join(unpackFixtures(), "kubeadm-ecdsa-expired/m1")));
     const { code, err } = await runCli(["renew", "--root", root, "--yes"], { now });
     expect(err).toBe("");
@@ -129,7 +129,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     expect(Date.parse(read(root, "apiserver.crt").validTo)).toBeGreaterThan(now);
   });
 
-  it("of a node of the lab's own, with certificates elsewhere, has its findings too", async () => {
+  it("of a lab node with certificates in a custom location has the same findings too", async () => {
     const tree = join(freshFolder(), "tree");
     const issuedAt = now - 375 * 86_400_000;
     const usual = { directory: tree, node: "cp-01.example", keySpec: "ECDSA-P256", ports: usualPorts };
@@ -145,7 +145,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     );
   });
 
-  it("keeps faults: a key of another certificate, a stranger's signature, broken files, links, modes", async () => {
+  it("reproduces problems: a mismatched key, a foreign signature, corrupt files, links and modes", async () => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");
     const pki = join(tree, "etc/kubernetes/pki");
     const other = join(unpackFixtures(), "kubeadm-valid/m1/etc/kubernetes/pki");
@@ -171,7 +171,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     expect(lstatSync(join(root, "data/admin.conf")).mode & 0o777).toBe(0o644);
   });
 
-  it("does not write outside its tree, whatever the text says", async () => {
+  it("does not write outside its tree, whatever the facts contain", async () => {
     const outside = join(freshFolder(), "outside");
     const section = (number: number, header: readonly string[], content: string): string => {
       const body = Buffer.from(`${header.join("\n")}\n\n${content}`).toString("base64");
@@ -214,7 +214,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     expect(() => lstatSync(join(root, outside, "a"))).toThrow("ENOENT");
   });
 
-  it("refuses what goes with another lab, two texts of one node, a damaged text", async () => {
+  it("refuses options for another kind of lab, duplicate facts of one node, and damaged facts", async () => {
     const facts = await collected(join(unpackFixtures(), "kubeadm-ha-expired/m1"));
     const dir = join(freshFolder(), "l");
     const up = (...words: readonly string[]) => runCli(["lab", "up", "--dir", dir, ...words], { now });
@@ -229,8 +229,8 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
   });
 });
 
-describe("links of a collected node", () => {
-  it("are folders where all files below agree, else files; never a folder that others write into", () => {
+describe("symlinks of a collected node", () => {
+  it("link a directory if all its files agree and nothing else writes to it, and otherwise single files", () => {
     const moved = ["ca.crt", "etcd/ca.crt"].map((name) => ({
       path: `/etc/kubernetes/pki/${name}`,
       real: `/data/pki/${name}`,
@@ -251,14 +251,14 @@ describe("links of a collected node", () => {
     ]);
   });
 
-  it("have places below the root only", () => {
+  it("resolve only to paths under the root", () => {
     expect(placeOf("/etc/kubernetes/../../../etc/hostname")).toBe("/etc/hostname");
     for (const path of ["/", "/..", "/proc/1/mem", "/lab/x", "/etc/ssh/sshd_config", "/var/log/pods"])
       expect(placeOf(path)).toBeNull();
   });
 });
 
-describe.sequential("a rehearsal that runs", needs("lab-hosts", "openssl"), () => {
+describe.sequential("a running rehearsal", needs("lab-hosts", "openssl"), () => {
   const dir = join(freshFolder(), "l");
   const facts = freshFolder();
   const lab = (...words: readonly string[]) => spawnCli(["lab", ...words, "--dir", dir]);
@@ -273,7 +273,7 @@ describe.sequential("a rehearsal that runs", needs("lab-hosts", "openssl"), () =
   }, long);
 
   it(
-    "has the collected findings, on the collected addresses, and nobody is well",
+    "has the collected findings on the collected addresses, and no process is healthy",
     { timeout: long },
     async () => {
       const up = await lab("up", "--like", facts, "--pace", "0.15");
@@ -289,7 +289,7 @@ describe.sequential("a rehearsal that runs", needs("lab-hosts", "openssl"), () =
     },
   );
 
-  it("is brought back with one command, and everything is proved", { timeout: long }, async () => {
+  it("is recovered with one command, and everything is verified", { timeout: long }, async () => {
     const words = [
       "renew",
       "--yes",

@@ -1,4 +1,4 @@
-// The pods of a lab through crictl and docker: found, stopped, taken out and in, by the drivers that do so on a node.
+// The drivers for real nodes find, stop, remove and restore a lab's pods through crictl and docker.
 import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -11,7 +11,7 @@ import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 export interface Runtime {
   readonly name: "crictl" | "docker";
-  /** Below the host's root, as the kubelet's flags have it; null where they do not say. */
+  /** The path under the host's root, as in the kubelet's flags, or null if they do not specify it. */
   readonly endpoint: string | null;
   readonly socket: string;
 }
@@ -35,10 +35,10 @@ function processesOf(dir: string, { name, endpoint }: Runtime): NodeProcesses {
   });
 }
 
-/** On a lab of one host with that runtime, which runs and is well. */
+/** Needs a running, healthy single-host lab with that runtime. */
 export function describeRuntime(dir: string, one: Runtime): void {
   describe("the lab's runtime", () => {
-    it(`is asked and told through ${one.name}`, { timeout: 900_000 }, async () => {
+    it(`is queried and controlled through ${one.name}`, { timeout: 900_000 }, async () => {
       const processes = processesOf(dir, one);
       const running = async (consumer: string): Promise<ProcessInstance | undefined> =>
         (await processes.look(consumer)).instances.find(({ state }) => state === "running");
@@ -73,8 +73,9 @@ export function describeRuntime(dir: string, one: Runtime): void {
 
     if (one.name !== "crictl") return;
 
-    // The lab's crictl is a stand-in. The real one's words: kubernetes-sigs/cri-tools, docs/crictl.md and cmd/crictl/container.go.
-    it("starts the container of a pod whose login has ended anew, as advised, and no other", async () => {
+    // The lab's crictl is a fake. For the real syntax, see docs/crictl.md and cmd/crictl/container.go in
+    // kubernetes-sigs/cri-tools.
+    it("restarts only the container of a pod whose credential has expired, as advised", async () => {
       const socket = join(dir, "m1", one.socket);
       const cri = openCri(socket);
       const running = async (isVip: boolean): Promise<readonly string[]> =>

@@ -1,5 +1,5 @@
-// The script of `plan --script` on a control plane that really runs: an outage ended by three shells in turn, killed between stop
-// and start and between key and certificate, and taken back until every file is what it was.
+// Runs the script of `plan --script` on a running control plane under three shells. It ends an outage, is
+// killed between stop and start and between key and certificate, and rolls every file back.
 import { spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -36,7 +36,7 @@ const perennial = (...words: readonly string[]): Promise<ProcessResult> =>
 const run = (script: string, words: readonly string[], options: ScriptOptions = {}): Promise<ScriptResult> =>
   runScript(script, words, { path, ...options });
 
-/** What the script may write: certificates, keys, kubeconfigs, manifests. */
+/** The files that the script may write: certificates, keys, kubeconfigs and manifests. */
 function files(): Readonly<Record<string, string>> {
   const kept = Object.entries(snapshotTree(root)).filter(([name]) =>
     /^(etc|root|var\/lib\/kubelet)\//.test(name),
@@ -49,7 +49,7 @@ async function ailing(): Promise<readonly string[]> {
   return (host?.parts ?? []).filter(({ ailment }) => ailment !== null).map(({ name }) => name);
 }
 
-/** Serial of what a listener presents; null where nobody listens. */
+/** The serial of the certificate that a listener presents, or null if nothing listens. */
 function servedBy(name: "etcd" | "apiServer"): Promise<string | null> {
   const port = readLab(dir).hosts[0]?.ports[name] ?? 0;
   return new Promise((resolve) => {
@@ -92,7 +92,10 @@ async function scriptFor(...names: readonly string[]): Promise<string> {
 const callsOfSystemctl = (): readonly string[] =>
   readFileSync(join(base, "systemctl.calls"), "utf8").trimEnd().split("\n");
 
-/** systemd of a host whose kubelet is one process below its root: what the script and the tool ask of it. */
+/**
+ * A fake systemd for a host whose kubelet is one process under its root. It supports the calls of the script
+ * and the tool.
+ */
 function writeSystemctl(): void {
   const { id } = readLab(dir);
   const kubelet = [process.execPath, builtCli(), "lab", "run", "kubelet", "--dir", dir, "--host", "m1"];
@@ -118,7 +121,7 @@ esac
   );
 }
 
-describe.sequential("plan --script for a control plane that runs", needs("lab", "openssl", "busybox"), () => {
+describe.sequential("plan --script for a running control plane", needs("lab", "openssl", "busybox"), () => {
   let script = "";
   let expired: Readonly<Record<string, string>> = {};
 
@@ -135,18 +138,22 @@ describe.sequential("plan --script for a control plane that runs", needs("lab", 
     if (existsSync(join(dir, "lab.json"))) await lab("down");
   });
 
-  it("ends an outage under dash: all is well, and what is served is what is stored", long, async () => {
-    expect(await ailing()).toContain("kube-apiserver");
-    const applied = await run(script, ["apply", "--yes"]);
-    expect(applied, applied.text).toMatchObject({ code: 0, signal: null });
-    expect(applied.text).not.toContain("PRIVATE KEY");
-    await expectWell();
-    expect(keysLeft(root)).toEqual([]);
-    expect(callsOfSystemctl()).toContain("restart kubelet");
-    expect(await run(script, ["apply", "--yes"])).toMatchObject({ code: 0 });
-  });
+  it(
+    "ends an outage under dash: everything is healthy and serves the stored certificates",
+    long,
+    async () => {
+      expect(await ailing()).toContain("kube-apiserver");
+      const applied = await run(script, ["apply", "--yes"]);
+      expect(applied, applied.text).toMatchObject({ code: 0, signal: null });
+      expect(applied.text).not.toContain("PRIVATE KEY");
+      await expectWell();
+      expect(keysLeft(root)).toEqual([]);
+      expect(callsOfSystemctl()).toContain("restart kubelet");
+      expect(await run(script, ["apply", "--yes"])).toMatchObject({ code: 0 });
+    },
+  );
 
-  it("goes back to what had expired under busybox: every byte, mode and owner", long, async () => {
+  it("rolls back to the expired files under busybox, with every byte, mode and owner", long, async () => {
     const undone = await run(script, ["undo", "--yes"], { shell: "busybox" });
     expect(undone, undone.text).toMatchObject({ code: 0, signal: null });
     expect(files()).toEqual(expired);
@@ -154,41 +161,37 @@ describe.sequential("plan --script for a control plane that runs", needs("lab", 
     await expect.poll(() => servedBy("etcd"), { timeout: 180_000 }).toBe(serialStored("etcd/server.crt"));
   });
 
-  it(
-    "goes on under busybox after it was killed between stop and start, though there is no systemd",
-    long,
-    async () => {
-      const killed = await run(killedOnStopping("kube-apiserver"), ["apply", "--yes"], { shell: "busybox" });
-      expect(killed, killed.text).toMatchObject({ signal: "SIGKILL" });
-      expect(killed.text).toContain("kube-apiserver: stopping");
-      expect(await perennial("renew", "--yes")).toMatchObject({ code: 5 });
-      rmSync(systemd, { recursive: true });
-      const calls = callsOfSystemctl().length;
-      const leftovers = [
-        "etc/kubernetes/pki/etcd/.perennial-snapshot.key",
-        "var/lib/etcd/.perennial-snapshot.db",
-      ];
-      for (const name of leftovers)
-        writeFileSync(join(root, name), "of a run that was killed while it saved etcd");
-      const restarts: string[] = [];
-      const onText = (text: string): void => {
-        if (restarts.length > 0 || !text.includes("restart it in your own way")) return;
-        restarts.push("kubelet");
-        spawn(join(base, "bin/systemctl"), ["restart", "kubelet"], { stdio: "ignore" });
-      };
-      const applied = await run(script, ["apply", "--yes"], { shell: "busybox", onText });
-      expect(applied, applied.text).toMatchObject({ code: 0, signal: null });
-      expect(restarts).toEqual(["kubelet"]);
-      // The test's own call, as an operator: the script has made none.
-      expect(callsOfSystemctl().slice(calls)).toEqual(["restart kubelet"]);
-      expect(leftovers.filter((name) => existsSync(join(root, name)))).toEqual([]);
-      mkdirSync(systemd);
-      await expectWell();
-      expect(keysLeft(root)).toEqual([]);
-    },
-  );
+  it("resumes under busybox without systemd after it was killed between stop and start", long, async () => {
+    const killed = await run(killedOnStopping("kube-apiserver"), ["apply", "--yes"], { shell: "busybox" });
+    expect(killed, killed.text).toMatchObject({ signal: "SIGKILL" });
+    expect(killed.text).toContain("kube-apiserver: stopping");
+    expect(await perennial("renew", "--yes")).toMatchObject({ code: 5 });
+    rmSync(systemd, { recursive: true });
+    const calls = callsOfSystemctl().length;
+    const leftovers = [
+      "etc/kubernetes/pki/etcd/.perennial-snapshot.key",
+      "var/lib/etcd/.perennial-snapshot.db",
+    ];
+    for (const name of leftovers)
+      writeFileSync(join(root, name), "of a run that was killed while it saved etcd");
+    const restarts: string[] = [];
+    const onText = (text: string): void => {
+      if (restarts.length > 0 || !text.includes("restart it in your own way")) return;
+      restarts.push("kubelet");
+      spawn(join(base, "bin/systemctl"), ["restart", "kubelet"], { stdio: "ignore" });
+    };
+    const applied = await run(script, ["apply", "--yes"], { shell: "busybox", onText });
+    expect(applied, applied.text).toMatchObject({ code: 0, signal: null });
+    expect(restarts).toEqual(["kubelet"]);
+    // The test makes this call as an operator would. The script has made none.
+    expect(callsOfSystemctl().slice(calls)).toEqual(["restart kubelet"]);
+    expect(leftovers.filter((name) => existsSync(join(root, name)))).toEqual([]);
+    mkdirSync(systemd);
+    await expectWell();
+    expect(keysLeft(root)).toEqual([]);
+  });
 
-  it("is taken back under bash after it was killed between a key and its certificate", long, async () => {
+  it("is rolled back under bash after it was killed between a key and its certificate", long, async () => {
     const before = files();
     script = await scriptFor("etcd-server", "apiserver", "scheduler.conf");
     const dying = killedAfter(script, "done m1/swap/etc/kubernetes/pki/apiserver.key");
@@ -199,7 +202,7 @@ describe.sequential("plan --script for a control plane that runs", needs("lab", 
     expect(files()).toEqual(before);
   });
 
-  it("renews under bash what had not expired, and serves the old ones again after undo", long, async () => {
+  it("renews unexpired certificates under bash, and serves the old ones again after undo", long, async () => {
     const before = files();
     const old = { etcd: await servedBy("etcd"), apiServer: await servedBy("apiServer") };
     const applied = await run(script, ["apply", "--yes"], { shell: "bash" });
@@ -210,12 +213,12 @@ describe.sequential("plan --script for a control plane that runs", needs("lab", 
     expect(undone, undone.text).toMatchObject({ code: 0, signal: null });
     expect(files()).toEqual(before);
     await expect.poll(ailing, { timeout: 180_000 }).toEqual([]);
-    // An API server that was not restarted looks at its files once a minute of the lab's.
+    // An API server that was not restarted reloads its files once per minute of lab time.
     const served = async () => ({ etcd: await servedBy("etcd"), apiServer: await servedBy("apiServer") });
     await expect.poll(served, { timeout: 180_000, interval: 500 }).toEqual(old);
   });
 
-  /** Its runtime has stopped the container; nothing was removed and nothing waited for. */
+  /** Kills the script after the runtime has stopped the container, before anything is removed or awaited. */
   function killedOnStopping(process: string): string {
     const place = `  remove_remains "$exited" "$pods"\n`;
     return withText(script, place, `  [ "$process" != ${process} ] || kill -KILL $$\n${place}`);

@@ -1,4 +1,4 @@
-// `npm start`, whose terminal is closed while its cluster runs.
+// Closes the terminal of `npm start` while its cluster runs.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, existsSync, readdirSync } from "node:fs";
@@ -17,7 +17,7 @@ it("the demonstration leaves nothing behind when its terminal is closed", needs(
   const installed = resolve(import.meta.dirname, "../../node_modules");
   cpSync(installed, join(checkout, "node_modules"), { recursive: true, verbatimSymlinks: true });
   const temporary = freshFolder();
-  // A session of its own, as a terminal has one; its end is a SIGHUP for all that runs in the foreground.
+  // Uses a separate session, like a terminal. Closing it sends SIGHUP to all foreground processes.
   const child = spawn(process.execPath, [join(checkout, "scripts/start.mjs")], {
     detached: true,
     stdio: "ignore",

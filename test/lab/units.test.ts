@@ -1,5 +1,6 @@
-// A master whose processes a real systemd runs: renewed after it has expired, and what is advised about its units typed on it.
-// etcd is real, and so is the API server where the Kubernetes binaries are available; else a stand-in answers for it.
+// An expired control-plane node whose processes a real systemd runs is renewed, and the advice about its
+// units is run on it. etcd is real. The API server is real if the Kubernetes binaries are available, and a
+// fake otherwise.
 import { copyFileSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -18,7 +19,7 @@ const fakeApiServer = join(import.meta.dirname, "../support/units", apiserver);
 const isReal = assets !== "";
 const mainPid = `systemctl show --value -p MainPID ${apiserver}`;
 
-describe("an expired master of systemd units", needs("lab", "systemd"), () => {
+describe("an expired control-plane node of systemd units", needs("lab", "systemd"), () => {
   let node: Machine;
   const answer = (words: string) => node.sh(`perennial ${words} -o json`);
 
@@ -43,11 +44,11 @@ describe("an expired master of systemd units", needs("lab", "systemd"), () => {
     "error process-not-stopped: perennial resume",
     "error process-not-revived: perennial rollback",
     "error process-not-revived: perennial resume",
-  ] as const)("ends a run that a unit has stopped: %s", needs("kubernetes"), async (advice) => {
+  ] as const)("closes a run that a unit has interrupted: %s", needs("kubernetes"), async (advice) => {
     const path = `/etc/systemd/system/${apiserver}.service.d/fault.conf`;
     node.put(path, "[Unit]\nRefuseManualStop=yes");
     await node.must("systemctl daemon-reload; systemctl reset-failed");
-    // A unit is restarted in one go, unless the operator says how it is stopped.
+    // A unit is restarted in one step, unless the operator specifies how to stop it.
     const stop = advice.includes("not-stopped")
       ? `--process '${apiserver}.stop=systemctl stop ${apiserver}'`
       : "";
@@ -67,7 +68,7 @@ describe("an expired master of systemd units", needs("lab", "systemd"), () => {
     expect(plan).not.toContain("stays expired");
   });
 
-  it("is renewed, restarted through systemd and proved, without a word about its distribution", async () => {
+  it("is renewed, restarted through systemd and verified, without specifying its distribution", async () => {
     const before = await node.must(mainPid);
     const { code, out, err } = await node.sh("perennial renew --yes");
     expect([code, err, out]).toEqual([0, "", expect.stringContaining("the API accepts writes")]);
@@ -96,7 +97,7 @@ describe("an expired master of systemd units", needs("lab", "systemd"), () => {
     await node.must("rm /etc/systemd/system/watch.service; systemctl daemon-reload");
   });
 
-  it("has a unit that holds an old certificate restarted by hand", async () => {
+  it("has a unit that holds an old certificate restarted manually", async () => {
     // The real API server reloads its certificates. The fake one reads them once, and stays for the remaining tests.
     const program = join(node.root, "opt/kube/bin", apiserver);
     rmSync(program);
@@ -108,7 +109,7 @@ describe("an expired master of systemd units", needs("lab", "systemd"), () => {
     await expect.poll(() => node.sh("perennial verify"), { interval: 1000 }).toMatchObject({ code: 0 });
   });
 
-  it("shows the journal of a unit that listens elsewhere, or is down", async () => {
+  it("shows the journal of a unit that listens on another address or is down", async () => {
     edit(node.root, `etc/systemd/system/${apiserver}.service`, "=6443", "=6444");
     const deaf = await answer("verify");
     expect(await typeAdvice("finding endpoint-unreachable: ss", deaf, node)).toContain(":6443 ");
