@@ -1,4 +1,4 @@
-// Alerting rules: the same in the documents and from the daemon, and each fires when it should.
+// The alerting rules are the same in the documentation and from the daemon, and each fires when it should.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,18 +10,18 @@ import { needs } from "../support/prerequisites.ts";
 
 const root = join(import.meta.dirname, "../..");
 
-it("are those of deploy/alerts.yaml for check alone", () => {
+it("the rules for check alone match deploy/alerts.yaml", () => {
   const [comment, ...rules] = readFileSync(join(root, "deploy/alerts.yaml"), "utf8").split("\n");
   expect(comment).toMatch(/^# /);
   expect(rules.join("\n")).toBe(renderAlertRules("check", "en"));
 });
 
-it("stand in a PrometheusRule two columns further in", () => {
+it("a PrometheusRule contains the same rules, indented by two columns", () => {
   const [, spec = ""] = renderAlertRules("kubernetes", "zh").split("spec:\n");
   expect(spec.replaceAll(/^ {2}/gm, "")).toBe(renderAlertRules("prometheus", "zh"));
 });
 
-/** Series from one minute to the next, and the alerts of three hours later with the labels that tell them apart. */
+/** Per-minute series, and the alerts that fire three hours later with their distinguishing labels. */
 const cases: readonly (readonly [alert: string, series: string, values: string, labels: object])[] = [
   ["CertificateRenewal", 'x509_cert_not_after{node="m1"}', "2000000x240", { node: "m1" }],
   ["CertificateExpiration", 'x509_cert_not_after{node="m1"}', "0x240", { node: "m1" }],
@@ -68,7 +68,7 @@ const cases: readonly (readonly [alert: string, series: string, values: string, 
   ["PerennialAbsent", "up", "1x240", {}],
 ];
 
-it("say each on what, where, and which command comes next", () => {
+it("each alert names the problem, the location and the next command", () => {
   const rules = parse(renderAlertRules("prometheus", "en")) as {
     readonly groups: readonly [{ readonly rules: readonly Rule[] }];
   };
@@ -88,7 +88,7 @@ interface Rule {
   readonly annotations: { readonly summary: string; readonly description: string };
 }
 
-it("fire as promtool sees it, and only on what they are about", needs("promtool"), () => {
+it("each alert fires under promtool, and only for its own condition", needs("promtool"), () => {
   const folder = freshFolder();
   writeFileSync(join(folder, "rules.yaml"), renderAlertRules("prometheus", "en"));
   const names = cases.map(([alert]) => alert);
@@ -102,7 +102,7 @@ it("fire as promtool sees it, and only on what they are about", needs("promtool"
     tests: [
       ...cases.map(([, series, values], index) => ({
         ...test(series, values),
-        // `ALERTS` has no annotations, so that no sentence stands here again.
+        // `ALERTS` has no annotations, so their text is not repeated here.
         promql_expr_test: [
           {
             expr: `count(ALERTS{alertname="${names[index]}",alertstate="firing"})`,
@@ -112,7 +112,7 @@ it("fire as promtool sees it, and only on what they are about", needs("promtool"
         ],
       })),
       {
-        // Of x509-certificate-exporter in the same Prometheus.
+        // From x509-certificate-exporter in the same Prometheus.
         ...test('x509_source_up{source_kind="file",source_name="a"}', "0x240"),
         promql_expr_test: [
           { expr: 'ALERTS{alertname="PerennialClusterSilent"}', eval_time: "3h", exp_samples: [] },
@@ -159,8 +159,9 @@ it("fire as promtool sees it, and only on what they are about", needs("promtool"
   expect(status).toBe(0);
 });
 
-// https://github.com/enix/x509-certificate-exporter/issues/25: what cannot be read has no dates that could alert.
-it("tell without the daemon of an unread cluster file and of a missed copy", needs("promtool"), () => {
+// https://github.com/enix/x509-certificate-exporter/issues/25: an unreadable certificate has no dates to
+// alert on.
+it("alerts report an unread cluster file and a missed copy without the daemon", needs("promtool"), () => {
   const path = join(freshFolder(), "test.yaml");
   const all = ['perennial_cluster_file_up{path="a.yaml"}', 'perennial_findings{code="replica-differs"}'];
   const tests = all.map((series, value) => ({
@@ -180,7 +181,7 @@ it("tell without the daemon of an unread cluster file and of a missed copy", nee
 
 // https://github.com/joe-elliott/cert-exporter/issues/106 watches kubelet.crt, for which `renew` says that nothing is due.
 it.each(["en", "zh"] as const)(
-  "lead from any certificate's end to the command that knows its way (%s)",
+  "the alert for any expiring certificate leads to a command that shows how to renew it (%s)",
   (lang) => {
     const { groups } = parse(renderAlertRules("check", lang)) as { groups: [{ rules: Rule[] }] };
     const ends = groups[0].rules.filter(({ alert }) => alert.startsWith("Certificate"));

@@ -1,4 +1,4 @@
-// What is the same on several masters is one line of a plan.
+// A plan prints one line for anything that is the same on several control-plane nodes.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
@@ -10,7 +10,7 @@ import { samplePlan } from "./plan-samples.ts";
 
 const now = Date.parse("2026-11-22T20:00:00Z");
 
-it("certificates that all masters have are told once, those of some with their nodes, and the data names each", async () => {
+it("lists common certificates once, others with their nodes, and each one in the data", async () => {
   const file = join(freshFolder(), "prod.yaml");
   const nodes = ["m1", "m2", "m3"].map(
     (name) => `{name: ${name}, root: ${join(unpackFixtures(), "kubeadm-ha-expired", name)}}`,
@@ -26,7 +26,7 @@ it("certificates that all masters have are told once, those of some with their n
   expect(data.decisions.filter(({ slot }) => slot.endsWith("/apiserver"))).toHaveLength(3);
 });
 
-it("processes that are restarted for the same reason are told once", () => {
+it("lists processes that are restarted for the same reason once", () => {
   const restart = (node: string, slot: string) =>
     ({ node, consumer: "etcd", action: "bounce", reasons: [{ code: "holds-expired", slot }] }) as const;
   const restarts = [

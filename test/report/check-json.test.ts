@@ -1,4 +1,4 @@
-// `check -o json`: kubeadm's arrays to the field and in order, ours beside them.
+// `check -o json` has kubeadm's arrays with the same fields and order, and adds its own next to them.
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { checkToJson } from "../../src/report/check-json.ts";
@@ -23,7 +23,7 @@ const result = validCheck({
 });
 
 describe("check as JSON", () => {
-  it("is exactly kubeadm's v1alpha3 in its two arrays", () => {
+  it("matches kubeadm's v1alpha3 exactly in its two arrays", () => {
     const json = checkToJson(result, { version: "0.1.0" });
     expect(JSON.stringify([json.kind, json.apiVersion, json.certificates, json.certificateAuthorities])).toBe(
       '["CertificateExpirationInfo","output.kubeadm.k8s.io/v1alpha3",' +
@@ -33,7 +33,7 @@ describe("check as JSON", () => {
     );
   });
 
-  it("puts everything more under keys of its own, in English", () => {
+  it("puts all additional data under separate keys, in English", () => {
     const json = checkToJson(result, { version: "0.1.0", exitCode: 3 });
     expect(Object.keys(json)).toEqual([
       "kind",
@@ -64,7 +64,7 @@ describe("check as JSON", () => {
     );
   });
 
-  it("is the same as YAML", () => {
+  it("has the same content as the YAML output", () => {
     const json = checkToJson(result, { version: "0.1.0" });
     expect(parse(renderYaml(json))).toEqual(JSON.parse(renderJson(json)));
     expect(renderJson(json).startsWith('{\n    "kind": "CertificateExpirationInfo",\n')).toBe(true);

@@ -1,4 +1,4 @@
-// Hand-made results of a check: a valid single node as kubeadm 1.20.2 made it, and ways to vary it.
+// Sample check results: a valid single node as kubeadm 1.20.2 created it, and helpers to vary it.
 import { fileAddress } from "../../src/core/model/address.ts";
 import type { AuthorityRow, CertificateRow, CheckResult } from "../../src/core/model/check.ts";
 import type { Finding, FindingCode, FindingParams, Severity } from "../../src/core/model/finding.ts";

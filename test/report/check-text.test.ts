@@ -1,4 +1,4 @@
-// `check` for people: kubeadm's tables to the byte, our own parts in both languages.
+// The text output of `check`: kubeadm's tables byte for byte, and the additional parts in both languages.
 import { describe, expect, it } from "vitest";
 import { renderCheck } from "../../src/report/check-text.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
@@ -34,7 +34,7 @@ describe("check as text", () => {
     );
   });
 
-  it("has Chinese heads, dates and words in Chinese, and English ones only in names", () => {
+  it("has Chinese headers, dates and text in Chinese, with English only in names", () => {
     const text = renderCheck(validCheck(), { ...plain, lang: "zh" });
     expect(text).toContain(
       "证书                       到期时间               剩余时间   CA               外部管理\n",
@@ -121,7 +121,7 @@ WARNING admin.conf: /a has mode 0644, at most 0600 is right; others can read wha
     );
   });
 
-  it("speaks Chinese where the words are ours, aligned by columns", () => {
+  it("translates its own text into Chinese, with aligned columns", () => {
     const text = renderCheck(ill, { ...plain, lang: "zh" });
     expect(text).toContain(
       "其他证书            到期时间               剩余时间   同步自\nroot/.kube/config   2027-11-22 15:35 UTC   364d       apiserver\n",
@@ -132,7 +132,7 @@ WARNING admin.conf: /a has mode 0644, at most 0600 is right; others can read wha
     );
   });
 
-  it("adds columns when wide, colour only when asked, and wraps sentences only", () => {
+  it("adds columns when wide, uses colour only on request, and wraps only sentences", () => {
     expect(renderCheck(ill, { ...plain, wide: true }).split("\n")[0]).toMatch(
       /EXTERNALLY MANAGED +NODE +SERIAL +PATH +KEY +SANS +ORIGIN$/,
     );
@@ -143,7 +143,7 @@ WARNING admin.conf: /a has mode 0644, at most 0600 is right; others can read wha
     );
   });
 
-  it("tells of alike certificates on several masters in one row where the terminal is narrow", () => {
+  it("groups equivalent certificates of several nodes into one row on a narrow terminal", () => {
     const nodes = ["m1", "m2", "m3"];
     const certificates = nodes.flatMap((node) =>
       validCheck().certificates.map((row) => ({ ...row, node, slot: `${node}/${row.name}` })),
@@ -167,7 +167,7 @@ WARNING admin.conf: /a has mode 0644, at most 0600 is right; others can read wha
     expect(piped[0]).toMatch(/EXTERNALLY MANAGED/);
   });
 
-  it("escapes hostile names everywhere, and tells nodes apart", () => {
+  it("escapes malicious names everywhere, and distinguishes nodes", () => {
     const name = "evil\u001b[2J\n\u202e";
     const text = renderCheck(
       validCheck({

@@ -1,4 +1,4 @@
-// Every reason there is has its Chinese: nothing English is left inside a Chinese sentence.
+// Every reason has a Chinese translation, so that no English remains in a Chinese sentence.
 import { describe, expect, it } from "vitest";
 import type { Obstacle } from "../../src/core/model/finding.ts";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -46,7 +46,7 @@ describe("a reason in Chinese", () => {
     expect(said).not.toContain("{");
   });
 
-  it("is said of reasons inside reasons", () => {
+  it("is translated when nested in another reason", () => {
     expect(
       reasonText(
         makeReason("certificate at line {}: {}", 3, makeReason("{} at byte {}", "truncated length", 17)),
@@ -80,7 +80,7 @@ describe("a reason in Chinese", () => {
     },
   );
 
-  it("is told from other text, which is marked when an error carries it", () => {
+  it("is distinguished from other text, which is marked when an error carries it", () => {
     expect([
       isReason("truncated"),
       isReason(makeReason("{} is not text", "spec")),
@@ -92,7 +92,7 @@ describe("a reason in Chinese", () => {
     expect(reasonOf(new AppError("key-unsupported", { algorithm: "X" }))).toBe("key-unsupported");
   });
 
-  it("stands in errors and findings, values and what they should be included", () => {
+  it("appears in errors and findings, including actual and expected values", () => {
     const error = new AppError("value-invalid", {
       what: "duration",
       value: "x",
@@ -123,7 +123,7 @@ describe("a reason in Chinese", () => {
   });
 });
 
-describe("what helps where a renewal would be refused", () => {
+describe("the advice when a renewal would be refused", () => {
   const obstacles: { readonly [C in Obstacle["code"]]: Extract<Obstacle, { readonly code: C }> } = {
     owned: { code: "owned", owner },
     observed: { code: "observed" },
@@ -139,13 +139,16 @@ describe("what helps where a renewal would be refused", () => {
     "key-encrypted": { code: "key-encrypted" },
   };
 
-  it.each(Object.values(obstacles))("$code: never the renewal by name, in both languages", (obstacle) => {
-    const one = finding("certificate-expired", { notAfter: validAt - 1000, obstacle });
-    const context = { at: validAt, nodes: ["m1"], root: "/" };
-    const [en, zh] = [renderFinding(one, context, "en").next, renderFinding(one, context, "zh").next];
-    expect(en.length).toBeGreaterThan(0);
-    expect(zh.length).toBe(en.length);
-    for (const line of [...en, ...zh]) expect(line).not.toContain("perennial renew apiserver");
-    for (const line of zh) expect(line).toMatch(/[\u4e00-\u9fff]/);
-  });
+  it.each(Object.values(obstacles))(
+    "$code: never advises the renewal by name, in either language",
+    (obstacle) => {
+      const one = finding("certificate-expired", { notAfter: validAt - 1000, obstacle });
+      const context = { at: validAt, nodes: ["m1"], root: "/" };
+      const [en, zh] = [renderFinding(one, context, "en").next, renderFinding(one, context, "zh").next];
+      expect(en.length).toBeGreaterThan(0);
+      expect(zh.length).toBe(en.length);
+      for (const line of [...en, ...zh]) expect(line).not.toContain("perennial renew apiserver");
+      for (const line of zh) expect(line).toMatch(/[\u4e00-\u9fff]/);
+    },
+  );
 });

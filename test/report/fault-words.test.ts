@@ -1,4 +1,5 @@
-// etcd's members that cannot be asked: gates and findings say why in words, in both languages, and never with a code of the program's own.
+// Gates and findings explain in both languages why an etcd member cannot be queried, and never show an
+// internal code.
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading } from "../../src/core/model/quorum.ts";
@@ -18,14 +19,14 @@ async function readingOf(error: AppError): Promise<MemberReading> {
   return { node: "m2", answer: await orUnreachable(() => Promise.reject(error)) };
 }
 
-/** What a gate says of a member that could not be asked, in English and Chinese. */
+/** Returns a gate's message for a member that could not be queried, in English and Chinese. */
 async function gateSays(error: AppError): Promise<readonly [string, string]> {
   const objections = instability([await readingOf(error)]);
   const refused = new AppError("gate-refused", { step: "m2/gate", node: "m2", objections });
   return [renderError(refused, "en").error, renderError(refused, "zh").error];
 }
 
-describe("a member that cannot be asked", () => {
+describe("a member that cannot be queried", () => {
   it.each([
     [
       new AppError("endpoint-unreachable", { endpoint, reason: "timeout", detail: "ETIMEDOUT" }),
@@ -56,7 +57,7 @@ describe("a member that cannot be asked", () => {
       "the member on m2 does not answer: this version of etcd cannot be asked that",
       "m2 上的成员无应答：该版本的 etcd 不支持这一询问",
     ],
-  ])("is told by a gate in words: %s", async (error, english, chinese) => {
+  ])("gets a readable message from a gate: %s", async (error, english, chinese) => {
     const [en, zh] = await gateSays(error);
     expect(en).toContain(english);
     expect(zh).toContain(chinese);
@@ -75,7 +76,7 @@ describe("a member that cannot be asked", () => {
     }
   });
 
-  it("has words for every error on the way to it that brings none of its own", () => {
+  it("has a message for every connection error that has none of its own", () => {
     const samples = Object.entries({
       ...errorSamples("thing"),
       "login-refused": { host: "m2", methods: [], detail: "" },
@@ -84,7 +85,7 @@ describe("a member that cannot be asked", () => {
     });
     for (const [code, params] of samples) {
       if (!(code in codeWords)) continue;
-      // Codes come back from Object.entries as strings.
+      // Object.entries returns the codes as strings.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
       const words = wordsOf(new AppError(code as never, params as never));
       expect([code, words]).not.toEqual([code, code]);

@@ -1,4 +1,4 @@
-// Advice for a control plane that lives in an API: nothing of it is to be typed on a node.
+// Advice for a control plane that is hosted in an API never includes a command to run on a node.
 import { describe, expect, it } from "vitest";
 import { addressAt } from "../../src/core/model/address.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
@@ -17,7 +17,7 @@ function inSecret(one: AnyFinding, path = "/mesh/secrets/toy-kube-certs/apiserve
 }
 
 const samples = Object.entries(findingSamples("text")).map(([code, params]) =>
-  // Codes come back from Object.entries as strings.
+  // Object.entries returns the codes as strings.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
   inSecret(finding(code as AnyFinding["code"], params as never) as AnyFinding),
 );
@@ -67,7 +67,7 @@ describe.each(["en", "zh"] as const)("advice for a control plane in an API (%s)"
     expect(next.at(-1)).toContain("kubectl -n mesh rollout restart deployments/web");
   });
 
-  it("says how a Secret that is immutable gets changeable", () => {
+  it("explains how to make an immutable Secret mutable", () => {
     const address = "file:toy:/mesh/secrets/toy-kube-certs/apiserver.crt";
     const cause = makeReason("{} is immutable", "secrets/toy-kube-certs");
     const error = new AppError("store-write-failed", { address, operation: "write", cause, isInApi: true });

@@ -1,4 +1,4 @@
-// What a kubeconfig lacks and what an API server refuses, in both languages.
+// Messages for incomplete kubeconfigs and for API server rejections, in both languages.
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { KubeconfigFault } from "../../src/core/model/faults.ts";
@@ -22,7 +22,7 @@ const faults = {
 
 describe("a kubeconfig that cannot be used", () => {
   it.each(Object.entries(faults) as readonly [KubeconfigFault, string][])(
-    "is named with its entry and what is wrong: %s",
+    "is reported with the entry and the problem: %s",
     (fault, detail) => {
       const error = new AppError("kubeconfig-unusable", {
         path: "/k/config",
@@ -33,14 +33,14 @@ describe("a kubeconfig that cannot be used", () => {
       const [en, zh] = [formatError(error, "en"), formatError(error, "zh")];
       expect(en).toMatch(/^error: \/k\/config, users\/me: .{10,}\nhint: .{10,}\n$/);
       expect(zh).toMatch(/^error: \/k\/config，users\/me：.*\p{Script=Han}.*\nhint: .*\p{Script=Han}.*\n$/u);
-      // Words of the program's own are Chinese there.
+      // The program's own text is translated into Chinese.
       for (const text of fault === "malformed" ? [en] : [en, zh])
         expect(text).toContain(detail.split(/[:,]/)[0]);
     },
   );
 });
 
-describe("what an API server refuses", () => {
+describe("a request that an API server rejects", () => {
   const refused = (status: number, more: object = {}): AppError =>
     new AppError("api-refused", {
       server: "https://10.0.0.1:6443",
@@ -63,7 +63,7 @@ describe("what an API server refuses", () => {
     [refused(409), "run the command again"],
     [refused(503), "overloaded"],
     [refused(422), "does not accept"],
-  ])("comes with what helps: %s", (error, help) => {
+  ])("is reported with a hint: %s", (error, help) => {
     const hint = (lang: "en" | "zh"): string | undefined => formatError(error, lang).split("\nhint: ")[1];
     expect(hint("en")).toContain(help);
     expect(hint("zh")).toMatch(/\p{Script=Han}/u);

@@ -1,4 +1,4 @@
-// Commands that are advised after a refusal, as kubectl takes them.
+// The kubectl commands that are advised after a refusal.
 import { describe, expect, it } from "vitest";
 import { sweepQuestion } from "../../src/report/advice/commands/pods.ts";
 import { kindsQuestion, lockingPod, rightQuestion } from "../../src/report/advice/commands/kubectl-query.ts";
@@ -15,7 +15,7 @@ const refused = (verb: string, path: string, ...kubectl: readonly string[]) => (
   credentials: null,
 });
 
-describe("the question for a right", () => {
+describe("the command that checks a permission", () => {
   it.each([
     ["list", "/api/v1/namespaces/shop/secrets", "list secrets -n shop"],
     ["list", "/api/v1/secrets", "list secrets -A"],
@@ -27,7 +27,7 @@ describe("the question for a right", () => {
     expect(rightQuestion(refused(verb, path))).toBe(`kubectl auth can-i ${question}`);
   });
 
-  it("is for the right that the server names", () => {
+  it("checks the permission that the server names", () => {
     const path = "/api/v1/namespaces/shop/pods/web/portforward";
     const message =
       'pods "web" is forbidden: User "me" cannot create resource "pods/portforward" in API group ""';
@@ -36,7 +36,7 @@ describe("the question for a right", () => {
     );
   });
 
-  it("goes to the same server as the same user", () => {
+  it("uses the same server and user", () => {
     const asked = refused("list", "/apis/cert-manager.io/v1/issuers", "--context", "my prod");
     expect(rightQuestion(asked)).toBe(
       "kubectl --context 'my prod' auth can-i list issuers.cert-manager.io -A",
@@ -58,7 +58,7 @@ describe("a lock that a pod holds", () => {
     alive: true,
   };
 
-  it("is looked at and ended with kubectl, in the cluster that the call was for", () => {
+  it("is inspected and released with kubectl, in the cluster of the original call", () => {
     const tool = toolCommand(["--profile", "hosted-mesh", "--kubeconfig", "my config", "--context", "prod"]);
     expect(lockingPod(lock, tool)).toEqual({
       log: "kubectl --kubeconfig 'my config' --context prod -n istio-system logs perennial-demo-x7k2p",
@@ -66,7 +66,7 @@ describe("a lock that a pod holds", () => {
     });
   });
 
-  it("is none of a process on a host", () => {
+  it("is not confused with a lock of a process on a host", () => {
     expect(lockingPod({ ...lock, host: "m1" }, toolCommand([]))).toBeNull();
   });
 });

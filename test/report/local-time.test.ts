@@ -1,4 +1,4 @@
-// Times for people before the page: those of the clock on the wall beside them.
+// Dashboard users see times in their local time zone.
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { localTime } from "../../src/report/local-time.ts";
 import { formatDate, formatDateIso, formatDay, inLocalTime, nextWindow } from "../../src/report/time.ts";
@@ -12,7 +12,7 @@ afterEach(() => {
   else process.env["TZ"] = before;
 });
 
-it("tells days and times of this machine's zone, where the next day may have begun", () => {
+it("formats dates and times in this machine's time zone, where the next day may have begun", () => {
   const now = Date.UTC(2030, 11, 31, 20);
   const [last, next] = [Date.UTC(2030, 11, 31, 15, 59), Date.UTC(2030, 11, 31, 18, 41)];
   const told = (["en", "zh"] as const).map((lang) => {

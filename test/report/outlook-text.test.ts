@@ -1,4 +1,4 @@
-// What a rollback would bring back, and what is down after one, as people read it.
+// The text that describes what a rollback would restore, and what is down afterwards.
 import { describe, expect, it } from "vitest";
 import type { Outlook } from "../../src/core/model/outlook.ts";
 import { isBackward, renderDown, renderOutlook } from "../../src/report/outlook-text.ts";
@@ -21,8 +21,8 @@ const outlook: Outlook = {
 
 const commands = { renew: "perennial renew", verify: "perennial verify" };
 
-describe("the outlook of a rollback", () => {
-  it("says what ended when, what stops working, and asks for a word of its own", () => {
+describe("the preview of a rollback", () => {
+  it("shows what expired when and what stops working, and asks for a specific confirmation", () => {
     expect(renderOutlook(outlook, { lang: "en" })).toEqual({
       text: [
         "Run R replaced certificates that have ended by now. Taking it back puts them in place again:",
@@ -36,28 +36,28 @@ describe("the outlook of a rollback", () => {
     });
   });
 
-  it("says it in Chinese, with a word that every console can type", () => {
+  it("is translated into Chinese, with a confirmation that any console can type", () => {
     const { text, question } = renderOutlook(outlook, { lang: "zh" });
     expect(text).toContain("  apiserver、admin.conf（2025-01-01 过期）\n");
     expect(text).toContain("以下组件将停止工作，直到再次续期：\n  m1：etcd、kube-apiserver\n");
     expect(question).toContain("请输入 expired");
   });
 
-  it("names the node of each certificate where there are several", () => {
+  it("names the node of each certificate if there are several nodes", () => {
     const many = { ...outlook, ended: [ended("m1", "apiserver"), ended("m2", "apiserver")], dead: [] };
     expect(renderOutlook(many, { lang: "en" }).text).toContain("  m1/apiserver, m2/apiserver (ended");
     expect(renderOutlook(many, { lang: "en" }).text).toContain("No process depends on them.");
   });
 
-  it("is nothing to be asked about while all of it is valid", () => {
+  it("needs no prompt while all certificates are valid", () => {
     const valid = { ...outlook, ended: [], dead: [] };
     expect([isBackward(valid), isBackward(outlook)]).toEqual([false, true]);
     expect(renderOutlook(valid, { lang: "en" }).text).toBe("");
   });
 });
 
-describe("what is down after a rollback", () => {
-  it("is told apart: what had to be, and what should be well", () => {
+describe("processes that are down after a rollback", () => {
+  it("are split into expected and unexpected ones", () => {
     const down = [
       { node: "m1", consumer: "etcd", reason: "", isExpected: true },
       { node: "m1", consumer: "kubelet", reason: "ECONNREFUSED", isExpected: false },

@@ -1,4 +1,4 @@
-// What an operator reads at night: words in front, the system's code behind them, and no advice that is for somebody else.
+// Errors start with a readable message, followed by the system's code, and give only advice that applies.
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
@@ -9,7 +9,7 @@ import { fixture } from "../support/fixtures.ts";
 const state = "/var/lib/perennial";
 
 describe("a state directory that cannot be used", () => {
-  it("is root's, and we are not: run as root", () => {
+  it("advises running as root if root owns it and the user is not root", () => {
     const error = new AppError("state-unsafe", { path: state, fault: "of-root", reason: "owned by uid 0" });
     expect(formatError(error, "en")).toMatch(
       /is root's, and this user is not root\n(?:hint: .*\n)*hint: run as root/,
@@ -20,14 +20,17 @@ describe("a state directory that cannot be used", () => {
     expect(formatError(error, "en") + formatError(error, "zh")).not.toMatch(/not safe|chown|不适合/);
   });
 
-  it.each(["en", "zh"] as const)("may not be entered: the words, the code, run as root (%s)", (lang) => {
-    const error = new AppError("state-unsafe", { path: state, fault: "not-opened", reason: "EACCES" });
-    const text = formatError(error, lang);
-    expect(text).toMatch(lang === "en" ? /permission denied \(EACCES\)/ : /没有权限（EACCES）/);
-    expect(text).not.toMatch(/chown/);
-  });
+  it.each(["en", "zh"] as const)(
+    "shows the message, the code and the advice to run as root if access is denied (%s)",
+    (lang) => {
+      const error = new AppError("state-unsafe", { path: state, fault: "not-opened", reason: "EACCES" });
+      const text = formatError(error, lang);
+      expect(text).toMatch(lang === "en" ? /permission denied \(EACCES\)/ : /没有权限（EACCES）/);
+      expect(text).not.toMatch(/chown/);
+    },
+  );
 
-  it.each(["en", "zh"] as const)("holds other things: it is left as it is (%s)", (lang) => {
+  it.each(["en", "zh"] as const)("is left unchanged if it holds other files (%s)", (lang) => {
     const reason = makeReason("it holds other things: {}", "passwd");
     const text = formatError(new AppError("state-unsafe", { path: state, fault: "in-use", reason }), lang);
     expect(text).toMatch(
@@ -37,16 +40,19 @@ describe("a state directory that cannot be used", () => {
     expect(text).not.toMatch(/chown/);
   });
 
-  it.each(["en", "zh"] as const)("is judged by the fault, not by the words of the reason (%s)", (lang) => {
-    const reason = "link to /srv/(EACCES)";
-    const text = formatError(new AppError("state-unsafe", { path: state, fault: "unsafe", reason }), lang);
-    expect(text).toMatch(/chown root:root/);
-    expect(text).not.toMatch(/sudo/);
-  });
+  it.each(["en", "zh"] as const)(
+    "is classified by the problem, not by the text of the reason (%s)",
+    (lang) => {
+      const reason = "link to /srv/(EACCES)";
+      const text = formatError(new AppError("state-unsafe", { path: state, fault: "unsafe", reason }), lang);
+      expect(text).toMatch(/chown root:root/);
+      expect(text).not.toMatch(/sudo/);
+    },
+  );
 });
 
 describe("a refusal", () => {
-  it("has its dates as every other sentence has", () => {
+  it("formats dates like every other message", () => {
     const refused = {
       code: "authority-ending",
       slots: ["m1/apiserver"],
@@ -56,14 +62,14 @@ describe("a refusal", () => {
     const error = new AppError("refused", { refusals: [refused, { ...refused, slots: ["m1/admin.conf"] }] });
     expect(formatError(error, "en")).toContain("Oct 30, 2034 00:00 UTC");
     expect(formatError(error, "zh")).toContain("2034-10-30 00:00 UTC");
-    // Told in one line, counted as one.
+    // Refusals that share one line count as one.
     expect(formatError(error, "en")).toContain("refused for one reason");
     expect(formatError(error, "zh")).toContain("1 个原因");
   });
 });
 
-describe("a root that is not there", () => {
-  it("is told as that, in words", async () => {
+describe("a missing root", () => {
+  it("is reported as missing in a readable message", async () => {
     const { err } = await runCli(["check", "--root", "/nonexistent"]);
     expect(err).toMatch(
       /^error: \/nonexistent cannot be looked into .*there is no such file or directory \(ENOENT\)$/m,
@@ -73,7 +79,7 @@ describe("a root that is not there", () => {
 });
 
 describe("inspect", () => {
-  it.each(["en", "zh"] as const)("does not call any text a kubeconfig (%s)", async (lang) => {
+  it.each(["en", "zh"] as const)("does not report arbitrary text as a kubeconfig (%s)", async (lang) => {
     const { out } = await runCli(["inspect", "README.md"], { lang });
     expect(out.split("\n")[0]).toMatch(lang === "en" ? /neither PEM nor DER/ : /不是 PEM 或 DER/);
     expect(out).not.toMatch(/unexpected-token|README.md: kubeconfig/);
@@ -88,7 +94,7 @@ describe("inspect", () => {
   });
 });
 
-it("profile list says what each is for", async () => {
+it("profile list describes each profile", async () => {
   const { out } = await runCli(["profile", "list"]);
   expect(out).toMatch(/^kubeadm {2,}control planes that kubeadm has made$/m);
   expect(out).toMatch(/^tkestack {2,}\S/m);

@@ -1,4 +1,5 @@
-// A hand-made plan: apiserver with a new key, admin.conf with a kept key, a copy that follows.
+// A sample plan: apiserver with a new key, admin.conf with its existing key, and a copy that is updated with
+// it.
 import { formatAddress } from "../../src/core/model/address.ts";
 import type { Refusal } from "../../src/core/model/refusal.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -166,7 +167,7 @@ export function samplePlan(change: Partial<Plan> = {}, hashes: Readonly<Record<s
   };
 }
 
-/** A plan in which every reason and notice occurs, with one text everywhere. */
+/** A plan with every reason and notice, using the same text in every field. */
 export function fullPlan(text: string): Plan {
   const { renew, keep, notices } = planSamples(text);
   const plan = samplePlan();

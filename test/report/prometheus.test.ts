@@ -1,4 +1,4 @@
-// `check -o prometheus`: the text format, and the labels that rules of others ask for.
+// `check -o prometheus`: the text format, and the labels that third-party rules need.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { runCli } from "../support/cli.ts";
 import { controlPlane, edit, issuedAt, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 
-/** `NAME{LABELS} VALUE` by name; throws for a line that is none. */
+/** Parses `NAME{LABELS} VALUE` lines by name, and throws on any other line. */
 function samplesIn(
   text: string,
 ): ReadonlyMap<string, readonly (readonly [Record<string, string>, number])[]> {
@@ -23,7 +23,7 @@ function samplesIn(
 }
 
 describe("check -o prometheus", () => {
-  it("has every certificate with its dates and place, described once", async () => {
+  it("lists every certificate with its dates and location, and describes each metric once", async () => {
     const root = await controlPlane();
     const { code, out } = await runCli(["check", "--root", root, "-o", "prometheus"], { now: today });
     const samples = samplesIn(out);
@@ -48,7 +48,7 @@ describe("check -o prometheus", () => {
 });
 
 // https://github.com/enix/x509-certificate-exporter/issues/21, https://github.com/giantswarm/cert-exporter/issues/593
-it("has each series once: of a file with two uses, and of clusters with one name", async () => {
+it("has no duplicate series for a file with two uses or for clusters with the same name", async () => {
   const [root, folder] = [await controlPlane(), freshFolder()];
   for (const end of ["crt", "key"])
     edit(root, "etc/kubernetes/manifests/etcd.yaml", `peer.${end}`, `server.${end}`);
@@ -70,7 +70,7 @@ it("has each series once: of a file with two uses, and of clusters with one name
 
 // https://github.com/enix/x509-certificate-exporter/issues/25: one error, and all series are gone.
 it.each(["guides/monitoring.md", "zh/guides/monitoring.md"])(
-  "the unit of %s keeps the last metrics when check gives none",
+  "the unit of %s keeps the last metrics if check produces none",
   (page) => {
     const folder = freshFolder();
     const text = readFileSync(join(import.meta.dirname, "../../docs", page), "utf8");

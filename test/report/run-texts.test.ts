@@ -26,7 +26,7 @@ const issued = {
 };
 
 describe("a plan as text", () => {
-  it("says once what changes, where and why, then the order, the conditions and the way back", () => {
+  it("shows once what changes, where and why, then the order, the conditions and the rollback", () => {
     expect(renderPlan(samplePlan(), { lang: "en", color: false })).toBe(
       `\
 Plan for cluster kubernetes, m1 (profile kubeadm)
@@ -64,7 +64,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
     );
   });
 
-  it("speaks Chinese, and colours only when asked", () => {
+  it("is translated into Chinese, and uses colour only on request", () => {
     const text = renderPlan(samplePlan(), { lang: "zh", color: false });
     expect(text).toContain("apiserver   2025-11-01  RSA-2048  已过期  pki/apiserver.{key,crt}\n");
     expect(text.endsWith("计划：续期 2 个证书，更新 0 个副本，保持不变 1 个。\n")).toBe(true);
@@ -72,7 +72,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
     expect(renderPlan(samplePlan(), { lang: "en", color: true })).toContain("\u001b[1mPlan for cluster");
   });
 
-  it("says what decides once more where a question follows", () => {
+  it("repeats the summary before a prompt", () => {
     const text = renderPlan(samplePlan(), { lang: "en", color: false, isAsked: true });
     const [head = ""] = /^Expired: [^]*?\n\n/m.exec(text) ?? [];
     expect(head.split("\n")).toHaveLength(7);
@@ -81,7 +81,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
     );
   });
 
-  it("names the same refusal once with the way on, and offers nothing to apply", () => {
+  it("lists a repeated refusal once with its next step, and offers nothing to apply", () => {
     const refusals = [expiredAuthority, { ...expiredAuthority, slots: ["m1/admin.conf"] }];
     const text = renderPlan(samplePlan({ refusals, phases: [], root: "/mnt/m1" }), {
       lang: "en",
@@ -131,7 +131,7 @@ describe("progress", () => {
     { type: "run-ended", run: "r1", outcome: "succeeded" },
   ];
 
-  it("is one line per phase, told when it is over, and one per certificate", () => {
+  it("prints one line per finished phase, and one per certificate", () => {
     expect(told(whole)).toEqual([
       "[renew] run r1 started",
       "[issue] 1 certificate made in memory",
@@ -148,7 +148,7 @@ describe("progress", () => {
     for (const line of lines) expect(line).toMatch(/^\[[a-z-]+\].*[\u4e00-\u9fff]/);
   });
 
-  it("ends with the nodes that did not report, and what brings them back", () => {
+  it("ends with the nodes that did not report, and how to recover them", () => {
     const count: ReadyCount = {
       ready: 3,
       of: 4,
@@ -163,7 +163,7 @@ describe("progress", () => {
     expect(ended("rolled-back")).toBe("");
   });
 
-  it("says how far the phase came in which a step failed, never that it was verified", () => {
+  it("shows how far a failed phase got, and never reports it as verified", () => {
     const lines = told([
       { type: "run-started", run: "r1", steps: 8 },
       started("stage", 3),
@@ -178,7 +178,7 @@ describe("progress", () => {
     ]);
   });
 
-  it("says what failed where no step did, and files by node and path", () => {
+  it("reports failures outside a step, and names files by node and path", () => {
     const failed = (step: string, code: string, lang: "en" | "zh" = "en"): readonly string[] =>
       told([{ type: "step-failed", step, code }], lang);
     expect(failed("", "interrupted")).toEqual(["[failed] stopped by a signal"]);
@@ -199,7 +199,7 @@ describe("progress", () => {
     expect(lines).toEqual(["[rollback] run r1: restoring what was there", "[rollback] 2 files restored"]);
   });
 
-  it("says nothing of a phase that a resumed run skips", () => {
+  it("omits a phase that a resumed run skips", () => {
     expect(told([{ type: "run-resumed", run: "r1" }, started("issue", 2), started("swap", 2)])).toEqual([
       "[resume] run r1 goes on",
     ]);
@@ -240,7 +240,7 @@ describe("etcd's data", () => {
     snapshot: { form, file, bytes: 7, sha256: "aa", hasV2Data: false },
   });
 
-  it("is told where it lies: a snapshot here, the files of a stopped member on its node", () => {
+  it("is reported with its location: a snapshot locally, and a stopped member's files on its node", () => {
     const progress = createProgress({ lang: "en", stateDirectory: "/home/op/prod", nodeDirectory: dir });
     progress.tell({ type: "run-started", run: "R1", steps: 1 });
     expect(progress.tell(saved("snapshot", "etcd-snapshot.db")).map(formatProgressLine)).toEqual([
@@ -253,7 +253,7 @@ describe("etcd's data", () => {
 });
 
 describe("runs as text", () => {
-  it("are a table and a page, safe to show", () => {
+  it("are rendered as a table and a detail page, safely escaped", () => {
     const text = renderRuns([run], { lang: "en" });
     expect(text.split("\n")[0]).toMatch(/^RUN +STARTED +STATE +BY +STEPS +TICKET$/);
     expect(text).toContain("1/3");
@@ -268,10 +268,10 @@ describe("runs as text", () => {
   });
 });
 
-describe("the page of a run", () => {
+describe("the detail page of a run", () => {
   const steps = Array.from({ length: 85 }, (_, index) => ({ id: `m1/swap/${index}` }));
 
-  it("says first why it failed, where, and what helps; what was not begun is one line", () => {
+  it("starts with why and where it failed and a hint, and has one line for steps that never started", () => {
     const params = { step: "m1/bounce/etcd", reason: "no etcdctl" };
     const failure = {
       step: "m1/bounce/etcd",
@@ -306,7 +306,7 @@ describe("the page of a run", () => {
     expect(page).not.toContain("was not made");
   });
 
-  it("counts every step of a run that succeeded, and says what was taken back of others", () => {
+  it("counts every step of a successful run, and shows what was rolled back for others", () => {
     const ended = { ...run, state: "succeeded", endedAt: at, steps } as const;
     expect(renderRuns([ended], { lang: "en" })).toContain(" 85/85 ");
     expect(renderRun(ended, { lang: "en" })).not.toContain("not begun");
@@ -358,7 +358,7 @@ describe("inspection as text", () => {
     faults: [{ line: 40, fault: "truncated" }],
   };
 
-  it("lists every item and every damage", () => {
+  it("lists every item and all damage", () => {
     const text = renderInspect(result, { lang: "en" });
     expect(text).toContain("(expired 2 days ago)");
     expect(text).toContain("damaged at line 40: truncated");
@@ -366,7 +366,7 @@ describe("inspection as text", () => {
     expect(renderInspect(result, { lang: "zh" })).toContain("已过期 2 天");
   });
 
-  it("has instants as RFC 3339 in JSON", () => {
+  it("has RFC 3339 timestamps in JSON", () => {
     expect(inspectToJson(result).items[0]).toMatchObject({ notAfter: "2026-11-20T16:00:00Z" });
   });
 });

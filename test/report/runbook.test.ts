@@ -1,4 +1,4 @@
-// The runbook: every step once, and its commands do on a real tree what they say.
+// The runbook lists every step once, and its commands work as described on a real tree.
 import { certificatePem, keyPem } from "../../src/lab/lab-issuer.ts";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -100,19 +100,19 @@ function runbookStepIds(markdown: string): string[] {
 }
 
 describe("the runbook", () => {
-  it.each(["en", "zh"] as const)("holds every step of the plan exactly once, in order (%s)", (lang) => {
+  it.each(["en", "zh"] as const)("contains every step of the plan exactly once, in order (%s)", (lang) => {
     const plan = samplePlan();
     expect(runbookStepIds(renderRunbook(plan, { lang }))).toEqual(allSteps(plan).map((step) => step.id));
     expect(allSteps(plan).length).toBe(13);
   });
 
-  it("makes no key where the key is kept", () => {
+  it("generates no key if the key is kept", () => {
     const markdown = renderRunbook(samplePlan(), { lang: "en" });
     expect(markdown.match(/openssl genrsa -traditional/g)?.length).toBe(1);
     expect(markdown).toContain("client-key-data > m1_admin.conf.key");
   });
 
-  it("stops who goes by hand before a value in a database", () => {
+  it("stops the operator at a value that is stored in a database", () => {
     const object = "file:manager:/etc/db.properties!/shop/info/key=etcd.pem/value";
     const step = { kind: "back-up", id: "manager/back-up/row", object } as const;
     const { run } = backUpCommands(step, samplePlan());
@@ -127,7 +127,7 @@ describe("the runbook", () => {
     expect(markdown).toContain("## Refused");
   });
 
-  it("keeps hostile names inside their place", () => {
+  it("escapes malicious names", () => {
     const markdown = renderRunbook(fullPlan(hostile), { lang: "zh" });
     expect(markdown).not.toMatch(/[\u001b\u202e\u200b]/);
     expect(markdown).not.toContain("<b>");
@@ -164,7 +164,7 @@ describe("the runbook", () => {
     },
   );
 
-  it("holds every step of a real plan exactly once, in the order in which the engine does them", async () => {
+  it("contains every step of a real plan exactly once, in the engine's order", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const plan = await planFor(nodeSession(root), { request: renewRequest, at: now });
     const order = stepsByKind(plan).flatMap(({ steps }) => steps.map(({ id }) => id));
@@ -241,7 +241,7 @@ describe("the runbook", () => {
     { what: "after old certificates", bare: false },
     { what: "from flags, with a new front-proxy CA", bare: true },
   ])(
-    "makes what is missing again $what, and takes it away when undone",
+    "recreates missing files $what, and removes them when undone",
     { ...needs("openssl", "kubectl"), timeout: 900_000 },
     async ({ bare }) => {
       const root = fixture("kubeadm-half-done/m1");
@@ -284,7 +284,7 @@ describe("the runbook", () => {
     { who: "a person", isInBundle: false },
     { who: "a person", isInBundle: true },
   ])(
-    "lets $who sign with an intermediate (in ca.crt: $isInBundle), also what is missing",
+    "lets $who sign with an intermediate (in ca.crt: $isInBundle), including missing certificates",
     needs("openssl", "kubectl"),
     async ({ who, isInBundle }) => {
       const { root, intermediate } = await withIntermediate();
@@ -314,7 +314,7 @@ describe("the runbook", () => {
       failpoints: { hit: () => {} },
     });
 
-    it("keeps the tool out until it is released", async () => {
+    it("blocks the tool until it is released", async () => {
       const root = join(work, "locked");
       expect(sh(`${helpersFor(root)}\ntake_lock`)).toBe("lock taken\n");
       await expect(acquireLock(portsFor(root), { what: "renew" })).rejects.toMatchObject({
@@ -327,7 +327,7 @@ describe("the runbook", () => {
       await lock.release();
     });
 
-    it("is refused while the tool holds its own, and taken when that is free again", async () => {
+    it("is refused while the tool holds its own, and acquired once that is released", async () => {
       const root = join(work, "held");
       const lock = await acquireLock(portsFor(root), { what: "renew" });
       expect(sh(`${helpersFor(root)}\ntake_lock || true`)).toMatch(

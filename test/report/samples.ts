@@ -1,5 +1,5 @@
-// Sample parameters for every code there is: a new code without a sample does not compile.
-// Codes come back from Object.entries as strings.
+// Sample parameters for every code. A new code without a sample does not compile.
+// Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { profileFaultCodes } from "../../src/core/model/profile-fault.ts";
 import type { ErrorCode, ErrorParams } from "../../src/core/model/errors.ts";
@@ -11,7 +11,10 @@ import type { KeepReason, RenewReason } from "../../src/core/model/decision.ts";
 import type { Notice } from "../../src/core/model/notice.ts";
 import { decodeRefusal } from "../../src/core/model/decode-refusal.ts";
 
-/** What a hostile certificate, file name or log may hold: colour, newline, bidi override, zero-width, tags. */
+/**
+ * Text that a malicious certificate, file name or log may contain: colour, newline, bidi override, zero-width
+ * and tag characters.
+ */
 export const hostile = "evil\u001b[31m\nroot\u202egnp\u200b\u{e0041}`|<b>";
 const at = Date.UTC(2027, 10, 22);
 
@@ -216,7 +219,7 @@ export function findingSamples(text: string) {
 }
 
 export function errorSamples(text: string) {
-  // What a parser quotes may be hostile.
+  // Text that a parser quotes may be malicious.
   const reason: Reason = makeReason("there is no user {}", text);
   return {
     "der-malformed": { reason: reason, offset: 4 },

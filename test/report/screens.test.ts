@@ -12,7 +12,7 @@ import { fixture } from "../support/fixtures.ts";
 const now = Date.UTC(2026, 10, 22, 16);
 const expired = "kubeadm-ha-expired/m1";
 
-/** Lines as a terminal of 100 columns breaks them. */
+/** Returns the lines as a 100-column terminal wraps them. */
 function screenLines(text: string): number {
   return text
     .trimEnd()
@@ -21,7 +21,7 @@ function screenLines(text: string): number {
 }
 
 describe("on one screen", () => {
-  it("check groups what is the same fault and names one command for it", async () => {
+  it("check groups findings with the same cause and advises one command for them", async () => {
     const root = fixture(expired);
     const { out, code } = await runCli(["check", "--root", root], { now });
     expect(code).toBe(3);
@@ -40,7 +40,7 @@ describe("on one screen", () => {
     expect(screenLines(out)).toBeLessThanOrEqual(39);
   });
 
-  it("check says on which day they all expired, in both languages", async () => {
+  it("check shows the date on which they all expired, in both languages", async () => {
     const root = fixture("kubeadm-valid/m1");
     const at = "2027-12-01";
     const en = await runCli(["check", "--root", root, "--at", at], { now });
@@ -76,7 +76,7 @@ describe("refusals and hints", () => {
     expect(unknown.err).toContain(`perennial runs list --root ${root} --state-dir '/x y'\n`);
   });
 
-  it("say in Chinese what core says in English", () => {
+  it("translate the core's English reasons into Chinese", () => {
     const error = new AppError("plan-invalid", { path: "p", reason: "the format is unknown" });
     expect(renderError(error, "zh").error).toBe("p 不是可执行的计划：格式未知");
     expect(reasonText(makeReason("not a regular file but a {}", "fifo"), "zh")).toBe(
@@ -97,7 +97,7 @@ describe("usage", () => {
       ["renew", "--keep-key", "--key-algorithm", "RSA-2048"],
       "error: --keep-key and --key-algorithm exclude each other\n",
     ],
-  ])("%j is exit code 2", async (words, line) => {
+  ])("%j exits with code 2", async (words, line) => {
     const { code, err, out } = await runCli(words, { now });
     expect({ code, out }).toEqual({ code: 2, out: "" });
     expect(err.startsWith(line)).toBe(true);
@@ -114,7 +114,7 @@ describe("usage", () => {
     },
   );
 
-  it("every option that a sentence names exists", async () => {
+  it("every option that a message names exists", async () => {
     const helps = await Promise.all(
       ["plan", "renew", "apply", "check", "job"].map(
         async (name) => (await runCli([name, "--help"], { now })).out,

@@ -1,5 +1,5 @@
-// Every code has its sentences in both languages, and nothing hostile gets through any of them.
-// Codes come back from Object.entries as strings.
+// Every code has messages in both languages, and none of them lets malicious text through.
+// Object.entries returns the codes as strings.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { describe, expect, it } from "vitest";
 import { fileAddress } from "../../src/core/model/address.ts";
@@ -39,8 +39,8 @@ function expectSound(sentence: string, ...lines: readonly string[]): void {
   }
 }
 
-describe("sentences", () => {
-  it.each(findingsWith("thing"))("say what is wrong and what to do: $code", (one) => {
+describe("messages", () => {
+  it.each(findingsWith("thing"))("state the problem and what to do: $code", (one) => {
     const en = renderFinding(one, context, "en");
     const zh = renderFinding(one, context, "zh");
     expectSound(en.sentence, ...en.next, zh.sentence, ...zh.next);
@@ -51,7 +51,7 @@ describe("sentences", () => {
     expect(en.sentence).not.toMatch(/[\u4e00-\u9fff]/);
   });
 
-  it.each(errorsWith("thing"))("say what failed and give a hint: $code", (error) => {
+  it.each(errorsWith("thing"))("state what failed and give a hint: $code", (error) => {
     const [en, zh] = [renderError(error, "en"), renderError(error, "zh")];
     expectSound(en.error, ...en.hint, zh.error, ...zh.hint);
     expect(en.error).not.toMatch(/\.$/);
@@ -60,7 +60,7 @@ describe("sentences", () => {
     expect(zh.error).toMatch(/[\u4e00-\u9fff]/);
   });
 
-  it.each(refusalCodes)("say why a plan is refused and the way on: %s", (code) => {
+  it.each(refusalCodes)("explain why a plan is refused and give the next step: %s", (code) => {
     const refusal = decodeRefusal({
       code,
       slot: "m1/apiserver",
@@ -69,7 +69,7 @@ describe("sentences", () => {
     });
     const [en, zh] = [renderRefusal(refusal, "en"), renderRefusal(refusal, "zh")];
     expectSound(en.error, ...en.hint, zh.error, ...zh.hint);
-    // What it is about is said, and not twice.
+    // The subject is named exactly once.
     for (const { error } of [en, zh]) expect(error.split("m1/apiserver")).toHaveLength(2);
     expect(zh.error).not.toBe(en.error);
     expect(zh.hint.length).toBe(en.hint.length);
@@ -87,7 +87,7 @@ describe("sentences", () => {
     }
   });
 
-  it("say of a node that failed why, and why it could not be taken back", () => {
+  it("explain why a node failed, and why it could not be rolled back", () => {
     const undo = new AppError("host-lost", { host: "m2", reason: "gone" });
     const cause = new AppError(
       "bounce-failed",
@@ -106,7 +106,7 @@ describe("sentences", () => {
     ]);
   });
 
-  it("say of a node that cannot be worked on what its way there says, in words, the node no oftener than needed", () => {
+  it("explain an unusable node with its connection error, without repeating the node name", () => {
     const refusal = {
       code: "node-unreachable",
       nodes: ["m3"],
@@ -128,7 +128,7 @@ describe("sentences", () => {
     expect(renderRefusal(silent, "zh").error.split("m3")).toHaveLength(2);
   });
 
-  it("name files by their node and path, without the store that all of them are in", () => {
+  it("name files by node and path, without the common store prefix", () => {
     const address = "file:m3:/etc/kubernetes/admin.conf";
     const drift = { address, what: "mode", planned: "0600", found: "0644" } as const;
     const step = { step: "m3/stage/x", reason: makeReason("{} is not there", address) } as const;
@@ -173,7 +173,7 @@ describe("sentences", () => {
     );
   });
 
-  it("print error and hint lines untranslated in their first word", () => {
+  it("keep the error and hint prefixes untranslated", () => {
     expect(formatError(new AppError("run-unknown", { run: "r1" }), "zh")).toBe(
       "error: 没有运行记录 r1\nhint: 列出已有的运行：perennial runs list\nhint: 运行记录在其他状态目录时，请加上 --state-dir DIR\n",
     );

@@ -23,18 +23,18 @@ import { hostile } from "./samples.ts";
 const [second, day] = [1000, 86_400_000];
 
 describe("safe text", () => {
-  it("shows what would move, hide or reorder", () => {
+  it("makes characters visible that would move, hide or reorder text", () => {
     expect(safeText(hostile)).toBe("evil\\x1b[31m\\x0aroot\\u202egnp\\u200b\\u{e0041}`|<b>");
     expect(safeText("证书 é ok \ud800")).toBe("证书 é ok \\ud800");
   });
 
-  it("takes Markdown its meaning", () => {
+  it("escapes Markdown syntax", () => {
     expect(safeMarkdown("a|b`<c>*_[d]\n")).toBe("a\\|b\\`\\<c\\>\\*\\_\\[d\\]\\\\x0a");
     expect(codeSpan("a`b")).toBe("`` a`b ``");
     expect(codeBlock("sh", "```\nx")).toBe("````sh\n```\nx\n````");
   });
 
-  it("quotes for sh so that sh gives back the same bytes", () => {
+  it("quotes for sh so that sh returns the same bytes", () => {
     for (const text of ["", "a b", "it's", "$(id)", "50%\\n", "tab\tnew\nline", hostile]) {
       expect(execFileSync("sh", ["-c", `printf %s ${shellQuote(text)}`], { encoding: "utf8" })).toBe(text);
     }
@@ -49,7 +49,7 @@ describe("widths and tables", () => {
     expect(displayWidth("e\u0301")).toBe(1);
   });
 
-  it("pads as Go's tabwriter with minwidth 10 and padding 3, not the last cell", () => {
+  it("pads like Go's tabwriter with minwidth 10 and padding 3, except for the last cell", () => {
     expect(
       formatTable([
         ["a", "b", "c  "],
@@ -69,7 +69,7 @@ describe("widths and tables", () => {
     expect(wrapText("证书已经过期", 8)).toBe("证书已经\n过期");
   });
 
-  it("keeps the given commands whole, for the clipboard", () => {
+  it("does not wrap the given commands, so that they can be copied", () => {
     const commands = ["perennial init", "perennial renew -f c.yaml", "perennial resume --root /a -f c.yaml"];
     expect(
       wrapText("first perennial init, then perennial renew -f c.yaml does it", 12, {
@@ -92,7 +92,7 @@ describe("widths and tables", () => {
 });
 
 describe("times", () => {
-  it("are kubeadm's", () => {
+  it("use kubeadm's format", () => {
     const at = Date.UTC(2027, 0, 2, 3, 4, 59, 999);
     expect(formatDate(at)).toBe("Jan 02, 2027 03:04 UTC");
     expect(formatDateIso(at)).toBe("2027-01-02 03:04 UTC");
@@ -109,11 +109,11 @@ describe("times", () => {
     [364.9 * day, "364d"],
     [365 * day, "1y"],
     [9.99 * 365 * day, "9y"],
-  ])("residual of %d ms is %s", (span, text) => {
+  ])("a residual time of %d ms is %s", (span, text) => {
     expect(formatResidual(span)).toBe(text === "0s" && span === -1 ? "0s" : text);
   });
 
-  it("name spans in the largest unit of which there are two", () => {
+  it("express a duration in the largest unit that fits at least twice", () => {
     expect([spanEn(day), spanEn(-3 * day), spanZh(90 * 60 * second)]).toEqual([
       "24 hours",
       "3 days",
@@ -137,7 +137,7 @@ describe("language", () => {
 });
 
 describe("data as text", () => {
-  it("escapes what a terminal would act on, in JSON and YAML", () => {
+  it("escapes terminal control characters in JSON and YAML", () => {
     const value = { a: hostile };
     expect(renderJson(value)).not.toMatch(/[\u001b\u202e\u200b]/);
     expect(renderYaml(value)).not.toMatch(/[\u001b\u202e\u200b]/);

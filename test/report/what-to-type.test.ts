@@ -1,4 +1,5 @@
-// What an operator types next, and on which machine: the last lines of a plan and of a check, and commands of findings among several nodes.
+// The next command and the machine to run it on: the last lines of a plan and of a check, and the commands of
+// findings for several nodes.
 import { describe, expect, it } from "vitest";
 import type { BounceStep } from "../../src/core/model/live-step.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
@@ -41,7 +42,7 @@ describe("a plan", () => {
     notices: [{ code: "manifests-copied", node: "m1", paths: [copies.path] }],
   });
 
-  it("ends with the command that does it, and begins with what has to be done before", () => {
+  it("ends with the command that applies it, and starts with its prerequisites", () => {
     const lines = renderPlan(plan, { ...plain, next: "perennial renew" })
       .trimEnd()
       .split("\n");
@@ -62,7 +63,7 @@ describe("a plan", () => {
 describe("a command on a node's files", () => {
   const copied = finding("manifest-copied", copies, { severity: "warning" });
 
-  it("says on which of several nodes it is typed", () => {
+  it("names the node to run it on if there are several", () => {
     expect(renderFinding(copied, masters, "en").next).toEqual([
       `on m1: move the copy out of the directory: ${away}`,
     ]);
@@ -79,7 +80,7 @@ describe("a command on a node's files", () => {
   });
 });
 
-describe("a check beside a run that was cut off", () => {
+describe("a check with an interrupted run", () => {
   const lastLine = (...findings: readonly AnyFinding[]): string =>
     renderCheck(
       validCheck({
@@ -102,11 +103,11 @@ describe("a check beside a run that was cut off", () => {
       .at(-1) ?? "";
   const open = finding("run-unfinished", { run: "20261122T160000Z-aaaaaa" }, { slot: null });
 
-  it("ends with the command that goes on with it", () => {
+  it("ends with the command that resumes it", () => {
     expect(lastLine(open)).toMatch(/^Next: perennial resume -f cluster\.yaml$/);
   });
 
-  it("names the other machine where the run is its own", () => {
+  it("names the other machine if the run belongs to it", () => {
     const own = { reach: "ssh", where: "m2" } as const;
     expect(lastLine({ ...open, params: { ...open.params, own } })).toBe(
       "  -> on m1: to finish it: perennial resume",

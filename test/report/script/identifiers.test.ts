@@ -1,4 +1,5 @@
-// Identifiers of keys in a certificate that the script makes: hashes of its own key and of the CA's, in the forms the old one had.
+// The key identifiers in a certificate that the script issues are hashes of its own key and the CA's, in the
+// same forms as in the old certificate.
 import { execFileSync } from "node:child_process";
 import { X509Certificate, createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
@@ -17,14 +18,17 @@ subjectKeyIdentifier=hash
 authorityKeyIdentifier=keyid,issuer:always
 `;
 
-/** Of the bits of the public key (RFC 5280 section 4.2.1.2), which are the last of an SPKI for a P-256 key: 65 bytes. */
+/**
+ * Hashes the public key bits (RFC 5280 section 4.2.1.2), which are the last 65 bytes of the SPKI of a P-256
+ * key.
+ */
 function identifierOf(path: string): string {
   const spki = new X509Certificate(readFileSync(path)).publicKey.export({ type: "spki", format: "der" });
   const hex = createHash("sha1").update(spki.subarray(-65)).digest("hex").toUpperCase();
   return (hex.match(/../g) ?? []).join(":");
 }
 
-it("names the new key and the authority's", needs("openssl"), async () => {
+it("sets the key identifiers of the new key and the CA's key", needs("openssl"), async () => {
   const pki = join(fixture("kubeadm-ecdsa-expired/m1"), "etc/kubernetes/pki");
   const openssl = (words: string): string =>
     execFileSync("openssl", words.split(" "), {

@@ -1,4 +1,5 @@
-// The script killed wherever it changes a file: running it again goes on, its undo restores, and neither leaves a key or the lock.
+// Kills the script at every file change. A rerun resumes, undo restores, and neither leaves a key or the lock
+// behind.
 import { execFileSync } from "node:child_process";
 import { chmodSync, existsSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +16,10 @@ import { snapshotTree } from "../../support/tree.ts";
 const tree = "kubeadm-ecdsa-expired/m1";
 const names = ["apiserver"];
 
-/** Copies the tree before whatever changes a file: what a kill there would leave. What is on the disk already needs no sync here. */
+/**
+ * Copies the tree before each file change, to capture what a kill at that point would leave. No sync is
+ * needed here.
+ */
 const copying = `
 copy() { command cp -a "$ROOT" "$COPIES/$(ls "$COPIES" | wc -l)"; }
 for program in mv cp ln chmod rm; do eval "$program() { copy; command $program \\"\\$@\\"; }"; done
@@ -24,8 +28,8 @@ main "$@"
 `;
 
 /**
- * The trees that a kill can leave, in order, each once: a second place at which the disk is the same has nothing of its own to go wrong.
- * The script has come to its end here; its process is gone, and its lock says so as that of a killed one would.
+ * Returns the distinct trees that a kill can leave, in order. Kill points with identical disk state need only
+ * one test. The script has exited by then, so its lock looks like that of a killed process.
  */
 async function wrecksOf(script: string, command: string, root: string): Promise<readonly string[]> {
   const copies = mkdtempSync(join(tmpdir(), "copies-"));
@@ -45,7 +49,7 @@ async function scriptFor(): Promise<string> {
   return renderScript(await planFor(fixture(tree), { names }), { lang: "en" });
 }
 
-/** Nobody has claimed the lock, or the newest claim says that it was given back. */
+/** Whether the lock is unclaimed, or its newest claim was released. */
 function isFree(root: string): boolean {
   const lock = join(root, "var/lib/perennial/lock");
   const claims = existsSync(lock) ? readdirSync(lock).filter((name) => /^\d+$/.test(name)) : [];
@@ -58,7 +62,7 @@ async function expectRenewed(root: string): Promise<void> {
   expect(Object.keys(snapshotTree(root)).filter((path) => path.includes("perennial-by-hand"))).toEqual([]);
 }
 
-/** Keys of new certificates in the working folder, and whether the lock is free. */
+/** Returns the new keys in the working directory, and whether the lock is free. */
 function leftIn(root: string): { readonly keys: readonly string[]; readonly isFree: boolean } {
   return { keys: existsSync(workOf(root)) ? keysLeft(root) : [], isFree: isFree(root) };
 }
@@ -70,7 +74,7 @@ function copyOf(root: string): string {
 }
 
 describe("a script that is killed", needs("openssl"), () => {
-  it("goes on or goes back from wherever an apply was killed", { timeout: 900_000 }, async () => {
+  it("resumes or rolls back from any point at which apply was killed", { timeout: 900_000 }, async () => {
     const script = await scriptFor();
     const before = snapshotTree(fixture(tree));
     const wrecks = await wrecksOf(script, "apply", fixture(tree));
@@ -88,7 +92,7 @@ describe("a script that is killed", needs("openssl"), () => {
     }
   });
 
-  it("goes back from wherever an undo was killed", { timeout: 900_000 }, async () => {
+  it("rolls back from any point at which undo was killed", { timeout: 900_000 }, async () => {
     const script = await scriptFor();
     const done = fixture(tree);
     const before = snapshotTree(done);
@@ -103,7 +107,7 @@ describe("a script that is killed", needs("openssl"), () => {
     }
   });
 
-  it("keeps the tool out until it went on, and says that it stopped midway", async () => {
+  it("blocks the tool until it is resumed, and reports that it stopped midway", async () => {
     const root = fixture(tree);
     const script = renderScript(await planFor(root, { names: ["apiserver", "admin.conf"] }), { lang: "en" });
     const dying = killedAfter(script, "done m1/swap/etc/kubernetes/pki/apiserver.key");
@@ -121,7 +125,7 @@ describe("a script that is killed", needs("openssl"), () => {
     expect(await runCli(["renew", "apiserver", "--yes", "--root", root])).toMatchObject({ code: 0 });
   });
 
-  it("makes a before-image again that has the bytes and not yet the mode", async () => {
+  it("recreates a backup that has the right contents but not yet the right mode", async () => {
     const root = fixture(tree);
     const before = snapshotTree(root);
     const script = renderScript(await planFor(root, { names }), { lang: "en" });

@@ -1,4 +1,5 @@
-// The script on a host of 2015: busybox' programs, an openssl that knows no word later than 1.0.2, a sync that takes no file.
+// Runs the script as on a host from 2015: busybox utilities, an openssl limited to the options of 1.0.2, and
+// a sync that takes no file argument.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,7 +20,7 @@ beforeAll(() => {
   bin = oldUserland();
 });
 
-/** As it is, the script looks in the usual folders too, where this machine has its own programs. */
+/** By default the script also searches the standard directories, which hold this machine's programs. */
 const within = (script: string): string => script.replace(/^export PATH=.*$/m, "");
 const old = () => ({ shell: "busybox", path: bin }) as const;
 
@@ -35,7 +36,7 @@ describe("the old programs", needs("openssl", "busybox"), () => {
     }
   };
 
-  it("refuse what came later", () => {
+  it("reject newer options", () => {
     expect(openssl("x509", "-ext", "subjectAltName")).toBe("unknown option -ext\n");
     expect(openssl("req", "-addext", "a")).toBe("unknown option -addext\n");
     expect(openssl("genrsa", "-traditional", "2048")).toBe("unknown option -traditional\n");
@@ -64,7 +65,7 @@ describe("the script with old programs", needs("openssl", "busybox"), () => {
     },
   );
 
-  it("leaves no seed in the home folder, and none behind", async () => {
+  it("leaves no random seed file in the home or state directory", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const home = mkdtempSync(join(tmpdir(), "home-"));
     const script = within(renderScript(await planFor(root, { names: ["apiserver"] }), { lang: "en" }));
@@ -77,7 +78,7 @@ describe("the script with old programs", needs("openssl", "busybox"), () => {
     );
   });
 
-  it("restarts and proves what is served", { timeout: 900_000 }, async () => {
+  it("restarts processes and verifies the served certificates", { timeout: 900_000 }, async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const runtime = await startFakeRuntime(root);
     afterAll(() => runtime.close());
@@ -89,7 +90,7 @@ describe("the script with old programs", needs("openssl", "busybox"), () => {
     expect(runtime.asked.at(-1)).toMatch(/^DELETE /);
   });
 
-  it("changes nothing where an address of IPv6 has to be dialled", async () => {
+  it("changes nothing if it would have to connect to an IPv6 address", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const before = snapshotTree(root, []);
     const ipv4 = withRestart(await planFor(root, { names: ["apiserver"] }), 6443);
@@ -104,7 +105,7 @@ describe("the script with old programs", needs("openssl", "busybox"), () => {
     expect(await runScript(script, ["check"])).toMatchObject({ code: 0 });
   });
 
-  it("makes a client certificate for etcd's snapshot that its CA has signed", async () => {
+  it("creates a client certificate for the etcd snapshot, signed by the etcd CA", async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const runtime = await startFakeRuntime(root);
     runtime.close();

@@ -40,7 +40,7 @@ async function node(how: { readonly anonymous?: number } = {}): Promise<Node> {
   return { root, runtime, plan, options: { path, environment: runtime.environment } };
 }
 
-/** The plan with the kubelet before the other one, as a node with expired certificates needs it. */
+/** A plan that restarts the kubelet before the other process, as a node with expired certificates needs. */
 function kubeletFirst(plan: Plan): Plan {
   const kubelet: BounceStep = {
     kind: "bounce",
@@ -65,7 +65,9 @@ function kubeletFirst(plan: Plan): Plan {
   return { ...plan, phases };
 }
 
-/** systemctl that writes into crictl's list of calls; this text decides about `restart`. */
+/**
+ * A fake systemctl that logs to crictl's list of calls. The given text determines the result of `restart`.
+ */
 function writeSystemctl({ root, runtime }: Node, onRestart = ""): void {
   mkdirSync(join(root, "run/systemd/system"), { recursive: true });
   writeFileSync(
@@ -80,7 +82,7 @@ const effects = (calls: readonly string[]): readonly string[] =>
 
 describe("restarts by the script", needs("openssl"), () => {
   it(
-    "stops, removes, waits for another container and for the new certificate from the listener",
+    "stops and removes the container, then waits for a new one and for the new served certificate",
     { timeout: 900_000 },
     async () => {
       const { runtime, plan, options } = await node();
@@ -98,7 +100,7 @@ describe("restarts by the script", needs("openssl"), () => {
     },
   );
 
-  it("restarts the kubelet first and takes that back last", { timeout: 900_000 }, async () => {
+  it("restarts the kubelet first, and last during a rollback", { timeout: 900_000 }, async () => {
     const one = await node();
     writeSystemctl(one);
     const script = renderScript(kubeletFirst(one.plan), { lang: "en" });
@@ -111,7 +113,7 @@ describe("restarts by the script", needs("openssl"), () => {
     expect([back[0], back.at(-1)]).toEqual(["stop -t 30 after-old-1", "systemctl restart kubelet"]);
   });
 
-  it("puts every file back though a process does not return, and tries that one again", async () => {
+  it("restores every file even if a process does not come back, and retries that process", async () => {
     const one = await node();
     writeSystemctl(one, `[ ! -e "$FAKE/broken" ]`);
     const before = snapshotTree(one.root);
@@ -132,7 +134,7 @@ describe("restarts by the script", needs("openssl"), () => {
     ]);
   });
 
-  it("goes on with an undo that was begun, and forward no more", { timeout: 900_000 }, async () => {
+  it("resumes a started undo, and no longer applies", { timeout: 900_000 }, async () => {
     const { root, runtime, plan, options } = await node();
     const before = snapshotTree(root);
     const script = renderScript(plan, { lang: "en" });
@@ -168,7 +170,7 @@ describe("restarts by the script", needs("openssl"), () => {
     expect(effects(one.runtime.calls())).toContain("systemctl restart kubelet");
   });
 
-  it("puts a manifest back that it was killed over", { timeout: 900_000 }, async () => {
+  it("restores a manifest that was moved away when it was killed", { timeout: 900_000 }, async () => {
     const { root, plan, options } = await node();
     const script = renderScript(plan, { lang: "en" });
     const place = `  wait_for 60 is_gone\n`;

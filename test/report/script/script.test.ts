@@ -1,4 +1,5 @@
-// The script for hosts without Node: what it holds, what it does under three shells on real trees, what it refuses.
+// The script for hosts without Node.js: its contents, its behaviour under three shells on real trees, and its
+// refusals.
 import { execFileSync } from "node:child_process";
 import {
   appendFileSync,
@@ -31,7 +32,7 @@ const work = mkdtempSync(join(tmpdir(), "perennial-script-"));
 afterAll(() => rmSync(work, { recursive: true, force: true }));
 
 describe("the script", () => {
-  it("holds every step of the plan once, in order, in both languages", async () => {
+  it("contains every step of the plan once, in order, in both languages", async () => {
     const plan = await planFor(fixture("kubeadm-ha-expired/m1"));
     for (const lang of ["en", "zh"] as const) {
       expect(scriptStepIds(renderScript(plan, { lang }))).toEqual(allSteps(plan).map(({ id }) => id));
@@ -82,7 +83,7 @@ describe("the script", () => {
       },
     );
 
-  it("refuses with 4 and changes nothing when anything is not as planned", needs("openssl"), async () => {
+  it("exits 4 and changes nothing if anything differs from the plan", needs("openssl"), async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const script = renderScript(await planFor(root, { names: ["apiserver"] }), { lang: "en" });
     const pki = join(root, "etc/kubernetes/pki");
@@ -115,7 +116,7 @@ describe("the script", () => {
     }
   });
 
-  it("asks for yes, and is kept out by the tool's lock", needs("openssl"), async () => {
+  it("asks for confirmation, and is blocked by the tool's lock", needs("openssl"), async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const script = renderScript(await planFor(root, { names: ["apiserver"] }), { lang: "en" });
     expect(await runScript(script, ["apply"])).toMatchObject({ code: 2 });
@@ -128,31 +129,27 @@ describe("the script", () => {
     expect(snapshotTree(root)).toEqual(before);
   });
 
-  it(
-    "stops before any change at a kubeconfig that it cannot read for certain",
-    needs("openssl"),
-    async () => {
-      const root = fixture("kubeadm-ecdsa-expired/m1");
-      const admin = join(root, "etc/kubernetes/admin.conf");
-      const text = readFileSync(admin, "utf8");
-      writeFileSync(
-        admin,
-        text.replace(
-          /users:\n- name: (.*)\n {2}user:\n {4}(.*)\n {4}(.*)\n/,
-          "users: [{name: $1, user: {$2, $3}}]\n",
-        ),
-      );
-      const script = renderScript(await planFor(root, { names: ["admin.conf"] }), { lang: "en" });
-      const before = snapshotTree(root, []);
-      const result = await runScript(script, ["apply", "--yes"]);
-      expect(result).toMatchObject({ code: 4 });
-      expect(result.text).toContain("not in the layout of kubeadm");
-      expect(snapshotTree(root, [])).toEqual(before);
-    },
-  );
+  it("stops before any change if it cannot parse a kubeconfig reliably", needs("openssl"), async () => {
+    const root = fixture("kubeadm-ecdsa-expired/m1");
+    const admin = join(root, "etc/kubernetes/admin.conf");
+    const text = readFileSync(admin, "utf8");
+    writeFileSync(
+      admin,
+      text.replace(
+        /users:\n- name: (.*)\n {2}user:\n {4}(.*)\n {4}(.*)\n/,
+        "users: [{name: $1, user: {$2, $3}}]\n",
+      ),
+    );
+    const script = renderScript(await planFor(root, { names: ["admin.conf"] }), { lang: "en" });
+    const before = snapshotTree(root, []);
+    const result = await runScript(script, ["apply", "--yes"]);
+    expect(result).toMatchObject({ code: 4 });
+    expect(result.text).toContain("not in the layout of kubeadm");
+    expect(snapshotTree(root, [])).toEqual(before);
+  });
 
   it(
-    "leaves everything else of a kubeconfig as it is: comments, quotes, other users, CRLF",
+    "preserves the rest of a kubeconfig: comments, quotes, other users and CRLF",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-ecdsa-expired/m1");
@@ -174,7 +171,7 @@ describe("the script", () => {
   );
 
   it(
-    "undoes by itself when it fails after the first write and the old certificates are still valid",
+    "rolls back automatically if it fails after the first write and the old certificates are still valid",
     needs("openssl"),
     async () => {
       const root = fixture("kubeadm-valid/m1");
@@ -189,7 +186,7 @@ describe("the script", () => {
     },
   );
 
-  it("stays midway with 6 when the old certificates have expired", needs("openssl"), async () => {
+  it("stops midway with exit code 6 if the old certificates have expired", needs("openssl"), async () => {
     const root = fixture("kubeadm-ecdsa-expired/m1");
     const script = renderScript(await planFor(root, { names: ["apiserver"] }), { lang: "en" });
     const broken = script.replace(/^prove\(\) .*$/m, "prove() { return 1; }");
@@ -208,7 +205,7 @@ describe("the script", () => {
     expect(err).toMatch(/^error: a script cannot do these steps: m1\//);
   });
 
-  it("is refused where systemd would have to restart an etcd: it looks for containers", async () => {
+  it("is refused if systemd would have to restart etcd, because it looks for containers", async () => {
     const plan = withRestart(await planFor(fixture("kubeadm-ecdsa-expired/m1")), 6443);
     const inUnit = (step: Step): Step => (step.kind === "bounce" ? { ...step, unit: "etcd.service" } : step);
     const phases = plan.phases.map(({ id, nodes }) => ({
@@ -219,7 +216,7 @@ describe("the script", () => {
     expect(unsupportedSteps({ ...plan, phases }, numbersOf(plan))).toEqual(["m1/bounce/kube-apiserver"]);
   });
 
-  it("quotes whatever a plan holds", () => {
+  it("quotes every value from the plan", () => {
     const plan = fullPlan(hostile);
     const script = renderScript({ ...plan, refusals: [] }, { lang: "en" });
     expect(script).not.toMatch(/[\u001b\u202e\u200b]/);
