@@ -1,8 +1,11 @@
-// What an image is made of, as CycloneDX 1.5 (JSON).
+// Creates the software bill of materials of the container image, in CycloneDX 1.5 JSON.
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 
-/** `created` is a Date; `libraries` as `librariesOf` gives them; `certificates`: how many, and `from` which Node.js. */
+/**
+ * Returns the bill of materials. `created` is a Date, and `libraries` is the result of `librariesOf`. `certificates` holds the
+ * number of bundled CA certificates and, in `from`, the Node.js version that supplied them.
+ */
 export function billOfMaterials({ version, created, nodeVersion, packages, libraries, certificates }) {
   const npm = packages.map(({ name, version: own, license }) => ({
     type: "library",

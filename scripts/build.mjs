@@ -9,7 +9,10 @@ import { generate } from "./generate.mjs";
 const root = resolve(import.meta.dirname, "..");
 const dist = join(root, "dist");
 
-/** Runs each bundle once on a real tree, so that the cache holds what that path compiles. Without tar there is no cache, only time lost. */
+/**
+ * Runs each bundle once on a fixture, so that its cache holds the code that a typical command compiles. Without tar no cache is
+ * created, which only slows down start-up.
+ */
 function makeCodeCaches() {
   const folder = mkdtempSync(join(tmpdir(), "perennial-build-"));
   try {

@@ -1,4 +1,4 @@
-// What every bundle that is tested, measured or shipped is made with.
+// The esbuild options shared by every bundle that is tested, measured or shipped.
 import { readFileSync, writeFileSync } from "node:fs";
 
 export const bundleOptions = {
@@ -7,15 +7,18 @@ export const bundleOptions = {
   platform: "node",
   format: "cjs",
   target: "node20",
-  // What the loader runs as a script has no import() of its own: libraries beside the bundle and late modules of Node.js are required.
+  // The loader runs a bundle as a script without import(), so separate bundles and lazily loaded built-in modules use require().
   supported: { "dynamic-import": false },
   logLevel: "warning",
   legalComments: "none",
-  // ASCII, so that the loader may read it as latin1, which is what V8 keeps in one byte a character.
+  // ASCII output lets the loader read a bundle as latin1, which V8 stores with one byte per character.
   charset: "ascii",
 };
 
-/** esbuild leaves letters in regular expressions as they are, whatever its charset: the loader, which reads latin1, would change them. */
+/**
+ * Escapes the non-ASCII characters in a file. esbuild leaves them in regular expressions whatever its `charset` is, and the
+ * loader would corrupt them because it reads latin1.
+ */
 export function onlyAscii(path) {
   const text = readFileSync(path, "utf8");
   const escaped = text.replace(

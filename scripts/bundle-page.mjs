@@ -1,11 +1,11 @@
-// Bundles the page that `perennial serve` shows: hashed files, so that a browser may keep them, and an index.html that names them.
+// Bundles the dashboard of `perennial serve` into an index.html and assets with hashed names, which browsers can cache.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { build } from "esbuild";
 
 const root = resolve(import.meta.dirname, "..");
 
-/** Into an empty folder. Returns esbuild's metafile. */
+/** Bundles the dashboard into an empty directory, and returns esbuild's metafile. */
 export async function bundlePage(folder) {
   const { metafile } = await build({
     absWorkingDir: root,
@@ -19,7 +19,7 @@ export async function bundlePage(folder) {
     bundle: true,
     minify: true,
     format: "esm",
-    // Browsers of hospitals and banks are some years old.
+    // Organizations such as hospitals and banks use browsers that are several years old.
     target: ["chrome100", "firefox100", "safari15.4"],
     jsx: "automatic",
     jsxImportSource: "preact",

@@ -1,6 +1,10 @@
-// Bundles the sources into a folder: the command line as one minified CommonJS file, the same with the code of `check` only (what
-// people wait for and scripts repeat), the daemon and its page, the libraries of YAML, age and databases, the Chinese texts and those that
-// `check` does not say by themselves, and the loader that bin/perennial starts.
+// Bundles the sources into a directory. The main outputs are:
+// - The command line, as one minified CommonJS file.
+// - A smaller bundle with only `check`, whose start-up time matters most.
+// - The daemon and its dashboard.
+// - Bundles that load on demand: the YAML, age and database libraries, the Chinese messages, and messages that `check` rarely
+// needs.
+// - The loader that bin/perennial starts.
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -11,7 +15,10 @@ import { licencesOf } from "./licences.mjs";
 
 const root = resolve(import.meta.dirname, "..");
 
-/** commander loads child_process for a feature we do not use, and with it node's network code: 5 ms of every start. */
+/**
+ * Stubs out child_process for commander, which imports it for a feature that we do not use. The import also loads the network
+ * code of Node.js, which adds 5 ms to every start.
+ */
 const commanderWithoutChildren = {
   name: "commander-without-children",
   setup(builder) {
@@ -22,7 +29,7 @@ const commanderWithoutChildren = {
   },
 };
 
-/** Most nodes never need the library: kubeadm's own files are read without it. */
+/** Keeps the YAML library in a separate bundle. Most nodes never need it, because kubeadm's own files are parsed without it. */
 const yamlBesideUs = {
   name: "yaml-beside-us",
   setup(builder) {
@@ -41,7 +48,7 @@ const profileFilesBesideUs = {
   },
 };
 
-/** Only who encrypts needs it. */
+/** Keeps the age library in a separate bundle, which is loaded only to encrypt or decrypt. */
 const ageBesideUs = {
   name: "age-beside-us",
   setup(builder) {
@@ -53,7 +60,7 @@ const ageBesideUs = {
   },
 };
 
-/** Only who reaches a database needs its client. */
+/** Keeps the database clients in a separate bundle, which is loaded only to connect to a database. */
 const databasesBesideUs = {
   name: "databases-beside-us",
   setup(builder) {
@@ -61,13 +68,16 @@ const databasesBesideUs = {
   },
 };
 
-/** Each client is loaded by itself. What stands in a try block may be missing: modules that are older than the lock file build all but this. */
+/**
+ * The source of the database bundle. Each client loads on first use. esbuild tolerates a missing module inside a try block, so
+ * the rest still builds if node_modules is older than the lock file.
+ */
 const databaseClients = `module.exports = {
   get createConnection() { try { return require("mysql2").createConnection; } catch (error) { throw error; } },
   get Client() { try { return require("pg").Client; } catch (error) { throw error; } },
 };`;
 
-/** The daemon's own database; its machine code is a file beside it. */
+/** Keeps the daemon's SQLite library in a separate bundle. Its WebAssembly file is copied next to it. */
 const sqliteBesideUs = {
   name: "sqlite-beside-us",
   setup(builder) {
@@ -86,10 +96,10 @@ const serveBesideUs = {
   },
 };
 
-/** What the command line takes from the Chinese texts, by the file that has it. */
+/** The export that the command line imports from each Chinese message file. */
 const chineseNames = { zh: "zh", "cli-zh": "cliZh" };
 
-/** Most people read English. Another language is a file of its own, loaded when its first word is needed. */
+/** Keeps the Chinese messages in a separate bundle, which is loaded when the first one is needed. Most users read English. */
 const chineseBesideUs = {
   name: "chinese-beside-us",
   setup(builder) {
@@ -105,7 +115,7 @@ const chineseBesideUs = {
   },
 };
 
-/** English that `check` does not say, by the file that has it: src/report reads it by getters, at the first word. */
+/** The English messages that `check` does not normally print, by file. src/report reads them through getters, on first use. */
 const lateNames = {
   "en/inspect": "inspect",
   "en/live": "live",
@@ -118,7 +128,7 @@ const lateNames = {
   "cli-lab-en": "cliLabEn",
 };
 
-/** For the small bundle: what plans, runs and the lab say stands in a file that it requires when one of them is said after all. */
+/** Moves the messages of plans, runs and the lab from the `check` bundle to late.cjs, which is loaded if one is needed. */
 const lateBesideUs = {
   name: "late-beside-us",
   setup(builder) {
@@ -137,7 +147,10 @@ const lateBesideUs = {
   },
 };
 
-/** In the small bundle the other commands, other hosts and processes are known by name; the loader never starts it for them. */
+/**
+ * Stubs out the other commands, remote hosts and process access in the `check` bundle. The loader never uses that bundle for
+ * them.
+ */
 const checkOnly = {
   name: "check-only",
   setup(builder) {
@@ -150,7 +163,7 @@ const checkOnly = {
   },
 };
 
-/** Empties `dist` first. Equal sources give equal bytes. Returns esbuild's metafiles: what each bundle was made of. */
+/** Empties `dist` and writes all bundles to it, reproducibly. Returns esbuild's metafiles, which list each bundle's inputs. */
 export async function bundle(dist) {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(dist, { recursive: true });

@@ -1,4 +1,4 @@
-// Runs a bundle once and, when it ends, keeps what V8 compiled: dist/NAME.ARCH.cache.
+// Runs a bundle once, and on exit saves V8's compiled code to dist/NAME.ARCH.cache.
 "use strict";
 const { readFileSync, writeFileSync } = require("node:fs");
 const path = require("node:path");

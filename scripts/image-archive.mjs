@@ -1,4 +1,5 @@
-// An image as one archive: the layout of OCI (image-layout.md), and beside its index the manifest.json that `docker load` reads. Both name the same blobs.
+// Writes a container image as one archive: the OCI layout (image-layout.md in the OCI image specification), plus the
+// manifest.json that `docker load` reads. Both refer to the same blobs.
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { tar } from "./tar.mjs";
@@ -9,7 +10,7 @@ const types = {
   layer: "application/vnd.oci.image.layer.v1.tar+gzip",
 };
 
-/** Names of processors in images, by Node.js' own. */
+/** OCI architecture names, by the Node.js name. */
 const architectures = { x64: "amd64" };
 
 function sha256(bytes) {
@@ -25,8 +26,8 @@ function blobPath(digest) {
 }
 
 /**
- * `layers`: tar archives, the lowest first, each with `what` is in it; `config`: what a container is started with; `created`: a Date.
- * Resolves to the archive and the digest of the image's manifest.
+ * Builds the image, and returns the archive and the digest of its manifest. `layers` are tar archives, lowest first, each with a
+ * description in `what`. `config` is the container's runtime configuration, and `created` is a Date.
  */
 export function imageArchive({ name, version, created, layers, config }) {
   const blobs = new Map();

@@ -1,10 +1,12 @@
-// `npm run image`: an image for containers of this machine's processor, as one archive that docker, containerd and skopeo take. No daemon, no registry.
+// `npm run image`: builds a container image for this machine's architecture, as one archive that docker, containerd and skopeo
+// can load. It needs no container daemon and no image registry.
 //
-//   --out DIR             instead of dist-packages/
-//   --node-binary PATH    this program, with the LICENSE beside it, instead of npm's package (tests; nothing is downloaded then)
+//   --out DIR             output directory (default: dist-packages/)
+//   --node-binary PATH    use this binary and the LICENSE next to it instead of downloading npm's package (for tests)
 //
-// INPUTS   the sources, npm's package of Node.js, the C and C++ libraries of this machine that it needs, the CA certificates of the Node.js that builds
-// OUTPUTS  perennial-VERSION-image-PLATFORM.tar and its bill of materials, .cdx.json (CycloneDX); equal inputs give equal bytes
+// INPUTS   the sources, npm's Node.js package, the C and C++ libraries that it needs from this machine, and the CA certificates
+//          of the Node.js that runs the build
+// OUTPUTS  perennial-VERSION-image-PLATFORM.tar and its CycloneDX bill of materials (.cdx.json); the build is reproducible
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -29,12 +31,12 @@ const { values } = parseArgs({
   },
 });
 
-/** Where the tool lies in the image. */
+/** The installation directory in the image. */
 const home = "opt/perennial/";
-/** As in other images without a shell. */
+/** The conventional non-root user ID of distroless images. */
 const user = 65_532;
 
-/** What programs expect of any system. */
+/** The files that programs expect on any Linux system. */
 const systemFiles = [
   { path: "tmp/", mode: 0o1777 },
   text(
@@ -77,7 +79,7 @@ try {
     version,
     created: new Date(mtime * 1000),
     layers: [
-      // What changes seldom comes first: it is kept when only the tool is new.
+      // Layers that rarely change come first, so that they are reused when only Perennial changes.
       { what: `Node.js ${nodeVersion}`, bytes: tar(entriesOf(runtime), mtime) },
       { what: `Perennial ${version}`, bytes: tar(entriesOf(tool, home), mtime) },
     ],

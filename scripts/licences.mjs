@@ -1,21 +1,21 @@
-// The licences of what is in the bundles, out of the packages that esbuild has read.
+// Collects the licenses of the npm packages that esbuild included in the bundles.
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 
-/** Folders of the packages, relative to the root, of which a bundle holds something. */
+/** Returns the directories, relative to the root, of the packages that contribute code to a bundle. */
 function packageFolders(metafiles) {
   const inputs = metafiles.flatMap(({ outputs }) =>
     Object.values(outputs).flatMap((output) => Object.entries(output.inputs)),
   );
   const folders = inputs
     .filter(([, { bytesInOutput }]) => bytesInOutput > 0)
-    // The innermost: a package may bring another version of its own.
+    // Match the innermost package, because a package may have its own nested version of a dependency.
     .map(([path]) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0])
     .filter((folder) => folder !== undefined);
   return [...new Set(folders)];
 }
 
-/** Some packages have it only there, under a heading of its own at the end. */
+/** Extracts the license from the last section of the README, which is the only place where some packages have it. */
 function licenceInReadme(home) {
   const readme = readFileSync(join(home, "README.md"), "utf8");
   const [, text] = /^#+ *licen[cs]e *$([^]+)/im.exec(readme) ?? [];
@@ -27,7 +27,7 @@ function aboutPackage(root, folder) {
   return { name, version, license };
 }
 
-/** `{ name, version, license }` of every package in the bundles, sorted by name. */
+/** Returns `{ name, version, license }` for every package in the bundles, sorted by name. */
 export function packagesIn(root, metafiles) {
   const found = packageFolders(metafiles).map((folder) => aboutPackage(root, folder));
   const byName = new Map(found.map((one) => [`${one.name}@${one.version}`, one]));
@@ -52,7 +52,7 @@ export function licenceSection({ title, text }) {
   return `\n${"=".repeat(80)}\n${title}\n${"=".repeat(80)}\n\n${text}\n`;
 }
 
-/** Sorted by name; throws when a package has no licence. */
+/** Returns the license texts of the bundled packages, sorted by name. Throws if a package has no license. */
 export function licencesOf(root, metafiles) {
   const sections = packageFolders(metafiles).map((folder) => licenceSection(licenceOf(root, folder)));
   return head + [...new Set(sections)].sort().join("");

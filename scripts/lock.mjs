@@ -1,12 +1,13 @@
-// Rewrites package-lock.json after a change of dependencies: versions and integrity hashes, no download addresses, so that
-// the packages come from whatever registry npm is configured for.
+// Regenerates package-lock.json after a change of dependencies. It records versions and integrity hashes but no download URLs, so
+// that the packages come from whichever registry npm is configured for.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { run } from "./run.mjs";
 
 const root = resolve(import.meta.dirname, "..");
-// In a folder of its own: beside an installed node_modules npm leaves out the optional packages of other platforms, and `npm ci` then refuses.
+// Use an empty directory. Next to an existing node_modules, npm omits the optional packages of other platforms, and `npm ci` then
+// rejects the lock file.
 const folder = mkdtempSync(join(tmpdir(), "perennial-lock-"));
 process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
 copyFileSync(join(root, "package.json"), join(folder, "package.json"));

@@ -1,4 +1,4 @@
-// What packages and images are made of: the files that are shipped, Node.js, licences, and one time for all of them.
+// The contents shared by the packages and the image: the shipped files, Node.js, the licenses and the build timestamp.
 import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
@@ -13,7 +13,7 @@ export const nodeVersion = bundledNode.version;
 const root = resolve(import.meta.dirname, "..");
 export const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
 
-/** What is shipped beside the bundles, as paths of the repository. Folders are taken whole. */
+/** The repository paths that are shipped in addition to the bundles. Directories are included recursively. */
 const shipped = [
   "bin",
   "profiles",
@@ -27,7 +27,10 @@ const shipped = [
   "SECURITY.md",
 ];
 
-/** Seconds since the epoch: SOURCE_DATE_EPOCH, else the last commit's time, else 1980 (older times make tar complain). */
+/**
+ * Returns the build time in Unix seconds: SOURCE_DATE_EPOCH, else the last commit's time, else 1980 (tar warns about older
+ * times).
+ */
 export function sourceDate() {
   const given = process.env["SOURCE_DATE_EPOCH"];
   if (given !== undefined && /^\d+$/.test(given)) return Number(given);
@@ -36,14 +39,17 @@ export function sourceDate() {
   return time > 0 ? time : 315_532_800;
 }
 
-/** Every regular file at or below a path, as `[path relative to base, full path]`. */
+/** Lists every regular file at or below a path, as `[path relative to base, full path]`. */
 function filesBelow(base, path) {
   const full = join(base, path);
   if (!statSync(full).isDirectory()) return [[path, full]];
   return readdirSync(full).flatMap((name) => filesBelow(base, `${path}/${name}`));
 }
 
-/** Files as entries of an archive, each path behind `top`, with the folders that they need, sorted by bytes. A folder may be given for its mode. */
+/**
+ * Converts files to archive entries: prefixes each path with `top`, adds the parent directories, and sorts by path, bytewise.
+ * Include a directory in `files` to set its mode.
+ */
 export function entriesOf(files, top = "") {
   const entries = new Map();
   for (const file of files) {
@@ -58,7 +64,7 @@ export function entriesOf(files, top = "") {
   return [...entries.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** The bundles, made in `folder`, and what goes with them; `metafiles` say what the bundles were made of. */
+/** Builds the bundles in `folder`, and returns the files that every package ships, with esbuild's `metafiles`. */
 export async function commonFiles(folder) {
   generate();
   const metafiles = await bundle(join(folder, "dist"));
@@ -74,7 +80,7 @@ export async function commonFiles(folder) {
   return { files, metafiles };
 }
 
-/** Node.js itself and its licence: npm's package of it, or the program `given` with the LICENSE beside it. */
+/** Returns the Node.js binary and its license, from npm's package or from the binary `given` and the LICENSE next to it. */
 export function nodeFiles(platform, folder, given) {
   if (given !== undefined) return nodeWith(given, join(dirname(given), "LICENSE"));
   const warning = checkNodeSupport({ sourceTime: sourceDate() * 1000, now: Date.now() });
@@ -96,7 +102,7 @@ function nodeWith(program, licence) {
   ];
 }
 
-/** The packages in the bundles, and what this package brings besides. */
+/** Returns the THIRD-PARTY-LICENSES file. It covers the bundled packages, and Node.js in a self-contained package. */
 export function licences(folder, isSelfContained) {
   const own = readFileSync(join(folder, "dist/THIRD-PARTY-LICENSES"), "utf8");
   const node = licenceSection({

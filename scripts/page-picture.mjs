@@ -1,4 +1,4 @@
-// Takes docs/images/page.png anew: the page of `perennial serve --simulate` in chromium, made small by pngquant.
+// Regenerates docs/images/page.png: a Chromium screenshot of `perennial serve --simulate`, compressed with pngquant.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join, resolve } from "node:path";
@@ -23,7 +23,7 @@ try {
     viewport: { width: 1280, height: 748 },
   });
   await page.goto(url);
-  // One cluster is being renewed.
+  // Start a renewal, so that the screenshot shows one in progress.
   await page.getByRole("link", { name: "Review plan edge-hz" }).click();
   await page.getByRole("button", { name: "Approve and start" }).click();
   await page.getByRole("link", { name: "Watch" }).waitFor();

@@ -1,7 +1,8 @@
-// What npm runs in a checkout after it has installed, before it packs, and in its own clone for `npm install git+…`: the build.
+// The `prepare` script, which builds the project. npm runs it after installing in a checkout, before packing, and in its
+// temporary clone for `npm install git+…`.
 //
-// `npm install -g git+…` hands its --global down to the installation inside that clone (npm/cli#4148, #8440): the development packages are not
-// there, and the prefix gets a link to the clone, which npm removes at the end. Both are put right here.
+// `npm install -g git+…` passes --global on to the installation inside that clone (npm/cli#4148, #8440). The development
+// dependencies are then missing, and the prefix gets a link to the clone, which npm later deletes. This script works around both.
 import { lstatSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -19,12 +20,12 @@ const npm = (...words) =>
   run("npm", [...words, "--ignore-scripts", "--loglevel=error"], { cwd: root, env: local });
 
 if (isGlobal) npm("install", "--include=dev", "--no-save", "--no-audit", "--no-fund");
-// Packages take no code caches along, and the clone goes.
+// A global installation needs no code caches: they are not packed, and the clone is deleted.
 const words = isGlobal ? ["--without-code-caches"] : [];
 run(process.execPath, [join(root, "scripts/build.mjs"), ...words], { cwd: root });
 if (isGlobal) replaceLink(join(process.env["npm_config_prefix"] ?? "/usr/local", "lib/node_modules", name));
 
-/** Puts the package where npm has put a link to this clone. */
+/** Replaces npm's link to this clone with a copy of the package. */
 function replaceLink(path) {
   const isLink = lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   if (!isLink || realpathSync(path) !== realpathSync(root)) return;

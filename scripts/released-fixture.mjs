@@ -1,4 +1,4 @@
-// Writes test/fixtures/released-COMMIT.tar.br: what the users of a release have on their disks, written by that release.
+// Writes test/fixtures/released-COMMIT.tar.br: the files that users of a release have on disk, as written by that release.
 //   node scripts/released-fixture.mjs CHECKOUT      a built checkout of the release; needs root, etcd, kube-apiserver, MariaDB and tar
 //
 // OUTPUTS  one/            a control-plane node: before a run, after a finished and a killed run, with a renewed CA, with pending
@@ -11,8 +11,8 @@
 //          configuration/  files that use every configuration key
 //          surface.json    commands, options, exit codes, JSON fields, metrics, profile and alert names
 //
-// A plan names its root, and a fixture is unpacked somewhere else each time: the root is /proc/self/cwd, the folder one stands in. Every leaf
-// has ended, what replaces it lasts as long as its CA, until the year 2124: whenever the fixture is opened, all is as on the first day.
+// A plan records its root, but the fixture is unpacked to a different place each time, so the root is /proc/self/cwd. Every leaf
+// certificate has expired, and its replacement is valid as long as its CA, until 2124, so the fixture does not age.
 import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,7 +32,7 @@ const at = (path) => join(folder, path);
 const here = ["--root", "/proc/self/cwd"];
 const cluster = ["-f", "cluster.yaml", "--state-dir", "state"];
 const long = ["--validity", "90y", "--key-algorithm", "ECDSA-P256"];
-/** Of several nodes a part will do: plan and journal lie in three places. */
+/** The certificates to renew on several nodes. A subset is enough, because the plan and the journal are stored three times. */
 const some = ["apiserver", "admin.conf", "etcd-server", ...long];
 
 /** Test helpers import vitest, but the functions that are called here do not use it. */
@@ -44,7 +44,7 @@ const withoutTestRunner = {
   },
 };
 
-/** A module of TypeScript, as this Node.js can load it. */
+/** Bundles and imports a TypeScript module, which Node.js 20 cannot load directly. */
 async function load(path) {
   const outfile = join(work, `${path.replaceAll("/", "-")}.mjs`);
   const esm = { bundle: true, platform: "node", format: "esm", target: "node20", logLevel: "error" };
@@ -66,7 +66,7 @@ function tool(path, ...words) {
   return stdout;
 }
 
-/** Killed when a part of the files is new. */
+/** Runs a command and kills it after it has replaced some of the files. */
 function cutOff(path, ...words) {
   const { signal } = ask(words, { cwd: at(path), env: { PERENNIAL_FAILPOINT: "run.after-swap:7" } });
   if (signal !== "SIGKILL") throw new Error(`${words.join(" ")} was not cut off`);
@@ -88,7 +88,7 @@ async function makeNodes() {
   const nodes = ["m1", "m2"].map((name) => `  - name: ${name}\n    root: ${name}\n`).join("");
   const text = `apiVersion: perennial/v1\nkind: Cluster\nname: prod\nnodes:\n${nodes}`;
   writeFileSync(at("several/before/cluster.yaml"), text);
-  // Whole seconds: an archive has no others.
+  // Use whole seconds, because a tar archive stores no fractions.
   run("find", [folder, "-exec", "touch", "-h", "-d", "2025-01-01T00:00:00Z", "{}", "+"]);
 }
 
@@ -119,7 +119,7 @@ function makeSeveral() {
   tool("several/waiting", "renew", "apiserver", "--csr-dir", "../requests", ...cluster);
 }
 
-/** The CA lives for another century, like the one that it replaces. */
+/** Creates the fixtures with a renewed CA. The new CA is valid for another century, like the one that it replaces. */
 function makeCaRenewals() {
   const renew = ["renew", "--yes", "--authority", "ca", "--authority-validity", "101y", ...long];
   for (const [place, options] of Object.entries({ one: here, several: cluster })) {
@@ -129,7 +129,7 @@ function makeCaRenewals() {
   }
 }
 
-/** The parts that need servers are in test/compatibility/make. */
+/** Creates the fixtures that need servers, with the code in test/compatibility/make. */
 async function makeOthers() {
   const release = { executable: perennial, directory: folder };
   const part = (name) => load(join(root, `test/compatibility/make/${name}.ts`));
@@ -144,7 +144,7 @@ async function makeOthers() {
   await (await part("daemon")).makeDaemon(release);
 }
 
-/** A node that runs: what `verify` answers, and the record of a run with snapshot, restarts and proofs. */
+/** Starts a lab node, passes a `verify` command to `action`, and saves the record of a run with a snapshot and restarts. */
 async function withRunningNode(action) {
   const lab = join(work, "lab");
   const node = ["--probe", "--root", join(lab, "m1")];

@@ -1,4 +1,4 @@
-// Runs commands, one in the foreground or several at once; a failure ends the script with the command's own exit code.
+// Runs commands, one in the foreground or several in parallel. A failure exits the script with the command's exit code.
 import { spawn, spawnSync } from "node:child_process";
 
 export function run(command, words, options = {}) {
@@ -13,7 +13,10 @@ export function run(command, words, options = {}) {
   }
 }
 
-/** `commands` are `[command, ...words]`. All of them end, and each says in one piece what it has to say, before the first failure counts. */
+/**
+ * Runs `commands`, each `[program, ...args]`, in parallel, without interleaving their output. Waits for all of them, and then
+ * exits with the code of the first that failed.
+ */
 export async function runTogether(commands, options = {}) {
   const results = await Promise.all(commands.map((command) => finished(command, options)));
   const failed = results.filter(({ status }) => status !== 0);

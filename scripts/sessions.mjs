@@ -1,8 +1,8 @@
-// Rewrites the terminal sessions in the documents by running their commands on fresh copies of the fixtures.
+// Regenerates the terminal sessions in the documentation by running their commands on fresh copies of the fixtures.
 //
-// A session stands between `<!-- session: NAME -->` and `<!-- /session -->`. What changes from run to run (serials, digests, run ids,
-// today's date) is made the same each time. `--check [FILE]` writes nothing: it runs every command and holds the markers and exit codes;
-// FILE is a bundle of the command line that is there already.
+// A session is enclosed in `<!-- session: NAME -->` and `<!-- /session -->`. Values that vary between runs (serials, digests, run
+// IDs, today's date) are normalized. `--check [FILE]` writes nothing: it runs every command, and checks the markers and exit
+// codes. FILE is an existing bundle of the command line.
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import {
@@ -28,8 +28,8 @@ const unpack =
   "tar xzf test/fixtures/control-planes.tar.gz -C /tmp --strip-components=1 kubeadm-ha-expired/m1";
 
 /**
- * Scenarios: sessions that share one copy of the node, in order. A step is a command with its exit code; `keep` shows so many
- * lines of the beginning and the end; `hidden` is not shown; `tellExit` shows the exit code.
+ * A scenario is a list of sessions that run in order on one copy of the node. A step is a command with its expected exit code.
+ * `keep` is the number of leading and trailing lines to show, `hidden` omits the step, and `tellExit` shows the exit code.
  */
 const scenarios = [
   [
@@ -150,7 +150,7 @@ const scenarios = [
   ],
 ];
 
-/** The same sessions in Chinese, under NAME-zh. */
+/** The sessions that are also generated in Chinese, as NAME-zh. */
 const chinese = new Set([
   "check",
   "plan",
@@ -184,7 +184,7 @@ function documents() {
   return [...found, ...below.filter((name) => name.endsWith(".md")).map((name) => `docs/${name}`)].sort();
 }
 
-/** The text with each session replaced; throws for markers that do not pair or are not known. */
+/** Returns the text with each session replaced. Throws if a marker is unpaired or unknown. */
 function rewrite(name, text, sessions) {
   const out = [];
   let inside = null;
@@ -205,7 +205,9 @@ function rewrite(name, text, sessions) {
   return out.join("\n");
 }
 
-/** A folder in which the commands run as shown: our own bundle behind bin/perennial, the fixtures where they are. */
+/**
+ * Creates a directory in which the commands run as documented: bin/perennial runs our bundle, and test/ links to the fixtures.
+ */
 function workshop() {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "perennial-sessions-")));
   const bundle = process.argv[3] ?? bundled(folder);
@@ -235,7 +237,7 @@ async function runAll(folder) {
   const normalise = normaliser();
   const sessions = new Map();
   const failures = [];
-  // The commands are the same in both languages: to see that they hold, one is enough.
+  // The commands are the same in both languages, so checking one is enough.
   for (const lang of isCheck ? ["en"] : ["en", "zh"]) {
     for (const scenario of scenarios) {
       const place = mkdtempSync(join(folder, "tmp-"));
@@ -315,7 +317,10 @@ function stop(child) {
   });
 }
 
-/** The n-th different value of a kind becomes the n-th made-up one; today becomes a fixed day, and what counts from it moves with it. */
+/**
+ * Returns a function that makes output reproducible. It replaces the nth distinct value of each kind with the nth placeholder,
+ * and shifts today, and dates relative to it, to a fixed day.
+ */
 function normaliser() {
   const seen = new Map();
   const standIn = (kind, value, make) => {
@@ -354,7 +359,7 @@ function hostPattern() {
   return new RegExp(`(?<=@|on |在 )${host === "" ? "no-host" : host}\\b`, "g");
 }
 
-/** Today, or a year from it, within an hour. */
+/** Replaces a time within an hour of now, or of a year from now, with the corresponding fixed time. */
 function nearNow(text, at, now) {
   for (const days of [0, 365]) {
     if (Math.abs(at - now - days * dayMs) > 3_600_000) continue;

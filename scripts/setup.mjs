@@ -1,4 +1,4 @@
-// Installs the pinned dependencies when they are missing or not those of the lock file.
+// Installs the pinned dependencies if they are missing or do not match the lock file.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -19,7 +19,7 @@ export function ensureDependencies() {
     .update(readFileSync(join(root, "package-lock.json")))
     .digest("hex");
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === digest) return;
-  // No script of a package runs, ours neither: who calls builds what it needs.
+  // Skip all install scripts, including ours: the caller builds what it needs.
   const words = ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"];
   run("npm", words, { cwd: root });
   writeFileSync(stamp, digest);

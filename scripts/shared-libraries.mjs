@@ -1,14 +1,14 @@
-// The shared libraries that a program needs, from this machine, with the licences of the packages that brought them.
+// Collects a program's shared libraries from this machine, with the licenses of the Debian packages that provide them.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-/** glibc opens these by name when it looks up users and hosts; since 2.34 they are part of it. */
+/** Libraries that glibc loads at run time to look up users and hosts. They are built in since glibc 2.34. */
 const late = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 
 /**
- * Of the program with these bytes, which is written to `folder` for it: `file` as an entry of an archive, `licence` likewise or null, `owner`
- * `{ name, version }` of the Debian package, or null where dpkg knows none.
+ * Returns the shared libraries of the program with these bytes, which is written to `folder` for ldd. In each result, `file` is
+ * an archive entry, `licence` is an archive entry or null, and `owner` is the Debian package's `{ name, version }` or null.
  */
 export function librariesOf(program, folder) {
   const path = join(folder, "program");
@@ -28,7 +28,7 @@ export function librariesOf(program, folder) {
   }));
 }
 
-/** dpkg knows files by the paths of its packages, which links of the system may have moved. */
+/** Finds the Debian package of a file. It tries several paths, because dpkg records them without resolving symlinks. */
 function packageOf(path) {
   const none = { owner: null, licence: null };
   const real = realpathSync(path);

@@ -1,7 +1,10 @@
-// `npm start`: set-up, build, and the main job on a throw-away cluster. Where etcd is installed or can be fetched it runs, and is really broken: lab up,
-// expire, look, plan, renew, proof, down; with three masters and a worker over real SSH where hosts can be had (root, namespaces,
-// sshd), else with one. Without etcd it is a control plane's files only: check, plan, renew, verify, undo.
-// `npm start serve`: the page of `perennial serve` on such a cluster, whose certificates end in ten days, until Ctrl-C.
+// `npm start`: sets up, builds, and demonstrates a recovery on a disposable cluster.
+//
+// If etcd is installed or can be fetched, it starts a lab, lets the certificates expire, and then checks, plans, renews and
+// verifies. With root, namespaces and sshd, the lab has three control-plane nodes and a worker, reached over SSH. Otherwise it
+// has one node. Without etcd, it works only on the files of a control plane: check, plan, renew, verify and roll back.
+//
+// `npm start serve` shows the dashboard for such a cluster, whose certificates expire in ten days, until Ctrl-C.
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
@@ -26,18 +29,18 @@ run(process.execPath, [join(root, "scripts/build.mjs")], { cwd: root });
 const { build } = await import("esbuild");
 const folder = mkdtempSync(join(tmpdir(), "perennial-demo-"));
 const node = join(folder, "m1");
-// Its sockets have short paths only.
+// Keep the name short, because the lab's socket paths have a length limit.
 const lab = join(folder, "lab");
 const onLab = ["--root", join(lab, "m1"), "--probe"];
-/** The command that is being shown. */
+/** The child process of the command that is being demonstrated. */
 let shown = null;
 let isStopping = false;
-// However this ends, a closed terminal included, no process of the lab stays.
+// Stop the lab's processes on every kind of exit, including a closed terminal.
 process.once("exit", clean);
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"]) process.on(signal, () => void stop(signal));
 for (const stream of [process.stdout, process.stderr])
   stream.on("error", () => {
-    // A closed terminal takes no more; the lab has to go all the same.
+    // Ignore failed writes to a closed terminal: the lab must still be removed.
   });
 if (process.argv[2] === "serve") await demonstratePage(process.argv.slice(3));
 else if (isInstalled("etcd")) {
@@ -48,7 +51,7 @@ else if (isInstalled("etcd")) {
   await demonstrate();
 }
 
-/** Further signals change nothing: the lab has to go first. */
+/** Stops the current command and exits. Further signals are ignored, so that the lab is removed first. */
 async function stop(signal) {
   if (isStopping) return;
   isStopping = true;
@@ -68,7 +71,7 @@ function ended(child) {
   });
 }
 
-/** Its exit code, or null; never once the demonstration is being removed. */
+/** Runs perennial and returns its exit code, or null. Never returns once the clean-up has started. */
 async function call(words) {
   shown = spawn(perennial, words, { stdio: "inherit" });
   const status = await ended(shown);
@@ -81,12 +84,12 @@ function isInstalled(program) {
   return findProgram(program) !== null;
 }
 
-/** What hosts of their own need; whether namespaces are allowed here only the attempt shows. */
+/** Checks the prerequisites for separate lab hosts. Only an attempt shows whether namespaces are permitted. */
 function canHaveHosts() {
   return process.getuid?.() === 0 && ["ip", "nsenter", "ssh", "ssh-keygen", "sshd"].every(isInstalled);
 }
 
-/** False when this machine does not let us have hosts: then there is a demonstration with less. */
+/** Runs the multi-node demonstration. Returns false if this machine cannot create hosts, so that the caller can fall back. */
 async function demonstrateMany() {
   const inLab = (word, ...more) => ["lab", word, "--dir", lab, ...more];
   const file = join(lab, "cluster.yaml");
@@ -117,7 +120,7 @@ async function demonstrateMany() {
   return true;
 }
 
-/** `words`: further options of `perennial serve`. */
+/** Runs the dashboard demonstration. `words` are additional options for `perennial serve`. */
 async function demonstratePage(words) {
   const inLab = (word, ...more) => ["lab", word, "--dir", lab, ...more];
   const page = ["--state-dir", join(folder, "serve"), ...words];
@@ -210,7 +213,7 @@ async function show(text, words, expected = 0) {
   process.exit(1);
 }
 
-/** Somebody else's opinion, if openssl is there. */
+/** Verifies the certificates independently with openssl, if it is installed. */
 function verifyWithOpenssl() {
   const pki = join(node, "etc/kubernetes/pki");
   const pairs = [
@@ -231,7 +234,7 @@ function verifyWithOpenssl() {
   }
 }
 
-/** Everything a rollback must restore, the tool's own state left out. */
+/** Describes everything in a directory that a rollback must restore. Perennial's own state is excluded. */
 function treeOf(directory, prefix = "") {
   return readdirSync(join(directory, prefix), { withFileTypes: true })
     .sort((a, b) => (a.name < b.name ? -1 : 1))

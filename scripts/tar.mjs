@@ -1,10 +1,10 @@
-// Writes tar archives (POSIX.1-1988 ustar) that are the same bytes for the same content: no owner, no clock, no order of a file system.
+// Writes reproducible tar archives (POSIX.1-1988 ustar), which do not depend on the user, the clock or the directory order.
 
 const block = 512;
 
 /**
- * `entries` in the order they shall have: `path` (at most 100 bytes, folders end with `/`), `mode`, `bytes`; folders have no bytes.
- * Everything belongs to root; `mtime` is in seconds since the epoch.
+ * Returns a tar archive of `entries`, in the given order. Each has a `path` (at most 100 bytes, ending in `/` for a directory), a
+ * `mode` and, for a file, `bytes`. Everything is owned by root, and `mtime` is in Unix seconds.
  */
 export function tar(entries, mtime) {
   const parts = entries.flatMap(({ path, mode, bytes = Buffer.alloc(0) }) => [

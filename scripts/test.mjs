@@ -1,4 +1,4 @@
-// `npm test`: set-up, format, lint, types, build, tests; the last line says how many passed and failed.
+// `npm test`: sets up, checks formatting, lint and types, builds, and runs the tests. The last line gives the counts.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { getPriority, setPriority, tmpdir } from "node:os";
@@ -12,7 +12,7 @@ const root = resolve(import.meta.dirname, "..");
 const bin = (name) => join(root, "node_modules", ".bin", name);
 const options = { cwd: root };
 
-// The compiler, the linter and the bundler are written in Go and end within seconds: they need not collect often.
+// The compiler, the linter and the bundler are short-lived Go programs, so they can collect garbage less often.
 process.env["GOGC"] ??= "400";
 
 const isCi = process.env["CI"] === "true";
@@ -35,7 +35,7 @@ const stages =
       ];
 
 async function runTests() {
-  // Named like the folder of test/support/own-temporary-folder.ts, which removes it should this process be killed.
+  // Named like the directories of test/support/own-temporary-folder.ts, which removes it if this process is killed.
   const folder = mkdtempSync(join(tmpdir(), `perennial-${process.pid}-`));
   const reports = [];
   for (const runs of stages) {
@@ -46,14 +46,14 @@ async function runTests() {
   return reports;
 }
 
-/** Vitest's report; null when there is none. */
+/** Runs vitest and returns its report, or null if it wrote none. */
 function runOnce({ args, nice }, file) {
   const child = spawn(process.execPath, [join(root, "node_modules/vitest/vitest.mjs"), "run", ...args], {
     ...options,
     env: { ...process.env, PERENNIAL_TEST_JSON: file },
     stdio: "inherit",
   });
-  // Its workers and what they start inherit it.
+  // The workers and their child processes inherit the priority.
   setPriority(child.pid, Math.min(getPriority() + nice, 19));
   return new Promise((done) => {
     child.once("close", (status) => {
