@@ -1,22 +1,22 @@
-// What the page shows, as it stands in the browser's address: a shared link opens the same view.
+// The dashboard's navigation state, encoded in the URL so that a shared link opens the same view.
 export type Language = "en" | "zh";
 export type View = "clusters" | "plans" | "runs" | "history";
-/** Days that the timeline shows. */
+/** The number of days that the timeline shows. */
 export type Range = 90 | 365 | 3650;
 export type Order = "urgency" | "name";
 
 export interface Address {
   readonly view: View;
-  /** The one cluster, plan or run; null for all of them. */
+  /** The selected cluster, plan or run, or null for the list. */
   readonly id: string | null;
   readonly find: string;
   readonly range: Range;
   readonly order: Order;
-  /** Only clusters with certificates that end from the first day until before the second: `2027-02-01..2027-03-01`. */
+  /** Shows only clusters with certificates that expire in this range, such as `2027-02-01..2027-03-01`. The end is exclusive. */
   readonly ends: string | null;
   /** The certificate whose details are open. */
   readonly open: string | null;
-  /** Of whose history it is. */
+  /** The cluster whose history is shown, or null for all clusters. */
   readonly cluster: string | null;
   readonly lang: Language | null;
 }
@@ -36,7 +36,7 @@ export const start: Address = {
   lang: null,
 };
 
-/** What can't be understood is as if it were not there. */
+/** Parses the navigation state from a URL. Invalid values are ignored. */
 export function addressOf(url: URL): Address {
   const [name, id] = url.pathname.split("/").filter((part) => part !== "");
   const words = url.searchParams;
@@ -78,7 +78,7 @@ export function hrefOf(address: Address): string {
   return query === "" ? path : `${path}?${query}`;
 }
 
-/** Both days of `ends`, as `2027-02-01`. */
+/** Splits an `ends` filter into its two dates, such as `2027-02-01`. Returns null if it is malformed. */
 export function daysOf(ends: string): readonly [from: string, to: string] | null {
   const [, from, to] = /^(\d{4}-\d\d-\d\d)\.\.(\d{4}-\d\d-\d\d)$/.exec(ends) ?? [];
   return from === undefined || to === undefined ? null : [from, to];

@@ -1,4 +1,4 @@
-// Requests to the daemon that this page came from.
+// The HTTP client for the API of the daemon that serves the dashboard.
 import type { Problem, Session } from "../src/daemon/views.ts";
 import { Refused } from "./documents.ts";
 
@@ -7,11 +7,14 @@ export interface Api {
   readonly send: (method: "POST" | "DELETE", path: string, body?: unknown) => Promise<unknown>;
 }
 
-/** `session` gives the token for changes; `onLoggedOut` is told when the daemon knows the visitor no more. */
+/**
+ * Creates the client. `session` supplies the token for write requests. `onLoggedOut` is called when the session is no longer
+ * valid.
+ */
 export function createApi(session: () => Session | null, onLoggedOut: () => void): Api {
   const request = async (path: string, init: RequestInit): Promise<unknown> => {
     const response = await fetch(`/api/${path}`, { ...init, signal: AbortSignal.timeout(30_000) });
-    // A proxy answers for a daemon that does not.
+    // These statuses come from a proxy that cannot reach the daemon.
     if (response.status >= 502 && response.status <= 504) throw new TypeError(`status ${response.status}`);
     const text = await response.text();
     if (response.ok) return text === "" ? null : (JSON.parse(text) as unknown);
@@ -37,7 +40,7 @@ function problemIn(text: string, status: number): Problem {
     const { error, hint } = JSON.parse(text) as Partial<Problem>;
     if (typeof error === "string") return { error, hint: typeof hint === "string" ? hint : "" };
   } catch {
-    // Not the daemon's words: a proxy's page.
+    // The body did not come from the daemon. It may be a proxy's error page.
   }
   return { error: `HTTP ${status}`, hint: "" };
 }

@@ -1,4 +1,4 @@
-// The page: who is there, which view the address asks for, and what all views share.
+// The root component: handles login, routes to the view in the URL, and provides the context that all views share.
 import type { JSX } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Problem, Session } from "../src/daemon/views.ts";
@@ -26,7 +26,7 @@ import { Runs } from "./views/runs.tsx";
 import { en } from "./words/en.ts";
 import { zh } from "./words/zh.ts";
 
-/** Undefined until the daemon has said who is there; null when it asks. */
+/** The current session. It is undefined until the daemon has responded, and null if a login is required. */
 type Known = Session | null | undefined;
 
 export function App(): JSX.Element {
@@ -147,7 +147,7 @@ function Shown({ address: { view, id, cluster } }: { readonly address: Address }
   }
 }
 
-/** Another view begins at its top, and who hears the page hears its headline next. */
+/** Moves the focus to the main content when the view changes, so that a screen reader reads its heading next. */
 function useArrival({ view, id }: Address): void {
   const before = useRef(`${view} ${id}`);
   useLayoutEffect(() => {
@@ -179,7 +179,7 @@ function useWidth(): Width {
   return phone?.matches === true ? "phone" : slim?.matches === true ? "slim" : "wide";
 }
 
-/** The browser's address, and links that change it without loading the page again. */
+/** Returns the navigation state and a function that changes it. Links change it too, without reloading the page. */
 function useAddress(): readonly [Address, Page["go"]] {
   const [address, setAddress] = useState(() => addressOf(new URL(location.href)));
   const go = useCallback<Page["go"]>((next, how = "push") => {

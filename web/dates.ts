@@ -1,23 +1,23 @@
-// Dates as people read them, in the language of the page and the time zone of the daemon, whose sentences tell times too.
+// Formats dates in the dashboard's language and in the daemon's time zone, to match the times in the daemon's messages.
 import type { Language } from "./address.ts";
 
 const dayLong = 86_400_000;
 
 export interface Dates {
-  /** "Dec 30", with the year when it is far from today. */
+  /** Formats as "Dec 30", with the year if the date is more than 300 days from today. */
   readonly day: (at: number) => string;
-  /** "03:08" */
+  /** Formats as "03:08". */
   readonly time: (at: number) => string;
-  /** "03:08" today, "Dec 30, 03:08" on other days. */
+  /** Formats as "03:08" for today, and as "Dec 30, 03:08" for other days. */
   readonly moment: (at: number) => string;
   readonly second: (at: number) => string;
   readonly month: (at: number) => string;
   readonly year: (at: number) => string;
-  /** `2027-02-01` */
+  /** Formats as `2027-02-01`. */
   readonly iso: (at: number) => string;
-  /** The first instant of a day; months beyond December are those of later years. */
+  /** Returns the timestamp at which a day starts. Months after December roll over into later years. */
   readonly startOf: (year: number, month: number, day: number) => number;
-  /** Year, month (January is 0) and day. */
+  /** Returns the year, the month (January is 0) and the day. */
   readonly parts: (at: number) => readonly [year: number, month: number, day: number];
 }
 
@@ -38,7 +38,7 @@ export function datesFor(lang: Language, zone: string): Dates {
   });
   const iso = (at: number): string => isoDay.format(at);
   const day = (at: number): string => (Math.abs(at - Date.now()) > 300 * dayLong ? far(at) : near(at));
-  /** How far the zone's clocks are before UTC at an instant. */
+  /** Returns the time zone's offset from UTC at a timestamp, in milliseconds. */
   const offsetAt = (at: number): number =>
     Date.parse(`${isoSecond.format(at).replace(" ", "T")}Z`) - Math.floor(at / 1000) * 1000;
   return {

@@ -1,4 +1,4 @@
-// The documents of the daemon, each asked for once, kept while it is shown, and asked for again when it has changed.
+// A cache of the daemon's API responses. Each is fetched once, kept while it is shown, and fetched again when it changes.
 import type { Change, Problem } from "../src/daemon/views.ts";
 
 export interface Loaded<T> {
@@ -6,7 +6,7 @@ export interface Loaded<T> {
   readonly problem: Problem | null;
 }
 
-/** An answer that says why not. */
+/** An error response from the daemon, with its status and reason. */
 export class Refused extends Error {
   override readonly name = "Refused";
   readonly status: number;
@@ -19,14 +19,14 @@ export class Refused extends Error {
 }
 
 export interface Documents {
-  /** Keeps it fresh until the returned function is called. */
+  /** Keeps a document up to date, and calls `tell` when it changes. Returns a function that unsubscribes. */
   readonly watch: (path: string, tell: () => void) => () => void;
   readonly peek: (path: string) => Loaded<unknown>;
-  /** Asks again for what a change concerns. */
+  /** Refetches the documents that a change affects. */
   readonly note: (change: Change) => void;
-  /** Asks again for everything that is shown. */
+  /** Refetches every document that is shown. */
   readonly renew: () => void;
-  /** When the daemon answered last, if it answers no more; null while it does. */
+  /** Returns the time of the last response if the daemon has stopped responding, and null otherwise. */
   readonly lostSince: () => number | null;
   readonly onLink: (tell: () => void) => () => void;
 }
@@ -38,11 +38,11 @@ interface Entry {
   isStale: boolean;
 }
 
-/** Between two requests for the same document: a cluster file for each of a thousand clusters may change at once. */
+/** The minimum time between two requests for one document, because a thousand clusters may change at once. */
 const restMs = 700;
 const retryMs = 3000;
 
-/** The first parts of the paths that a change makes stale. */
+/** The first segments of the paths that each kind of change invalidates. */
 const concerned: Record<Exclude<Change["kind"], "all">, readonly string[]> = {
   cluster: ["overview", "clusters", "search"],
   plan: ["overview", "clusters", "plans"],
@@ -87,7 +87,7 @@ export function createDocuments(ask: (path: string) => Promise<unknown>): Docume
       count(0);
     } catch (error) {
       if (error instanceof Refused) {
-        // What is gone is not shown on; what the daemon has no answer for just then stays as it was.
+        // Drop a document that no longer exists. After any other error, keep showing the last value.
         const isGone = error.status === 404;
         entry.loaded = { value: isGone ? null : before.value, problem: error.problem };
         count(0);
@@ -125,7 +125,7 @@ export function createDocuments(ask: (path: string) => Promise<unknown>): Docume
         if (kind === "all") return true;
         const [first = "", one] = path.split(/[/?]/);
         if (!concerned[kind].includes(first)) return false;
-        // Of one cluster, plan or run: only its own.
+        // A change to one cluster, plan or run does not invalidate the documents of the others.
         return !path.includes("/") || first !== `${kind}s` || one === encodeURIComponent(id);
       });
     },
@@ -138,7 +138,9 @@ export function createDocuments(ask: (path: string) => Promise<unknown>): Docume
   };
 }
 
-/** The new value with every part of the old one that is equal, so that only what changed is drawn again. */
+/**
+ * Returns `fresh` with each unchanged part replaced by the same object from `old`, so that only changed parts are rendered again.
+ */
 export function sameOr(old: unknown, fresh: unknown): unknown {
   if (Object.is(old, fresh) || !isObject(old) || !isObject(fresh)) return fresh;
   if (Array.isArray(old) !== Array.isArray(fresh)) return fresh;

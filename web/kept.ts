@@ -1,4 +1,4 @@
-// Choices of the visitor that outlast the tab. A browser may refuse to keep them.
+// Stores the user's preferences in localStorage, which a browser may block.
 export function kept(name: string): string | null {
   try {
     return localStorage.getItem(`perennial.${name}`);
@@ -11,6 +11,6 @@ export function keep(name: string, value: string): void {
   try {
     localStorage.setItem(`perennial.${name}`, value);
   } catch {
-    // Then it holds for this tab.
+    // Storage is unavailable, so the preference applies only to this tab.
   }
 }

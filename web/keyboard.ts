@@ -1,4 +1,4 @@
-// The keys of the page. None of them works while somebody types into a field.
+// Keyboard shortcuts. They are disabled while the user types in a field, except for Escape in the search field.
 import type { View } from "./address.ts";
 
 export interface KeyActions {
@@ -9,7 +9,7 @@ export interface KeyActions {
 
 const afterG: Readonly<Record<string, View>> = { c: "clusters", p: "plans", r: "runs", h: "history" };
 
-/** Until the returned function is called. */
+/** Listens for keyboard shortcuts, and returns a function that stops listening. */
 export function followKeys(actions: () => KeyActions): () => void {
   let isAfterG = false;
   const onKey = (event: KeyboardEvent): void => {
@@ -39,7 +39,7 @@ export function followKeys(actions: () => KeyActions): () => void {
   return () => document.removeEventListener("keydown", onKey);
 }
 
-/** To the next or previous thing that can be opened. */
+/** Moves the focus to the next or previous item that can be opened. */
 function step(by: 1 | -1): void {
   const all = [...document.querySelectorAll<HTMLElement>("[data-step]")];
   const at = all.findIndex((element) => element === document.activeElement);

@@ -1,11 +1,12 @@
-// Hears from the daemon what changed. A hidden tab asks once a minute instead: a browser opens only six streams to one server.
+// Receives change events from the daemon. A hidden tab polls once a minute instead, because a browser opens at most six
+// connections to one server.
 import type { Change } from "../src/daemon/views.ts";
 import type { Documents } from "./documents.ts";
 
 const minuteMs = 60_000;
 const retryMs = 3000;
 
-/** Until the returned function is called. */
+/** Keeps the documents up to date with the daemon's changes, and returns a function that stops it. */
 export function followChanges(documents: Documents): () => void {
   let stream: EventSource | null = null;
   let retry: ReturnType<typeof setTimeout> | undefined;
@@ -26,7 +27,7 @@ export function followChanges(documents: Documents): () => void {
       wasBroken = false;
     });
     stream.addEventListener("error", () => {
-      // The browser tries again by itself, except after an answer that is no stream.
+      // The browser reconnects automatically, except after a response that is not an event stream.
       if (stream?.readyState === EventSource.CLOSED) retry = setTimeout(open, retryMs);
       if (!wasBroken) documents.renew();
       wasBroken = true;

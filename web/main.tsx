@@ -1,4 +1,4 @@
-// Draws the page into the browser's window.
+// The dashboard's entry point.
 import { render } from "preact";
 import { App } from "./app.tsx";
 

@@ -1,4 +1,4 @@
-// What every part of the page may use: where it is, in which language, and whom it asks.
+// The context that every component can use: navigation state, language, session and API client.
 import { createContext } from "preact";
 import { useContext, useEffect, useReducer, useRef } from "preact/hooks";
 import type { Session } from "../src/daemon/views.ts";
@@ -8,7 +8,7 @@ import type { Dates } from "./dates.ts";
 import type { Documents, Loaded } from "./documents.ts";
 import type { Words } from "./words/en.ts";
 
-/** `phone` up to 860 px, `slim` up to 1180 px: only there is something drawn anew. */
+/** The layout: `phone` up to 860 px, `slim` up to 1180 px, else `wide`. Resizing renders again only at these breakpoints. */
 export type Width = "phone" | "slim" | "wide";
 
 export interface Page {
@@ -20,9 +20,9 @@ export interface Page {
   readonly session: Session;
   readonly api: Api;
   readonly documents: Documents;
-  /** `replace` leaves no step for the browser's back. */
+  /** Navigates to an address. `replace` adds no entry to the browser's history. */
   readonly go: (address: Address, how?: "push" | "replace") => void;
-  /** To people who hear the page; politely. */
+  /** Announces a text to screen readers through a polite live region. */
   readonly say: (text: string) => void;
 }
 
@@ -34,7 +34,7 @@ export function usePage(): Page {
   return page;
 }
 
-/** Another view with the same range, order and language. */
+/** Returns the address of another view, keeping the current range, order and language. */
 export function elsewhere({ address }: Page, change: Partial<Address>): Address {
   const { range, order, lang } = address;
   return { ...start, range, order, lang, ...change };
@@ -46,7 +46,10 @@ export function linkTo(page: Page, change: Partial<Address>): string {
 
 const nothing: Loaded<never> = { value: null, problem: null };
 
-/** Null asks for nothing. While another language is on its way, the document stays as it was. */
+/**
+ * Subscribes to an API document; a null path fetches nothing. After a language change, returns the old one until the new one
+ * loads.
+ */
 export function useDocument<T>(path: string | null): Loaded<T> {
   const { documents, lang } = usePage();
   const [, draw] = useReducer((count: number) => count + 1, 0);
@@ -60,7 +63,7 @@ export function useDocument<T>(path: string | null): Loaded<T> {
     draw(0);
     return documents.watch(key, () => draw(0));
   }, [documents, key]);
-  // The daemon gives documents as views.ts says.
+  // The daemon's responses have the types that src/daemon/views.ts declares.
   const loaded = key === null ? nothing : (documents.peek(key) as Loaded<T>);
   const isEmpty = loaded.value === null && loaded.problem === null;
   if (!isEmpty || shown.current.path !== path) shown.current = { path, loaded };

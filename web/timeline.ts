@@ -1,10 +1,10 @@
-// Where things stand on the timeline, in per cent of its width, so that resizing needs no drawing.
+// The layout of the timeline. Positions are percentages of its width, so that resizing needs no rendering.
 import type { ClusterRow, Mark } from "../src/daemon/views.ts";
 import type { Range } from "./address.ts";
 import type { Dates } from "./dates.ts";
 
 export const dayMs = 86_400_000;
-/** Left of today: what has ended. */
+/** The position of today. Expired certificates are drawn to its left. */
 export const todayAt = 8;
 const lastAt = 98;
 
@@ -20,7 +20,7 @@ export function placeOf(at: number, { now, range }: Scale): number {
   return Math.round(place * 100) / 100;
 }
 
-/** First days of months, of half months in a short range, of years in a long one. */
+/** Returns the times of the grid lines: the start of each month, half month (90-day range) or year (10-year range). */
 export function ticksOf({ now, range }: Scale, dates: Dates): readonly number[] {
   const [year, month] = dates.parts(now);
   const all =
@@ -36,25 +36,25 @@ export function ticksOf({ now, range }: Scale, dates: Dates): readonly number[] 
 export interface Column {
   readonly from: number;
   readonly to: number;
-  /** Where it begins. */
+  /** The position of the column's left edge. */
   readonly x: number;
   readonly label: string;
-  /** The first of several names, where there is only room for it on a wide screen. */
+  /** The start of a combined label ("Dec" in "Dec–Jan"), if it fits only on a wide screen. */
   readonly prefix: string;
   readonly count: number;
 }
 
-/** Room for "Dec–Jan" from 1401 px on. */
+/** The column width that "Dec–Jan" needs on screens wider than 1400 px. */
 const twoNames = 9.5;
 
-/** One for each tick; a short one joins the next, and where it is narrow there are quarters. */
+/** Returns the header columns, one for each tick. Narrow columns are merged, and a slim layout shows a year as quarters. */
 export function columnsOf(
   rows: readonly ClusterRow[],
   { scale, dates, isSlim }: { readonly scale: Scale; readonly dates: Dates; readonly isSlim: boolean },
 ): readonly Column[] {
   const { now, range } = scale;
   const name = range === 3650 ? dates.year : range === 90 ? dates.day : dates.month;
-  // The last day counts as a whole: a filter by days has to find what is counted here.
+  // Include the whole last day, so that the count matches the result of the date filter.
   const [year, month, day] = dates.parts(now + range * dayMs);
   const end = dates.startOf(year, month, day + 1);
   const ticks = ticksOf(scale, dates);
@@ -92,20 +92,20 @@ export interface Point {
   readonly x: number;
   readonly mark: Mark;
   readonly ink: Ink;
-  /** Where the daemon renews it; null when it asks. */
+  /** The position of the automatic renewal, or null if none is drawn, as when the renewal needs approval. */
   readonly bar: number | null;
 }
 
-/** Points that are too near each other for a date of their own have one together. */
+/** A group of points that are too close for separate date labels, and share one. */
 export interface Cluster {
   readonly points: readonly Point[];
   readonly from: number;
   readonly to: number;
 }
 
-/** A date needs about that much room. */
+/** The approximate width of a date label. */
 const labelRoom = 13;
-/** Nearer ones are one shape. */
+/** Points closer than this are merged into one marker. */
 const shapeRoom = 2.2;
 
 export function pointsOf(row: ClusterRow, scale: Scale): readonly Cluster[] {
@@ -139,7 +139,7 @@ export function pointsOf(row: ClusterRow, scale: Scale): readonly Cluster[] {
   }));
 }
 
-/** Colour says that somebody has to act: what ends much later than the first has none yet. */
+/** Chooses a marker's color. Color means that action is needed, so certificates that expire long after the first have none. */
 function inkOf(
   { standing }: ClusterRow,
   mark: Mark,

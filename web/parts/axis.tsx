@@ -1,4 +1,4 @@
-// The head of the timeline: how many certificates end in each month, and the lines that run through all rows. A month is a filter.
+// The timeline's header, with the number of certificates that expire in each month, and its grid lines. Clicking a month filters.
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views.ts";
 import { hrefOf } from "../address.ts";

@@ -1,4 +1,4 @@
-// The rows of all clusters, in groups by what they ask for, above one timeline.
+// The list of all clusters, grouped by status, on a shared timeline.
 import type { JSX } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type { ClusterRow, Hit } from "../../src/daemon/views.ts";
@@ -11,7 +11,7 @@ import { useSteady } from "./use-steady.ts";
 const order: readonly Group[] = ["down", "due", "running", "unreachable", "unread", "well"];
 
 const minuteMs = 60_000;
-/** From there on it pays to draw only what is in sight. */
+/** The number of rows above which only the visible ones are painted. */
 const longFrom = 60;
 
 interface Section {
@@ -22,13 +22,13 @@ interface Section {
 interface BoardProps {
   readonly rows: readonly ClusterRow[];
   readonly now: number;
-  /** By cluster, for a search. */
+  /** The search results, by cluster. */
   readonly hits?: ReadonlyMap<string, readonly Hit[]>;
 }
 
 export function Board({ rows, now, hits }: BoardProps): JSX.Element {
   const { words, address } = usePage();
-  // By the minute: each answer has another time, and would have all rows drawn again.
+  // Round to the minute. Every response has a different time, which would otherwise render all rows again.
   const scale: Scale = { now: Math.floor(now / minuteMs) * minuteMs, range: address.range };
   const isPlain = hits !== undefined || address.order === "name";
   const wanted = useMemo(
@@ -37,7 +37,7 @@ export function Board({ rows, now, hits }: BoardProps): JSX.Element {
   );
   const wish = `${address.order} ${address.ends ?? ""} ${address.find}`;
   const { shown, hold } = useSteady(wanted, wish);
-  // A cluster that is gone stays where it was until its place may change.
+  // A removed cluster keeps its row until the list may be reordered.
   const known = useRef(new Map<string, ClusterRow>()).current;
   for (const row of rows) known.set(row.id, row);
   return (
@@ -68,7 +68,7 @@ export function Board({ rows, now, hits }: BoardProps): JSX.Element {
   );
 }
 
-/** The daemon gives rows in the order of urgency. */
+/** Groups the rows by status, or returns one section if `isPlain`. The daemon has already sorted them by urgency. */
 function sectionsOf(
   rows: readonly ClusterRow[],
   { isPlain, isByName }: { readonly isPlain: boolean; readonly isByName: boolean },

@@ -1,4 +1,4 @@
-// A few values of which one holds.
+// A control that selects one of a few values.
 import type { JSX } from "preact";
 
 interface ChoiceProps<T> {

@@ -1,4 +1,4 @@
-// A command as it is typed, with a button that copies it.
+// A shell command with a copy button.
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { usePage } from "../page.ts";
@@ -29,7 +29,7 @@ export function Command({ text }: { readonly text: string }): JSX.Element {
   );
 }
 
-/** A line that is too long breaks before the file, which stays whole where there is room for it. */
+/** Marks up a command so that a long line wraps before `-f FILE`, which stays on one line if it fits. */
 function broken(text: string): ComponentChildren {
   const at = text.lastIndexOf(" -f ");
   if (at < 0) return text;
@@ -41,7 +41,7 @@ function broken(text: string): ComponentChildren {
   );
 }
 
-/** A page that came over plain HTTP from another host has no clipboard: there the old way works. */
+/** Copies text to the clipboard. Falls back to `execCommand`, because the Clipboard API is unavailable over remote plain HTTP. */
 async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);

@@ -1,4 +1,5 @@
-// Who is logged in where the head has no room for it, the way out, and whose clock tells the times when it is not the visitor's.
+// The footer: the user name if the top bar has no room for it, the logout button, and the daemon's time zone if it is not the
+// user's.
 import type { JSX } from "preact";
 import { usePage } from "../page.ts";
 import { useAction } from "./use-action.ts";

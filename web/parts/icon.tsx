@@ -1,4 +1,4 @@
-// The shapes of states: each can be told apart without its colour.
+// Status icons. Each has a distinct shape, so that it can be recognized without color.
 import type { JSX } from "preact";
 import type { Standing } from "../../src/daemon/views.ts";
 
@@ -28,7 +28,7 @@ export const shapes: Record<Standing | "unread", readonly [Shape, Tone]> = {
   well: ["ok", "quiet"],
 };
 
-/** A word stands beside it, so those who hear the page need no name for it. */
+/** Renders a status icon. It is hidden from screen readers, because a text label is always next to it. */
 export function Icon({ shape, tone = "" }: { readonly shape: Shape; readonly tone?: Tone }): JSX.Element {
   return (
     <svg class={`icon ${tone}`} viewBox="0 0 14 14" aria-hidden="true">

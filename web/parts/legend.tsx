@@ -1,4 +1,4 @@
-// What the shapes of the timeline mean.
+// The legend of the timeline.
 import type { ComponentChildren, JSX } from "preact";
 import { usePage } from "../page.ts";
 

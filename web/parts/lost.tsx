@@ -1,4 +1,4 @@
-// Says that the daemon does not answer, and how old the page is.
+// A banner that reports that the daemon is not responding, and how old the displayed data is.
 import type { JSX } from "preact";
 import { useEffect, useReducer } from "preact/hooks";
 import { usePage } from "../page.ts";

@@ -1,4 +1,4 @@
-// In place of a document: on its way, or why it is not there.
+// A placeholder for a document that is loading or failed to load.
 import type { JSX } from "preact";
 import type { Problem } from "../../src/daemon/views.ts";
 import { linkTo, usePage } from "../page.ts";

@@ -1,4 +1,4 @@
-// The daemon's advice: each action's text, and its command ready to be copied.
+// The daemon's recommended actions, each with its text and a command to copy.
 import type { JSX } from "preact";
 import type { ShownAction } from "../../src/daemon/views.ts";
 import { Command } from "./command.tsx";

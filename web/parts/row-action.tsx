@@ -1,4 +1,4 @@
-// The one thing to do about a cluster.
+// The main action button of a cluster.
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views.ts";
 import { elsewhere, linkTo, usePage } from "../page.ts";
@@ -12,7 +12,7 @@ export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | 
   const { action, id } = row;
   if (action === null) return null;
   const isDown = row.standing === "down";
-  // The name is the same before and after a plan was made, and so the focus stays.
+  // The ID stays the same when a plan is created, so that the button keeps the focus.
   const common = { id: `do-${id}`, class: isDown ? "button strong" : "button" };
   const of = <span class="unseen"> {row.id}</span>;
   if (action.kind === "watch")
@@ -57,7 +57,7 @@ export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | 
   );
 }
 
-/** Goes on with what was cut off, and shows it. */
+/** Renders a button that resumes an interrupted run and opens it. */
 export function Resume({ cluster }: { readonly cluster: string }): JSX.Element | null {
   const page = usePage();
   const { words, session, api, go } = page;
@@ -79,7 +79,7 @@ export function Resume({ cluster }: { readonly cluster: string }): JSX.Element |
   );
 }
 
-/** Checks at once, for an operator who has changed something. */
+/** Renders a button that scans the cluster immediately, for use after the operator has changed something. */
 export function LookAgain({ row: { id } }: { readonly row: ClusterRow }): JSX.Element | null {
   const { words, session, api } = usePage();
   const { isBusy, problem, run } = useAction();

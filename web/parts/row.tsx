@@ -1,4 +1,4 @@
-// One cluster in one row: which, what, when, do.
+// One row of the cluster list: name, status, timeline and action.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import type { ClusterRow, Hit, Standing } from "../../src/daemon/views.ts";
@@ -9,7 +9,7 @@ import { Icon, shapes } from "./icon.tsx";
 import { RowAction } from "./row-action.tsx";
 import { Track } from "./track.tsx";
 
-/** The groups are decisions. A cluster that was never looked at has none yet. */
+/** The group in which a cluster is listed: its status, or `unread` if it has never been scanned. */
 export type Group = Standing | "unread";
 
 export function groupOf({ standing, readAt }: ClusterRow): Group {
@@ -19,11 +19,11 @@ export function groupOf({ standing, readAt }: ClusterRow): Group {
 interface RowProps {
   readonly row: ClusterRow;
   readonly scale: Scale;
-  /** What a search found in it. */
+  /** The search results in this cluster. */
   readonly hits?: readonly Hit[] | undefined;
 }
 
-/** Drawn again only when something of it has changed: there may be a thousand. */
+/** Renders a cluster's row. The result is memoized, because there may be a thousand rows. */
 export function Row({ row, scale, hits }: RowProps): JSX.Element {
   const page = usePage();
   const { words, dates, width, address, session } = page;
@@ -100,7 +100,7 @@ function Hits({ row, hits }: { readonly row: ClusterRow; readonly hits: readonly
   );
 }
 
-/** Of a long text what is around the words. */
+/** Highlights the search term in a text, and truncates a long text around the match. */
 function Marked({ text, words }: { readonly text: string; readonly words: string }): JSX.Element {
   const at = text.toLowerCase().indexOf(words.toLowerCase());
   if (at < 0) return <>{text.length > 40 ? `${text.slice(0, 24)}…` : text}</>;

@@ -1,4 +1,4 @@
-// The sentence of a finding. A long list of names is folded away.
+// The message of a finding. A long list of names is collapsed.
 import type { JSX } from "preact";
 import type { ShownFinding } from "../../src/daemon/views.ts";
 import { usePage } from "../page.ts";

@@ -1,11 +1,11 @@
-// The answer of a view: its headline, which is also the name of the tab.
+// The heading of a view, which also sets the title of the browser tab.
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import { usePage } from "../page.ts";
 
 interface TitleProps {
   readonly text: string;
-  /** What the tab says besides, where the heading has it in its children. */
+  /** Text to append to the tab title, for information that the heading shows through `children`. */
   readonly answer?: string;
   readonly children?: ComponentChildren;
 }
@@ -24,7 +24,7 @@ export function Title({ text, answer = "", children }: TitleProps): JSX.Element 
   );
 }
 
-/** Chinese lines break after punctuation only, as people would read them aloud. */
+/** Renders a text so that Chinese wraps only after punctuation, which keeps phrases together. */
 export function Phrases({ text }: { readonly text: string }): JSX.Element {
   const { lang } = usePage();
   if (lang !== "zh") return <>{text}</>;

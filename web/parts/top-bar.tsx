@@ -1,4 +1,4 @@
-// The head of every view: where one can go, the search, language and theme.
+// The top bar: navigation, search, language and theme.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Overview } from "../../src/daemon/views.ts";
@@ -60,7 +60,7 @@ export function TopBar({ isDark, onTheme, onKeys }: TopBarProps): JSX.Element {
 
 const restMs = 200;
 
-/** What is typed goes into the address once the hand rests. */
+/** Renders the search field, which updates the URL when the user pauses typing. */
 function SearchField(): JSX.Element {
   const page = usePage();
   const { words, address, go } = page;

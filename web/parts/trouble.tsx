@@ -1,4 +1,4 @@
-// Why something was not done or is not there, in the daemon's words.
+// An error message from the daemon, for a failed action or request.
 import type { JSX } from "preact";
 import type { Problem } from "../../src/daemon/views.ts";
 import { Icon } from "./icon.tsx";

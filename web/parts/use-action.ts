@@ -1,4 +1,4 @@
-// Something that the visitor asks of the daemon: busy until it answers, and what it says when it refuses.
+// A hook that tracks a request started by the user: whether it is in progress, and its error.
 import { useState } from "preact/hooks";
 import type { Problem } from "../../src/daemon/views.ts";
 import { Refused } from "../documents.ts";

@@ -1,4 +1,4 @@
-// The time, for what tells how long ago something was.
+// A hook that returns the current time and updates periodically, for showing elapsed times.
 import { useEffect, useState } from "preact/hooks";
 
 export function useNow(everyMs = 10_000): number {

@@ -1,7 +1,7 @@
-// Keeps rows where they are while someone points at them: what arrives meanwhile changes their words, not their places.
+// Freezes the order of rows while the user points at or focuses them. Updates still change their content.
 import { useEffect, useLayoutEffect, useReducer, useRef } from "preact/hooks";
 
-/** A pointer or focus that was left there points at nothing: a screen on the wall has to show the worst first. */
+/** The idle time after which the pointer and the focus are ignored, so that an unattended display shows urgent rows first. */
 const restMs = 60_000;
 
 export interface Steady<T> {
@@ -15,7 +15,7 @@ export interface Steady<T> {
   };
 }
 
-/** `wish` changes when the visitor asks for another order: that holds at once. */
+/** Returns the order to show, and the event handlers that freeze it. A change of `wish` (sort or filter) applies immediately. */
 export function useSteady<T>(wanted: T, wish: string): Steady<T> {
   const [, draw] = useReducer((count: number) => count + 1, 0);
   const state = useRef({ shown: wanted, wish, pointerAt: 0, focusAt: 0 });
@@ -24,7 +24,7 @@ export function useSteady<T>(wanted: T, wish: string): Steady<T> {
   const focused = document.activeElement?.id;
   if (!isHeld || current.wish !== wish) Object.assign(current, { shown: wanted, wish });
 
-  // A row that moves to another group is made anew, and the browser forgets the focus of what is moved.
+  // Restore the focus, which the browser drops when a row is moved or is recreated in another group.
   useLayoutEffect(() => {
     if (focused === undefined || focused === "" || document.activeElement !== document.body) return;
     document.getElementById(focused)?.focus({ preventScroll: true });

@@ -1,4 +1,4 @@
-// Light or dark: what the visitor chose, else what the system prefers.
+// The light or dark theme: the user's choice, or else the system preference.
 import { useCallback, useLayoutEffect, useState } from "preact/hooks";
 import { keep, kept } from "../kept.ts";
 

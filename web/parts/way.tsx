@@ -1,4 +1,4 @@
-// A button with the command beside it that does the same.
+// A button, shown together with the equivalent command.
 import type { ComponentChildren, JSX } from "preact";
 import { Command } from "./command.tsx";
 

@@ -1,4 +1,5 @@
-// From each authority to its certificates, to where they are stored, to who serves them. What is alike is said once; what differs has its own line.
+// The certificate table: each CA, its certificates, where they are stored and which processes use them. Identical copies share a
+// row.
 import type { JSX } from "preact";
 import type { ShownAuthority, ShownCertificate, StoredLine, UsedLine } from "../../src/daemon/views.ts";
 import { usePage } from "../page.ts";
@@ -7,14 +8,14 @@ import { dayMs } from "../timeline.ts";
 interface GraphProps {
   readonly authorities: readonly ShownAuthority[];
   readonly nodes: readonly string[];
-  /** The dates are those that were read last. */
+  /** Whether the dates come from an earlier scan and may be out of date. */
   readonly isOld: boolean;
 }
 
 export function CertificateGraph({ authorities, nodes, isOld }: GraphProps): JSX.Element | null {
   const { words, width } = usePage();
   if (authorities.length === 0) return null;
-  // On a phone there is no head that could say it.
+  // The phone layout has no table header that could show the common directory.
   const folder = width === "phone" ? "" : commonFolder(authorities);
   return (
     <div class="graph">
@@ -39,7 +40,10 @@ export function CertificateGraph({ authorities, nodes, isOld }: GraphProps): JSX
   );
 }
 
-/** The folder of most paths, with its slash at the end: said once, in the head. Empty when there is none. */
+/**
+ * Returns the directory, with a trailing slash, that contains most of the paths, or "" if there is none. The header shows it
+ * once.
+ */
 function commonFolder(authorities: readonly ShownAuthority[]): string {
   const paths = authorities.flatMap(({ certificates }) =>
     certificates.flatMap(({ stored }) => stored.map(({ path }) => path)),
@@ -59,14 +63,14 @@ function commonFolder(authorities: readonly ShownAuthority[]): string {
 }
 
 interface Told {
-  /** What the head says of all paths. */
+  /** The common directory, which the table header shows. */
   readonly folder: string;
-  /** With one node its name says nothing. */
+  /** Whether the cluster has a single node, in which case node names are omitted. */
   readonly isOne: boolean;
   readonly isOld: boolean;
 }
 
-/** Its own certificate has a row when its copies differ, and for those who open it. */
+/** Renders a CA and its certificates. The CA certificate gets a row if its copies differ, it is opened, or it is the only one. */
 function Authority({ authority, ...told }: Told & { readonly authority: ShownAuthority }): JSX.Element {
   const { words, address, go } = usePage();
   const { name, notAfter, certificates } = authority;
@@ -196,7 +200,7 @@ function Used({ line: { nodes, by, how, differs }, isOne }: { readonly line: Use
 
 const mostNodes = 6;
 
-/** All of them stand in the details. */
+/** Abbreviates a long list of nodes. The details show all of them. */
 function shortened(nodes: readonly string[]): string {
   if (nodes.length <= mostNodes) return nodes.join(" ");
   return `${nodes.slice(0, 3).join(" ")} +${nodes.length - 3}`;

@@ -1,4 +1,4 @@
-// One cluster: what is wrong, and each certificate from its authority to who serves it.
+// The cluster view: its findings and its certificates.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { ClusterView, ShownFinding } from "../../src/daemon/views.ts";

@@ -1,4 +1,4 @@
-// What happened: runs, answers to plans, and what others changed.
+// The history view: runs, approvals and rejections of plans, and external changes.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { HistoryEntry, HistoryPage } from "../../src/daemon/views.ts";
@@ -23,7 +23,7 @@ export function History({ cluster }: { readonly cluster: string | null }): JSX.E
       const found = await api.get(`history?${only === "" ? "" : `${only}&`}before=${before}&lang=${lang}`);
       setOlder([...older, found as HistoryPage]);
     });
-  // New ones push the first page down: what it shares with the next is shown once.
+  // New entries shift the pages, which may then overlap, so remove duplicates.
   const entries = new Map([first, ...older].flatMap((one) => one.entries).map((entry) => [entry.id, entry]));
   const days = new Map<string, HistoryEntry[]>();
   for (const entry of [...entries.values()].sort((a, b) => b.id - a.id)) {

@@ -1,4 +1,4 @@
-// Who is there? Only where the daemon has users.
+// The login form, shown only if the daemon has users configured.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Problem } from "../../src/daemon/views.ts";

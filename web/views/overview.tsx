@@ -1,4 +1,4 @@
-// All clusters: what is dead, what ends first, what waits for a yes.
+// The overview of all clusters: which are down, which expire first, and which await approval.
 import type { JSX } from "preact";
 import type { ClusterRow, Hit, Overview as Document } from "../../src/daemon/views.ts";
 import { daysOf, hrefOf, type Order, type Range } from "../address.ts";
@@ -46,7 +46,7 @@ interface FrameProps {
 
 function Frame({ rows, now, hits, children }: FrameProps): JSX.Element {
   const { width } = usePage();
-  // On a phone the dead come first, and the range stands below the list.
+  // On a phone, the range selector goes below the list, so that the clusters that are down come first.
   const isPhone = width === "phone";
   return (
     <>
@@ -98,7 +98,7 @@ function Ending({ overview, ends }: { readonly overview: Document; readonly ends
     const [year = 0, month = 1, date = 1] = day.split("-").map(Number);
     return dates.startOf(year, month - 1, date);
   });
-  // What has ended today already stands in a column of its own.
+  // Exclude certificates that expired earlier today, which are counted in the column for expired ones.
   const first = Math.max(from, dates.iso(from) === dates.iso(overview.at) ? overview.at : from);
   const rows = overview.clusters.filter((row) => countBetween([row], first, to) > 0);
   const count = countBetween(rows, first, to);

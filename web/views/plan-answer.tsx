@@ -1,4 +1,4 @@
-// Yes or no to a plan, and what became of the answer.
+// The form that approves or rejects a plan, and shows the outcome.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { PlanAnswer, PlanView } from "../../src/daemon/views.ts";

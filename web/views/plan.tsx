@@ -1,4 +1,4 @@
-// One plan: what will happen, and beside it the only confirmation.
+// The plan view: the planned changes, next to the approval form.
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { PlanView } from "../../src/daemon/views.ts";
@@ -83,7 +83,7 @@ interface Alike {
   readonly names: readonly string[];
 }
 
-/** Certificates that end on one day and lie on the same nodes are one paragraph. */
+/** Groups the certificates that expire on the same day and are stored on the same nodes. */
 function alikeOf(changes: PlanView["changes"], dayOf: (at: number) => string): readonly Alike[] {
   const groups = new Map<string, Alike>();
   for (const { name, nodes, was } of changes) {

@@ -1,4 +1,4 @@
-// The plans: first those that wait for a yes, by the day on which they have to begin.
+// The list of plans. Those that await approval come first, ordered by the day on which they must start.
 import type { JSX } from "preact";
 import type { Overview, PlanRow, PlanState } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
@@ -20,7 +20,7 @@ export function Plans(): JSX.Element {
   const { words } = usePage();
   const { value: plans, problem } = useDocument<readonly PlanRow[]>("plans");
   if (plans === null) return <Missing title={words.plans} problem={problem} />;
-  // The daemon gives them by urgency.
+  // The daemon has already sorted them by urgency.
   const waiting = plans.filter(({ state }) => state === "waiting");
   const others = plans.filter(({ state }) => state !== "waiting").sort((a, b) => b.madeAt - a.madeAt);
   return (

@@ -1,4 +1,4 @@
-// One run, live: which node, which step, how many members of etcd may stop, what is proved.
+// The live view of a run: progress by node and step, the etcd quorum, and the verification results.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { CellState, RunView } from "../../src/daemon/views.ts";
@@ -65,7 +65,7 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-/** Finished steps are said, not each line of the log. */
+/** Announces finished steps to screen readers. Individual log lines are not announced. */
 function useAnnouncements(run: RunView | null): void {
   const { say, words } = usePage();
   const before = useRef<ReadonlySet<string> | null>(null);
@@ -100,7 +100,7 @@ function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
   const undo = (): void =>
     ask(async () => {
       await api.send("POST", `${path}/undo`);
-      // The undo is a run of its own, the first of the list.
+      // The rollback is a separate run, which appears first in the list.
       go(elsewhere(page, { view: "runs" }));
     });
   return (
@@ -196,7 +196,7 @@ function Grid({ run: { phases, nodes } }: { readonly run: RunView }): JSX.Elemen
         </thead>
         <tbody>
           {nodes.map(({ node, cells: own }) => {
-            // On a phone only this one is shown.
+            // Find the current phase, the only one that is shown on a phone.
             const started = own.findIndex(({ state }) => state === "now" || state === "failed");
             const done = own.filter(({ state }) => state === "done").length;
             const current =
@@ -262,7 +262,7 @@ function Proofs({ proofs }: { readonly proofs: RunView["proofs"] }): JSX.Element
               <td class="quiet-text">
                 <Presented serial={was} ends={wasEnds} />
               </td>
-              {/* Planned is not served. */}
+              {/* A planned certificate is not served yet, so show no serial. */}
               <td class={outcome === "to-come" ? "quiet-text" : ""}>
                 {outcome === "to-come" ? words.outcomes[outcome] : <Presented serial={is} ends={isEnds} />}
               </td>
@@ -278,7 +278,7 @@ function Proofs({ proofs }: { readonly proofs: RunView["proofs"] }): JSX.Element
   );
 }
 
-/** The beginning of a serial number tells two certificates apart; its day says which is the new one. */
+/** Renders a served certificate: a serial prefix to identify it, and the expiry date to show whether it is the new one. */
 function Presented({ serial, ends }: { readonly serial: string; readonly ends: number | null }): JSX.Element {
   const { words, dates } = usePage();
   return (
@@ -289,7 +289,7 @@ function Presented({ serial, ends }: { readonly serial: string; readonly ends: n
   );
 }
 
-/** Stays at its end, unless somebody has scrolled up. */
+/** Renders the run's log, which scrolls to new lines unless the user has scrolled up. */
 function Log({ run: { log } }: { readonly run: RunView }): JSX.Element | null {
   const { words, dates } = usePage();
   const box = useRef<HTMLDivElement>(null);

@@ -1,4 +1,4 @@
-// The runs: first those that go on.
+// The list of runs, with running ones first.
 import type { JSX } from "preact";
 import type { RunRow } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
