@@ -1,5 +1,5 @@
-// What every code advises, with sample parameters: the compiler asks for a sample of each new code.
-// Codes come back from Object.entries as strings.
+// Renders the advice for every code with sample parameters. A new code without a sample is a compile error.
+// Object.entries returns the codes as plain strings, which makes type assertions necessary.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { addressAt } from "../../src/core/model/address.ts";
 import type { OtherFault, Step } from "../../src/core/model/diagnosis.ts";
@@ -26,7 +26,7 @@ import { errorSamples, findingSamples, planSamples, refusalCodes } from "../repo
 import { advisedIn, headOf } from "./advised-commands.ts";
 import { renewalOfDue } from "../../src/core/plan/trial-renewal.ts";
 
-/** Parameters with which an error advises other commands than its sample. */
+/** Additional parameters with which an error recommends different commands than its sample does. */
 const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[C]>[] } = {
   "api-refused": [{ status: 401 }, { status: 500 }],
   declined: [{ isOneOfSeveral: true }],
@@ -45,7 +45,7 @@ const errorBranches: { readonly [C in ErrorCode]?: readonly Partial<ErrorParams[
   "store-write-failed": [{ cause: "EPERM" }, { operation: "open-directory", cause: "ENOENT" }],
 };
 
-/** The details by which refusals choose their advice. */
+/** The `detail` values that select different advice for a refusal. */
 const details = ["x", "sa", "not-allowed", "unit-masked", "present-key"];
 
 const renewal = renewalOfDue(30 * 86_400);
@@ -130,7 +130,7 @@ const manualSteps = (["config-map", "cluster-credential"] as const).map(
 
 const context = { at: validAt, nodes: ["m1"], root: "/" };
 
-/** The lines of a finding about a control plane in an API, where it has words of its own for that. */
+/** Returns a finding's advice for a control plane stored in Secrets, or nothing if it has no special advice for that case. */
 function inApi(one: AnyFinding, lang: Language): readonly string[] {
   const inSecret = { ...one, address: addressAt({ node: "m1", storesObjects: true }, "/x/secrets/x/x") };
   return hasHostedAdvice(one.code)
@@ -142,7 +142,10 @@ type Line = readonly [adviser: string, line: string];
 const of = (adviser: string, lines: readonly string[]): readonly Line[] =>
   lines.map((line) => [adviser, line]);
 
-/** Sentences of errors, refusals, notices, findings, `diagnose` and steps by hand. What one of them repeats of an error or refusal is that one's advice. */
+/**
+ * Returns the sample lines of errors, refusals, notices, findings, `diagnose` and manual steps. Advice that one of them repeats
+ * from an error or refusal is attributed to that error or refusal.
+ */
 export function sampleLines(lang: Language = "en"): readonly Line[] {
   const { notices } = planSamples("x");
   const bundle = notices.find((one) => one.code === "signing-bundle")!;
@@ -194,7 +197,7 @@ export function sampleLines(lang: Language = "en"): readonly Line[] {
   ];
 }
 
-/** `error locked: ps` for each command of these sentences, and of the steps of `diagnose`. */
+/** Returns an entry such as `error locked: ps` for each command in the sample lines and in the steps of `diagnose`. */
 export function sampleAdvice(): readonly string[] {
   const ofStep = (adviser: string, step: Step): readonly Line[] => {
     const command = stepCommand(step, { tool: toolCommand([]), root: "/" });

@@ -1,4 +1,4 @@
-// What an answer advises, done as it stands: the commands of its lines, run on a copy of the tree that it is about.
+// Follows advice literally: extracts its commands, and runs them on a copy of the tree that it is about.
 import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { runCli } from "./cli.ts";
@@ -18,18 +18,18 @@ export async function toldOf(root: string): Promise<readonly Told[]> {
 
 const programs =
   "perennial|sudo|mkdir|mv|rmdir|cp|rm|ln|chmod|chown|install(?= -)|restorecon|ls|stat|openssl|grep|cat|date|df|head|sha256sum|kubectl config";
-/** Words that a person has to fill in. */
+/** Placeholders that the operator has to fill in. */
 const blank = /\b(?:DIR|FILE|NAME|OTHER|HOST|ADDRESS|VALUE|PATH|TARGET)\b/;
-/** The clock is this machine's, not the tree's. */
+/** Commands that would set this machine's clock, which a copy of the tree does not isolate. */
 const setsClock = /^date .*-s/;
-/** A folder or file that a command makes: any name will do. */
+/** Placeholders for a directory or file that the command creates, where any name works. */
 const toBeMade = /(?<=--(?:csr-dir|out|backup-to) )(?:DIR|FILE)\b/g;
 
-/** The commands of one line, in order; those with words that only a person knows are left out. */
+/** Returns the commands in a line of advice, in order, except those with placeholders that only the operator can fill in. */
 export function commandsIn(line: string, root: string): readonly string[] {
-  // What an editor does is for people, too.
+  // Skip advice that requires editing a file manually.
   if (/, then edit it |，再编辑/.test(line)) return [];
-  // A chain of the shell is one command.
+  // A chain with && counts as one piece of advice.
   const [chain] = /(?<=^|: )[a-z]+ (?:(?!: ).)* && perennial .*/.exec(line) ?? [];
   if (chain !== undefined) return chain.split(" && ");
   const ofTool = new RegExp(`perennial (?:(?!perennial ).)*?--root ${root}(?: --yes)?`, "g");
@@ -50,16 +50,16 @@ export function commandsIn(line: string, root: string): readonly string[] {
 export interface Followed {
   readonly line: string;
   readonly commands: readonly string[];
-  /** Whether one of them changes something. */
+  /** Whether any of the commands changes something. */
   readonly isChange: boolean;
-  /** Of the last command. */
+  /** The exit code of the last command. */
   readonly code: number;
   readonly said: string;
-  /** What is told afterwards. */
+  /** The findings after the commands have run. */
   readonly after: readonly Told[];
 }
 
-/** Null for a line without a command. The tree stays as it is. */
+/** Runs the commands of a line on a copy of the tree. Returns null if the line has no command. */
 export async function follow(line: string, root: string): Promise<Followed | null> {
   const commands = commandsIn(line, root);
   if (commands.length === 0) return null;

@@ -1,6 +1,6 @@
-// The commands that stand in an English sentence of advice, as a person would copy them.
+// Extracts the commands from an English sentence of advice, as an operator would copy them.
 
-/** Programs whose names are no words of a sentence, and those that are, with what follows them in a command. */
+/** Program names. Those that also occur in prose match only if typical arguments follow. */
 const programs = [
   "ETCDCTL_API=3|age-keygen|apt-get|awk|cat|chattr|chmod|chown|chronyc|cp|crictl|ctr|curl|df|dmesg|etcdctl|etcdutl|findmnt|getent|grep|gzip",
   "htpasswd|iconv|journalctl|ln|ls|lsattr|mkdir|mv|npm|openssl|perennial|ps|restorecon|rmdir|rm|scp|sed|sha256sum|ss|ssh-add",
@@ -10,15 +10,15 @@ const programs = [
 ].join("|");
 const start = new RegExp(`(?<=^|[ (])(?:${programs})(?=$|[ ,;)])`, "g");
 
-/** Where the sentence goes on. */
+/** Matches the point at which a command ends and the sentence continues. */
 const prose = new RegExp(
   "^(?:[,;:](?: |$)|\\)| \\(| (?:again|and|asks|before|begins|does|finishes|for|goes|how|in|is|it|lists|makes|names|on|or|over|prints|puts|" +
     "reads|removes|renews|restarts|restores|right|says|shows|signs|takes|tells|then|to|tries|undoes|where|with|writes)(?=$|[ ,;]))",
 );
-/** What is copied whole. */
+/** Matches a unit that is never split, such as a quoted string or a loop. */
 const piece = /^(?:'[^']*'|"[^"]*"|\$\([^)]*\)|\\.|for .*?; done|e\(\) .*|.)/;
 
-/** In order; a pipe or a chain with && is one. */
+/** Returns the commands in a line, in order. A pipeline or a chain with && is one command. */
 export function advisedIn(line: string): readonly string[] {
   const commands: string[] = [];
   let end = 0;
@@ -28,11 +28,11 @@ export function advisedIn(line: string): readonly string[] {
     while (end < line.length && !prose.test(line.slice(end))) end += piece.exec(line.slice(end))![0].length;
     commands.push(line.slice(index, end));
   }
-  // Most programs are only mentioned where their name stands alone.
+  // For most programs, a name without arguments is only a mention.
   return commands.filter((one) => one.includes(" ") || ["dmesg", "timedatectl"].includes(one));
 }
 
-/** What tests call a command: its first program, and of this tool the verb as well, `perennial runs show`. */
+/** Returns the name by which tests refer to a command: its program, plus the subcommand for Perennial (`perennial runs show`). */
 export function headOf(command: string): string {
   return /^perennial(?: (?:runs|profile|lab))?(?: [a-z]+)?|^\S+/.exec(command)?.[0] ?? "";
 }

@@ -1,4 +1,4 @@
-// The reader of encrypted archives in tests: identities, the library's decrypter, the system's tar.
+// Reads encrypted archives in tests, with generated age identities, the age library and the system's tar.
 import { execFileSync } from "node:child_process";
 import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -26,7 +26,7 @@ export async function decrypt(file: string, { identity }: Person): Promise<Uint8
   return decrypter.decrypt(readFileSync(file));
 }
 
-/** Unpacks a tar file with the system's program; resolves to the folder. */
+/** Unpacks a tar archive with the system's tar, and returns the directory. */
 export function untar(bytes: Uint8Array): string {
   const folder = freshFolder();
   const archive = join(freshFolder(), "archive.tar");
@@ -35,7 +35,7 @@ export function untar(bytes: Uint8Array): string {
   return folder;
 }
 
-/** `age -d -i KEY FILE | tar xp`, and the one folder that is in there. */
+/** Does the equivalent of `age -d -i KEY FILE | tar xp`, and returns the archive's only top-level directory. */
 export async function unpack(file: string, reader: Person): Promise<string> {
   const folder = untar(await decrypt(file, reader));
   const [top = "", ...others] = readdirSync(folder);

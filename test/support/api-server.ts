@@ -1,4 +1,4 @@
-// A real kube-apiserver with an etcd of its own, on free ports of 127.0.0.1, ended by its process id.
+// Runs a real kube-apiserver with a dedicated etcd, on free ports of 127.0.0.1.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -16,9 +16,9 @@ import { servingPair } from "./tls-server.ts";
 
 export interface RealApiServer {
   readonly port: number;
-  /** Of an administrator. */
+  /** The kubeconfig of an administrator. */
   readonly kubeconfig: string;
-  /** Of a user without rights. */
+  /** The kubeconfig of a user without permissions. */
   readonly strangerKubeconfig: string;
   readonly etcdDataDir: string;
   stop(): Promise<void>;
@@ -84,7 +84,7 @@ export async function startApiServer(): Promise<RealApiServer> {
   return { port, kubeconfig, strangerKubeconfig, etcdDataDir: etcd.dataDir, stop };
 }
 
-/** All of it: the rights and the first namespaces come some time after the listener. */
+/** Checks that the server is fully ready. RBAC rules and the default namespaces appear some time after it starts listening. */
 async function isReady(kubeconfig: string): Promise<boolean> {
   const kube = await openKubeClient({ environment: {}, kubeconfig, context: null });
   try {

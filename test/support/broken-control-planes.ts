@@ -20,7 +20,7 @@ import { runCli } from "./cli.ts";
 import { authorityIn, apiserverLeaf, controlPlane, day, edit, pki, replacePair } from "./control-plane.ts";
 import { type Prerequisite } from "./prerequisites.ts";
 
-/** New certificates begin with the machine's clock. */
+/** New certificates are valid from this machine's current time. */
 const now = Date.now();
 export const issuedAt = Math.floor(now / day) * day - 10 * day;
 const leaf = { ...apiserverLeaf, notBefore: issuedAt, notAfter: issuedAt + 365 * day };
@@ -221,13 +221,13 @@ export const prerequisitesOfBreaks: Readonly<Record<string, readonly Prerequisit
   "a key is another user's": ["root"],
 };
 
-/** The CA gets another certificate for its own key. */
+/** Replaces the CA certificate with a new one for the same key. */
 function selfSign(root: string, validity: Validity): void {
   const { key } = authorityIn(root, "ca");
   writeFileSync(pki(root, "ca.crt"), certificatePem(selfSigned("kubernetes", key, validity)));
 }
 
-/** Healthy control planes with something to remark, whose advice is for another day. */
+/** Healthy control planes with a finding whose advice needs no immediate action. */
 export const remarks: Readonly<Record<string, () => Promise<string>>> = {
   "kubelet-embedded": () => controlPlane({ issuedAt, kubelet: "embedded" }),
   "rotation-off": async () => {

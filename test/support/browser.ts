@@ -1,4 +1,4 @@
-// A real browser for the page of `perennial serve`: Debian's chromium, or the program that PERENNIAL_CHROMIUM names.
+// Starts a real browser for the dashboard tests: Debian's chromium, or the program in PERENNIAL_CHROMIUM.
 import { type Browser, chromium } from "playwright-core";
 import { programPath } from "./prerequisites.ts";
 

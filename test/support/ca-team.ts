@@ -1,4 +1,4 @@
-// A CA team: takes the CA's key away from a node, and signs requests with openssl alone.
+// Simulates an external CA: removes the CA key from a node, and signs CSRs with openssl only.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,15 +6,15 @@ import { pki } from "./control-plane.ts";
 import { freshFolder } from "./fixtures.ts";
 
 export interface CaTeam {
-  /** Where requests are left for the team. */
+  /** The directory for CSRs. */
   readonly requests: string;
-  /** Where it puts its answers. */
+  /** The directory for signed certificates. */
   readonly answers: string;
   readonly certificate: string;
   readonly key: string;
 }
 
-/** Moves the key of an authority (`ca`, `etcd/ca`) out of the tree. */
+/** Creates an external CA by moving the key of a CA (`ca`, `etcd/ca`) out of the tree. */
 export function caTeamOf(root: string, name = "ca"): CaTeam {
   const folder = freshFolder();
   const key = join(folder, "ca.key");
@@ -25,15 +25,15 @@ export function caTeamOf(root: string, name = "ca"): CaTeam {
 }
 
 export interface Signing {
-  /** Arguments of `openssl x509 -req` beside the usual. */
+  /** Additional arguments for `openssl x509 -req`. */
   readonly more?: readonly string[];
   readonly days?: number;
-  /** Instead of the extensions of the request: lines of an extension file. */
+  /** The content of an extension file, to use instead of the CSR's extensions. */
   readonly extensions?: string;
   readonly as?: string;
 }
 
-/** Signs one request, by its name without `.csr`; returns the answer's path. */
+/** Signs the CSR with this name (without `.csr`), and returns the path of the certificate. */
 export function signOne(team: CaTeam, name: string, signing: Signing = {}): string {
   const { more = [], days = 365, extensions, as = `${name}.crt` } = signing;
   const out = join(team.answers, as);

@@ -1,5 +1,5 @@
-// Starts the bundle of the tests, perennial.cjs beside this file, from what V8 compiled of it before: a third of a short command's time.
-// With PERENNIAL_KEEP_CACHE that is kept when the command ends.
+// Starts the test bundle, perennial.cjs in this directory, from a V8 code cache, which saves a third of a short command's time.
+// With PERENNIAL_KEEP_CACHE, the cache is written on exit.
 "use strict";
 const { existsSync, readFileSync, writeFileSync } = require("node:fs");
 const path = require("node:path");

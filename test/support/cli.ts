@@ -1,4 +1,4 @@
-// The command line in tests: in this process with a terminal of our own, or as a real process of the built bundle.
+// Runs the command line in tests, either in this process with a fake terminal or as a child process of the built bundle.
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, renameSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -17,24 +17,24 @@ export interface CliResult {
 
 export interface CliOptions {
   readonly lang?: "en" | "zh";
-  /** ms since the epoch; default is the real time. */
+  /** The current time in ms since the epoch. The default is the real time. */
   readonly now?: number;
-  /** Default is false with a `now` of the test's own: the files it writes have the times of the real clock. */
+  /** Whether `now` is the machine's clock. False by default if `now` is set, because written files get the real time. */
   readonly isMachineClock?: boolean;
-  /** What the person types when asked; without it nobody can be asked. */
+  /** The response to a prompt. Without it, the session is not interactive. */
   readonly answer?: string;
-  /** What is answered to questions for passwords, in this order. */
+  /** The responses to password prompts, in order. */
   readonly secrets?: readonly string[];
   readonly input?: Uint8Array;
-  /** Columns of the terminal; default is none. */
+  /** The terminal's width in columns. By default there is none. */
   readonly width?: number;
   readonly environment?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
-  /** The system's code of a stdout that takes nothing. */
+  /** Simulates a failed write to standard output, with this system error code. */
   readonly unwritten?: string;
-  /** Hears everything that goes to standard output. */
+  /** Called with everything that is written to standard output. */
   readonly onOut?: (text: string) => unknown;
-  /** What a terminal has, and neither `NO_COLOR` nor `TERM=dumb` leaves. */
+  /** Whether the output supports color, as on a terminal without `NO_COLOR` or `TERM=dumb`. */
   readonly hasColor?: boolean;
 }
 
@@ -73,7 +73,7 @@ export async function runCli(words: readonly string[], options: CliOptions = {})
   return { code, out: out.join(""), err: err.join("") };
 }
 
-/** What runs the command line as a process: bundled once for all tests, into a folder beside their temporary ones. */
+/** Returns the script that starts the command line. It is bundled once for all tests, into the test run's temporary directory. */
 export function builtCli(): string {
   const home = join(process.env["PERENNIAL_TEST_FOLDER"] ?? tmpdir(), "program");
   if (!existsSync(home)) {
@@ -84,7 +84,7 @@ export function builtCli(): string {
   return join(home, "start.cjs");
 }
 
-/** What is run here shows V8 what is worth compiling. */
+/** Bundles the command line, and runs it to fill V8's code cache. */
 function build(folder: string): void {
   const outfile = join(folder, "perennial.cjs");
   const entry = resolve(import.meta.dirname, "../../src/cli/start.ts");
@@ -98,11 +98,11 @@ function build(folder: string): void {
   const env = { LANG: "C", PERENNIAL_KEEP_CACHE: "1" };
   const words = ["renew", "apiserver", "--yes", "--root", fixture("kubeadm-ecdsa-expired/m1")];
   execFileSync(process.execPath, [start, ...words], { env, stdio: ["ignore", "ignore", "pipe"] });
-  // Parts of a lab are started more often than anything else. There is none here, which is said.
+  // Cache the lab code, which is started most often. The command only reports that there is no lab.
   spawnSync(process.execPath, [start, "lab", "status", "--dir", folder], { env, stdio: "ignore" });
 }
 
-/** Another worker may have been first. */
+/** Renames a directory, unless another worker has already created the target. */
 function moveUnlessThere(from: string, to: string): void {
   try {
     renameSync(from, to);
@@ -112,11 +112,11 @@ function moveUnlessThere(from: string, to: string): void {
 }
 
 export interface ProcessResult extends CliResult {
-  /** The signal that ended it, if one did. */
+  /** The signal that terminated the process, if any. */
   readonly signal: NodeJS.Signals | null;
 }
 
-/** Runs the bundle as a process of its own. */
+/** Runs the bundle as a child process. */
 export function spawnCli(
   words: readonly string[],
   environment: Readonly<Record<string, string>> = {},

@@ -12,7 +12,7 @@ const issuedAt = now - 10 * day;
 const year = { notBefore: issuedAt, notAfter: issuedAt + 365 * day };
 const ca = [encodeKeyUsage(["keyCertSign"]), encodeBasicConstraints({ isCa: true })];
 
-/** The tree's CA signs an intermediate. */
+/** Creates the control plane, with an intermediate signed by its cluster CA. */
 export async function withIntermediate(): Promise<{ readonly root: string; readonly intermediate: LabPair }> {
   const root = await controlPlane({ issuedAt });
   const intermediate = await makeIntermediate(authorityIn(root, "ca"));

@@ -1,4 +1,4 @@
-// Throw-away control planes for tests: one healthy tree per process, fresh copies of it with the defects somebody wants.
+// Disposable control planes for tests. A tree is generated once per process, and each test gets a fresh copy to modify.
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -26,13 +26,18 @@ import {
 } from "../../src/lab/lab-issuer.ts";
 
 export const day = 86_400_000;
-/** When the trees were made, and the day they are looked at: today, since the command line has the clock of the machine. */
+/**
+ * When the certificates were issued: ten days before `today`, which is the real date because the command line uses the real
+ * clock.
+ */
 export const issuedAt = Math.floor(Date.now() / day) * day - 10 * day;
 export const today = issuedAt + 10 * day;
 
 const made = new Map<string, Promise<string>>();
 
-/** A fresh tree; equal options share one generation of keys. Removed with the process. */
+/**
+ * Returns a fresh control-plane tree. Calls with equal options share their keys. It is removed with the other temporary files.
+ */
 export async function controlPlane(options: Partial<ControlPlaneOptions> = {}): Promise<string> {
   const key = JSON.stringify(options);
   const known = made.get(key) ?? generate(options);
@@ -58,7 +63,7 @@ export function nodeAt(root: string): Place {
   return placeHere({ root, node: null, allowLinksTo: [], environment: {}, live: null });
 }
 
-/** What the command line chooses when nobody says anything. */
+/** The command line's default profile choice. */
 export const choice: ProfileChoice = { id: null, params: {} };
 
 export async function factsOf(root: string, at = today): Promise<Facts> {
@@ -73,7 +78,7 @@ export async function findingsOf(root: string, at = today): Promise<readonly Any
   return (await checked(root, at)).findings;
 }
 
-/** `critical certificate-expired apiserver`, without the two that a healthy tree of 1.31 has. */
+/** Returns the findings as lines like `critical certificate-expired apiserver`, except the usual one about super-admin.conf. */
 export async function linesOf(root: string, at = today): Promise<readonly string[]> {
   return (await findingsOf(root, at))
     .map(({ severity, code, name }) => `${severity} ${code} ${name}`)
@@ -84,7 +89,7 @@ export function pki(root: string, path: string): string {
   return join(root, "etc/kubernetes/pki", path);
 }
 
-/** An authority of the tree: `ca`, `etcd/ca`, `front-proxy-ca`. */
+/** Reads a CA of the tree: `ca`, `etcd/ca` or `front-proxy-ca`. */
 export function authorityIn(root: string, name: string): LabPair {
   return {
     certificateDer: certificateIn(pki(root, `${name}.crt`)).der,
@@ -92,7 +97,7 @@ export function authorityIn(root: string, name: string): LabPair {
   };
 }
 
-/** The first certificate of a PEM file, or of a kubeconfig's first user. */
+/** Returns the first certificate of a PEM file, or of a kubeconfig's first user. */
 export function certificateIn(path: string): Certificate {
   return certificatesIn(path)[0]!;
 }
@@ -103,7 +108,7 @@ export function certificatesIn(path: string): readonly Certificate[] {
     .map(({ der }) => parseCertificate(der));
 }
 
-/** Bytes of the key: a PEM file's own, or those of a kubeconfig's first user. */
+/** Returns the key in a PEM file, or that of a kubeconfig's first user. */
 export function keyIn(path: string): Buffer {
   return Buffer.from(pemIn(path, "key"));
 }
@@ -129,7 +134,7 @@ export const apiserverLeaf: LeafRequest = {
   ],
 };
 
-/** Puts another pair in the place of one, signed by `authority`. Returns it. */
+/** Replaces a certificate and its key with a new pair signed by `authority`, and returns that pair. */
 export async function replacePair(
   root: string,
   name: string,
@@ -149,7 +154,7 @@ export function edit(root: string, path: string, from: string, to: string): void
   writeFileSync(join(root, path), text.replaceAll(from, to));
 }
 
-/** What a listener shows that has this certificate. */
+/** Returns the facts of a listener that serves this certificate. */
 export function servedWith(leaf: Certificate): Extract<ServedFacts, { readonly state: "served" }> {
   return {
     state: "served",

@@ -1,4 +1,5 @@
-// The real world for a bundle of tests: where PERENNIAL_FAILPOINT would kill the process, the tree is copied and the process goes on.
+// Replaces drivers/shared/world.ts in a test bundle. At a failpoint, it copies the tree and continues instead of killing the
+// process.
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -6,17 +7,17 @@ import type { Failpoints } from "../../src/engine/ports/world.ts";
 
 export * from "../../src/drivers/shared/world.ts";
 
-/** What is copied, where to, and at which failpoints: `NAME` or `NAME:COUNT`, as for the real ones. */
+/** The tree to copy, the destination, and the failpoints, as `NAME` or `NAME:COUNT`. */
 export interface Copying {
   readonly root: string;
   readonly copies: string;
   readonly points: readonly string[];
 }
 
-/** Of the process: a state directory has failpoints of its own. */
+/** Hit counts for the whole process, because a state directory creates its own `Failpoints`. */
 const hits = new Map<string, number>();
 
-/** Nothing of ours runs meanwhile, as nothing would after SIGKILL. */
+/** Returns failpoints that copy the tree synchronously, so that nothing else runs meanwhile, as after SIGKILL. */
 export function failpointsFromEnvironment(environment: NodeJS.ProcessEnv): Failpoints {
   const { root, copies, points } = JSON.parse(environment["PERENNIAL_COPYING"] ?? "") as Copying;
   return {

@@ -1,4 +1,4 @@
-// Real database servers on sockets of their own, ended by their process id: MariaDB, MySQL and PostgreSQL.
+// Runs real database servers on dedicated sockets: MariaDB, MySQL and PostgreSQL.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -15,9 +15,9 @@ import { programPath } from "./prerequisites.ts";
 export interface DatabaseServer {
   readonly product: DatabaseProduct;
   readonly socket: string;
-  /** Of 127.0.0.1, with TLS where it is asked for. */
+  /** The TCP port on 127.0.0.1. It offers TLS unless `hasTls` is false. */
   readonly port: number;
-  /** PEM, of the authority of its certificate for `localhost`, `db.example` and 192.0.2.1. */
+  /** The PEM certificate of the CA that signed the server certificate for `localhost`, `db.example` and 192.0.2.1. */
   readonly ca: Uint8Array;
   connect(database: string, more?: Partial<ConnectOptions>): Promise<Database>;
   stop(): Promise<void>;
@@ -76,7 +76,7 @@ export async function startDatabase(
     connect: own,
     stop: async () => {
       const gone = new Promise((done) => child.once("exit", done));
-      // PostgreSQL leaves no shared memory behind; the others would shut down slowly.
+      // With SIGQUIT, PostgreSQL releases its shared memory. The others would shut down slowly.
       child.kill(product === "postgresql" ? "SIGQUIT" : "SIGKILL");
       await gone;
       running.delete(child);
@@ -84,7 +84,7 @@ export async function startDatabase(
   };
 }
 
-/** `server.crt` and `server.key`. @returns the authority's certificate */
+/** Writes `server.crt` and `server.key`, and returns the CA certificate. */
 async function writePair(folder: string): Promise<Uint8Array> {
   const validity = { notBefore: hourAgo(), notAfter: hourAgo() + 86_400_000 };
   const authority = await makeAuthority("databases", "ECDSA-P256", validity);
@@ -183,7 +183,7 @@ function startMysql(folder: string, port: number, hasTls: boolean): Started {
   return { child, socket, user: "root" };
 }
 
-/** It refuses to run as root. */
+/** Starts PostgreSQL. It refuses to run as root, so root starts it as the user postgres. */
 function startPostgres(folder: string, port: number, hasTls: boolean): Started {
   const bin = dirname(programPath("postgres"));
   const isRoot = process.getuid?.() === 0;

@@ -1,4 +1,4 @@
-// Asks `diagnose`, and does what it says, as somebody does at night: literally, again and again.
+// Runs `diagnose` and follows its advice literally, as an operator would.
 import { execFileSync } from "node:child_process";
 import { expect } from "vitest";
 import type { Attribution } from "../../src/core/model/attribution.ts";
@@ -36,14 +36,14 @@ export async function diagnosed(root: string, log: string | Uint8Array, now?: nu
   return { code, lines: logs.lines, diagnoses, next };
 }
 
-/** `cause certainty [subject]`, in the order given, without what is ruled out. */
+/** Returns `cause certainty [subject]` for each diagnosis that is not ruled out, in order. */
 export function causes({ diagnoses }: Answer): readonly string[] {
   return diagnoses
     .filter(({ certainty }) => certainty !== "rejected")
     .map(({ cause, certainty, subject }) => [cause, certainty, subject].filter(Boolean).join(" "));
 }
 
-/** Does the command of an answer: our own in this process with `--yes`, those of the shell in a shell. */
+/** Runs a recommended command: Perennial in this process, with `--yes` for `renew`, and anything else in a shell. */
 export async function follow(command: string): Promise<void> {
   if (!command.startsWith("perennial ")) {
     execFileSync("sh", ["-eu", "-c", command], { stdio: "pipe" });
@@ -51,6 +51,6 @@ export async function follow(command: string): Promise<void> {
   }
   const words = command.split(" ").slice(1);
   const { code, err } = await runCli(words[0] === "renew" ? [...words, "--yes"] : words);
-  // 3 is attention: it was done, and there is something to say.
+  // Exit code 3 means that the command completed, but something needs attention.
   expect([0, 3], `${command}: ${err}`).toContain(code);
 }

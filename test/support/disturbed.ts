@@ -1,4 +1,4 @@
-// Calls of the command line in this process during which something goes wrong.
+// Runs the command line in this process, and injects a failure while it runs.
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
@@ -6,7 +6,7 @@ import { systemTimer } from "../../src/app/session/live.ts";
 import { type CliResult, runCli } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
-/** `happen` is done while the run waits at the failpoint. From then on its patience runs out `haste` times as fast. */
+/** Returns a call that runs `happen` while the command waits at the failpoint. Timeouts then expire `haste` times as fast. */
 export function disturbed(words: readonly string[], point: string, happen: () => unknown, haste = 1) {
   return async (): Promise<CliResult> => {
     const hold = join(freshFolder(), "hold");

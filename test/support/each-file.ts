@@ -9,7 +9,7 @@ import { isComposedReason } from "../../src/core/model/reason.ts";
 import { useStock } from "./quick-keys.cjs";
 import { failOnSpawnErrors } from "./spawn-failures.ts";
 
-// A file before this one may have asked for a disk.
+// Reset the directory, because an earlier test file may have called `useDisk`.
 process.env["TMPDIR"] = process.env["PERENNIAL_TEST_FOLDER"];
 addFetchedProgramsToPath();
 failOnSpawnErrors();

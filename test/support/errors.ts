@@ -1,9 +1,9 @@
-// What a promise was rejected with.
+// Helpers that return the error of a rejected promise.
 import { AppError, isAppError } from "../../src/core/model/errors.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import type { CliResult } from "./cli.ts";
 
-/** The AppError; anything else, also success, fails the test. */
+/** Returns the AppError that the promise rejects with. Any other outcome, including success, fails the test. */
 export async function errorOf(promise: Promise<unknown>): Promise<AppError> {
   const result = await promise.then(
     () => null,
@@ -13,7 +13,7 @@ export async function errorOf(promise: Promise<unknown>): Promise<AppError> {
   return result;
 }
 
-/** Of a call to a server: the code and the parameters that matter. */
+/** Returns the outcome of a call to a server for comparison: the result, or the error code with its relevant parameters. */
 export async function faultOf(promise: Promise<unknown>): Promise<unknown> {
   try {
     return { resolved: await promise };
@@ -24,7 +24,7 @@ export async function faultOf(promise: Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** What the command line would print for the error of a driver, as an answer for `typeAdvice`. */
+/** Returns a call that yields the hints that the command line would print for a driver's error, for use with `typeAdvice`. */
 export function failureOf(action: () => Promise<unknown>): () => Promise<CliResult> {
   return async () => ({ code: 1, out: "", err: renderError(await errorOf(action()), "en").hint.join("\n") });
 }

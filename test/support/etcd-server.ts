@@ -1,4 +1,4 @@
-// Real etcd servers on free ports of 127.0.0.1, with certificates of our own making, ended by their process id.
+// Runs real etcd servers on free ports of 127.0.0.1, with generated certificates.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync, writeFileSync } from "node:fs";
@@ -19,13 +19,13 @@ import { freshFolder } from "./fixtures.ts";
 export interface EtcdProcess {
   readonly port: number;
   readonly dataDir: string;
-  /** Ends it and waits until it is gone; its data stays until `remove`. */
+  /** Stops the server and waits for it to exit. Its data stays until `remove` is called. */
   stop(): Promise<void>;
-  /** Ends it and removes its data. */
+  /** Stops the server and removes its data. */
   remove(): Promise<void>;
 }
 
-/** Ports that were free a moment ago. */
+/** Returns ports that were free a moment ago. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
   await Promise.all(servers.map((server) => once(server, "listening")));
@@ -43,13 +43,13 @@ export interface EtcdOptions {
   readonly more?: readonly string[];
 }
 
-/** What still runs, for the case that a test's own clean-up is not reached. */
+/** The running servers, which are killed on exit if a test does not clean up. */
 const running = new Set<ChildProcess>();
 process.once("exit", () => {
   for (const child of running) child.kill("SIGKILL");
 });
 
-/** Resolves when it says that it serves clients. */
+/** Starts etcd, and resolves when it logs that it serves clients. */
 export async function startEtcd(options: EtcdOptions = {}): Promise<EtcdProcess> {
   const { program = "etcd", tls, name = "m1", more = [] } = options;
   const [port = 0, peerPort = 0] = options.ports ?? (await freePorts(2));
@@ -119,7 +119,7 @@ export interface TlsFiles {
   readonly key: string;
 }
 
-/** A pair as its users want it: PEM for us, files for etcd. */
+/** A certificate and its key in PEM format. */
 export interface TlsPair {
   readonly certificatePem: Uint8Array;
   readonly keyPem: Uint8Array;
@@ -138,7 +138,7 @@ export async function etcdAuthority(validity: Validity): Promise<LabPair> {
   return makeAuthority("etcd-ca", "ECDSA-P256", validity);
 }
 
-/** As kubeadm makes etcd's server certificate: for localhost and 127.0.0.1, both usages. */
+/** Issues an etcd server certificate like kubeadm's: for localhost and 127.0.0.1, by default for both server and client use. */
 export async function serverPair(
   authority: LabPair,
   validity: Validity,
@@ -174,7 +174,7 @@ export function writeTls(authority: LabPair, pair: TlsPair): TlsFiles {
   };
 }
 
-/** etcdctl's own answer, version 3 of the API. */
+/** Runs etcdctl with API version 3, and returns its output. */
 export function etcdctl(...words: readonly string[]): string {
   return execFileSync("etcdctl", words, {
     encoding: "utf8",

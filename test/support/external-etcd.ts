@@ -1,11 +1,11 @@
-// A cluster with etcd on hosts of its own, cut out of the fixture of three masters as kubeadm's guide for external etcd makes it.
+// A cluster with external etcd, derived from the three-node fixture by following kubeadm's guide.
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fixture } from "./fixtures.ts";
 
 export const etcdServers = "https://192.0.2.11:2379,https://192.0.2.12:2379,https://192.0.2.13:2379";
 
-/** A host with a kubelet that runs etcd only. The first one keeps the CA's key. */
+/** Creates the tree of a host whose kubelet runs only etcd. Only m1 has the CA key. */
 export function etcdHost(name: "m1" | "m2" | "m3"): string {
   const root = fixture(`kubeadm-ha-expired/${name}`);
   const kubernetes = join(root, "etc/kubernetes");
@@ -18,7 +18,7 @@ export function etcdHost(name: "m1" | "m2" | "m3"): string {
   return root;
 }
 
-/** How a unit says what etcd is started with. */
+/** How a systemd unit passes the settings to etcd. */
 export type UnitForm = "flags" | "environment" | "configuration";
 
 const unitHead = "[Unit]\nDescription=Etcd Server\nAfter=network.target\n\n[Service]\nType=notify\n";
@@ -29,8 +29,8 @@ const initialCluster = Object.values(addresses)
   .join(",");
 
 /**
- * The same member as a program that systemd runs, with nothing of Kubernetes beside it. `flags`: one pair for clients and peers, as cfssl
- * names it; the others have two. The first host keeps the CA's key.
+ * Creates the tree of a host on which systemd runs etcd, without Kubernetes. With `flags`, one pair with cfssl's file names
+ * serves clients and peers; the other forms have two. Only m1 has the CA key.
  */
 export function etcdUnitHost(name: "m1" | "m2" | "m3", form: UnitForm): string {
   const root = etcdHost(name);
@@ -113,12 +113,12 @@ function write(root: string, path: string, text: string, mode = 0o644): void {
   writeFileSync(at, text, { mode });
 }
 
-/** A master called `name` whose API server finds etcd elsewhere. */
+/** Creates the tree of a control-plane node called `name`, whose API server uses external etcd. */
 export function masterWithout(name: string): string {
   const root = fixture("kubeadm-ha-expired/m2");
   const kubernetes = join(root, "etc/kubernetes");
   rmSync(join(kubernetes, "manifests/etcd.yaml"));
-  // A copy of the year before, which has nothing to do with etcd.
+  // Remove the fixture's outdated kubeconfig copy, which is unrelated to etcd.
   rmSync(join(root, "root"), { recursive: true, force: true });
   removeAll(join(kubernetes, "pki/etcd"), (entry) => entry !== "ca.crt");
   edit(join(kubernetes, "kubelet.conf"), "system:node:m2", `system:node:${name}`);

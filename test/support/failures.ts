@@ -1,7 +1,7 @@
-// What a promise failed with, as a value to compare.
+// Helpers that return the failure of a promise as a comparable value.
 import { isAppError } from "../../src/core/model/errors.ts";
 
-/** The code of the AppError a promise rejects with; "none" when it resolves. Anything else is thrown. */
+/** Returns the code of the AppError that a promise rejects with, or "none" if it resolves. Rethrows other errors. */
 export async function codeOf(promise: Promise<unknown>): Promise<string> {
   try {
     await promise;
@@ -12,7 +12,7 @@ export async function codeOf(promise: Promise<unknown>): Promise<string> {
   }
 }
 
-/** The parameters of the AppError a promise rejects with, with its code. */
+/** Returns the code and parameters of the AppError that a promise rejects with. */
 export async function failureOf(promise: Promise<unknown>): Promise<Readonly<Record<string, unknown>>> {
   try {
     await promise;

@@ -1,4 +1,4 @@
-// A lab of three masters for tests of what goes wrong between nodes: the operator's commands, etcd's own, and hands on links and processes.
+// A lab with three control-plane nodes for fault injection. It runs Perennial and etcdctl, and manipulates links and processes.
 import { type ChildProcess, execFileSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createHash } from "node:crypto";
@@ -30,7 +30,7 @@ export interface HeldRun {
 export class FaultLab {
   readonly dir: string;
   readonly file: string;
-  /** The operator's own, and a colleague's. */
+  /** The state directory of the operator. `otherState` is that of a second operator. */
   readonly state: string;
   readonly otherState: string;
   private readonly base: string;
@@ -66,7 +66,7 @@ export class FaultLab {
     return JSON.parse(out) as HostsStatus;
   }
 
-  /** Waits until members and API servers are well again. */
+  /** Waits until all etcd members and API servers are healthy. */
   async untilWell(): Promise<void> {
     const end = performance.now() + 60_000;
     for (;;) {
@@ -86,12 +86,12 @@ export class FaultLab {
     return this.on(this.file, words);
   }
 
-  /** For a call in this process. */
+  /** Returns the arguments for running a command against the lab in this process. */
   words(...words: readonly string[]): readonly string[] {
     return [...words, "-f", this.file, "--state-dir", this.state];
   }
 
-  /** With a cluster file of the test's own. */
+  /** Runs a command with a different cluster file. */
   on(
     file: string,
     words: readonly string[],
@@ -110,7 +110,7 @@ export class FaultLab {
     return this.on(this.file, words, { PERENNIAL_FAILPOINT: failpoint });
   }
 
-  /** Resolves once the run waits at the failpoint, `NAME:COUNT`. */
+  /** Starts a command, and resolves once it waits at the failpoint, `NAME:COUNT`. */
   async heldAt(failpoint: string, words: readonly string[], state: string = this.state): Promise<HeldRun> {
     const file = join(this.base, "hold");
     const environment = { PERENNIAL_FAILPOINT: `${failpoint}:hold=${file}` };
@@ -132,7 +132,7 @@ export class FaultLab {
     };
   }
 
-  /** A saved plan whose steps of these kinds wait so many seconds in place of a minute and more. */
+  /** Saves a plan whose steps have the given timeouts in seconds, instead of a minute or more, and returns its path. */
   async hurriedPlan(
     wait: { readonly gate: number; readonly bounce?: number; readonly ready?: number },
     ...words: readonly string[]
@@ -159,7 +159,7 @@ export class FaultLab {
     return join(this.dir, host, file);
   }
 
-  /** Whole contents of files of every master, by host and path. */
+  /** Returns the hashes of the named files on every control-plane node, by host and path. */
   files(...names: readonly string[]): Readonly<Record<string, string>> {
     const all = masters.flatMap((host) =>
       names.map((name): [string, string] => [`${host}/${name}`, this.hash(host, name)]),
@@ -182,7 +182,7 @@ export class FaultLab {
     });
   }
 
-  /** In the middle of the lab's network. */
+  /** Runs a command in the network namespace of the lab's switch. */
   inSwitch(...command: readonly string[]): void {
     const balancer = processesOf(this.lab()).find(({ host }) => host === "lb");
     execFileSync("nsenter", ["--target", String(balancer?.pid ?? 0), "--net", ...command], {
@@ -192,11 +192,11 @@ export class FaultLab {
 
   link(host: string, state: "up" | "down"): void {
     this.inSwitch("ip", "link", "set", this.port(host), state);
-    // A neighbour that has to be asked for again is unreachable after 3 s; one that is remembered is waited for until SSH's deadline.
+    // Flush the neighbor cache. The host is then unreachable after 3 s; with a cached entry, SSH would wait for its timeout.
     execFileSync("ip", ["neigh", "flush", "dev", this.lab().network?.link ?? ""]);
   }
 
-  /** A way of 2 Mbit/s to the host. */
+  /** Limits the link to the host to 2 Mbit/s. */
   slow(host: string): void {
     const limits = ["rate", "2mbit", "burst", "8kb", "latency", "400ms"];
     this.inSwitch("tc", "qdisc", "add", "dev", this.port(host), "root", "tbf", ...limits);
@@ -206,19 +206,19 @@ export class FaultLab {
     this.inSwitch("tc", "qdisc", "del", "dev", this.port(host), "root");
   }
 
-  /** The host's end in the switch (rooms.ts). */
+  /** Returns the name of the host's interface in the switch. */
   private port(host: string): string {
     return `h${this.lab().hosts.findIndex(({ name }) => name === host)}`;
   }
 
-  /** Takes away what a test that failed has left, so that the next one begins with a cluster that is well. */
+  /** Removes the faults that a failed test has left, so that the next test starts with a healthy cluster. */
   async heal(): Promise<void> {
     for (const host of masters) {
       this.link(host, "up");
       try {
         this.quick(host);
       } catch {
-        // It is quick.
+        // The link was not throttled.
       }
       rmSync(this.path(host, "run/held"), { force: true });
       for (const name of ["mv", "date", "sudo", "crictl"])
@@ -231,7 +231,7 @@ export class FaultLab {
     await this.perennial("rollback", "last", "--yes");
   }
 
-  /** Nobody gets in any more, and whoever is in is thrown out. */
+  /** Stops the host's sshd and kills the existing sessions. */
   async blockSsh(host: string): Promise<void> {
     const all =
       "for comm in /proc/[0-9]*/comm; do read -r name <$comm; case $name in sshd*) pid=${comm%/comm}; kill -9 ${pid#/proc/} ;; esac; done";
@@ -271,7 +271,7 @@ export class FaultLab {
     );
   }
 
-  /** False when etcd refuses for now. */
+  /** Runs an etcdctl command, and returns false if etcd rejects it. */
   isDone(host: string, ...words: readonly string[]): boolean {
     try {
       this.etcd(host, ...words);
@@ -296,7 +296,7 @@ export class FaultLab {
     );
   }
 
-  /** As a full disk would: the alarm that a member raises when its quota is used up. */
+  /** Raises the NOSPACE alarm, as a member does when its quota is exhausted. */
   async raiseNoSpace(host: string): Promise<void> {
     const grpc = this.grpc(host);
     const activate = 1;
@@ -310,7 +310,7 @@ export class FaultLab {
     grpc.close();
   }
 
-  /** Masters in the order of a roll: etcd's leader last. */
+  /** Returns the control-plane nodes in the order of a rolling renewal, with the etcd leader last. */
   order(): readonly [Master, Master, Master] {
     const leader = masters.find((host) => this.member(host).isLeader);
     const [first, second] = masters.filter((host) => host !== leader);
@@ -320,7 +320,7 @@ export class FaultLab {
 
   private member(host: string): { readonly id: string; readonly isLeader: boolean } {
     const text = this.etcd(host, "endpoint", "status", "-w", "json");
-    // 64 bits do not fit into a number.
+    // Extract the ID as text, because 64 bits do not fit into a number.
     const id = /"member_id":(\d+)/.exec(text)?.[1] ?? "";
     return { id, isLeader: /"leader":(\d+)/.exec(text)?.[1] === id };
   }

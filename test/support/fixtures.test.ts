@@ -1,4 +1,4 @@
-// Holds the fixture helper to its word: modes and links survive, copies are independent.
+// Tests that `fixture` preserves modes and links, and returns independent copies.
 import { lstatSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";

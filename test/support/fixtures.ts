@@ -20,17 +20,17 @@ import { join, resolve } from "node:path";
 
 const archive = resolve(import.meta.dirname, "../fixtures/control-planes.tar.gz");
 
-/** Where this process unpacked the archive. A cache, so that a thousand tests unpack it once. */
+/** Caches the directory into which this process unpacked the archive. */
 const unpacked: { dir?: string } = {};
 
-/** An empty folder, which goes with all others at the end of the run. */
+/** Creates an empty directory, which is removed at the end of the test run. */
 export function freshFolder(): string {
   return mkdtempSync(join(tmpdir(), "fixture-"));
 }
 
 /**
- * The directory that holds all the trees (`kubeadm-valid`, `tos-expired`, ...). Shared: read it, never write to it.
- * Modes and links are those of the archive, whatever the umask.
+ * Returns the directory with all the trees (`kubeadm-valid`, `tos-expired`, ...). It is shared, so never write to it. Modes and
+ * links are those of the archive, whatever the umask is.
  */
 export function unpackFixtures(): string {
   if (unpacked.dir !== undefined && existsSync(unpacked.dir)) return unpacked.dir;
@@ -41,8 +41,8 @@ export function unpackFixtures(): string {
 }
 
 /**
- * A fresh copy of one tree, which the caller may change: `fixture("kubeadm-valid")` or a part of one,
- * `fixture("kubeadm-ha-expired/m1")`. Modes, times and links are kept.
+ * Returns a fresh copy of a tree, `fixture("kubeadm-valid")`, or of a part of one, `fixture("kubeadm-ha-expired/m1")`. The caller
+ * may change it. Modes, times and links are preserved.
  */
 export function fixture(name: string): string {
   const source = join(unpackFixtures(), name);
@@ -51,7 +51,7 @@ export function fixture(name: string): string {
   return copy;
 }
 
-/** With modes, times and links, owned by who copies. To start `cp` takes longer than this. */
+/** Copies a tree with its modes, times and links, but not its owners. This is faster than starting `cp`. */
 export function copyTree(from: string, to: string): void {
   const stats = lstatSync(from);
   if (stats.isSymbolicLink()) symlinkSync(readlinkSync(from), to);

@@ -1,4 +1,4 @@
-// A server on node:http2 that answers gRPC calls as a test tells it, right or wrong.
+// A fake gRPC server on node:http2, whose responses a test controls, including malformed ones.
 import {
   createServer,
   type IncomingHttpHeaders,
@@ -10,7 +10,7 @@ import type { AddressInfo } from "node:net";
 export interface FakeCall {
   readonly stream: ServerHttp2Stream;
   readonly headers: IncomingHttpHeaders;
-  /** The request's message, without its five bytes. */
+  /** The request message, without its five-byte gRPC prefix. */
   readonly request: Uint8Array;
 }
 
@@ -21,7 +21,7 @@ export interface FakeServer {
   close(): Promise<void>;
 }
 
-/** `path` as `listen`: a unix socket; else a free port of 127.0.0.1. */
+/** Starts the server on the Unix socket `path`, or on a free port of 127.0.0.1. */
 export async function startFakeServer(answer: (call: FakeCall) => void, path?: string): Promise<FakeServer> {
   const calls: FakeCall[] = [];
   const sessions: ServerHttp2Session[] = [];
@@ -53,7 +53,7 @@ export async function startFakeServer(answer: (call: FakeCall) => void, path?: s
   return { port, calls, sessions, close };
 }
 
-/** A message behind its five bytes. */
+/** Adds the five-byte gRPC prefix to a message. */
 export function framed(message: Uint8Array | string, flag = 0): Buffer {
   const bytes = Buffer.from(message);
   const frame = Buffer.alloc(5 + bytes.length);
@@ -63,7 +63,7 @@ export function framed(message: Uint8Array | string, flag = 0): Buffer {
   return frame;
 }
 
-/** Headers, these DATA chunks, then trailers. */
+/** Sends headers, these DATA chunks, and then trailers. */
 export function reply(
   stream: ServerHttp2Stream,
   chunks: readonly Uint8Array[],
@@ -75,7 +75,7 @@ export function reply(
   stream.end();
 }
 
-/** Everything in one block of headers, without a body. */
+/** Sends a response that consists of one block of headers, without a body. */
 export function replyHeadersOnly(stream: ServerHttp2Stream, headers: Readonly<Record<string, string>>): void {
   stream.respond({ ":status": 200, "content-type": "application/grpc", ...headers }, { endStream: true });
 }

@@ -1,4 +1,5 @@
-// A hosted mesh in the memory of a cluster: an API server in a pod, its etcd elsewhere, expired certificates in three Secrets and a ConfigMap's copy.
+// A hosted mesh in an in-memory cluster: an API server pod with external etcd, and expired certificates in three Secrets and a
+// ConfigMap.
 import { encodePem } from "../../src/core/pki/pem.ts";
 import { type MemoryCluster, memoryCluster } from "./memory-cluster.ts";
 import { keyPem, kubeconfig, newAuthority, newLeaf } from "./tiny-cluster.ts";
@@ -22,7 +23,7 @@ const command = [
   `--kubelet-client-key=${pki}/apiserver-kubelet-client.key`,
 ];
 
-/** `clients` are workloads that mount the kubeconfig. */
+/** Creates the cluster. `clients` names the workloads that mount the kubeconfig. */
 export function hostedMesh(clients: readonly string[] = []): MemoryCluster {
   const cluster = memoryCluster();
   const [ca, frontProxy] = [newAuthority("kubernetes"), newAuthority("front-proxy-ca", 2)];

@@ -21,7 +21,7 @@ export interface Images {
 
 const day = 86_400_000;
 
-/** A validity of one year that ends this many days from now. */
+/** Returns a one-year validity that expires this many days from now. */
 export function expiringIn(days: number): Validity {
   const notAfter = Math.floor(Date.now() / 1000) * 1000 + days * day;
   return { notBefore: notAfter - 365 * day, notAfter };
@@ -71,7 +71,7 @@ export function service(name: string, clusterIP: string, selector: Json, port: n
   return { apiVersion: "v1", kind: "Service", metadata: { name }, spec };
 }
 
-/** The pods have the label `app: NAME`. */
+/** Returns a workload whose pods have the label `app: NAME`. */
 export function workload(kind: string, name: string, podSpec: Json, spec: Json = {}): KubeObject {
   const labels = { app: name };
   const template = {

@@ -1,4 +1,4 @@
-// Hostile input for the command line: broken trees, forged certificates, and what every answer must hold to.
+// Malformed input for the command line (broken trees, forged certificates), and the checks that all its output must pass.
 import { createHash, createPrivateKey, sign } from "node:crypto";
 import { lstatSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,15 +9,15 @@ import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import { type CliOptions, type CliResult, runCli } from "./cli.ts";
 
-/** The fixtures' day: `kubeadm-valid` is fresh, the expired ones are long dead. */
+/** The fixtures' reference time, at which `kubeadm-valid` is valid and the expired fixtures have long expired. */
 export const today = Date.parse("2026-11-22T16:00:00Z");
 
 export const pki = "etc/kubernetes/pki";
 export const limitMs = 2000;
-/** Beyond it nothing is explained by a machine that starts processes and loads modules slowly. */
+/** A command that takes longer than this hangs, even on a machine that starts processes and loads modules slowly. */
 const hangingMs = 10_000;
 
-/** Runs a command on a tree and holds its answer against what every answer must be. */
+/** Runs a command on a tree, and applies the checks that all output must pass. */
 export async function ask(
   root: string,
   words: readonly string[],
@@ -32,7 +32,7 @@ export async function ask(
   return result;
 }
 
-/** How much longer than its time on a processor a piece of work takes here and now: others may be at work on this machine, too. */
+/** Measures the ratio of elapsed time to CPU time, to allow for other load on this machine. */
 function slowdown(): number {
   const busyMs = 50;
   const startedAt = performance.now();
@@ -44,7 +44,7 @@ function slowdown(): number {
   return Math.max(1, (performance.now() - startedAt) / busyMs);
 }
 
-/** No key bytes, nothing that moves a cursor or hides text, no stack trace, and an error names its next step. */
+/** Asserts that the output has no key material, control characters or stack trace, and that an error comes with a hint. */
 export function expectClean({ out, err }: CliResult, secrets: readonly string[] = []): void {
   const all = out + err;
   // oxlint-disable-next-line no-control-regex
@@ -54,7 +54,7 @@ export function expectClean({ out, err }: CliResult, secrets: readonly string[] 
   if (err.includes("error:")) expect(err).toContain("hint:");
 }
 
-/** Pieces of every private key below a directory, as they would look in an output: base64, and base64 of the base64. */
+/** Returns fragments of every private key below a directory as they would appear in output: in base64, and in base64 twice. */
 export function secretsOf(root: string): readonly string[] {
   return filesBelow(root).flatMap((path) => {
     const text = readFileSync(path, "latin1");
@@ -76,7 +76,7 @@ export function secretsOf(root: string): readonly string[] {
 function filesBelow(dir: string): readonly string[] {
   return readdirSync(dir).flatMap((name) => {
     const path = join(dir, name);
-    // A name that is no UTF-8 comes back as one that is not there.
+    // A name that is not valid UTF-8 is decoded to one that does not exist.
     const stats = lstatSync(path, { throwIfNoEntry: false });
     if (stats?.isDirectory()) return filesBelow(path);
     return stats?.isFile() && stats.size < 1024 * 1024 ? [path] : [];
@@ -96,7 +96,7 @@ export interface CheckAnswer extends CliResult {
   readonly findings: readonly FoundFinding[];
 }
 
-/** `check -o json`: the exit code and every finding from warning up. */
+/** Runs `check -o json`, and returns the result with the findings of severity warning or higher. */
 export async function checkTree(
   root: string,
   words: readonly string[] = [],
@@ -107,12 +107,12 @@ export async function checkTree(
   return { ...result, findings: data.findings.filter(({ severity }) => severity !== "info") };
 }
 
-/** `CRITICAL certificate-broken apiserver`, sorted. */
+/** Returns the findings as sorted lines, such as `critical certificate-broken apiserver`. */
 export function summary({ findings }: CheckAnswer): readonly string[] {
   return findings.map(({ code, severity, name }) => `${severity} ${code} ${name}`).sort();
 }
 
-/** Like /^renew|follow|keep/ of every decision of `plan -o json`, and the refusals. */
+/** Runs `plan -o json`, and returns the result with the plan's decisions and refusals. */
 export async function planTree(
   root: string,
   words: readonly string[] = [],
@@ -146,9 +146,9 @@ export interface Forgery {
   /** Content bytes of the INTEGER. */
   readonly serial?: Uint8Array;
   readonly version?: 1 | 2 | 3;
-  /** `[OID, value]`, each an attribute of its own; default the old subject. */
+  /** The subject as `[OID, value]` attributes. The default is the old subject. */
   readonly subject?: readonly (readonly [string, string])[];
-  /** DER of the times. */
+  /** The DER encoding of the time, as for `notAfter`. */
   readonly notBefore?: Uint8Array;
   readonly notAfter?: Uint8Array;
   readonly spkiDer?: Uint8Array;
@@ -158,7 +158,7 @@ export interface Forgery {
   readonly issuerDer?: Uint8Array;
 }
 
-/** A certificate like the first one in `path`, with the parts of `forgery` instead, signed with the PEM key given. */
+/** Returns a certificate like the first one in `path`, with the fields of `forgery` replaced, signed with the given PEM key. */
 export function forge(path: string, forgery: Forgery, signerKeyPem: Buffer): Buffer {
   const old = parseCertificate(parsePem(readFileSync(path)).blocks[0]?.der ?? new Uint8Array());
   const key = createPrivateKey(signerKeyPem);
@@ -200,7 +200,7 @@ export function extension(oid: string, value: Uint8Array): Uint8Array {
   return encodeSequence(encodeOid(oid), encodeOctetString(value));
 }
 
-/** UTF8Strings, one attribute per relative name. */
+/** Encodes a name from UTF8Strings, with one attribute per relative distinguished name. */
 export function nameDer(attributes: readonly (readonly [string, string])[]): Uint8Array {
   return encodeSequence(
     ...attributes.map(([oid, value]) =>
@@ -209,7 +209,7 @@ export function nameDer(attributes: readonly (readonly [string, string])[]): Uin
   );
 }
 
-/** Puts a forged certificate in the place of a tree's certificate, signed by the CA of that tree. */
+/** Replaces a certificate in a tree with a forged one that the tree's CA has signed. */
 export function plant(root: string, name: string, forgery: Forgery, authority = "ca"): void {
   const path = join(root, pki, `${name}.crt`);
   writeFileSync(path, forge(path, forgery, readFileSync(join(root, pki, `${authority}.key`))));

@@ -1,4 +1,4 @@
-// Labs of several hosts as tests see them: their commands, what they say of themselves, what is stored, and what would be left of them.
+// Helpers for multi-host labs: their commands, status, stored certificates and leftover resources.
 import { X509Certificate } from "node:crypto";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { networkInterfaces } from "node:os";
@@ -19,12 +19,12 @@ export async function statusOf(dir: string): Promise<HostsStatus> {
   return JSON.parse(out) as HostsStatus;
 }
 
-/** A certificate of /etc/kubernetes/pki. */
+/** Reads a certificate from /etc/kubernetes/pki on a host. */
 export function stored(dir: string, host: string, path: string): X509Certificate {
   return new X509Certificate(readFileSync(join(dir, host, "etc/kubernetes/pki", path)));
 }
 
-/** Processes, links and mounts that are there. */
+/** Lists the lab's processes, network interfaces, mounts and files that still exist. */
 export function traces({ directory, network, ...rest }: Lab): readonly string[] {
   const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
   return [

@@ -90,7 +90,7 @@ async function prepareSecrets(layout: Layout): Promise<Karmada["secrets"]> {
     prepare(etcdCa, "karmada-etcd-client"),
     prepare(proxyCa, "front-proxy-client"),
   ]);
-  // Its CA's key is gone in Helm's layout, so this one is not renewed there and outlives the others.
+  // Helm's layout lacks the key of this certificate's CA, so it is not renewed and has to outlive the others.
   const helmProxyClient = proxyClient({ ...tenYears, notAfter: now + 825 * day });
   return (validity) => {
     const karmada = admin(validity);

@@ -1,4 +1,4 @@
-// Keys for tests that cannot wait for them.
+// Generates key pairs synchronously, for tests that cannot await them.
 /* oxlint-disable no-restricted-imports */
 import {
   createPrivateKey,
@@ -8,14 +8,14 @@ import {
 } from "node:crypto";
 
 /**
- * A key of generateKeyPairSync shares a mutex with the job that made it. When Node.js 20 collects that job while it reads the key's details or
- * writes its JWK, it waits for itself for ever. A key that was read from bytes shares nothing.
+ * Generates a key pair and reimports it from DER. A key from generateKeyPairSync shares a mutex with the job that created it.
+ * Node.js 20 deadlocks if it garbage-collects that job while it reads the key's details or exports its JWK.
  */
 export function newKeyPair(
   type: "ec" | "ed25519" | "rsa" | "rsa-pss",
   options: { readonly namedCurve?: string; readonly modulusLength?: number } = {},
 ): KeyPairKeyObjectResult {
-  // Its overloads take one type each.
+  // Each overload accepts only one key type.
   const generate = generateKeyPairSync as (type: string, options: object) => KeyPairKeyObjectResult;
   const form = { format: "der", type: type === "ec" ? "sec1" : "pkcs8" } as const;
   const privateKey = createPrivateKey({ key: generate(type, options).privateKey.export(form), ...form });

@@ -1,4 +1,4 @@
-// A kubeconfig of one user, as JSON, which is YAML too.
+// Builds a kubeconfig with one user, as JSON, which is also valid YAML.
 import { certificatePem, keyPem, type LabPair } from "../../src/lab/lab-issuer.ts";
 
 export interface KubeconfigRequest {
@@ -6,7 +6,7 @@ export interface KubeconfigRequest {
   readonly port: number;
   readonly name?: string;
   readonly pair?: LabPair;
-  /** Laid over what the entries have. */
+  /** Fields that override those of the cluster entry. `user` and `context` do the same for their entries. */
   readonly cluster?: object;
   readonly user?: object;
   readonly context?: object;

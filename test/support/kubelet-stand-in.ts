@@ -1,13 +1,16 @@
-// Forwards a port as the kubelet does for a WebSocket (pkg/kubelet/server/portforward/websocket.go), written without a line of the client.
+// A fake of the kubelet's WebSocket port forwarding (pkg/kubelet/server/portforward/websocket.go). It shares no code with the
+// client.
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 
-/** Those that wsstream.NewConn is given there; this one speaks the first. */
+/** The only subprotocol that this fake supports, of those that the kubelet passes to wsstream.NewConn. */
 const protocol = "v4.channel.k8s.io";
 
-/** For the `upgrade` event of a server. `ports` for an API server's own path, `port` behind one. */
+/**
+ * Handles a server's `upgrade` event. The query parameter is `ports` on an API server's path, and `port` behind an API server.
+ */
 export function forwardPort(request: IncomingMessage, socket: Duplex): void {
   const query = new URL(request.url ?? "/", "https://kubelet").searchParams;
   const port = Number(query.get("port") ?? query.get("ports"));
@@ -16,7 +19,7 @@ export function forwardPort(request: IncomingMessage, socket: Duplex): void {
     socket.end("HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\n\r\n");
     return;
   }
-  // Its routes name no type that they produce, so that go-restful has only one answer to who wants JSON.
+  // The kubelet's routes declare no content type, so go-restful rejects a client that asks for JSON.
   if (request.headers.accept !== "*/*") {
     socket.end("HTTP/1.1 406 Not Acceptable\r\ncontent-length: 0\r\n\r\n");
     return;
@@ -49,12 +52,12 @@ export function forwardPort(request: IncomingMessage, socket: Duplex): void {
   });
 }
 
-/** Go's words for the system's codes. */
+/** Returns Go's message for a connection error. */
 function connectionWords(error: Error & { readonly code?: string }): string {
   return error.code === "ECONNREFUSED" ? "dial tcp4 127.0.0.1: connect: connection refused" : error.message;
 }
 
-/** Hands the request on to a container runtime's streaming server, whose answer is the kubelet's. */
+/** Proxies the request to a container runtime's streaming server, as the kubelet does. */
 export function handOn(url: URL, { method = "", headers }: IncomingMessage, socket: Duplex): void {
   const runtime = connect({ host: url.hostname, port: Number(url.port) });
   const lines = Object.entries({ ...headers, host: url.host }).map(
@@ -74,7 +77,7 @@ function frame(opcode: number, payload: Buffer): Buffer {
   return Buffer.concat([Buffer.of(0x80 | opcode), length, payload]);
 }
 
-/** Binary messages of a client, which masks them and sends each in one frame. */
+/** Returns a parser for a client's binary WebSocket messages, which are masked and have one frame each. */
 function clientMessages(): (chunk: Buffer) => readonly Buffer[] {
   let bytes = Buffer.alloc(0);
   return (chunk) => {

@@ -1,4 +1,5 @@
-// What runs on a throw-away control plane, as if it had been looked at: well, started after its files, presenting what is stored.
+// Fake live facts for a control plane whose processes are healthy, started after the last write, and serve the stored
+// certificates.
 import { gatherLive } from "../../src/app/read/gather.ts";
 import type { LiveFacts, ProcessFacts, ServedFacts } from "../../src/core/model/live.ts";
 import type { CertificateSlot } from "../../src/core/model/inventory.ts";
@@ -14,11 +15,11 @@ export interface Seen {
   readonly live: LiveFacts;
 }
 
-/** When every file was written, and when every process began. */
+/** When every file was written. Every process started a day later, at `startedAt`. */
 export const writtenAt = issuedAt;
 export const startedAt = issuedAt + day;
 
-/** `nodeName` is what a cluster file calls it. */
+/** Returns the facts of a tree together with fake live facts. `nodeName` is the node's name in a cluster file. */
 export async function seen(root: string, at = today, nodeName?: string, profile = choice): Promise<Seen> {
   const node = { ...nodeAt(root), ...(nodeName === undefined ? {} : { nodeName }) };
   const gathered = await gatherLive(node, profile, {
@@ -62,7 +63,7 @@ export function presenting({ serialHex, notAfter, der, spkiDer }: Certificate): 
   return { state: "served", serialHex, notAfter, certificateSha256, spkiSha256, subject: "" };
 }
 
-/** The phases of a plan for a node that runs. */
+/** The phases of a plan for a running node. */
 export const livePhases = [
   "snapshot",
   "back-up",
@@ -78,7 +79,7 @@ function writtenThen(slot: SlotFacts, mtimeMs: number): SlotFacts {
   return { ...slot, objects: slot.objects.map((object) => ({ ...object, mtimeMs })) };
 }
 
-/** The same, with the files of a slot written at another time. */
+/** Returns the facts with a different modification time for the files of a slot. */
 export function rewritten({ facts, live }: Seen, slot: string, at: number): Seen {
   const found = facts.slots.get(slot);
   if (!found) throw new TypeError(`no slot ${slot}`);
@@ -107,7 +108,7 @@ export function withVersion({ facts, live }: Seen, consumer: string, version: st
   return { facts, live: { ...live, inventory: { ...live.inventory, processes } } };
 }
 
-/** The same, with a kubelet client pair that the kubelet rotates, which holds the certificate of `of`. */
+/** Returns the facts with an added client pair that the kubelet rotates. It has the certificate of the slot `of`. */
 export function withRotatedPair({ facts, live }: Seen, of: string, notAfter: number): Seen {
   const original = facts.slots.get(of);
   if (original?.certificate.state !== "present") throw new TypeError(`no certificate in ${of}`);

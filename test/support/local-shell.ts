@@ -1,4 +1,4 @@
-// A Host that is this machine: each script runs in a shell of its own. For the tests of what is built on hosts.
+// A `Host` that runs each script in a new shell on this machine, for testing the code that uses hosts.
 import { execFileSync, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -15,7 +15,7 @@ export type ShellName = "dash" | "bash" | "busybox" | "uutils";
 export interface LocalShellOptions {
   readonly shell?: ShellName;
   readonly uid?: number;
-  /** Changes what is run: text and input as the host would get them. */
+  /** Modifies the script and its input before they are run. */
   readonly tamper?: (script: string, input: Uint8Array) => readonly [string, Uint8Array];
 }
 
@@ -46,7 +46,7 @@ export function describeShells<Name extends ShellName>(
   for (const shell of shells) describe(title.replace("%s", shell), needs(shell), () => body(shell));
 }
 
-/** With busybox, every program is busybox's: a folder of its applets is all of PATH. */
+/** Opens the host. With busybox, PATH has only a directory of its applets, so that every program is busybox's. */
 export function openLocalShell(options: LocalShellOptions = {}): LocalShell {
   const { shell = "dash" } = options;
   const folder = mkdtempSync(join(tmpdir(), "perennial-shell-"));
@@ -99,7 +99,7 @@ interface Run extends ShellOptions {
 function run([program = "", ...words]: readonly string[], options: Run): Promise<ShellResult> {
   const { limitBytes = 16 * 1024 * 1024, timeoutMs = 30_000 } = options;
   const who = options.uid === undefined ? {} : { uid: options.uid, gid: options.uid };
-  // A group of its own: a test may kill all of it.
+  // Use a separate process group, so that a test can kill all of it.
   const env = { PATH: options.path, LC_ALL: "C" };
   const place = { cwd: "/", env, detached: true, timeout: timeoutMs, ...who };
   const executable = program === "busybox" ? join(options.path ?? "", "busybox") : program;

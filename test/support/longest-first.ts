@@ -1,8 +1,8 @@
-// The order of the test files: what lasts longest begins first, so that no worker is left with it alone at the end.
+// Starts the slowest test files first, so that no single worker is still busy with one at the end.
 import type { TestSpecification } from "vitest/node";
 import { BaseSequencer } from "vitest/node";
 
-/** Folders and files by the time that one file takes: labs wait for clusters, crashes try every step, commands make keys. */
+/** Path prefixes, slowest files first. Labs wait for clusters, crash tests try every step, and commands generate keys. */
 const longest = [
   "test/e2e/",
   "test/lab/faults",
@@ -24,7 +24,7 @@ function rank({ moduleId }: TestSpecification): number {
   return at < 0 ? longest.length : at;
 }
 
-/** Vitest's own order, which knows the last run's times where there was one and sizes elsewhere, within each rank. */
+/** Sorts test files by rank. Within a rank it keeps vitest's order, which uses earlier durations or else file sizes. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);

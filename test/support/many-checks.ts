@@ -1,11 +1,14 @@
-// What tests of several nodes ask of them.
+// Assertions for tests with several nodes.
 import { expect } from "vitest";
 import { firstCertificate } from "./memory-live.ts";
 import type { ManyWorld } from "./many-world.ts";
 import { type ManyScene, masterConsumers, presented } from "./many-tiny.ts";
 import { leaks, mismatches } from "./tiny-checks.ts";
 
-/** Everything runs, is well and has in memory what lies on the disk; no pair is torn, nothing is left over, no key is where it should not be. */
+/**
+ * Asserts that every process is healthy and has loaded the stored certificates, that all pairs match, and that no temporary file
+ * or misplaced key is left.
+ */
 export function expectRunning({ many }: ManyScene): void {
   const found = [...many.lives].flatMap(([node, live]) =>
     consumersOf(many, node).map((name) => [
@@ -38,12 +41,12 @@ export function storedSerial(many: ManyWorld, node: string, path: string): strin
   return firstCertificate(file.bytes).serialHex;
 }
 
-/** Nodes of log lines, each once, in order. */
+/** Returns the distinct nodes of log lines, in order. */
 export function onNodes(lines: readonly string[]): readonly string[] {
   return [...new Set(lines.map((line) => line.split(" ")[0] ?? ""))];
 }
 
-/** Nodes whose processes were restarted, in order. */
+/** Returns the nodes whose processes were restarted, in order. */
 export function nodesBegun(many: ManyWorld): readonly string[] {
   return onNodes(many.log.filter((line) => / (stop|revive) /.test(line)));
 }

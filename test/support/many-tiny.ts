@@ -1,4 +1,4 @@
-// Three tiny masters, and workers, with the plan that the real arrangement makes for them.
+// Three tiny control-plane nodes and optional workers, with the plan that the real planner arranges for them.
 import type { LiveFacts, ProcessSlot } from "../../src/core/model/live.ts";
 import type { ApiAccess, BounceStep, GateMember } from "../../src/core/model/live-step.ts";
 import type { ArchiveStep, Plan, Step } from "../../src/core/model/plan.ts";
@@ -15,10 +15,10 @@ import { accessOf, bounceOf, livePlanFor } from "./tiny-live.ts";
 export interface ManyOptions {
   readonly masters?: readonly string[];
   readonly workers?: readonly string[];
-  /** Default true: all certificates ended a day ago. */
+  /** Whether all certificates expired a day ago. The default is true. */
   readonly expired?: boolean;
   readonly order?: "rolling" | "outage";
-  /** False for etcd before 3.2, which has to be stopped. */
+  /** False for etcd before 3.2, which has to be restarted. */
   readonly etcdReloads?: boolean;
   readonly acceptOutage?: boolean;
   readonly minReady?: MinReady | null;
@@ -41,7 +41,7 @@ export const masterConsumers = [
   "kube-controller-manager",
 ] as const;
 
-/** What each process presents or has in memory first. */
+/** The certificate file that each process serves, or loads first. */
 export const presented: Readonly<Record<string, string>> = {
   kubelet: paths.node,
   etcd: paths.etcdServer,
@@ -87,7 +87,7 @@ function startWorker(world: MemoryWorld): MemoryLive {
   ]);
 }
 
-/** The tiny plan of `m1` as one of another node; its steps begin with the node's name. */
+/** Converts the tiny plan of `m1` to one for another node. Step IDs are prefixed with the node's name. */
 function ofNode(node: string, plan: Plan): Plan {
   const text = JSON.stringify(plan).replaceAll('"m1/', `"${node}/`).replaceAll("file:m1:", `file:${node}:`);
   const other = JSON.parse(text.replaceAll('"node":"m1"', `"node":"${node}"`)) as Plan;
@@ -100,7 +100,7 @@ function ofNode(node: string, plan: Plan): Plan {
   return { ...other, phases };
 }
 
-/** The kubelet's certificate is all that a worker has. */
+/** Reduces a plan to the kubelet's certificate, the only one that a worker has. */
 function ofWorker(plan: Plan): Plan {
   const isIts = (step: Step): boolean =>
     "slot" in step ? step.slot.endsWith("/node") : "object" in step ? step.object.endsWith(paths.node) : true;
@@ -122,7 +122,7 @@ function controllerBounce(world: MemoryWorld): BounceStep {
   };
 }
 
-/** By the arrangement of src/core/plan: only what discovery would find is made up here. */
+/** Builds the plan with the real code of src/core/plan. Only the results of discovery are faked. */
 export function manyPlan(many: ManyWorld, options: ManyOptions = {}): Plan {
   const { workers = [], order = "rolling", etcdReloads = true, acceptOutage = false } = options;
   const { minReady, batch } = options;
@@ -213,7 +213,7 @@ function withController(world: MemoryWorld, etcdReloads: boolean): Plan {
   return { ...plan, phases };
 }
 
-/** What is looked at to tell workers from masters, and a controller-manager's kubeconfig from others. */
+/** Returns the live facts that the planner needs to identify workers and the controller-manager's kubeconfig. */
 function liveFacts(node: string, isWorker: boolean): LiveFacts {
   const process = (consumer: string): ProcessSlot => ({
     node,

@@ -1,4 +1,5 @@
-// Several nodes in memory, each with its files, state directory and processes: one etcd over the masters, kubelets that report to an API.
+// An in-memory cluster. Each node has files, a state directory and processes. The control-plane nodes form one etcd cluster, and
+// kubelets report to an API.
 import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
 import { stateOfNodes, storeOfNodes } from "../../src/app/session/node-ports.ts";
 import { runCopies } from "../../src/app/run/run-copies.ts";
@@ -22,18 +23,18 @@ export class ManyWorld {
   readonly nodes: ReadonlyMap<string, MemoryWorld>;
   readonly lives = new Map<string, MemoryLive>();
   readonly masters: readonly string[];
-  /** `m1 stop etcd`, in order, over all nodes. */
+  /** The events of all nodes in order, such as `m1 stop etcd`. */
   readonly log: string[] = [];
-  /** Nodes that the tool cannot reach. They go on running. */
+  /** Nodes that the tool cannot reach. They keep running. */
   readonly cutOff = new Set<string>();
-  /** Members that are not well whatever they have loaded. */
+  /** Members that are unhealthy whichever certificates they have loaded. */
   readonly sick = new Set<string>();
   leader: string | null;
   term = 2;
   version = "3.4.23";
-  /** Readings that a stop of a member left without a quorum that had been there. */
+  /** How often stopping a member has broken an existing quorum. */
   quorumLosses = 0;
-  /** Changes what a member says. */
+  /** Modifies the status that a member reports. */
   twist: (status: MemberStatus, node: string) => MemberStatus = (status) => status;
   private readonly alive = new Set<number>();
   private readonly beats = new Map<string, string>();
@@ -45,7 +46,7 @@ export class ManyWorld {
     this.nodes = new Map([...masters, ...workers].map((name) => [name, new MemoryWorld()]));
   }
 
-  /** For all machines. */
+  /** Sets the clock of all machines. */
   set now(at: number) {
     for (const world of [this.operator, ...this.nodes.values()]) world.now = at;
   }
@@ -72,7 +73,7 @@ export class ManyWorld {
     for (const live of this.lives.values()) live.advance(ms);
   }
 
-  /** Members that would answer a read if enough of them were there. */
+  /** Returns the members that would serve a read if there were a quorum. */
   healthyMembers(): readonly string[] {
     return this.masters.filter((node) => !this.sick.has(node) && this.live(node).isUp("etcd"));
   }
@@ -81,7 +82,7 @@ export class ManyWorld {
     return this.healthyMembers().length >= Math.floor(this.masters.length / 2) + 1;
   }
 
-  /** The trees of all nodes, as text. */
+  /** Returns the trees of all nodes, as text. */
   trees(): Record<string, Record<string, string>> {
     return Object.fromEntries([...this.nodes].map(([name, world]) => [name, world.tree()]));
   }
@@ -119,7 +120,7 @@ export class ManyWorld {
     this.alive.delete(process.ports.processes.self().pid);
   }
 
-  /** A process of the tool from its start to its end. */
+  /** Runs `work` in a new process of the tool, and then ends that process. */
   async once<T>(work: (process: MemoryProcess) => Promise<T>): Promise<T> {
     const process = this.spawn();
     try {
@@ -170,7 +171,7 @@ export class ManyWorld {
     };
   }
 
-  /** The ports of the tool started on the node itself, for its own runs. */
+  /** Starts a process of the tool on the node itself, for that node's own runs. */
   spawnOnNode(node: string): MemoryProcess & { readonly store: WritableStore } {
     const pid = this.nextPid++;
     this.alive.add(pid);
@@ -246,7 +247,7 @@ export class ManyWorld {
     };
   }
 
-  /** Every node as its kubelet said last; conditions are as old as that. */
+  /** Returns each node's status as its kubelet last reported it. */
   private reports(): readonly NodeReport[] {
     return [...this.lives].map(([name, live]) => {
       if (live.isWell("kubelet")) this.beats.set(name, String(Math.floor(live.elapsedMs / 10_000)));
@@ -298,7 +299,7 @@ interface Life {
   readonly events: RunEvent[];
 }
 
-/** A folder of a state directory as one of its own. */
+/** Returns a subdirectory of a state directory as a separate state directory. */
 function below(state: StateDirectory, prefix: string, path: string): StateDirectory {
   const at = (file: string): string => (prefix === "" ? file : `${prefix}/${file}`);
   return {

@@ -1,14 +1,14 @@
-// A cluster's API in memory: objects by path, each with a version that every write raises.
+// An in-memory Kubernetes API. Objects are stored by path, each with a version that every write increments.
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { type Json, isObject, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
 
 export interface MemoryCluster {
   readonly objects: Map<string, Json>;
-  /** `VERB PATH`, dry runs with `dry` in front. */
+  /** The requests received, as `VERB PATH`. Dry runs are prefixed with `dry`. */
   readonly asked: string[];
   readonly client: KubeClient;
-  /** Throws before a request is carried out. */
+  /** Called before each request. Throw to make the request fail. */
   fail: (verb: string, path: string) => void;
 }
 
@@ -17,7 +17,7 @@ export function refusal(status: number, path: string): AppError<"api-refused"> {
   return new AppError("api-refused", { server: "memory", verb: "", path, status, ...said });
 }
 
-/** RFC 7386. */
+/** Applies a JSON merge patch (RFC 7386). */
 function merged(old: unknown, change: unknown): unknown {
   if (!isObject(change)) return change;
   const fields = { ...objectOf(old) } as Record<string, unknown>;
@@ -51,7 +51,7 @@ export function memoryCluster(): MemoryCluster {
       namespace: "default",
       get: async (path) => {
         begin("GET", path);
-        // An answer takes its time, in which others write.
+        // Delay the response, so that other clients can write in the meantime.
         const found = structuredClone(objects.get(path) ?? null);
         await new Promise((done) => setImmediate(done));
         return found;

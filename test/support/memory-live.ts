@@ -1,4 +1,4 @@
-// The running node of the world in memory: processes with lives, what they load and present, etcd, the API, time that only sleeps move.
+// Simulates a running node in memory: processes and their certificates, etcd, the API, and a clock that advances only on sleep.
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import type { Endpoint, ServedFacts } from "../../src/core/model/live.ts";
 import { AppError } from "../../src/core/model/errors.ts";
@@ -11,33 +11,33 @@ import { type MemoryWorld, sha256 } from "./memory-world.ts";
 
 export interface MemoryConsumer {
   readonly name: string;
-  /** Whether something starts it again once it is stopped. */
+  /** Whether it restarts automatically after it is stopped. */
   readonly returns: boolean;
-  /** PEM files or kubeconfigs it loads; the first is what it presents. */
+  /** The PEM files or kubeconfigs that it loads. It serves the first one. */
   readonly files: readonly string[];
   readonly port: number | null;
   readonly healthPort?: number;
-  /** Others it is not well without. */
+  /** The processes that it needs in order to be healthy. */
   readonly needs?: readonly string[];
 }
 
-/** What a test may change while things run. */
+/** The behavior of a process, which a test may change at any time. */
 export interface Behaviour {
-  /** ms from a change of its files until it presents them; null when it reads them at its start. */
+  /** The delay until it serves changed files, or null if it reads them only at start-up. */
   reloadsAfterMs: number | null;
-  /** ms from stop to the next life; null when it never comes by itself. */
+  /** The delay from a stop to the next start, or null if it never restarts automatically. */
   returnsAfterMs: number | null;
-  /** False when not even the supervisor's own restart brings it back. */
+  /** False if even an explicit restart by the supervisor fails to start it. */
   canBeRevived: boolean;
-  /** ms from its start until it says that it is well; null for never. */
+  /** The delay from its start until it reports healthy, or null for never. */
   wellAfterMs: number | null;
-  /** So many of its next lives end a second after they began. */
+  /** The number of its next instances that crash one second after they start. */
   crashes: number;
-  /** ms from a crash to the next life as long as the dead one is listed; null for as after a stop. */
+  /** The delay from a crash to the next start while the dead instance is listed, or null to use `returnsAfterMs`. */
   backOffMs: number | null;
   /** False when a stop leaves exited instances listed. */
   canBeRemoved: boolean;
-  /** Runs and presents nothing until it is stopped, as an API server that waits for its etcd. */
+  /** Whether it runs but serves nothing until it is stopped, like an API server that waits for etcd. */
   isMute: boolean;
 }
 
@@ -46,7 +46,7 @@ interface Life {
   readonly startedAt: number;
   state: "running" | "exited";
   loaded: Map<string, Certificate>;
-  /** Since when the files differ from what is loaded; null while they do not. */
+  /** The time since which the files differ from the loaded ones, or null if they do not. */
   differsSince: number | null;
   endsAt: number | null;
 }
@@ -57,28 +57,28 @@ interface Component {
   /** Newest first. */
   lives: Life[];
   returnsAt: number | null;
-  /** Its manifest was taken away by a process that was killed before it put it back. */
+  /** Whether its manifest was moved away by a process that was killed before it could restore it. */
   isHeld: boolean;
 }
 
 export class MemoryLive {
-  /** Seconds that each got at its last stop. */
+  /** The grace period, in seconds, of each process's last stop. */
   readonly graces = new Map<string, number>();
-  /** `stop etcd`, `revive kubelet`, `start etcd`, `restore etcd`, `snapshot`, `cold-copy`, `write`, in order. */
+  /** The events in order: `stop etcd`, `revive kubelet`, `start etcd`, `restore etcd`, `snapshot`, `cold-copy`, `write`. */
   readonly log: string[] = [];
   elapsedMs = 0;
   hasQuorum = true;
-  /** The kubelet has just been started: what has exited is about to be started, and a stop would spoil that. */
+  /** Whether the kubelet has just started. It is about to restart exited containers, and a stop would disrupt that. */
   isKubeletYoung = false;
-  /** Why the API refuses to write; null when it does not. */
+  /** Why the API rejects writes, or null if it accepts them. */
   apiFailure: string | null = null;
-  /** ms from the start of a process until it leads; null: nobody is asked for it. */
+  /** The delay from a process's start until it becomes leader, or null if leases are not checked. */
   leadsAfterMs: number | null = null;
-  /** Called at every sleep, before time moves. */
+  /** Called at every sleep, before time advances. */
   onSleep: () => void = () => {};
   /** Called with every line of the log. */
   onLine: (line: string) => void = () => {};
-  /** Why a process that is up is not well all the same: what it needs of other nodes. */
+  /** Returns why a running process is unhealthy because of other nodes, or null. */
   outerAilment: (name: string) => string | null = () => null;
   private readonly world: MemoryWorld;
   private readonly components = new Map<string, Component>();
@@ -109,18 +109,18 @@ export class MemoryLive {
     return this.component(name).behaviour;
   }
 
-  /** The id of the life that runs, or null. */
+  /** Returns the ID of the running instance, or null. */
   lifeOf(name: string): string | null {
     return this.running(this.component(name))?.id ?? null;
   }
 
-  /** Serial (hex) of the first file as the running process has it in memory; null when it does not run. */
+  /** Returns the hex serial of the certificate that the process has loaded from `path`, or null if it is not running. */
   holds(name: string, path: string): string | null {
     const component = this.component(name);
     return this.currentLife(component)?.loaded.get(path)?.serialHex ?? null;
   }
 
-  /** As after a crash of the process itself, with nobody to start it again. */
+  /** Simulates a crash of the process. By default nothing restarts it. */
   end(
     name: string,
     {
@@ -135,7 +135,7 @@ export class MemoryLive {
     if (held) component.lives = [];
   }
 
-  /** What the supervisor does when it finds the process gone. */
+  /** Restarts the process, as its supervisor does after it has exited. */
   startAgain(name: string): void {
     const component = this.component(name);
     for (const life of component.lives) life.state = "exited";
@@ -146,7 +146,7 @@ export class MemoryLive {
     return this.ailmentOf(this.component(name)) === null;
   }
 
-  /** Well as far as the node itself is concerned. */
+  /** Checks whether the process is healthy, ignoring other nodes. */
   isUp(name: string): boolean {
     return this.ownAilment(this.component(name)) === null;
   }
@@ -163,7 +163,7 @@ export class MemoryLive {
     }
   }
 
-  /** The engine's port for one process of the tool; `guard` throws once that process is dead. */
+  /** Returns the engine's port for one process of the tool. `guard` throws once that process is dead. */
   openPort(guard: () => void): Live {
     const asked = (operation: string, name: string): void => {
       guard();
@@ -255,7 +255,7 @@ export class MemoryLive {
           this.note("write");
           return this.writeFailure(kubeconfig, user);
         },
-        // One node by itself has nobody to wait for.
+        // A single node has no other nodes to wait for.
         nodeReports: async () => ({ nodes: [] }),
         ...(this.leadsAfterMs === null
           ? {}
@@ -268,7 +268,7 @@ export class MemoryLive {
         sleep: async (ms) => {
           guard();
           this.onSleep();
-          // Polls are dear here, with real keys: time goes faster than they think.
+          // Advance by at least a second, to reduce the number of polls, which are expensive with real keys.
           this.advance(Math.max(ms, 1000));
         },
       },
@@ -351,7 +351,7 @@ export class MemoryLive {
     );
   }
 
-  /** The running life with what it has in memory now. */
+  /** Returns the running instance, after reloading its files if that is due. */
   private currentLife(component: Component): Life | undefined {
     const life = this.running(component);
     const { reloadsAfterMs } = component.behaviour;
@@ -419,7 +419,7 @@ export class MemoryLive {
     return null;
   }
 
-  /** A cluster of this one member. */
+  /** Returns the status of a single-member etcd cluster. */
   private reading(target: EtcdTarget): MemberReading["answer"] {
     const fault = this.dialFault(target);
     if (fault !== null) return { unreachable: fault };
@@ -439,7 +439,7 @@ export class MemoryLive {
     };
   }
 
-  /** Renewed every two seconds by whoever leads; before, it is what the predecessor has left. */
+  /** Returns the lease. The leader renews it every two seconds; until there is one, it is the previous leader's. */
   private leaseOf(consumer: string): LeaderLease {
     const since = this.running(this.component(consumer))?.startedAt ?? this.elapsedMs;
     const isLed = this.leadsAfterMs !== null && this.elapsedMs - since >= this.leadsAfterMs;
@@ -463,7 +463,7 @@ export class MemoryLive {
   }
 }
 
-/** The first certificate of a PEM file, or of a kubeconfig's first user. */
+/** Returns the first certificate of a PEM file, or of a kubeconfig's first user. */
 export function firstCertificate(bytes: Uint8Array): Certificate {
   const text = new TextDecoder().decode(bytes);
   const user = text.includes("apiVersion") ? parseKubeconfig(bytes).users[0] : undefined;

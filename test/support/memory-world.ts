@@ -19,7 +19,7 @@ export interface MemoryFile extends Attributes {
   readonly link: string | null;
 }
 
-/** Thrown at a failpoint; afterwards every port of the process throws it too, as if it were gone. */
+/** Thrown at a failpoint to simulate a kill. Afterwards, every port of the process throws it too. */
 export class Crash extends Error {
   override readonly name = "Crash";
 }
@@ -33,7 +33,7 @@ export interface MemoryProcess {
 }
 
 export interface ProcessOptions {
-  /** Dies at this hit (from 0) of any failpoint. */
+  /** The zero-based index of the failpoint hit at which the process dies. */
   readonly dieAt?: number;
   /** Called at every failpoint, before the process may die. */
   readonly onHit?: (point: Failpoint, count: number) => void | Promise<void>;
@@ -50,16 +50,16 @@ export class MemoryWorld {
   /** Every private key the generator made. */
   readonly generated: PrivateKey[] = [];
   now = startOfTime;
-  /** How far the wall clock was set since the start. */
+  /** How far the wall clock has been stepped since the start. */
   steppedMs = 0;
-  /** What runs on the node; null when only its files are worked on. */
+  /** The node's processes, or null if only its files are simulated. */
   live: { openPort(guard: () => void): Live } | null = null;
   /** Called before an operation; throws to make it fail. */
   fail: (operation: string, name: string) => void = () => {};
   private readonly alive = new Set<number>();
   private nextPid = 100;
   private seed = 1;
-  /** What a loss of power takes back, newest last. */
+  /** Functions that revert unsynced writes on a power loss, newest last. */
   private unsynced: (() => void)[] = [];
 
   spawn(options: ProcessOptions = {}): MemoryProcess {
@@ -106,7 +106,7 @@ export class MemoryWorld {
     this.alive.delete(process.ports.processes.self().pid);
   }
 
-  /** After a crash: with `powerLoss`, what was not synced is gone. */
+  /** Simulates a reboot after a crash. With `powerLoss`, unsynced writes are lost. */
   reboot(powerLoss: boolean): void {
     if (powerLoss) for (const takeBack of this.unsynced.toReversed()) takeBack();
     this.unsynced = [];
@@ -116,7 +116,7 @@ export class MemoryWorld {
     this.files.set(path, file);
   }
 
-  /** The whole live tree as text, attributes included. */
+  /** Returns all files as text, including their attributes. */
   tree(): Record<string, string> {
     const entries = [...this.files].map(([path, file]) => {
       const { bytes, ...attributes } = file;
@@ -151,7 +151,7 @@ export class MemoryWorld {
     return key;
   }
 
-  /** The node's files for one process: `live` throws once that is dead. */
+  /** Returns the node's file store for one process. `live` throws once that process is dead. */
   store(live: () => void, hit: (point: Failpoint) => Promise<void>): WritableStore {
     const look = (address: StoredAddress, labels: boolean): Observation => {
       const file = this.files.get(address.path);

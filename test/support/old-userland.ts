@@ -1,10 +1,10 @@
-// The programs of a host of 2015, as far as they fall short of today's: for scripts that have to do with those.
+// Emulates the limitations of the programs on a host from 2015, for testing scripts that must run there.
 import { mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { programPath } from "./prerequisites.ts";
 
-/** Words of OpenSSL 1.0.2 (apps/*.c of 1.0.2n): what is not among them it refuses. Digests are options of some. */
+/** The options of OpenSSL 1.0.2 (apps/*.c of 1.0.2n), which rejects all others. Some commands also accept digests as options. */
 const digests = "-md5 -sha1 -sha224 -sha256 -sha384 -sha512 -ripemd160";
 const verification =
   "-attime -check_ss_sig -crl_check -crl_check_all -explicit_policy -extended_crl -ignore_critical -inhibit_any -inhibit_map -issuer_checks -no_alt_chains -partial_chain -policy -policy_check -policy_print -purpose -trusted_first -use_deltas -verify_depth -verify_email -verify_hostname -verify_ip -x509_strict";
@@ -25,8 +25,9 @@ const words: Readonly<Record<string, string>> = {
 };
 
 /**
- * The machine's openssl behind the words of 1.0.2, with what else it did otherwise: `verify` ends well whatever it finds, `genrsa`
- * writes PKCS#1, `dgst` names no digest before a hash, a seed is left in $RANDFILE or the home folder, no address has colons.
+ * Returns a wrapper that makes this machine's openssl behave like 1.0.2. It accepts only that version's options, `verify` always
+ * exits with 0, `genrsa` writes PKCS#1, `dgst` prints no digest name, a seed is written to $RANDFILE or the home directory, and
+ * IPv6 addresses are rejected.
  */
 function opensslText(real: string): string {
   const cases = Object.entries(words).map(([command, known]) => `${command}) known=' ${known} ' ;;`);
@@ -56,7 +57,7 @@ esac
 `;
 }
 
-/** sync of coreutils before 8.24 takes no file ("ignoring all arguments"); here that is a failure, so that nobody relies on it. */
+/** Before coreutils 8.24, sync ignores file arguments. This one fails on them, so that no script relies on them. */
 const syncText = `#!/bin/busybox sh
 [ $# -eq 0 ] || { echo "sync: ignoring all arguments" >&2; exit 1; }
 `;
@@ -64,7 +65,7 @@ const syncText = `#!/bin/busybox sh
 const applets =
   "awk sed sha256sum base64 stat od readlink cmp sort tail head ls grep mkdir id date tr cut cat cp mv rm ln chmod sleep diff printf wget";
 
-/** A folder for PATH that has these programs, and none else. */
+/** Returns a directory for PATH that has only these programs. */
 export function oldUserland(): string {
   const bin = mkdtempSync(join(tmpdir(), "old-userland-"));
   for (const applet of applets.split(" ")) symlinkSync("/usr/bin/busybox", join(bin, applet));

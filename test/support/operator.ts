@@ -1,4 +1,4 @@
-// One master in a temporary directory, as an operator finds it after an accident: its pairs, its leftovers, its lock, its keys.
+// A control-plane node in a temporary directory, with helpers to inspect its pairs, leftovers, lock and keys after a crash.
 import { X509Certificate, createPrivateKey } from "node:crypto";
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, readFileSync, readdirSync, rmSync, utimesSync } from "node:fs";
@@ -13,7 +13,7 @@ import { snapshotTree } from "./tree.ts";
 const pki = "etc/kubernetes/pki";
 const state = "var/lib/perennial";
 
-/** Where the halves of each pair lie, and who signed it; a kubeconfig holds both halves. */
+/** The file name and the CA of each pair. A kubeconfig holds both the certificate and the key. */
 const pairs = [
   { name: "apiserver", ca: "ca" },
   { name: "apiserver-kubelet-client", ca: "ca" },
@@ -32,12 +32,15 @@ const kubeconfigs = [
   "root/.kube/config",
 ] as const;
 
-/** Path of a pair's half below the root. */
+/** Returns the path of a PKI file, relative to the root. */
 export function pkiFile(name: string): string {
   return `${pki}/${name}`;
 }
 
-/** A fresh writable copy of an expired master. A file has a time with milliseconds, `var/lib` is there as on every node. */
+/**
+ * Returns a fresh copy of an expired control-plane node. One file has a time with milliseconds, and `var/lib` exists as on real
+ * nodes.
+ */
 export function expiredMaster(name = "kubeadm-ha-expired/m1"): string {
   const root = fixture(name);
   mkdirSync(join(root, "var/lib"), { recursive: true });
@@ -45,24 +48,24 @@ export function expiredMaster(name = "kubeadm-ha-expired/m1"): string {
   return root;
 }
 
-/** The renewal that most tests are about: one pair of files, one kubeconfig and its copy; ECDSA, to be quick. */
+/** The renewal that most tests run: one pair of files, and one kubeconfig with its copy. It uses ECDSA for speed. */
 export const renewal = ["renew", "apiserver", "admin.conf", "--yes", "--key-algorithm", "ECDSA-P256"];
 
-/** What that renewal makes valid, as validPairs names it. */
+/** The pairs that `renewal` makes valid, as `validPairs` names them. */
 export const pairsOfRenewal = ["apiserver", "etc/kubernetes/admin.conf", "root/.kube/config"];
 
-/** Dead behind the last entry of a run's journal: nothing is left to do. */
+/** The failpoints after the last journal entry of a run, at which a kill leaves nothing to resume. */
 export const behindRun = new Set<string>(["run.after-ended", "lock.before-release", "lock.after-release"]);
 
 export interface Master {
   readonly root: string;
-  /** wholeTree of before. */
+  /** The result of `wholeTree` before any change. */
   readonly original: Record<string, string>;
 }
 
 const masters = new Map<string, Promise<Master>>();
 
-/** A copy of an expired master on which `happen` was done; it is done once for each `name`. */
+/** Returns a copy of an expired node after `happen` has run on it. `happen` runs only once for each `name`. */
 export async function masterAfter(name: string, happen: (root: string) => Promise<void>): Promise<Master> {
   const known = masters.get(name) ?? makeMaster(happen);
   masters.set(name, known);
@@ -77,14 +80,14 @@ async function makeMaster(happen: (root: string) => Promise<void>): Promise<Mast
   return { root, original };
 }
 
-/** An independent copy of a tree in the state it is in, state directory included. */
+/** Returns an independent copy of a tree, including its state directory. */
 export function copyOf(root: string): string {
   const copy = join(freshFolder(), "tree");
   execFileSync("cp", ["-a", root, copy]);
   return copy;
 }
 
-/** Like snapshotTree, with the time of every file in whole milliseconds: what a rollback restores. */
+/** Returns everything that a rollback restores: `snapshotTree`, plus each file's modification time in whole milliseconds. */
 export function wholeTree(root: string): Record<string, string> {
   const entries = Object.entries(snapshotTree(root)).map(([path, text]) => {
     const stats = lstatSync(join(root, path));
@@ -124,7 +127,7 @@ function halves(
   ];
 }
 
-/** Names of pairs whose key is not the certificate's, or that their authority did not sign. */
+/** Returns the names of the pairs whose key does not match the certificate, or that their CA did not sign. */
 export function brokenPairs(root: string): readonly string[] {
   const isWhole = ({ ca, half }: { readonly ca: string; readonly half: Half }): boolean => {
     const authority = new X509Certificate(readFileSync(join(root, pki, `${ca}.crt`)));
@@ -138,19 +141,19 @@ export function brokenPairs(root: string): readonly string[] {
     .map(({ name }) => name);
 }
 
-/** Names of pairs that are valid at the given time. */
+/** Returns the names of the pairs that have not expired at the given time. */
 export function validPairs(root: string, at = Date.now()): readonly string[] {
   return halves(root)
     .filter(({ half }) => at < Date.parse(half.certificate.validTo))
     .map(({ name }) => name);
 }
 
-/** Everything that should not be left: temporaries beside targets and half-made files in the state directory. */
+/** Returns the temporary files that are left next to targets or in the state directory. */
 export function leftovers(root: string): readonly string[] {
   return allFiles(root).filter((path) => /^\.(perennial|new)-/.test(basename(path)));
 }
 
-/** Relative paths of all files below the root. */
+/** Returns the relative paths of all files below the root. */
 export function allFiles(root: string): readonly string[] {
   const walk = (folder: string): readonly string[] =>
     readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
@@ -160,7 +163,7 @@ export function allFiles(root: string): readonly string[] {
   return walk("");
 }
 
-/** `held`, `free`, or `none` when it was never taken. */
+/** Returns the state of the lock: `held`, `free`, or `none` if it was never taken. */
 export function lockState(root: string): string {
   const newest = allFilesIn(join(root, state, "lock"))
     .filter((name) => /^\d+$/.test(name))
@@ -175,7 +178,7 @@ function allFilesIn(folder: string): readonly string[] {
   return lstatSync(folder, { throwIfNoEntry: false }) ? readdirSync(folder) : [];
 }
 
-/** Folders of runs, newest last. */
+/** Returns the directories of the runs, newest last. */
 export function runFolders(root: string): readonly string[] {
   return allFilesIn(join(root, state, "runs"))
     .toSorted()
@@ -202,7 +205,7 @@ export async function runsOf(root: string): Promise<readonly RunSummary[]> {
   return JSON.parse(out) as readonly RunSummary[];
 }
 
-/** The run that `check` says is unfinished, or null. */
+/** Returns the run that `check` reports as unfinished, or null. */
 export async function unfinishedBy(root: string): Promise<string | null> {
   const { out } = await on(root, "check", "-o", "json");
   const { findings } = JSON.parse(out) as {
@@ -211,12 +214,12 @@ export async function unfinishedBy(root: string): Promise<string | null> {
   return findings.find(({ code }) => code === "run-unfinished")?.params.run ?? null;
 }
 
-/** The name of `NAME:COUNT`. */
+/** Returns the name in `NAME:COUNT`. */
 export function pointOf(failpoint: string): Failpoint {
   return failpoint.replace(/:\d+$/, "") as Failpoint;
 }
 
-/** Pieces of every private key in a tree, as they would look in text: none may ever be printed or journalled. */
+/** Returns text fragments of every private key in a tree. None may ever be printed or written to a journal. */
 export function keyPieces(root: string): ReadonlySet<string> {
   const pieces = new Set<string>();
   for (const path of allFiles(root)) {
@@ -234,7 +237,7 @@ function piecesOf(text: string): readonly string[] {
   const datas = [...text.matchAll(/client-key-data: ([A-Za-z0-9+/=]+)/g)].map(([, data = ""]) => data);
   const inner = datas.flatMap((data) => piecesOf(Buffer.from(data, "base64").toString("latin1")));
   const ders = pems.map((body) => Buffer.from(body, "base64").toString("hex"));
-  // The first bytes of a key say only what kind it is.
+  // Skip the first bytes of a key, which only identify its type.
   return [
     ...[...pems, ...datas].flatMap((body) => cut(body.slice(40), 24)),
     ...ders.flatMap((hex) => cut(hex.slice(64), 32)),
@@ -246,7 +249,7 @@ function cut(text: string, length: number): readonly string[] {
   return (text.match(new RegExp(`.{${length}}`, "g")) ?? []).slice(0, 40);
 }
 
-/** Journals, plans and locks: every text in the state directory that is no before-image. */
+/** Returns the text of all files in the state directory except backups: journals, plans and locks. */
 export function stateTexts(root: string): string {
   return allFiles(root)
     .filter((path) => path.startsWith(`${state}/`) && !path.includes("/before/"))
@@ -254,7 +257,7 @@ export function stateTexts(root: string): string {
     .join("\n");
 }
 
-/** No text that was printed or journalled holds a private key; `known` are pieces of keys that are gone by now. */
+/** Asserts that no output or journal contains a private key. `known` has fragments of keys that have since been replaced. */
 export function expectNoKeys(
   root: string,
   texts: readonly CliResult[],
@@ -267,7 +270,7 @@ export function expectNoKeys(
   expect(pieces.filter((piece) => text.includes(piece))).toEqual([]);
 }
 
-/** Files that hold a private key although they are neither a target nor a before-image, and before-images open to others. */
+/** Returns the files with a private key that are neither targets nor backups, and the key backups that others can access. */
 export function misplacedKeys(root: string, original: Readonly<Record<string, string>>): readonly string[] {
   return allFiles(root).filter((path) => {
     if (path in original || !lstatSync(join(root, path)).isFile()) return false;
@@ -277,19 +280,19 @@ export function misplacedKeys(root: string, original: Readonly<Record<string, st
   });
 }
 
-/** Every folder of the state directory is closed to others. */
+/** Returns the directories in the state directory whose mode is not 0700. */
 export function openFolders(root: string): readonly string[] {
   const folders = new Set(
     allFiles(root)
       .filter((path) => path.startsWith(`${state}/`))
       .flatMap((path) => path.split("/").map((_, index, names) => names.slice(0, index).join("/")))
-      // Below `before/` folders are like the live ones, for cp -a; the 0700 folders around them keep everybody out.
+      // Directories below `before/` have the modes of the originals, for cp -a. Their 0700 parents protect them.
       .filter((path) => path.startsWith(state) && !path.includes("/before/")),
   );
   return [...folders].filter((path) => (lstatSync(join(root, path)).mode & 0o777) !== 0o700);
 }
 
-/** Nothing of a run is left but its folder: no temporary, no held lock, no key elsewhere. */
+/** Asserts that a run has left only its directory: no temporary file, held lock or misplaced key. */
 export function expectTidy(root: string, original: Readonly<Record<string, string>>): void {
   expect(leftovers(root)).toEqual([]);
   expect(lockState(root)).toBe("free");
@@ -297,7 +300,7 @@ export function expectTidy(root: string, original: Readonly<Record<string, strin
   expect(openFolders(root)).toEqual([]);
 }
 
-/** Taken back: bytes, modes, owners, links and times of everything are those of before. */
+/** Runs a rollback, and asserts that all contents, modes, owners, links and times are restored. */
 export async function expectRolledBack(
   root: string,
   original: Readonly<Record<string, string>>,
@@ -310,7 +313,7 @@ export async function expectRolledBack(
   return result;
 }
 
-/** A process that waits at a failpoint until `letGo`; its output so far is being collected. */
+/** A process that waits at a failpoint until `letGo` is called. Its output is collected meanwhile. */
 export interface Held {
   readonly pid: number;
   readonly letGo: () => void;
@@ -331,7 +334,7 @@ export async function heldAt(root: string, failpoint: string, ...words: readonly
   return { pid, letGo: () => rmSync(file), signal: (name) => process.kill(pid, name), ended };
 }
 
-/** Waits for another process, looking every few milliseconds. */
+/** Polls every few milliseconds until the condition holds. */
 export async function until(isSo: () => boolean): Promise<void> {
   for (let looks = 0; looks < 4000; looks++) {
     if (isSo()) return;
@@ -342,7 +345,7 @@ export async function until(isSo: () => boolean): Promise<void> {
   throw new Error("what was waited for did not happen within 20 seconds");
 }
 
-/** `T` for a process that was stopped, `S` or `R` for one that goes on. */
+/** Returns the state of a process: `T` if it is stopped, and `S` or `R` if it is running. */
 export function processState(pid: number): string {
   return /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, "utf8"))?.[1] ?? "";
 }

@@ -1,5 +1,5 @@
-// Preloaded, it gives a process a wall clock of its own: the file /clock has its offset in seconds, and setting the clock writes that file.
-// Its swap is the file /swaps.
+// A preloaded library that gives a process a private wall clock. The file /clock holds its offset in seconds, and setting the
+// clock writes that file. The file /swaps simulates its swap.
 #include <stdio.h>
 #include <sys/syscall.h>
 #include <sys/time.h>

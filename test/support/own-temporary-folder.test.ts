@@ -1,4 +1,4 @@
-// Holds the tests' own folder to its word: everything is below it, and it goes, whatever is in it.
+// Tests that all temporary files are below the test run's directory, and that it is removed whatever it contains.
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,7 +16,7 @@ useDisk();
 
 afterEach(() => void vi.restoreAllMocks());
 
-/** What is told while it goes. */
+/** Removes a directory, and returns the messages that were logged meanwhile. */
 function toldWhileRemoving(folder: string): readonly string[] {
   const told = vi.spyOn(console, "error").mockImplementation(() => {});
   removeFolder(folder);
@@ -34,12 +34,12 @@ describe("the tests' own temporary folder", () => {
 
   it("is gone at the end of the run, with what killed runs have left, and TMPDIR is as before", () => {
     const before = tmpdir();
-    // No process has this number: it is above what Linux gives (PID_MAX_LIMIT).
+    // No process can have this PID, which is above Linux's PID_MAX_LIMIT.
     const killed = "/tmp/perennial-4194305-aaaaaa";
     mkdirSync(join(killed, "fixture"), { recursive: true });
     const teardown = setup();
     const own = tmpdir();
-    // Not below this run's, where sockets would have no room.
+    // It must not be nested in this run's directory, where socket paths would be too long.
     expect(own).toMatch(new RegExp(`^/tmp/perennial-${process.pid}-`));
     expect(existsSync(killed)).toBe(false);
     teardown();

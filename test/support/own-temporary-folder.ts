@@ -1,4 +1,4 @@
-// Vitest's global set-up: the temporary files of all tests in folders of this run, removed at its end, whatever the tests left in them.
+// Vitest's global setup: keeps the temporary files of all tests in directories of this run, and removes them at its end.
 import { execFileSync, spawnSync } from "node:child_process";
 import {
   accessSync,
@@ -15,26 +15,29 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** The socket with the longest path is ssh's, some 85 bytes below this folder; 107 are possible (runtime-folder.ts). */
+/** The maximum length of the base path. ssh's socket adds about 85 bytes, and a socket path may have 107. */
 const longestBase = 12;
 
-/** Nobody waits for a disk there. */
+/** A file system in memory, so that tests do not wait for a disk. */
 const memory = "/dev/shm";
 /** Each member of a lab's etcd reserves 130 MB. */
 const roomInMemory = 4 * 1024 ** 3;
 
-/** `TMPDIR` is one of the two others: the usual one at the start of every file (each-file.ts), the disk's where a test asks for it. */
+/**
+ * `TMPDIR` equals one of the other two: the usual directory at the start of each file (each-file.ts), or the disk's after
+ * `useDisk`.
+ */
 const variables = ["TMPDIR", "PERENNIAL_TEST_FOLDER", "PERENNIAL_TEST_DISK"] as const;
 
-/** Makes the folders and points the variables to them, which workers inherit; what it returns removes them, or throws. */
+/** Creates the directories and sets the variables, which workers inherit. Returns a function that removes them, or throws. */
 export function setup(): () => void {
   const outer = variables.map((name) => [name, process.env[name]] as const);
   const disk = tmpdir().length > longestBase ? "/tmp" : tmpdir();
-  // Whoever names a folder wants that one.
+  // Respect an explicit TMPDIR.
   const isInMemory = process.env["TMPDIR"] === undefined && hasRoom();
   const onDisk = newFolder(disk);
   const usual = isInMemory ? newFolder(memory) : onDisk;
-  // Who has taken which keys of the stock (quick-keys.cjs): once for both.
+  // Records which keys of the stock are taken (quick-keys.cjs). Both directories share it.
   mkdirSync(join(usual, "keys"));
   chmodSync(join(usual, "keys"), 0o1777);
   if (isInMemory) symlinkSync(join(usual, "keys"), join(onDisk, "keys"));
@@ -53,12 +56,12 @@ export function setup(): () => void {
 function newFolder(base: string): string {
   sweep(base);
   const folder = mkdtempSync(join(base, `perennial-${process.pid}-`));
-  // Some tests run programs as nobody, who has to get through.
+  // Some tests run programs as the user nobody, which has to traverse this directory.
   chmodSync(folder, 0o711);
   return folder;
 }
 
-/** Programs are run from there, too: a container's own is small and forbids that. */
+/** Checks that /dev/shm has enough space and allows running programs. In a container it is usually small and mounted noexec. */
 function hasRoom(): boolean {
   try {
     accessSync(memory, constants.W_OK);
@@ -75,7 +78,7 @@ function optionsOf(point: string): readonly string[] {
   return line?.split(" ")[3]?.split(",") ?? [];
 }
 
-/** Removes what runs that were killed have left. What cannot be removed is told and stays: it is not this run's failure. */
+/** Removes the directories of killed runs. One that cannot be removed is only logged, because this run did not cause it. */
 function sweep(base: string): void {
   for (const name of readdirSync(base)) {
     const pid = /^perennial-(\d+)-\w{6}$/.exec(name)?.[1];
@@ -97,9 +100,9 @@ function isGone(pid: number): boolean {
   }
 }
 
-/** Removes a folder with its mounts and immutable files, and says so when there were any. Throws when something stays. */
+/** Removes a directory, including mounts and immutable files, and logs if there were any. Throws if something remains. */
 export function removeFolder(folder: string): void {
-  // Before anything is removed: what is mounted may be bound from elsewhere.
+  // Unmount first, because a bind mount may expose files from elsewhere.
   for (const point of mountsBelow(folder)) {
     console.error(`a test left a mount: ${point}`);
     execFileSync("umount", [point]);
@@ -108,13 +111,13 @@ export function removeFolder(folder: string): void {
     rmSync(folder, { recursive: true, force: true });
   } catch (error) {
     console.error(`a test left what cannot simply be removed: ${String(error)}`);
-    // Its complaints are about links and file systems without attributes; whether it helped, the next line says.
+    // Ignore its errors about symlinks and unsupported file systems. The next line fails if it did not help.
     spawnSync("chattr", ["-R", "-f", "-i", "-a", folder]);
     rmSync(folder, { recursive: true });
   }
 }
 
-/** Mount points in the folder, the innermost first (proc_pid_mountinfo(5): the fifth field, blanks as \040). */
+/** Returns the mount points in the directory, innermost first (proc_pid_mountinfo(5): field 5, with spaces as \040). */
 function mountsBelow(folder: string): readonly string[] {
   return readFileSync("/proc/self/mountinfo", "utf8")
     .split("\n")

@@ -1,5 +1,5 @@
-// RSA keys of 2048 bits for tests, from a stock of primes: each key is another pair of them and takes a millisecond, where one with new
-// primes takes a tenth of a second of a core. The program that is tested goes on to call node:crypto.
+// Supplies 2048-bit RSA keys for tests from a stock of primes. Each key uses a different pair and takes a millisecond, whereas
+// new primes take a tenth of a second of CPU time. The code under test still calls node:crypto.
 "use strict";
 const crypto = require("node:crypto");
 const { existsSync, mkdirSync, readFileSync } = require("node:fs");
@@ -10,12 +10,12 @@ const { promisify } = require("node:util");
 const primeBytes = 128;
 const blockSize = 16;
 const exponent = 65537n;
-/** Where the function that makes new ones is kept meanwhile. */
+/** The property that holds the original `generateKeyPair` while it is replaced. */
 const real = Symbol.for("perennial.generateKeyPair");
 
 /**
- * No two processes take the same pair: who makes the folder of a block in `claims` has its keys. Where that folder cannot be seen, in a
- * lab's room, keys are made anew.
+ * Makes node:crypto take RSA keys from the stock. A process claims a block of pairs by creating a directory in `claims`, so no
+ * two use the same pair. If `claims` is not visible, as in a lab's namespace, keys are generated normally.
  */
 function useStock(claims) {
   if (crypto[real] !== undefined) return;
@@ -27,7 +27,7 @@ function useStock(claims) {
     const privateKey = keyOf(next());
     setImmediate(() => done(null, crypto.createPublicKey(privateKey), privateKey));
   };
-  // node:util makes an object of the two for generateKeyPair alone.
+  // `promisify` returns both keys as an object only for the original generateKeyPair.
   generate[promisify.custom] = (type, options) =>
     new Promise((resolve, reject) => {
       generate(type, options, (error, publicKey, privateKey) =>
@@ -37,7 +37,7 @@ function useStock(claims) {
   replace(generate);
 }
 
-/** For tests of the making itself, until {@link useStock} is called again. */
+/** Restores real key generation, for tests of it, until {@link useStock} is called again. */
 function useNewKeys() {
   if (crypto[real] === undefined) return;
   replace(crypto[real]);
@@ -66,7 +66,7 @@ function primesIn(bytes) {
   );
 }
 
-/** Numbers of pairs that nobody else has. */
+/** Claims an unused block, and returns the indexes of its pairs. */
 function claimed(blocks, claims) {
   for (let tries = 0; tries < 1000; tries += 1) {
     const block = crypto.randomInt(blocks);
@@ -80,7 +80,7 @@ function claimed(blocks, claims) {
   throw new Error("all keys of the stock are taken: it needs more primes");
 }
 
-/** Of all pairs in the order 0 1, 0 2, ... 1 2, 1 3, ... */
+/** Returns the pair of primes at an index, in the order (0, 1), (0, 2), ..., (1, 2), (1, 3), ... */
 function pairAt(place, primes) {
   let rest = place;
   let first = 0;
@@ -91,7 +91,7 @@ function pairAt(place, primes) {
   return [primes[first], primes[first + 1 + rest]];
 }
 
-/** RFC 8017, section 3.2. */
+/** Builds a private key from two primes (RFC 8017, section 3.2). */
 function keyOf([p, q]) {
   const d = inverse(exponent, (p - 1n) * (q - 1n));
   const numbers = { n: p * q, e: exponent, d, p, q, dp: d % (p - 1n), dq: d % (q - 1n), qi: inverse(q, p) };

@@ -1,16 +1,16 @@
-// What shell scripts in tests need not wait for: the disks of the whole machine, and servers that are not there.
+// Replacements for programs that would make shell scripts in tests wait for disks or for absent servers.
 import { mkdtempSync, readFileSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 
 export interface QuickPrograms {
-  /** PATH, with them in front. */
+  /** A PATH that starts with the replacements. */
   readonly path: string;
-  /** How often `sync` was called since this was asked last. */
+  /** Returns how often `sync` has run since the last call. */
   readonly syncs: () => number;
 }
 
-/** A `sync` that only counts: the real one waits for whatever anybody on this machine writes, seconds each time. */
+/** Creates the replacements. `sync` only counts its calls, because the real one waits seconds for all writes on this machine. */
 export function quickPrograms(): QuickPrograms {
   const folder = mkdtempSync(join(tmpdir(), "quick-programs-"));
   const calls = join(folder, "calls");
@@ -29,8 +29,8 @@ export function quickPrograms(): QuickPrograms {
 }
 
 /**
- * Google's SDK has a kubectl that asks the kubeconfig's server for its version before anything else, three seconds long when nobody
- * answers; those that it then starts lie beside it, `kubectl.1.32`. null where kubectl is kubectl.
+ * Finds the real kubectl behind the Google Cloud SDK's wrapper, such as `kubectl.1.32` next to it. The wrapper first queries the
+ * server's version, which takes three seconds if there is no response. Returns null if kubectl is not such a wrapper.
  */
 function plainKubectl(): string | null {
   for (const place of (process.env["PATH"] ?? "").split(delimiter)) {

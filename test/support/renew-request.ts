@@ -1,4 +1,4 @@
-// What `renew` asks for when nobody says anything.
+// The default request of `renew`.
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 
 export const renewRequest: RenewRequest = {

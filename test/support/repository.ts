@@ -1,4 +1,4 @@
-// A repository of its own with the files of this one as they are, committed or not.
+// Creates a separate git repository with the current files of this one, committed or not.
 import { execFileSync } from "node:child_process";
 import { cpSync, existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -6,7 +6,7 @@ import { freshFolder } from "./fixtures.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
-/** Without what the npm that runs the tests tells its children. Where packages come from stays. */
+/** The environment without the variables that the calling npm has set. Registry and proxy settings are kept. */
 export const ownEnvironment = Object.fromEntries(
   Object.entries(process.env).filter(
     ([name]) =>

@@ -1,4 +1,4 @@
-// Three masters as trees with runs that were cut off, and what `check` and `verify` say of runs then.
+// Three control-plane trees with interrupted runs, and the findings that `check` and `verify` report about them.
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,7 +19,7 @@ export type Name = (typeof names)[number];
 export interface Scene {
   readonly file: string;
   readonly roots: Readonly<Record<Name, string>>;
-  /** `--state-dir` of an operator. */
+  /** Returns an operator's `--state-dir`. */
   readonly of: (operator: string) => string;
 }
 
@@ -36,7 +36,7 @@ export function setUp(): Scene {
   return { file, roots, of: (operator) => join(folder, operator) };
 }
 
-/** A renewal that is killed at the seventh file; its run. */
+/** Runs a renewal that is killed after the seventh file, and returns its run ID. */
 async function cutOff(words: readonly string[], state: string): Promise<string> {
   const renew = ["renew", "--yes", "--key-algorithm", "ECDSA-P256", ...words];
   const { signal } = await spawnCli(renew, { PERENNIAL_FAILPOINT: "run.after-swap:7" });
@@ -78,7 +78,7 @@ const ofRuns: ReadonlySet<string> = new Set([
   "left-over-temporary",
 ]);
 
-/** What `verify -f` says of runs. */
+/** Returns the findings about runs that `verify -f` reports. */
 export async function verified({ roots, of }: Scene, operator = "second"): Promise<readonly AnyFinding[]> {
   const session = { ...clusterSession(nodesAt(roots)), stateDirectory: of(operator) };
   const { signal } = new AbortController();
@@ -91,7 +91,7 @@ function nodesAt(roots: Scene["roots"]): Parameters<typeof clusterSession>[0] {
   return names.map((name) => ({ name, root: roots[name] }));
 }
 
-/** The same nodes as `check -f` sees them over SSH: their trees are roots of other machines. */
+/** Checks the nodes as `check -f` does over SSH, treating their trees as the roots of remote machines. */
 export async function checkedOverSsh({ roots, of }: Scene, change?: (place: Place) => Partial<Place>) {
   const places = names.map((name) => farPlace(name, roots[name], change));
   const session = { ...clusterSession(nodesAt(roots)), places, stateDirectory: of("second") };

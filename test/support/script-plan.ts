@@ -1,17 +1,17 @@
-// Plans of throw-away control planes for scripts of `plan --script`.
+// Plans for disposable control planes, to test the scripts of `plan --script`.
 import { planFor as planOf } from "../../src/app/plan/plan.ts";
 import type { BounceStep, ProveLiveStep } from "../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { renewRequest } from "./renew-request.ts";
 import { nodeSession } from "./sessions.ts";
 
-/** As the command line would plan it at this moment, with keys that are made quickly. */
+/** Returns the plan that the command line would create now, with ECDSA keys for speed. */
 export function planFor(root: string, wish: Partial<RenewRequest> = {}): Promise<Plan> {
   const request = { ...renewRequest, keyAlgorithm: "ECDSA-P256", ...wish } as const;
   return planOf(nodeSession(root), { request, at: Date.now() });
 }
 
-/** The plan with a restart of kube-apiserver, and a listener at this port that has to present the new certificate. */
+/** Adds a restart of kube-apiserver to the plan, with a listener on this port that must serve the new certificate. */
 export function withRestart(plan: Plan, port: number): Plan {
   const demand = {
     id: "m1/kube-apiserver:6443",

@@ -1,4 +1,4 @@
-// Scripts of `plan --script`: run by the shells of old and new hosts, killed where a test says.
+// Runs the scripts of `plan --script` with the shells of old and new hosts, and kills them at chosen points.
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -7,7 +7,7 @@ import { runCli } from "./cli.ts";
 import { quickPrograms } from "./quick-programs.ts";
 import { snapshotTree } from "./tree.ts";
 
-/** dash is Debian's sh, busybox that of small hosts, bash in its POSIX mode CentOS's. */
+/** The shells to test. dash is sh on Debian, busybox on minimal hosts, and bash in POSIX mode on CentOS. */
 export const shells = {
   dash: ["/usr/bin/dash"],
   busybox: ["/usr/bin/busybox", "sh"],
@@ -19,7 +19,7 @@ export type ShellName = keyof typeof shells;
 export interface ScriptResult {
   readonly code: number | null;
   readonly signal: string | null;
-  /** Standard output and standard error as they came. */
+  /** Standard output and standard error, interleaved. */
   readonly text: string;
 }
 
@@ -29,14 +29,14 @@ export interface ScriptOptions {
   /** PATH; default is `usualPath`. */
   readonly path?: string;
   readonly environment?: Readonly<Record<string, string>>;
-  /** Told all text so far, whenever there is more. */
+  /** Called with all output so far, whenever more arrives. */
   readonly onText?: (text: string) => void;
 }
 
-/** This process's, with a `sync` that waits for nobody. */
+/** This process's PATH, with a `sync` that returns immediately. */
 export const usualPath = quickPrograms().path;
 
-/** Resolves when the script has ended and nobody holds its output any more. */
+/** Runs a script, and resolves when it has exited and all processes have closed its output. */
 export function runScript(
   script: string,
   words: readonly string[],
@@ -62,7 +62,7 @@ export function runScript(
   });
 }
 
-/** Dies by SIGKILL when this line is in its log: `done m1/swap/...`, `bounced etcd`. */
+/** Returns the script modified to kill itself with SIGKILL after logging this line: `done m1/swap/...`, `bounced etcd`. */
 export function killedAfter(script: string, line: string): string {
   return withText(
     script,
@@ -71,7 +71,7 @@ export function killedAfter(script: string, line: string): string {
   );
 }
 
-/** With other text in a place that there is exactly once: a test that changes nothing would show nothing. */
+/** Replaces `place` in the script. Throws unless it occurs exactly once, because a test that changes nothing proves nothing. */
 export function withText(script: string, place: string, text: string): string {
   const [before, after, ...more] = script.split(place);
   if (before === undefined || after === undefined || more.length > 0)
@@ -79,7 +79,7 @@ export function withText(script: string, place: string, text: string): string {
   return `${before}${text}${after}`;
 }
 
-/** The script's working folder below a root; what is not there when it has not come so far. */
+/** Returns the script's working directory below a root, or a nonexistent path if the script has not created it. */
 export function workOf(root: string): string {
   const state = join(root, "var/lib/perennial");
   const folder = existsSync(state)
@@ -88,12 +88,12 @@ export function workOf(root: string): string {
   return join(state, folder ?? "none");
 }
 
-/** Names of files in the working folder that may hold a key of a new certificate. */
+/** Returns the names of the files in the working directory that may contain a new private key. */
 export function keysLeft(root: string): readonly string[] {
   return readdirSync(workOf(root)).filter((name) => /\.key$|\.like$|^new-\d+$|^read$/.test(name));
 }
 
-/** What `check` finds below a root from warning up; with names, only of these certificates. */
+/** Returns the findings of `check` with severity warning or higher, optionally only for the named certificates. */
 export async function faultsOf(root: string, names: readonly string[] = []): Promise<readonly string[]> {
   const { out } = await runCli(["check", "--root", root, "-o", "json"]);
   const { findings } = JSON.parse(out) as {
@@ -105,7 +105,7 @@ export async function faultsOf(root: string, names: readonly string[] = []): Pro
     .map(({ code, slot }) => `${slot} ${code}`);
 }
 
-/** The tree with modes, owners and links, without what is in its files. */
+/** Returns the tree with modes, owners and links, but without file contents. */
 export function shapesOf(root: string): Readonly<Record<string, string>> {
   const shapes = Object.entries(snapshotTree(root)).map(([path, text]) => [
     path,

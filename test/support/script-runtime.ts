@@ -1,4 +1,4 @@
-// A crictl that knows one container, and the API server in it, for scripts of `plan --script`.
+// A fake crictl with one container, and a fake API server in it, for testing the scripts of `plan --script`.
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -16,22 +16,22 @@ esac
 `;
 
 export interface FakeRuntime {
-  /** For the front of PATH. */
+  /** The directory to put first in PATH. */
   readonly folder: string;
-  /** Below another root nothing else says where its runtime is. */
+  /** The variables that select the runtime, which a script cannot find otherwise below another root. */
   readonly environment: Readonly<Record<string, string>>;
   readonly port: number;
-  /** Words of crictl, in order. */
+  /** Returns the arguments of each crictl call, in order. */
   readonly calls: () => readonly string[];
-  /** `METHOD path`, in order. */
+  /** The API requests received, as `METHOD path`, in order. */
   readonly asked: readonly string[];
   readonly close: () => void;
 }
 
-/** Presents the API server's certificate below `root` as it was until crictl stops the container, as it is from then on. */
+/** Starts the fakes. The server uses the certificate below `root`, and reloads it only after crictl stops the container. */
 export async function startFakeRuntime(
   root: string,
-  /** What a question without a certificate is answered with. */
+  /** `anonymous` is the HTTP status for requests without a client certificate. */
   { anonymous = 200 }: { readonly anonymous?: number } = {},
 ): Promise<FakeRuntime> {
   const folder = mkdtempSync(join(tmpdir(), "fake-runtime-"));

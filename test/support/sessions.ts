@@ -1,4 +1,4 @@
-// Sessions over trees of files, as the command line opens them.
+// Opens sessions on file trees, as the command line does.
 import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -16,12 +16,12 @@ const options: SessionOptions = {
   isMachineClock: false,
 };
 
-/** A lone node, with its runs below its own root. */
+/** Opens a session on a single node, whose runs are stored below its own root. */
 export function nodeSession(root: string, change: Partial<SessionOptions> = {}): Session {
   return openNode(root, { ...options, ...change });
 }
 
-/** Trees as the nodes of a cluster, the operator's part in a fresh folder. */
+/** Opens a session with trees as the nodes of a cluster, and the operator's state in a fresh directory. */
 export function clusterSession(
   nodes: readonly { readonly name: string; readonly root: string; readonly roles?: readonly NodeRole[] }[],
   change: Partial<Pick<Session, "environment">> & { readonly name?: string } = {},
@@ -41,7 +41,7 @@ export function clusterSession(
   return { ...options, cluster, places, stateDirectory, environment };
 }
 
-/** A tree that looks like the root of another machine; `change` gets the place as it would be. */
+/** Returns a place that treats a tree as the root of a remote machine. `change` receives that place and returns overrides. */
 export function farPlace(
   name: string,
   root: string,
@@ -59,7 +59,7 @@ export function farPlace(
   return { ...place, ...change(place) };
 }
 
-/** Nothing runs in trees: without a way to processes they only have to look like nodes. */
+/** Marks the session's places as live nodes, although no process runs in a tree. */
 export function asDialled(session: Session): Session {
   return { ...session, places: session.places.map((place) => ({ ...place, isDialled: true })) };
 }

@@ -1,4 +1,4 @@
-// A real sshd on a free port of 127.0.0.1 with keys, settings and known hosts of its own; nobody's ~/.ssh is read or written.
+// Runs a real sshd on a free port of 127.0.0.1, with its own keys, settings and known hosts. No user's ~/.ssh is read or written.
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
@@ -12,9 +12,9 @@ export interface SshdOptions {
   /** Lines of ssh_config for the alias, before the usual ones. */
   readonly clientSettings?: readonly string[];
   readonly banner?: string;
-  /** Root's, for this sshd only: it gets an /etc/shadow of its own. Needs "ssh-passwords". */
+  /** Root's password, for this sshd only, which gets a private /etc/shadow. Needs "ssh-passwords". */
   readonly password?: string;
-  /** Text of ~/.ssh/rc's place: runs before the command and may print whatever it likes. POSIX sh, on one line. */
+  /** One line of POSIX sh that runs before the command and may print anything, like ~/.ssh/rc. */
   readonly prelude?: string;
   /** Whether the client knows the host key, knows another one, or none; default "known". */
   readonly hostKey?: "known" | "unknown" | "other";
@@ -23,14 +23,14 @@ export interface SshdOptions {
 export interface Sshd {
   readonly port: number;
   readonly alias: string;
-  /** For `ssh -F`. */
+  /** The configuration file for `ssh -F`. */
   readonly config: string;
   readonly folder: string;
   readonly fingerprint: string;
   readonly knownHosts: string;
-  /** What sshd logged. */
+  /** Returns sshd's log. */
   log(): string;
-  /** Ends what serves connections, as a crash of the machine would: SIGKILL. */
+  /** Kills the processes of all connections with SIGKILL, to simulate a crash of the machine. */
   killConnections(): void;
   stop(): Promise<void>;
 }
@@ -75,13 +75,13 @@ function writeConfig(folder: string, port: number, options: SshdOptions): string
     `AuthorizedKeysFile ${at("user.pub")}`,
     `PidFile ${at("pid")}`,
     "UsePAM no",
-    // The default takes a tenth of a second of a core for each connection.
+    // The default algorithm takes a tenth of a second of CPU time for each connection.
     "KexAlgorithms curve25519-sha256",
     ...(options.banner === undefined ? [] : [`Banner ${at("banner")}`]),
     "StrictModes no",
     "PermitRootLogin yes",
     "PrintMotd no",
-    // bash then reads no ~/.bashrc: whoever runs the tests has one of some length.
+    // Keeps bash from reading the user's ~/.bashrc, which may be slow.
     "SetEnv SHLVL=1",
     "LogLevel VERBOSE",
     "MaxStartups 100",
@@ -144,7 +144,7 @@ function freePort(): Promise<number> {
   });
 }
 
-/** Direct children first, theirs after them. */
+/** Returns all descendants of a process, direct children first. */
 function childrenOf(pid: number): readonly number[] {
   const list = `/proc/${pid}/task/${pid}/children`;
   if (!existsSync(list)) return [];

@@ -1,5 +1,6 @@
-// A real systemd and journald as PID 1 of namespaces of their own, with a test's folder as their root.
-// Of this machine they see programs, read-only; they have no unit but the test's, no devices, no way out, and no right to set the clock.
+// Runs a real systemd and journald in new namespaces, with systemd as PID 1 and a test's directory as the root. They see this
+// machine's programs read-only, and have only the test's units, no devices, no external network and no permission to set the
+// clock.
 import { spawn, spawnSync } from "node:child_process";
 import {
   existsSync,
@@ -47,17 +48,17 @@ const units = {
 
 export interface Machine {
   readonly root: string;
-  /** Writes a file by the path that it has there. */
+  /** Writes a file, given its path inside the machine. */
   readonly put: (path: string, text: string, mode?: number) => void;
   readonly sh: (command: string) => Promise<CliResult>;
-  /** What a command prints that has to succeed. */
+  /** Runs a command that must succeed, and returns its output. */
   readonly must: (command: string) => Promise<string>;
-  /** On a terminal, after the journal has all that was said. A command that opens a pager fails the test. */
+  /** Runs a command on a terminal, after the journal has been synced. A command that opens a pager fails the test. */
   readonly shell: (command: string) => Promise<CliResult>;
   readonly stop: () => Promise<void>;
 }
 
-/** `folders` of this machine are seen there as well. */
+/** Boots the machine. `folders` are directories of this machine that are also visible in it. */
 export async function bootMachine(root: string, folders: readonly string[] = []): Promise<Machine> {
   const put = (path: string, text: string, mode = 0o644): void => {
     mkdirSync(dirname(join(root, path)), { recursive: true });
@@ -74,7 +75,7 @@ export async function bootMachine(root: string, folders: readonly string[] = [])
   put("/own/node", '#!/bin/sh\nexec /opt/node/bin/node "$@"', 0o755);
   put("/own/perennial", `#!/bin/sh\nexec node /opt/perennial/start.cjs "$@"`, 0o755);
   put("/own/pager", "#!/bin/sh\necho A PAGER WAITS; cat", 0o755);
-  // Below /opt every user and a unit without /home and /tmp can read them.
+  // Install below /opt, which every user can read, even in a unit without access to /home and /tmp.
   spawnSync(
     "sh",
     ["-ec", 'mkdir -p opt/node; cp -r "$0" opt/perennial; chmod -R a+rX opt', dirname(builtCli())],
@@ -136,7 +137,7 @@ export async function bootMachine(root: string, folders: readonly string[] = [])
     return { ...result, out: result.out.replaceAll("\r", "") };
   };
   try {
-    // Nothing is typed before systemd runs: until then the root is this machine's.
+    // Run no command before systemd has started: until then, the root is still this machine's.
     const hasBegun = (): boolean => existsSync(join(cgroup, "system.slice/systemd-journald.service"));
     await vi.waitUntil(() => child.exitCode !== null || hasBegun(), 60_000);
     if (child.exitCode !== null) throw new Error(`systemd has ended: ${(await ended).err}`);

@@ -1,4 +1,4 @@
-// What tests of the engine ask of the tiny cluster's files.
+// Checks on the files of the tiny cluster, for tests of the engine.
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import { parseCertificate, type Certificate } from "../../src/core/pki/certificate.ts";
 import { readPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
@@ -19,7 +19,7 @@ export function certificateAt(world: MemoryWorld, path: string): Certificate {
   return parseCertificate(block!.der);
 }
 
-/** Paths of certificates whose key does not match, kubeconfigs included. */
+/** Returns the paths of the certificates and kubeconfigs whose key does not match. */
 export function mismatches(world: MemoryWorld): readonly string[] {
   const files = pairs.flatMap(([certificate, key]) => {
     const { spkiDer } = readPrivateKey(world.files.get(key)!.bytes);
@@ -34,7 +34,7 @@ export function mismatches(world: MemoryWorld): readonly string[] {
   return [...files, ...kubeconfigs];
 }
 
-/** Files of the state directory, before-images aside, that hold bytes of any private key old or new. */
+/** Returns the files in the state directory, except backups, that contain any old or new private key. */
 export function leaks(world: MemoryWorld): readonly string[] {
   const secrets = ["PRIVATE KEY", ...[...oldKeys(), ...world.generated].flatMap(secretsOf)];
   return [...world.state].flatMap(([name, bytes]) => {
@@ -49,7 +49,7 @@ function secretsOf({ keyObject }: PrivateKey): readonly string[] {
     keyObject.export({ type: "pkcs8", format: "der" }),
     keyObject.export({ type: "sec1", format: "der" }),
   ];
-  // Base64 of any part of the DER is cut at other places: the middle is what survives wrapping.
+  // Include a prefix of the base64 that is shorter than a PEM line, so that a line-wrapped key is found too.
   return [
     jwk.d!,
     ...ders.flatMap((der) => [

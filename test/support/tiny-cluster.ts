@@ -1,4 +1,5 @@
-// A control plane of one node small enough for thousands of runs: two authorities, pairs, a kept key, a combined file, kubeconfigs.
+// A one-node control plane that is small enough for thousands of runs: two CAs, pairs, a kept key, a combined file and
+// kubeconfigs.
 import { fileAddress, formatAddress } from "../../src/core/model/address.ts";
 import type { Guard, Plan, Step, StageStep } from "../../src/core/model/plan.ts";
 import type { IssueStep, Template } from "../../src/core/model/making-step.ts";
@@ -120,7 +121,9 @@ function text(...parts: readonly (string | Uint8Array)[]): Uint8Array {
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
-/** As kubectl writes it, but for the comment: what only the YAML library reads would take a tenth of each run. */
+/**
+ * Returns a kubeconfig in kubectl's layout, plus a comment. A layout that needs the YAML library would take a tenth of each run.
+ */
 export function kubeconfig(der: Uint8Array, key: PrivateKey): Uint8Array {
   return text(`apiVersion: v1
 kind: Config
@@ -205,7 +208,7 @@ export function installTinyCluster(world: MemoryWorld): void {
   });
 }
 
-/** The private keys the node starts with. */
+/** Returns the node's initial private keys. */
 export function oldKeys(): readonly PrivateKey[] {
   const { authorities, leafs } = material();
   return [...Object.values(authorities), ...Object.values(leafs)].map(({ key }) => key);
@@ -261,7 +264,7 @@ const phase = (id: Plan["phases"][number]["id"], steps: readonly Step[]): Plan["
   nodes: [{ node: "m1", steps }],
 });
 
-/** A plan that renews everything, made from what the world holds now. */
+/** Returns a plan that renews everything, based on the world's current files. */
 export function planFor(world: MemoryWorld): Plan {
   const issue = [
     issueStep("apiserver", pem(paths.apiserver, paths.apiserverKey)),

@@ -1,4 +1,4 @@
-// The tiny cluster as it runs: kubelet, etcd, API server and scheduler, and a plan that restarts and proves them.
+// The tiny cluster with a running kubelet, etcd, API server and scheduler, and a plan that restarts and verifies them.
 import type { Endpoint, HealthCheck } from "../../src/core/model/live.ts";
 import type { BounceStep, EtcdAccess, ServedDemand } from "../../src/core/model/live-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
@@ -10,7 +10,7 @@ import { address, installTinyCluster, paths, planFor, sealed } from "./tiny-clus
 export const consumers = ["kubelet", "etcd", "kube-apiserver", "kube-scheduler"] as const;
 export type Consumer = (typeof consumers)[number];
 
-/** A node that runs, the plan to renew it, and its tree of before. */
+/** A running node, the plan to renew it, and its initial tree. */
 export interface LiveScene {
   readonly world: MemoryWorld;
   readonly live: MemoryLive;
@@ -24,7 +24,7 @@ export interface SceneOptions {
   readonly client?: string;
 }
 
-/** All certificates ended a day ago, unless they are looked at ten days before. */
+/** Creates the scene. All certificates expired a day ago; with `expired: false`, the clock is set ten days earlier. */
 export function liveScene({ expired = true, client }: SceneOptions = {}): LiveScene {
   const world = new MemoryWorld();
   if (!expired) world.now = startOfTime - 10 * 86_400_000;
@@ -33,7 +33,7 @@ export function liveScene({ expired = true, client }: SceneOptions = {}): LiveSc
   return { world, live, plan: livePlanFor(world, client), before: world.tree() };
 }
 
-/** etcd reads its files at every handshake, the others at their start. */
+/** Starts the node's processes. etcd reloads its files at every handshake, and the others read them only at start-up. */
 export function startTinyNode(world: MemoryWorld, client?: string): MemoryLive {
   const live = new MemoryLive(world, [
     { name: "kubelet", returns: false, files: [paths.node], port: null, healthPort: 10248 },
@@ -127,7 +127,7 @@ function clientBounce(world: MemoryWorld, name: string): BounceStep {
   };
 }
 
-/** The tiny plan between a snapshot and the proof from what runs. */
+/** Returns the tiny plan with a snapshot before it, and restarts and live verification after it. */
 export function livePlanFor(world: MemoryWorld, client?: string): Plan {
   const { digest: _, ...plan } = planFor(world);
   const access = accessOf(world);

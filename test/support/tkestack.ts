@@ -1,12 +1,12 @@
-// What TKEStack leaves on a node that kubeadm has set up: laid over a tree of the fixtures.
-// After tkestack/tke pkg/platform/provider/baremetal at v1.3.0: phases/kubeconfig, cluster/manifests.go, constants/constants.go.
+// Adds to a kubeadm fixture the files that TKEStack leaves on a node.
+// Based on tkestack/tke v1.3.0, pkg/platform/provider/baremetal: phases/kubeconfig, cluster/manifests.go, constants/constants.go.
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 export interface TkestackOptions {
   /** `global`, or the name of a standalone cluster. */
   readonly cluster: string;
-  /** The configuration as platforms before 1.2.5 write it on the first master. */
+  /** Whether to use the configuration that TKEStack before 1.2.5 writes on the first control-plane node. */
   readonly isOld?: boolean;
 }
 

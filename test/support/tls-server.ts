@@ -1,4 +1,4 @@
-// TLS servers on free ports of 127.0.0.1, with certificates of our own making.
+// TLS servers on free ports of 127.0.0.1, with generated certificates.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -13,7 +13,7 @@ import { freshFolder } from "./fixtures.ts";
 
 const closers: (() => Promise<unknown>)[] = [];
 
-/** Ends all servers of this process. */
+/** Closes all servers of this process. */
 export async function closeServers(): Promise<void> {
   for (const close of closers.splice(0)) await close();
 }
@@ -34,7 +34,7 @@ export interface HttpsOptions extends ServerOptions {
   readonly onUpgrade?: (request: IncomingMessage, socket: Duplex) => void;
 }
 
-/** `pair`: null when `options` have certificate and key. */
+/** Starts an HTTPS server. `pair` is null if `options` has the certificate and key. */
 export async function https(
   pair: LabPair | null,
   answer: RequestListener,
@@ -50,7 +50,7 @@ export function http(answer: RequestListener): Promise<Endpoint> {
   return listen(createHttpServer(answer), "http");
 }
 
-/** Takes connections and says nothing, or `byte` again and again. */
+/** Starts a server that accepts connections and sends nothing, or sends `byte` repeatedly. */
 export function silent(byte?: string): Promise<Endpoint> {
   const server = createServer((socket) => {
     socket.on("error", () => {});
@@ -78,7 +78,7 @@ async function listen(server: Server, scheme: Endpoint["scheme"]): Promise<Endpo
   return { scheme, host: "127.0.0.1", port: (server.address() as AddressInfo).port, serverName: null };
 }
 
-/** OpenSSL's server, which demands a client certificate inside the handshake, as Go's does. */
+/** Starts OpenSSL's server, which requires a client certificate during the handshake, as Go's does. */
 export async function mutualTls(
   pair: LabPair,
   version: "tls1_2" | "tls1_3",

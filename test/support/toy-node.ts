@@ -15,7 +15,7 @@ export interface ToyNode {
   /** Holds toy.yaml. */
   readonly folder: string;
   readonly profile: string;
-  /** The serial number of the certificate in the file, and of the one that the server presents. */
+  /** Returns the serial number of the certificate in the file. `served` returns that of the served one. */
   readonly stored: () => string;
   readonly served: () => Promise<string>;
   /** How often the server has been started. */
@@ -23,7 +23,7 @@ export interface ToyNode {
 }
 
 export interface ToyOptions {
-  /** More keys of the consumer. */
+  /** Additional profile keys for the consumer. */
   readonly consumer?: readonly string[];
   readonly mode?: "reloads" | "sick";
 }

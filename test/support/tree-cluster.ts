@@ -1,24 +1,24 @@
-// A cluster file over expired masters that are trees of files, with an operator's own state directory beside them.
+// A cluster file for trees of expired control-plane nodes, with a separate state directory for the operator.
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshFolder } from "./fixtures.ts";
 import { expiredMaster, wholeTree } from "./operator.ts";
 
 export interface TreeCluster {
-  /** In the order of the names. */
+  /** The roots of the nodes, in the order of their names. */
   readonly roots: readonly string[];
-  /** For what the operator has. */
+  /** The directory for the operator's files. */
   readonly folder: string;
-  /** The operator's own part. */
+  /** The operator's state directory. */
   readonly state: string;
-  /** wholeTree of each node, of before. */
+  /** The initial `wholeTree` of each node. */
   readonly before: readonly unknown[];
   readonly trees: () => readonly unknown[];
-  /** A command line over the cluster. */
+  /** Returns the arguments for running a command against the cluster. */
   readonly words: (...words: readonly string[]) => readonly string[];
 }
 
-/** `spoil` is done before `before` is taken. */
+/** Creates the cluster. `spoil` modifies the trees before `before` is recorded. */
 export function treeCluster(
   names: readonly ("m1" | "m2" | "m3")[],
   spoil: (roots: readonly string[]) => void = () => {},

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { lstatSync, readFileSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 
-/** Path -> type, mode, owner, link target and content hash. Folders named in `except` (relative paths) are left out. */
+/** Maps each path to its type, mode, owner, link target and content hash. Skips the relative directories in `except`. */
 export function snapshotTree(
   root: string,
   except: readonly string[] = ["var/lib/perennial"],

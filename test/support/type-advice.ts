@@ -1,4 +1,4 @@
-// Types what a real answer advises. test/cli/advice.test.ts reads the calls of `typeAdvice`, and fails for advice that has none.
+// Runs the commands that real output recommends. test/cli/advice.test.ts fails for any advice that no `typeAdvice` call covers.
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -32,38 +32,41 @@ export type Adviser =
   | `finding ${FindingCode}`
   | `step ${Step["code"]}`
   | `fault ${OtherFault}`
-  // A finding about a control plane in an API.
+  // A finding about a hosted control plane.
   | `hosted ${FindingCode}`
-  // What `diagnose` says beside its one command.
+  // A note that `diagnose` prints next to its command.
   | `note ${Step["code"] | OtherFault | "logs-there"}`
-  // A plan's step by hand, as one script, and its way back.
+  // A plan's manual step, as one script, and its rollback.
   | `${"manual" | "undo"} ${ManualStep["store"]}`;
 
-/** With the heads of the commands, in the order in which they are typed: `error run-unfinished: perennial runs show, perennial resume`. */
+/**
+ * An adviser and the names of its commands, in the order they are run: `error run-unfinished: perennial runs show, perennial
+ * resume`.
+ */
 export type Advice = `${Adviser}: ${string}`;
 
 export type Shell = (command: string) => CliResult | Promise<CliResult>;
 
-/** A call that answers in this process, or what any process has answered with `-o json`. */
+/** A call that runs the command line in this process, or the result of any process that ran with `-o json`. */
 export type Answer = (() => Promise<CliResult>) | CliResult;
 
 export interface Typing {
   /** Default is `localShell()`. */
   readonly shell?: Shell;
-  /** What a person writes into the blanks: `{ FILE: "plan.json" }`. */
+  /** The values for placeholders, such as `{ FILE: "plan.json" }`. */
   readonly fill?: Readonly<Record<string, string>>;
-  /** What the sentence asks for in words, done between the answer and the first command. */
+  /** A manual action that the advice describes in prose. It runs before the first command. */
   readonly first?: () => unknown;
-  /** Chooses among commands of one head that exclude each other. */
+  /** Selects among alternative commands with the same name. */
   readonly only?: RegExp;
-  /** The exit code of a command that shows the fault by failing, by its head. */
+  /** The expected exit codes, by command name, of commands that show a problem by failing. */
   readonly exits?: Readonly<Record<string, number>>;
 }
 
 const blank =
   /(?<![\w$/-])(?:ADDRESS|DIR|FILE|HOST|KEY|LINK|N|NAME|NEW|OTHER|TARGET|TIME|VERSION)\b(?: \.\.\.)?/g;
 
-/** The answer has to have the code and to advise each command, and each has to succeed. Resolves to all that they have printed. */
+/** Asserts that the output has the code and recommends each command, and that each succeeds. Returns their combined output. */
 export async function typeAdvice(advice: Advice, answer: Answer, typing: Typing = {}): Promise<string> {
   const { shell = localShell(), fill = {}, only = /^/, exits = {} } = typing;
   const [, kind = "", code = "", heads = ""] = /^(\S+) (\S+): (.*)$/.exec(advice) ?? [];
@@ -84,7 +87,7 @@ export async function typeAdvice(advice: Advice, answer: Answer, typing: Typing 
         (word: string) => fill[word] ?? expect.fail(`${word} in ${command}`),
       );
       const { code: exit, out, err } = await shell(filled);
-      // 3 is attention: it was done, and there is something to say.
+      // Exit code 3 means that the command completed, but something needs attention.
       const good = head in exits ? [exits[head]] : /(?:^| )perennial(?: |$)/.test(filled) ? [0, 3] : [0];
       expect(good, `${filled}\n${out.slice(-1500)}${err}\nafter ${told}`).toContain(exit);
       said += out + err;
@@ -104,7 +107,9 @@ const errorAdvisers = [
   storeAdvisers,
 ];
 
-/** Text names no codes: the sentences of the code are overheard as they are made, and count where they are printed. */
+/**
+ * Returns the advice lines for a code. Text output has no codes, so this spies on the code's messages and keeps the printed ones.
+ */
 async function linesOf(kind: string, code: string, answer: Answer) {
   const sentences: Readonly<Record<string, readonly [object, string]>> = {
     error: [errorAdvisers.find((table) => code in table) ?? {}, code],
@@ -142,7 +147,7 @@ async function linesOf(kind: string, code: string, answer: Answer) {
 function linesInJson(kind: string, code: string, { out, err }: CliResult): readonly string[] {
   if (kind === "error" || kind === "refusal")
     return new RegExp(`"code": ?"${code}"`).test(out) ? (err.match(/(?<=^hint: ).*/gm) ?? []) : [];
-  // A plan in JSON has no advice, so this answer is its text.
+  // A plan in JSON has no advice, so this result is text output.
   if (kind === "notice") return out.match(/(?<=^ +-> ).*/gm) ?? [];
   const {
     findings = [],
@@ -165,7 +170,10 @@ function linesInJson(kind: string, code: string, { out, err }: CliResult): reado
   );
 }
 
-/** sh on this machine, in an empty folder. A plain command of the tool runs in this process, and its question gets a yes. */
+/**
+ * Returns a shell that runs sh in an empty directory. A plain Perennial command runs in this process, and its prompt is
+ * confirmed.
+ */
 export function localShell(options: CliOptions = {}): Shell {
   const cwd = freshFolder();
   const shell: Shell = async (command) => {
@@ -176,7 +184,7 @@ export function localShell(options: CliOptions = {}): Shell {
     }
     if (/^perennial(?: [^|&>$]*)?$/.test(command)) {
       const words = (command.match(/(?:'[^']*'|\S)+/g) ?? []).map((word) => word.replaceAll("'", ""));
-      // Going back to what has expired asks for another word than yes.
+      // A rollback to expired certificates prompts for a different word than "yes".
       return runCli([...words.slice(1), ...(words[1] === "rollback" ? ["--yes"] : [])], {
         answer: "yes",
         ...options,
@@ -187,7 +195,7 @@ export function localShell(options: CliOptions = {}): Shell {
         mode: 0o755,
       });
     const env = { PATH: `${cwd}:${process.env["PATH"]}`, HOME: cwd, LANG: "C", ...options.environment };
-    // Detached, it has no terminal to ask on.
+    // A detached process has no terminal to prompt on.
     const child = spawn("sh", ["-c", command], { cwd, env, detached: true });
     child.stdin.end(options.input);
     return finished(child);

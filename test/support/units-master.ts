@@ -1,5 +1,5 @@
-// A master whose processes systemd runs, as kubeasz sets it up: one CA for everything, one pair of the API server in three roles, tokens signed with
-// the CA's key, the scheduler's login named by its file of configuration.
+// A control-plane node whose processes systemd runs, as kubeasz sets it up. It has one CA for everything and one API server pair
+// in three roles. Tokens are signed with the CA key, and the scheduler's configuration file names its kubeconfig.
 // Sources: easzlab/kubeasz roles/*/templates.
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -8,12 +8,12 @@ import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from ".
 import { day, issuedAt } from "./control-plane.ts";
 
 export interface UnitsMaster {
-  /** An empty folder. */
+  /** An empty directory. */
   readonly root: string;
-  /** Where the programs are, as the node sees it. */
+  /** The directory of the programs, as a path on the node. */
   readonly programs: string;
   readonly ports: { readonly api: number; readonly client: number; readonly peer: number };
-  /** Of the leafs. */
+  /** The expiry date of the leaf certificates. */
   readonly notAfter: number;
   readonly lifeDays: number;
 }

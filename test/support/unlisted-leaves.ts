@@ -14,7 +14,7 @@ import { runCli } from "./cli.ts";
 import { authorityIn, day, pki, today } from "./control-plane.ts";
 import { freshFolder } from "./fixtures.ts";
 
-/** A lifetime of 400 days that ended five days ago. */
+/** A validity of 400 days that expired five days ago. */
 export const expired = { notBefore: today - 405 * day, notAfter: today - 5 * day };
 
 export function put(root: string, path: string, content: string | Uint8Array): void {
@@ -135,7 +135,7 @@ export function expiredServer(authority: LabPair): Promise<LabPair> {
   return expiredClient(authority, { commonName: "m1@1700000000", usages: ["serverAuth"], sans });
 }
 
-/** The kubelet signs with a CA that it discards, and stores both certificates. */
+/** Adds a self-signed kubelet certificate. The kubelet signs it with a CA whose key it discards, and stores both certificates. */
 export async function addSelfSignedKubelet(root: string): Promise<void> {
   const authority = await makeAuthority("m1-ca@1700000000", "ECDSA-P256", expired);
   const pair = await expiredServer(authority);

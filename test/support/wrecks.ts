@@ -1,4 +1,4 @@
-// What SIGKILL would leave of a tree at many failpoints, from one process instead of one for each.
+// Produces the trees that SIGKILL would leave at many failpoints, with one process instead of one per failpoint.
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -9,13 +9,13 @@ import { freshFolder } from "./fixtures.ts";
 import { copyOf } from "./operator.ts";
 
 export interface Wrecks {
-  /** The process that went on to its end; it has said all that a killed one could have. */
+  /** The result of the process, which ran to completion. Its output includes everything that a killed one could have printed. */
   readonly whole: ProcessResult;
-  /** A tree of its own, as a kill at this failpoint leaves it. Throws where the process did not come by. */
+  /** Returns a separate tree as a kill at this failpoint would leave it. Throws if the process did not reach the failpoint. */
   readonly at: (failpoint: string) => string;
 }
 
-/** Runs one command on the tree, and copies that at each of the failpoints, `NAME` or `NAME:COUNT`. */
+/** Runs one command on the tree, and copies the tree at each failpoint, `NAME` or `NAME:COUNT`. */
 export async function wrecksOf(
   root: string,
   points: readonly string[],
@@ -44,7 +44,7 @@ function copyingCli(): Promise<string> {
   return known;
 }
 
-/** The command line with the failpoints of copying-world.ts. */
+/** Bundles the command line with the failpoints of copying-world.ts. */
 async function makeCopyingCli(): Promise<string> {
   const outfile = join(freshFolder(), "perennial.cjs");
   const path = resolve(import.meta.dirname, "copying-world.ts");
