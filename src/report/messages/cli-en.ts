@@ -1,10 +1,10 @@
-// The command line's own words in English: questions, closing lines, and its help.
+// English: the command line's prompts, summaries and help.
 import type { Texts } from "./types.ts";
 import { cliHelpEn } from "./cli-help-en.ts";
 import { cliLabEn } from "./cli-lab-en.ts";
 import { formatDate } from "../time.ts";
 
-/** The commands are whole, as they are typed. */
+/** The values in the comments of a Job manifest. Commands are complete and ready to type. */
 interface JobWords {
   readonly job: string;
   readonly image: string;
@@ -102,7 +102,7 @@ export const cliEn = {
   leftOutPlan: (command: string) => `make a new plan: ${command}`,
   scriptSaved: (path: string, { check, apply }: Texts<"check" | "apply">) =>
     `Script saved to ${path}; on the node: ${check}, then ${apply}`,
-  /** `nodes`: how many answered or were asked in vain. */
+  /** `nodes` includes the nodes that could not be reached. */
   bundled: (path: string, nodes: number, extract: string) =>
     `${path} holds the facts of ${nodes} ${nodes === 1 ? "node" : "nodes"} and what check, verify, plan and runs say: names, addresses and certificates, no private key and no password. To look at it first: ${extract}\n`,
   planSaved: (path: string, digest: string) => `Plan saved to ${path}, digest ${digest}`,
@@ -131,7 +131,7 @@ export const cliEn = {
     `These still hold the old certificates in memory until they are restarted: ${names}`,
   skipped: (nodes: string, renew: string) =>
     `Not reached and not renewed: ${nodes}. Once they can be reached: ${renew}`,
-  /** `restarted`: null when only files were put back; `verify`: null when what runs was looked at. */
+  /** `restarted` is null if only files were restored. `verify` is null if the running processes were already checked. */
   rolledBack: (run: string, restarted: readonly string[] | null, verify: string | null) =>
     restarted === null
       ? `Run ${run} is undone: every file is as it was before it. What was restarted since holds its certificates in memory until it is restarted again.`
@@ -158,14 +158,14 @@ export const cliEn = {
   closedWithout: (nodes: readonly string[], resume: string) =>
     `Staged files, keys among them, may be left on ${nodes.join(", ")}. When such a node answers again, this tells it of the end: ${resume}`,
   pruned: (count: number) => `${count} ${count === 1 ? "run" : "runs"} forgotten.`,
-  /** What each is for. */
+  /** A short description of each profile. */
   profiles: {
     kubeadm: "control planes that kubeadm has made",
     tkestack: "global and standalone clusters of TKEStack, from 1.2.5 on",
   } as Readonly<Record<string, string>>,
   profileOwned: ": listed, never written; renewed in its own way",
   profileOk: (id: string) => `profile ${id}: no fault found`,
-  /** As the late texts of en.ts. */
+  /** A getter, so that the `check` bundle can load these messages lazily, as in en.ts. */
   get lab() {
     return cliLabEn;
   },

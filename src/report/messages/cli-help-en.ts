@@ -1,4 +1,4 @@
-// What `--help` says in English: commands, arguments, options.
+// English: the `--help` text for commands, arguments and options.
 
 export const cliHelpEn = {
   tool: "Keeps the certificates of Kubernetes control planes alive.",

@@ -1,4 +1,4 @@
-// What `--help` says in Simplified Chinese.
+// Chinese: the `--help` text for commands, arguments and options.
 import type { cliHelpEn } from "./cli-help-en.ts";
 
 export const cliHelpZh: typeof cliHelpEn = {

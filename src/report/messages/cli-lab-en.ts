@@ -1,7 +1,7 @@
-// What a lab says in English.
+// English: the messages of `perennial lab`.
 import { formatDate } from "../time.ts";
 
-/** What the hosts of a lab are together. */
+/** The overall status of a lab's cluster. */
 export interface LabTogether {
   readonly members: number;
   readonly healthy: number;

@@ -1,4 +1,4 @@
-// 中文：lab 的文字。
+// Chinese: the messages of `perennial lab`.
 import { formatDateIso } from "../time.ts";
 import type { cliLabEn } from "./cli-lab-en.ts";
 

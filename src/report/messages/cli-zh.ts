@@ -1,4 +1,4 @@
-// The command line's own words in Simplified Chinese.
+// Chinese: the command line's prompts, summaries and help.
 import { cliHelpZh } from "./cli-help-zh.ts";
 import { cliLabZh } from "./cli-lab-zh.ts";
 import { formatDateIso } from "../time.ts";

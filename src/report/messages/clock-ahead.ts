@@ -1,4 +1,4 @@
-// What speaks for a clock that is far ahead, in both languages: a finding, an evidence and a notice say the same.
+// English and Chinese: the evidence that a clock is far ahead. Findings, diagnoses and notices share this text.
 import type { FindingParams } from "../../core/model/finding.ts";
 import { formatDate, formatDateIso, spanEn, spanZh } from "../time.ts";
 

@@ -1,4 +1,4 @@
-// English: what `diagnose` says. Apart from the other sentences, so that `check` does not load them.
+// English: the messages of `diagnose`. They are kept separate, so that `check` does not load them.
 import type {
   CauseCode,
   Certainty,
@@ -20,7 +20,7 @@ import { outageMessages } from "./outage.ts";
 import { ownerTitlesEn } from "./diagnose-owners.ts";
 import { stepNotesEn } from "./diagnose-steps-en.ts";
 
-/** What a cause's sentence may use beside its subject. */
+/** The fields of a diagnosis that the message for a cause can use, in addition to its subject. */
 export type CauseView = Pick<Diagnosis, "refusal" | "service" | "unread">;
 
 export type EvidenceMessages = {
@@ -155,7 +155,7 @@ const unreadForms: Readonly<Record<string, string>> = {
   "utf-32": "text in UTF-32",
 };
 
-/** The same cause when the facts rule it out. */
+/** The message for a cause that the facts rule out. */
 const ruledOut: Partial<Readonly<Record<CauseCode, string>>> = {
   "certificate-expired": "an expired file: no stored certificate that this can be about has ended",
   "certificate-not-yet-valid": "a certificate of the future: every stored one has begun",
@@ -275,7 +275,7 @@ const spares: Readonly<Record<SparedCode, string>> = {
   now: "everything, today",
 };
 
-/** At most four names, then how many more. */
+/** Lists at most four names, followed by the number of the remaining ones. */
 function shortList(names: readonly string[]): string {
   const shown = names.slice(0, 4).join(", ");
   return names.length > 4 ? `${shown} and ${names.length - 4} more` : shown;

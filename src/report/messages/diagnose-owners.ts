@@ -4,7 +4,7 @@ import type { Attribution } from "../../core/model/attribution.ts";
 interface Worded {
   /** The title of the cause. */
   readonly title: string;
-  /** Why the certificate is rejected; null if the line does not say. */
+  /** Why the certificate is rejected, or null if the log line gives no reason. */
   readonly reason: string | null;
 }
 

@@ -1,4 +1,4 @@
-// English: what the one command of `diagnose` does, said in the line above it.
+// English: the description printed above the command that `diagnose` recommends.
 import { faultNotesEn } from "./other-faults.ts";
 import type { Step } from "../../core/model/diagnosis.ts";
 

@@ -1,4 +1,4 @@
-// 中文：diagnose 最后那条命令是做什么的，写在命令的上一行。
+// Chinese: the description printed above the command that `diagnose` recommends.
 import { faultNotesZh } from "./other-faults.ts";
 import type { StepNotes } from "./diagnose-steps-en.ts";
 

@@ -1,4 +1,4 @@
-// 中文：diagnose 的全部句子。
+// Chinese: the messages of `diagnose`.
 import type { Refusal, Service } from "../../core/model/diagnosis.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { formatDateIso, spanZh } from "../time.ts";

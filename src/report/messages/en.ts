@@ -1,4 +1,4 @@
-// English.
+// The English message catalog.
 import { check } from "./en/check.ts";
 import { copies } from "./en/copies.ts";
 import { errors } from "./en/errors.ts";
@@ -15,7 +15,7 @@ import { stages } from "./en/stages.ts";
 import { phases, steps } from "./en/steps.ts";
 import { reasonWords } from "./en/details.ts";
 
-/** Read at the first word of them: `check` has none, and its bundle leaves them to a file of their own (scripts/bundle.mjs). */
+/** All English messages. Those behind getters load on first use, because the `check` bundle omits them (scripts/bundle.mjs). */
 export const en = {
   check,
   errors,

@@ -3,7 +3,7 @@ import type { Explanation, ExplanationCode, Holder } from "../../core/model/expl
 import { formatDate, spanEn } from "../time.ts";
 
 export interface Explained {
-  /** Absent where the title of the diagnosis says as much. */
+  /** Absent if the title of the diagnosis already states the cause. */
   readonly cause?: string;
   readonly fix: string;
 }
@@ -65,7 +65,7 @@ const reissue: Readonly<Record<Holder, string>> = {
 
 const clientCa = "the API server's --client-ca-file";
 
-/** Where the other end keeps the CA that it verifies this holder with. */
+/** Where the peer stores the CA that it uses to verify this holder's certificate. */
 const trust: Readonly<Record<Holder, string>> = {
   "api-server": "certificate-authority-data in the client's kubeconfig",
   "etcd-server": "the client's CA file (--etcd-cafile of the API server, --cacert of etcdctl)",

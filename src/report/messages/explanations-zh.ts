@@ -1,4 +1,4 @@
-// 中文：日志行表明的具体原因及其处理办法。
+// Chinese: the specific cause that a log line shows, and its remedy.
 import type { Explanation, Holder } from "../../core/model/explanation.ts";
 import { formatDateIso, spanZh } from "../time.ts";
 import type { ExplanationMessages } from "./explanations-en.ts";

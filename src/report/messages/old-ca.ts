@@ -1,4 +1,4 @@
-// English and Chinese: what still holds the old certificate of the cluster CA after a renewal.
+// English and Chinese: the places that still have the old cluster CA certificate after a renewal.
 import { formatDate, formatDateIso } from "../time.ts";
 import type { FindingMessages } from "./types.ts";
 

@@ -1,4 +1,4 @@
-// What stops a control plane beside certificates, and what the one command looks at, in both languages.
+// English and Chinese: control-plane failures that certificates do not cause, and notes on the recommended command.
 import type { OtherFault } from "../../core/model/diagnosis.ts";
 
 /** English: the cause. */
@@ -19,7 +19,7 @@ export const otherFaultsEn: Readonly<Record<OtherFault, string>> = {
   "handshake-timeout": "a TLS handshake timed out, which points to the network path or an overloaded server",
 };
 
-/** 中文：原因。 */
+/** Chinese: the cause. */
 export const otherFaultsZh: Readonly<Record<OtherFault, string>> = {
   "etcd-full": "etcd 数据库已达到配额，不再接受写入",
   "disk-full": "磁盘已满",
@@ -36,7 +36,7 @@ export const otherFaultsZh: Readonly<Record<OtherFault, string>> = {
   "handshake-timeout": "TLS 握手超时，通常是网络路径问题或服务器过载",
 };
 
-/** English: what the command shows, and what heals. */
+/** English: what the command shows, and how to fix the problem. */
 export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
   "etcd-full":
     "on a master: gives up old revisions, returns their space and lets etcd write again; if it is full again soon, look for what fills it, or raise --quota-backend-bytes",
@@ -58,7 +58,7 @@ export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
     "where the client runs: shows each interface's MTU, which for the pod network must leave room for encapsulation; if it does, check proxies and the server's load",
 };
 
-/** 中文：命令显示什么，如何解决。 */
+/** Chinese: what the command shows, and how to fix the problem. */
 export const faultNotesZh: Readonly<Record<OtherFault, string>> = {
   "etcd-full":
     "在 master 上执行：清理旧版本、释放空间并恢复写入；若很快又满，请查找写入来源，或调大 --quota-backend-bytes",

@@ -1,4 +1,4 @@
-// An API server that is out although the stored certificates are usable, in both languages.
+// English and Chinese: an API server that is unavailable although the stored certificates are usable.
 import type { ApiOutage } from "../../core/model/outage.ts";
 
 type Outage = Pick<ApiOutage, "endpoint" | "state" | "mayUseOldCertificate">;

@@ -1,7 +1,9 @@
-// What a rollback would bring back, and what is down after one, in both languages.
+// English and Chinese: the expired certificates that a rollback would restore, and the components that are down after it.
 import { formatDay, formatDayIso } from "../time.ts";
 
-/** The same word in both: a console in the machine room takes no Chinese. */
+/**
+ * The word that confirms a rollback to expired certificates. It is not translated, because server consoles cannot input Chinese.
+ */
 export const wordForExpired = "expired";
 
 const en = {

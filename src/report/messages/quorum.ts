@@ -1,9 +1,9 @@
-// What is wrong with etcd, for people: one sentence per objection of a gate, in both languages.
+// English and Chinese: problems with etcd, with one message for each objection of a quorum check.
 import { quorumOf } from "../../core/policy/quorum.ts";
 import { type Objection, formatMemberId } from "../../core/model/quorum.ts";
 import type { MessagesOf } from "./types.ts";
 
-/** A learner that has never started has no name. */
+/** Formats a member's name and ID. A learner that has never started has no name. */
 function memberText(name: string, id: string): string {
   return name === "" ? formatMemberId(id) : `${name} (${formatMemberId(id)})`;
 }
@@ -44,7 +44,7 @@ export const objectionsZh: MessagesOf<Objection> = {
     `${o.voters} 个投票成员中只会有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumOf(o.voters)}）`,
 };
 
-/** The same for a cluster that stands as it is: nothing is to be stopped, and there is no plan. */
+/** The objections as the daemon reports them for a cluster's current state, without mentioning a plan or a restart. */
 export const serveEn: MessagesOf<Objection> = {
   ...objectionsEn,
   "member-unknown": (o) => `member ${o.name} (${o.memberId}) is on no node that was asked`,

@@ -1,7 +1,7 @@
-// Nodes that do not report, for people: how many and which, in both languages.
+// English and Chinese: the number and names of nodes that do not report as Ready.
 import type { SilentNode } from "../../core/model/readiness.ts";
 
-/** More names than this say less than their number. */
+/** The maximum number of nodes to list by name. The rest are only counted. */
 const mostNames = 8;
 
 type Why = Readonly<Record<SilentNode["why"], (reason: string) => string>>;
@@ -18,7 +18,7 @@ const whyZh: Why = {
   "no-such-node": () => "apiserver 中没有该节点",
 };
 
-/** `w3 (nothing heard from its kubelet), w7 (not Ready: KubeletNotReady) and 12 more`; empty for none. */
+/** Lists the nodes, as in `w3 (REASON), w7 (REASON) and 12 more`. Returns an empty string if there are none. */
 export function silentEn(silent: readonly SilentNode[]): string {
   const more = silent.length - mostNames;
   const names = silent.slice(0, mostNames).map(({ node, why, reason }) => `${node} (${whyEn[why](reason)})`);

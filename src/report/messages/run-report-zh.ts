@@ -1,4 +1,4 @@
-// 中文：一次运行的报告。
+// Chinese: the report of a run.
 import { flags } from "../flags.ts";
 import { formatDateIso } from "../time.ts";
 import { silentZh } from "./readiness.ts";

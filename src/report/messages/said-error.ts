@@ -1,4 +1,4 @@
-// The sentence of an error inside another sentence.
+// Formats an error's message for use inside another message.
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
 import type { Worded } from "../details.ts";
 import type { ErrorMessages } from "./types.ts";

@@ -1,11 +1,11 @@
-// What a cluster needs, in English.
+// English: the daemon's messages, such as the status of a cluster.
 import type { StandingDetail, StandingReason } from "../serve-words.ts";
 import { localTime } from "../local-time.ts";
 import type { MessagesOf } from "./types.ts";
 
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
 
-/** `now`: times are told as people say them then. */
+/** Returns the messages for status reasons. Times are formatted relative to `now`. */
 const reasons = (now: number): MessagesOf<StandingReason> => {
   const { day, moment, isToday } = localTime(now, "en");
   const when = (at: number): string => `${isToday(at) ? "at" : "on"} ${moment(at)}`;
@@ -130,7 +130,7 @@ export const serveEn = {
     late: (minutes: number) => `no answer within ${minutes} minutes`,
     flood: "the answer has no end",
   },
-  /** Goes into the journal of a run. */
+  /** The reason that is recorded in the journal of a run. */
   reason: (by: string) =>
     `perennial serve, ${by === "perennial" ? "by the cluster's upkeep" : `approved by ${by}`}`,
   history: {
@@ -171,7 +171,7 @@ export const serveEn = {
       resume: (by: string) => `${by} had a run resumed.`,
     },
   },
-  /** Of plans for clusters that do not exist. */
+  /** The phases of plans for simulated clusters. */
   simulated: {
     "back-up": "keep the prior files",
     issue: "make the certificates in memory",
@@ -180,7 +180,7 @@ export const serveEn = {
     "prove-live": "compare what is served with the plan, read etcd, write to the API",
     printed: "Plan of an invented cluster",
   } as Readonly<Record<string, string>>,
-  /** How a cluster is renewed. */
+  /** A cluster's renewal policy. */
   policy: {
     days: (ms: number) => `${Math.round(ms / 86_400_000)} days`,
     share: (share: number) => `${Math.round(share * 100)} % of their lifetime`,
@@ -193,7 +193,7 @@ export const serveEn = {
     oldInMemory: "has the old one in memory",
     old: (at: number, now: number) => `serves the old one, ends ${localTime(now, "en").day(at)}`,
   },
-  /** The answer of the whole page. */
+  /** The headline of the dashboard's overview. */
   overview: {
     none: "No cluster is known yet",
     well: (count: number) => (count === 1 ? "The cluster is well" : `All ${count} clusters are well`),

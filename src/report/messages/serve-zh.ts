@@ -1,4 +1,4 @@
-// What a cluster needs, in Chinese.
+// Chinese: the daemon's messages, such as the status of a cluster.
 import { localTime } from "../local-time.ts";
 import type { serveEn } from "./serve-en.ts";
 

@@ -1,4 +1,4 @@
-// What is not as planned, one file a line: hashes tell people nothing, they are in `-o json`.
+// Lists the files that differ from the plan, one per line. Hashes appear only in `-o json`.
 import type { PlanDifference } from "../../core/model/faults.ts";
 
 const most = 10;
@@ -7,12 +7,12 @@ interface Words {
   readonly change: (difference: PlanDifference) => string;
   readonly separator: string;
   readonly colon?: string;
-  /** Before a single file. */
+  /** The prefix that is used if there is only one file. */
   readonly lead?: string;
   readonly more: (count: number) => string;
 }
 
-/** The first ten files, and how many there are more; a single one on the line that it is said in. */
+/** Formats the first ten files and the number of the remaining ones. A single file continues the current line. */
 export function staleFiles(
   differences: readonly PlanDifference[],
   { change, separator, colon = ": ", lead = " ", more }: Words,

@@ -1,4 +1,4 @@
-// The shape of a language: one sentence for every code. A missing one does not compile.
+// The types of a message catalog. Every code needs a message, so a missing one is a compile error.
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
 import type { RequestFault, StateFault } from "../../core/model/faults.ts";
 import type { MinReady } from "../../core/model/readiness.ts";
@@ -8,13 +8,13 @@ import type { Connective, ReasonTemplate } from "../../core/model/reasons.ts";
 import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
 import type { Worded } from "../details.ts";
 
-/** The parameters of a wording that are all strings. */
+/** Message parameters that are all strings. */
 export type Texts<K extends string> = Readonly<Record<K, string>>;
 
-/** What a finding's sentence may use. Every string in it has been through `safeText`. */
+/** The data available to a finding's message. Every string has been sanitized with `safeText`. */
 export interface FindingView<C extends FindingCode> {
   readonly params: Worded<FindingParams[C]>;
-  /** As in kubeadm's table: `apiserver`. */
+  /** The name as in kubeadm's table, such as `apiserver`. */
   readonly name: string;
   readonly node: string;
   /** The path on the node. */
@@ -27,7 +27,7 @@ export interface FindingView<C extends FindingCode> {
   readonly needsRoot: boolean;
 }
 
-/** Lower-case sentences without a final stop. */
+/** The message for each finding code. Messages start in lower case and have no final period. */
 export type FindingMessages<C extends FindingCode = FindingCode> = {
   readonly [K in C]: (view: FindingView<K>) => string;
 };
@@ -43,10 +43,10 @@ export type ErrorMessages<C extends ErrorCode = ErrorCode> = {
   readonly [K in C]: (params: Worded<ErrorParams[K]>) => string;
 };
 
-/** Why a state directory cannot be used. */
+/** The messages for why a state directory cannot be used. */
 export type StateFaultWords = Readonly<Record<StateFault, (path: string, reason: string) => string>>;
 
-/** Why the daemon refuses a request. */
+/** The messages for why the daemon rejects a request. */
 export type RequestFaultWords = Readonly<Record<RequestFault, (detail: string) => string>>;
 
 export type RefusalMessages = { readonly [K in RefusalCode]: (refusal: Worded<Refusal<K>>) => string };
@@ -56,24 +56,27 @@ export type MessagesOf<U extends { readonly code: string }> = {
   readonly [C in U["code"]]: (value: Worded<Extract<U, { readonly code: C }>>) => string;
 };
 
-/** Of the encrypted archive in a plan: where it goes, for whom, and whose keys leave their nodes for it (null when none leave any). */
+/**
+ * A plan's encrypted archive: its location, its recipients, and the nodes whose keys are copied into it (null if no key leaves
+ * its node).
+ */
 export interface ArchiveWords {
   readonly place: string;
   readonly recipients: string;
   readonly keysOf: { readonly nodes: string; readonly count: number } | null;
 }
 
-/** What has ended: how many certificates on how many nodes, and the first names. */
+/** A summary of expired certificates: their number, the number of affected nodes, and the first names. */
 export interface ExpiredNames {
   readonly count: number;
   readonly nodes: number;
   readonly names: readonly string[];
 }
 
-/** `members`: of an etcd whose others may have expired as well. */
+/** How a plan coordinates its nodes. The `members` variant is for an etcd cluster whose other members may have expired too. */
 export type Together =
   | Pick<Extract<Notice, { readonly code: "members-together" }>, "members" | "authorities">
-  /** Nodes that the plan does without. */
+  /** The unreachable nodes that the plan leaves out. */
   | { readonly away: readonly string[] }
   | "all"
   | "one-by-one"
@@ -81,28 +84,28 @@ export type Together =
   | "own"
   | "same-authority";
 
-/** What the line of a phase may tell: how many steps, where old files are kept, which processes, how many nodes have to report, where archives go. */
+/** The data for a phase's line in a plan: step count, backup directory, processes, required Ready nodes and archive locations. */
 export interface PhaseFacts {
   readonly count: number;
-  /** What is written are Secrets, and no files. */
+  /** Whether the phase writes Secrets instead of files. */
   readonly writesObjects: boolean;
   readonly folder: string;
   readonly processes: string;
   readonly needed: MinReady | undefined;
   readonly archives: string;
-  /** What a proof asks beside the listeners. */
+  /** Whether verification also reads from etcd, in addition to checking the listeners. */
   readonly readsEtcd: boolean;
   readonly writesApi: boolean;
 }
 
-/** `title` heads a section of the runbook, `line` stands in the plan. */
+/** The messages for a phase. `title` is its heading in the runbook, and `line` is its line in the plan. */
 export interface PhaseWords {
   readonly name: string;
   readonly title: string;
   line(facts: PhaseFacts): string;
 }
 
-/** Of a step in the runbook. `why` of a certificate that is issued is that of an authority: any other has a reason of its own. */
+/** The runbook messages for a step. For an issue step, `why` applies only to a CA; other certificates have their own reason. */
 export type StepWords = Readonly<Record<"why" | "expected" | "stop", string>> &
   Readonly<Record<string, unknown>>;
 

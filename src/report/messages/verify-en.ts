@@ -1,4 +1,4 @@
-// English: the proofs that `verify` took from the running node.
+// English: the results of the checks that `verify` runs against a live node.
 import type { Proof, SkippedBecause } from "../../core/model/verification.ts";
 import { formatDate } from "../time.ts";
 
@@ -10,7 +10,7 @@ const outcomes: Readonly<Record<Proof["outcome"], string>> = {
 
 export const verifyEn = {
   columns: ["PROOF", "RESULT", "SEEN"],
-  /** Beside them, when several nodes were looked at. */
+  /** The heading of the additional column for several nodes. */
   node: "NODE",
   outcomes,
   subjects: {

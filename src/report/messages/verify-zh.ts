@@ -1,4 +1,4 @@
-// 中文：verify 从运行中的节点取得的证明。
+// Chinese: the results of the checks that `verify` runs against a live node.
 import { formatDateIso as date } from "../time.ts";
 import type { verifyEn } from "./verify-en.ts";
 

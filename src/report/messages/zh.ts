@@ -1,4 +1,4 @@
-// 简体中文。
+// The Simplified Chinese message catalog.
 import type { en } from "./en.ts";
 import { check } from "./zh/check.ts";
 import { errors } from "./zh/errors.ts";

@@ -20,7 +20,7 @@ export const check = {
   colon: ": ",
   comma: ", ",
   onNodes: (names: string, nodes: string) => `${names} (on each of ${nodes})`,
-  /** kubeadm's own words, where it has them. */
+  /** The same headings as kubeadm's, where it has them. */
   headings: {
     certificate: "CERTIFICATE",
     authority: "CERTIFICATE AUTHORITY",
@@ -39,11 +39,11 @@ export const check = {
   /** kubeadm writes `!MISSING! name`; the two other states follow its example. */
   marks: { ok: "", missing: "!MISSING! ", unreadable: "!UNREADABLE! ", broken: "!BROKEN! " },
   date: formatDate,
-  /** The residual time of what has ended. */
+  /** The residual time of an expired certificate. */
   over: "<invalid>",
   yes: "yes",
   no: "no",
-  /** How a path became known. */
+  /** How a path was discovered. */
   origins: { default: "default", scan: "found" },
   kubeletRotates: "(the kubelet rotates it)",
   kubeletEmbedded: "(embedded: not rotated)",

@@ -1,4 +1,4 @@
-// English: where a certificate and its key lie.
+// English: the table of the places where a certificate and its key are stored.
 import type { Holding } from "../../../core/model/copies.ts";
 
 export const copies = {

@@ -1,4 +1,4 @@
-// English: what a renewal changes or worsens beside dates and keys.
+// English: the changes and drawbacks of a renewal, other than new dates and keys.
 import type { Correction } from "../../../core/model/making-step.ts";
 import type { Notice } from "../../../core/model/notice.ts";
 import { flags } from "../../flags.ts";

@@ -1,4 +1,4 @@
-// English: errors of cluster.yaml and of the way to its nodes.
+// English: errors in cluster.yaml and in connecting to its nodes.
 import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
 import type { Worded } from "../../details.ts";
 import type { ErrorMessages } from "../types.ts";

@@ -1,4 +1,4 @@
-// English: errors of what is in a file: DER, PEM, keys, YAML, profiles.
+// English: errors in file contents: DER, PEM, keys, YAML and profiles.
 import type { ErrorMessages } from "../types.ts";
 
 const pemFaults = {

@@ -23,7 +23,7 @@ function failure({
   return `${node} (${reason}; ${outcomes[outcome]})`;
 }
 
-/** Of which cluster, and where it was begun. */
+/** Describes which cluster a run belongs to, and where it was started. */
 function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfinished-elsewhere"]): string {
   const on = node === "" ? "" : ` on ${node}`;
   const of = cluster === "" ? `of the node's own${on}` : `of cluster ${cluster}${on}`;

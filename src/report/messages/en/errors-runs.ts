@@ -34,7 +34,7 @@ const stale = {
   more: (count: number) => `and ${count} more`,
 };
 
-/** Where it cannot be opened, the directory itself may be in order. */
+/** `not-opened` does not imply that the directory itself is at fault. */
 const stateFaults = {
   "not-opened": (path, reason) => `the state directory ${path} cannot be opened: ${reason}`,
   "of-root": (path) => `the state directory ${path} is root's, and this user is not root`,

@@ -1,4 +1,4 @@
-// English: errors of processes and of servers that are asked.
+// English: errors from querying processes and servers.
 import { faultWords } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 

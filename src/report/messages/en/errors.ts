@@ -1,4 +1,4 @@
-// English: every error as what went wrong, where, why; and what to do next.
+// English: the messages for all errors. Each states what failed, where and why.
 import { hostErrors } from "./hosts.ts";
 import type { FactsDamage } from "../../../core/model/faults.ts";
 import { flags } from "../../flags.ts";

@@ -6,7 +6,7 @@ import type { FindingMessages, FindingView } from "../types.ts";
 import { errors } from "./errors.ts";
 import { namedClusterEn } from "../named-cluster.ts";
 
-/** Why a node was not reached. */
+/** Returns the reason why a node could not be reached. */
 export function reasonOf({ params: { error } }: FindingView<"node-unreachable">): string {
   return saidError(error, errors);
 }

@@ -1,4 +1,4 @@
-// English: findings about copies, files and rights.
+// English: findings about copies, files and permissions.
 import { withoutNode } from "../../alike-nodes.ts";
 import { formatDate, formatDay } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";

@@ -1,4 +1,4 @@
-// English: findings about what an answer does not cover, and who else has a hand in it.
+// English: findings about what a check does not cover, and about other tools that manage the certificates.
 import { formatDate, spanEn } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";
 import { renewsEn } from "./owners.ts";

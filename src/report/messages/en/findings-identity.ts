@@ -20,7 +20,7 @@ type Codes =
   | "certificate-anomaly"
   | "kubeconfig-authority-differs";
 
-/** The first 16 hex digits are enough to compare by eye. */
+/** Returns the first 16 hex digits of a hash, which are enough to compare by eye. */
 export function short(hash: string): string {
   return hash.slice(0, 16);
 }

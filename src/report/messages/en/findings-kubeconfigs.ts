@@ -1,4 +1,4 @@
-// English: findings about where kubeconfigs lead, the kubelet's own link, and a CA that is an intermediate.
+// English: findings about kubeconfig targets, the kubelet's certificate symlink, and intermediate CAs.
 import type { FindingMessages } from "../types.ts";
 
 type Codes =

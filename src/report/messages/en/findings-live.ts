@@ -1,4 +1,4 @@
-// English: findings about what runs.
+// English: findings about running processes and the live cluster.
 import type { HeldReason } from "../../../core/model/live.ts";
 import { formatDate } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";

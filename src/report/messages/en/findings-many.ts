@@ -1,10 +1,10 @@
-// English: findings of one code told at once, so that twelve expired certificates are one line and one command.
+// English: combined messages for findings with the same code, so that twelve expired certificates take one line.
 import { formatDay, spanEn } from "../../time.ts";
 import { manyApiCopiesEn } from "../api-copies.ts";
 import type { ManyMessages } from "../types.ts";
 import { reasonOf } from "./findings-clusters.ts";
 
-/** `on Nov 01, 2025 (386 days ago)`, or between which days. */
+/** Formats timestamps as `on Nov 01, 2025 (386 days ago)`, or as a range of dates. */
 function when(instants: readonly number[], at: number): string {
   const [first, last] = [Math.min(...instants), Math.max(...instants)];
   if (formatDay(first) !== formatDay(last)) return `between ${formatDay(first)} and ${formatDay(last)}`;

@@ -1,4 +1,4 @@
-// English: findings about runs: cut off, at work, or not to be read.
+// English: findings about runs that are interrupted, in progress or unreadable.
 import type { FindingParams } from "../../../core/model/finding.ts";
 import { formatDate } from "../../time.ts";
 import { saidError } from "../said-error.ts";
@@ -7,7 +7,7 @@ import { errors } from "./errors.ts";
 
 type Codes = "run-unfinished" | "run-locked" | "runs-unreadable" | "journal-unreadable";
 
-/** `run R`, or whose it is when it is not the cluster's. */
+/** Names a run as `run R`, and adds its owner if it does not belong to this cluster. */
 function named({ run, own, cluster }: FindingParams["run-unfinished"], node: string): string {
   if (cluster) {
     const { name, user, host, startedAt } = cluster;

@@ -1,4 +1,4 @@
-// English: findings about time and about what is missing, unreadable or broken.
+// English: findings about expiry and clocks, and about missing, unreadable or corrupt files.
 import { formatDate, spanEn } from "../../time.ts";
 import { clockAheadEn } from "../clock-ahead.ts";
 import type { FindingMessages } from "../types.ts";

@@ -1,4 +1,4 @@
-// English: what is wrong and what to do next, for every finding.
+// English: the messages for all findings.
 import type { FindingMessages } from "../types.ts";
 import { apiCopyFindingsEn } from "../api-copies.ts";
 import { oldCaFindingsEn } from "../old-ca.ts";

@@ -1,4 +1,4 @@
-// English: errors of other machines, which are reached over SSH.
+// English: errors of remote hosts, which are reached over SSH.
 import { faultWords } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 

@@ -1,4 +1,4 @@
-// English: what keeps an old certificate after a run.
+// English: notices about places that still have an old certificate after a run.
 import type { Notice } from "../../../core/model/notice.ts";
 import type { MessagesOf } from "../types.ts";
 

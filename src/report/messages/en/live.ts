@@ -1,4 +1,4 @@
-// English: what runs. Restarts and their reasons, steps on a live node, and what a run tells of them.
+// English: restarts and their reasons, steps on a running node, and their progress messages.
 import type { TakenBack } from "../../../core/model/faults.ts";
 import type { KeepRunningReason, RestartReason } from "../../../core/model/live.ts";
 import type { ReadyCount } from "../../../core/model/readiness.ts";

@@ -1,7 +1,8 @@
-// English: who renews where this tool does not, and with which commands. One sentence for every kind of way, so that a new distribution is data.
+// English: how distributions that Perennial does not renew are renewed. There is one message per method, so that a new
+// distribution needs only a profile.
 import type { Owner, OwnerWay } from "../../../core/model/owner.ts";
 
-/** After "its certificates are renewed by". */
+/** Returns the phrase that follows "its certificates are renewed by". */
 export function renewsEn({ title, renews, withinDays }: Owner): string {
   switch (renews) {
     case "at-start":
@@ -42,7 +43,7 @@ const orders = {
 
 interface Procedure {
   readonly purpose: OwnerWay["for"];
-  /** What the machine on which it is typed has to have, or null. */
+  /** What must be present on the machine that runs the command, or null. */
   readonly machineWith: string | null;
   readonly order: NonNullable<Owner["order"]> | null;
 }

@@ -87,7 +87,7 @@ function caMissing({ authority, isThere }: { readonly authority: string; readonl
   return isThere === true ? `its CA ${authority} is missing` : `missing, and so is its CA ${authority}`;
 }
 
-/** Of several nodes the same one comes several times. */
+/** Removes duplicates, because several nodes have certificates with the same name. */
 export function distinct(names: readonly string[]): readonly string[] {
   return [...new Set(names)];
 }
@@ -187,7 +187,7 @@ const notices: MessagesOf<Notice> = {
       : `${n.path} has expired and is left: it is self-signed, the kubelet makes a new one when it and its key are moved away and the kubelet restarts`,
 };
 
-/** At most so many restarts a minute, as real ones were measured, with room for slow machines. */
+/** The restart rate for time estimates. It is based on measured restarts, with a margin for slow machines. */
 const restartsPerMinute = 3;
 
 const head = {

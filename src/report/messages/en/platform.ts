@@ -1,4 +1,4 @@
-// English: a platform above a cluster, what it does by itself, and what people do for it.
+// English: platforms that manage a cluster, what they do automatically, and the manual steps that they need.
 import type { ManualStep } from "../../../core/model/platform.ts";
 import type { Notice } from "../../../core/model/notice.ts";
 import type { FindingMessages, MessagesOf, RefusalMessages } from "../types.ts";
@@ -45,7 +45,7 @@ export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platf
     "nothing of TKEStack is on this node: the cluster was imported, or is another one; it is left alone",
 };
 
-/** `object` and `slot` are shown as they are. */
+/** The messages for manual steps. `object` and `slot` are printed unchanged. */
 export const manual = {
   heading:
     "By hand, once the run has succeeded, in this order (copies that only the API holds; the tool does not write there yet)",

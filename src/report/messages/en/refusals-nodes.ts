@@ -1,4 +1,4 @@
-// English: why a plan is refused for the sake of its nodes, and the way on.
+// English: the reasons for refusing a plan that concern its nodes.
 import { type Refusal, type RefusalCode, refusedNames } from "../../../core/model/refusal.ts";
 import { saidError } from "../said-error.ts";
 import type { RefusalMessages } from "../types.ts";

@@ -1,4 +1,4 @@
-// English: why a plan is refused, and the way on.
+// English: the reasons for refusing a plan.
 import { platformRefusals } from "./platform.ts";
 import { refusalsNodes } from "./refusals-nodes.ts";
 import type { RefusalMessages } from "../types.ts";

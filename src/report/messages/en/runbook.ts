@@ -1,4 +1,4 @@
-// English: the runbook, the plan as a document for people.
+// English: the runbook, which is a plan written as manual instructions.
 
 export const runbook = {
   title: (cluster: string) => `Runbook: certificates of cluster ${cluster}`,

@@ -1,4 +1,4 @@
-// English: events of a run while it works, lists and reports of runs.
+// English: the progress events of a run, and the list and details of runs.
 import type { RunState } from "../../../core/model/run.ts";
 import { formatDate } from "../../time.ts";
 
@@ -72,7 +72,7 @@ export const runs = {
       `${name} renewed: serial ${serial}, valid until ${formatDate(notAfter)}`,
     swept: (paths: readonly string[]) =>
       `left over from a run that was cut off, removed: ${paths.length > 3 ? `${paths.length} files` : paths.join(", ")}`,
-    /** Not every error is one step's. */
+    /** Not every error belongs to a step. */
     failed: (step: string, code: string) =>
       code === "interrupted"
         ? "stopped by a signal"

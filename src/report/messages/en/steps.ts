@@ -1,4 +1,5 @@
-// English: each phase and each kind of step: its line in the plan; in the runbook why, what to expect and when to stop.
+// English: each phase and kind of step. It has a line in the plan, and a purpose, expected result and stop condition in the
+// runbook.
 import type { ReadyStep } from "../../../core/model/live-step.ts";
 import type { PhaseId, Step } from "../../../core/model/plan.ts";
 import type { MinReady } from "../../../core/model/readiness.ts";
@@ -6,7 +7,7 @@ import { flags } from "../../flags.ts";
 import type { ArchiveWords, PhaseWords, StepWords } from "../types.ts";
 import { counted } from "./runs.ts";
 
-/** `5`, `75 %`. */
+/** Formats the required number of Ready nodes as `5` or `75 %`. */
 function needed(need: MinReady): string {
   return need.form === "nodes" ? String(need.count) : `${need.percent} %`;
 }

@@ -1,4 +1,4 @@
-// 中文：check 的表头与汇总。
+// Chinese: headings and the summary of `check`.
 import type { check as english } from "../en/check.ts";
 import { formatDateIso } from "../../time.ts";
 

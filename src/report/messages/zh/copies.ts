@@ -1,4 +1,4 @@
-// Chinese: where a certificate and its key lie.
+// Chinese: the table of the places where a certificate and its key are stored.
 import type { copies as english } from "../en/copies.ts";
 
 export const copies: typeof english = {

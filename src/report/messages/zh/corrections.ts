@@ -1,4 +1,4 @@
-// 中文：续期除日期与私钥之外还改变了什么，或让什么变差。
+// Chinese: the changes and drawbacks of a renewal, other than new dates and keys.
 import type { Correction } from "../../../core/model/making-step.ts";
 import { flags } from "../../flags.ts";
 import { formatDayIso } from "../../time.ts";

@@ -1,10 +1,10 @@
-// 中文：程序给出的原因译成中文：固定集合见 reasons.ts；文件名、系统错误码等数据原样保留。
+// Chinese: reasons (from reasons.ts) and the error codes of system calls. Data such as file names is not translated.
 import type { CertificateAnomaly } from "../../../core/pki/certificate.ts";
 import type { SystemCode } from "../en/details.ts";
 import { reasons } from "./reasons.ts";
 import type { ReasonWords } from "../types.ts";
 
-/** 系统的错误码。 */
+/** The error codes of system calls. */
 const codes: Readonly<Record<SystemCode, string>> = {
   ENOENT: "文件不存在（ENOENT）",
   ENOTDIR: "路径中有不是目录的部分（ENOTDIR）",

@@ -1,9 +1,9 @@
-// 中文：cluster.yaml 与到达各节点方式的错误。
+// Chinese: errors in cluster.yaml and in connecting to its nodes.
 import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
 import type { Worded } from "../../details.ts";
 import type { errorsClusters as english } from "../en/errors-clusters.ts";
 
-/** `a, b` 写作 `a、b`。 */
+/** Converts `a, b` to `a、b`. */
 function list(words: string): string {
   return words.replaceAll(", ", "、");
 }

@@ -1,7 +1,7 @@
-// 中文：文件内容（DER、PEM、密钥、YAML、profile）的错误。
+// Chinese: errors in file contents: DER, PEM, keys, YAML and profiles.
 import type { ErrorMessages } from "../types.ts";
 
-/** 只有名称的列表，如 `RSA-2048, ECDSA-P256`。 */
+/** Matches a list of names only, such as `RSA-2048, ECDSA-P256`. */
 const isList = /^[\w.-]+(?:[,、] ?[\w.-]+)+$/;
 
 export const errorsContent = {

@@ -1,4 +1,4 @@
-// 中文：`perennial serve` 的错误。
+// Chinese: errors of `perennial serve`.
 import { faultLine } from "./errors-clusters.ts";
 import type { NotNow } from "../../../core/model/faults.ts";
 import type { ErrorMessages, RequestFaultWords } from "../types.ts";

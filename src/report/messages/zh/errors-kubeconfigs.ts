@@ -1,4 +1,4 @@
-// 中文：无法通向集群的 kubeconfig。
+// Chinese: errors for kubeconfigs that cannot be used to connect to a cluster.
 import type { KubeconfigFault } from "../../../core/model/faults.ts";
 import { shellQuote } from "../../shell.ts";
 import type { ErrorMessages } from "../types.ts";

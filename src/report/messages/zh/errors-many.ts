@@ -1,4 +1,4 @@
-// 中文：多节点运行的错误。
+// Chinese: errors of runs over several nodes.
 import type { ErrorParams } from "../../../core/model/errors.ts";
 import type { TakenBack } from "../../../core/model/faults.ts";
 import type { Worded } from "../../details.ts";

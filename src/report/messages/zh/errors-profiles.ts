@@ -1,4 +1,4 @@
-// 中文：profile 文件的错误。
+// Chinese: errors of profile files.
 import type { ProfileFault, ProfileFaultCode } from "../../../core/model/profile-fault.ts";
 import type { errorsProfiles as english } from "../en/errors-profiles.ts";
 

@@ -1,4 +1,4 @@
-// 中文：锁、计划与运行的错误。
+// Chinese: errors of locks, plans and runs.
 import type { PlanDifference } from "../../../core/model/faults.ts";
 import { formatDateIso } from "../../time.ts";
 import type { ErrorMessages, StateFaultWords } from "../types.ts";
@@ -42,7 +42,7 @@ const stale = {
   more: (count: number) => `另有 ${count} 个`,
 };
 
-/** 无法打开时，目录本身未必有问题。 */
+/** `not-opened` does not imply that the directory itself is at fault. */
 const stateFaults = {
   "not-opened": (path, reason) => `状态目录 ${path} 无法打开：${reason}`,
   "of-root": (path) => `状态目录 ${path} 属于 root，而当前用户不是 root`,

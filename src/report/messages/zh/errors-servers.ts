@@ -1,4 +1,4 @@
-// 中文：进程与被询问的服务的错误。
+// Chinese: errors from querying processes and servers.
 import { faultWords } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 import { reasons as said } from "./reasons.ts";

@@ -1,4 +1,4 @@
-// 中文：读写对象时的错误。
+// Chinese: errors of objects that are read or written.
 import type { ErrorMessages } from "../types.ts";
 
 export const errorsStore = {

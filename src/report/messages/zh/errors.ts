@@ -1,4 +1,4 @@
-// 中文：每种错误——什么、哪里、为何；以及下一步。
+// Chinese: the messages for all errors. Each states what failed, where and why.
 import { hostErrors } from "./hosts.ts";
 import type { FactsDamage } from "../../../core/model/faults.ts";
 import { flags } from "../../flags.ts";

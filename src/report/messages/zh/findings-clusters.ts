@@ -1,4 +1,4 @@
-// 中文：关于集群各节点的结果。
+// Chinese: findings about the nodes of a cluster.
 import type { findingsClusters as english } from "../en/findings-clusters.ts";
 import { say } from "../../say.ts";
 import { saidError } from "../said-error.ts";
@@ -7,7 +7,7 @@ import type { FindingView } from "../types.ts";
 import { errors } from "./errors.ts";
 import { namedClusterZh } from "../named-cluster.ts";
 
-/** Why a node was not reached. */
+/** Returns the reason why a node could not be reached. */
 export function reasonOf({ params: { error } }: FindingView<"node-unreachable">): string {
   return saidError(error, errors);
 }

@@ -1,4 +1,4 @@
-// 中文：副本、文件与权限类结果。
+// Chinese: findings about copies, files and permissions.
 import { withoutNode } from "../../alike-nodes.ts";
 import { formatDateIso as date, formatDayIso as day } from "../../time.ts";
 import type { findingsCopies as english } from "../en/findings-copies.ts";

@@ -1,4 +1,4 @@
-// 中文：本次结果未涵盖的内容，以及还有谁在处理这些证书。
+// Chinese: findings about what a check does not cover, and about other tools that manage the certificates.
 import { formatDateIso as date, spanZh } from "../../time.ts";
 import { type findingsCover as english } from "../en/findings-cover.ts";
 import { renewsZh } from "./owners.ts";

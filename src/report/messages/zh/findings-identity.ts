@@ -1,4 +1,4 @@
-// 中文：密钥对、签发者与身份类结果。
+// Chinese: findings about pairs, issuers and identity.
 import { short, type findingsIdentity as english } from "../en/findings-identity.ts";
 import { formatDateIso as date } from "../../time.ts";
 

@@ -1,4 +1,4 @@
-// 中文：kubeconfig 指向何处、kubelet 自己的链接、以及实为中间 CA 的 CA。
+// Chinese: findings about kubeconfig targets, the kubelet's certificate symlink, and intermediate CAs.
 import { type findingsKubeconfigs as english } from "../en/findings-kubeconfigs.ts";
 
 export const findingsKubeconfigs: typeof english = {

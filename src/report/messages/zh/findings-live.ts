@@ -1,4 +1,4 @@
-// 中文：运行中的进程与集群的结果。
+// Chinese: findings about running processes and the live cluster.
 import type { HeldReason } from "../../../core/model/live.ts";
 import { formatDateIso as date } from "../../time.ts";
 import type { findingsLive as english } from "../en/findings-live.ts";

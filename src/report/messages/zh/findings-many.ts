@@ -1,4 +1,4 @@
-// 中文：同一类结果合并成一条。
+// Chinese: combined messages for findings with the same code.
 import { formatDayIso as day, spanZh } from "../../time.ts";
 import { manyApiCopiesZh } from "../api-copies.ts";
 import type { ManyMessages } from "../types.ts";
@@ -9,7 +9,7 @@ function days(instants: readonly number[]): string {
   return day(first) === day(last) ? `${day(first)} ` : `${day(first)} 至 ${day(last)} 之间`;
 }
 
-/** 同一天时括号说明相距多久。 */
+/** Returns the distance from now in parentheses, if all timestamps are on the same day. */
 function distance(instants: readonly number[], at: number): string {
   const [first, last] = [Math.min(...instants), Math.max(...instants)];
   if (day(first) !== day(last)) return "";

@@ -1,11 +1,11 @@
-// 中文：关于运行的结果：中断的、正在进行的、无法读取的。
+// Chinese: findings about runs that are interrupted, in progress or unreadable.
 import type { FindingParams } from "../../../core/model/finding.ts";
 import { formatDateIso as date } from "../../time.ts";
 import type { findingsRuns as english } from "../en/findings-runs.ts";
 import { saidError } from "../said-error.ts";
 import { errors } from "./errors.ts";
 
-/** 后接中文；右括号后不留空格。 */
+/** Names a run for use before Chinese text, with no space after a closing parenthesis. */
 function named(params: FindingParams["run-unfinished"], node: string): string {
   const text = nameOf(params, node);
   return text.endsWith("）") ? text : `${text} `;

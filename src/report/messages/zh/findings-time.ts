@@ -1,4 +1,4 @@
-// 中文：时间类结果，以及缺失、不可读、损坏。
+// Chinese: findings about expiry and clocks, and about missing, unreadable or corrupt files.
 import { formatDateIso as date, spanZh } from "../../time.ts";
 import type { findingsTime as english } from "../en/findings-time.ts";
 import { clockAheadZh } from "../clock-ahead.ts";

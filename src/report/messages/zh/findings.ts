@@ -1,4 +1,4 @@
-// 中文：每种检查结果的问题描述与下一步。
+// Chinese: the messages for all findings.
 import type { FindingMessages } from "../types.ts";
 import { apiCopyFindingsZh } from "../api-copies.ts";
 import { oldCaFindingsZh } from "../old-ca.ts";

@@ -1,4 +1,4 @@
-// Chinese: errors of other machines, which are reached over SSH.
+// Chinese: errors of remote hosts, which are reached over SSH.
 import { faultWords } from "../../../core/model/reasons.ts";
 import { type HostErrorCode } from "../en/hosts.ts";
 import type { ErrorMessages } from "../types.ts";

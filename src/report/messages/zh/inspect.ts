@@ -1,4 +1,4 @@
-// 中文：inspect 的标签。
+// Chinese: labels of `inspect`.
 import { formatDateIso as date, spanZh } from "../../time.ts";
 import type { inspect as english } from "../en/inspect.ts";
 import { isExpired, isNotYetValid } from "../../../core/model/validity.ts";

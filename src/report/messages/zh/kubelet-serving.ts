@@ -1,4 +1,4 @@
-// 中文：kubelet 的服务端证书。
+// Chinese: the kubelet's serving certificate.
 import { formatDateIso as date } from "../../time.ts";
 import type { kubeletServing as english } from "../en/kubelet-serving.ts";
 

@@ -1,4 +1,4 @@
-// 中文：续期后仍保留旧证书的地方。
+// Chinese: notices about places that still have an old certificate after a run.
 import type { leftBehind as english } from "../en/left-behind.ts";
 
 export const leftBehind: typeof english = {

@@ -1,4 +1,4 @@
-// 中文：续期会改变证书的有效期。
+// Chinese: a renewal changes the lifetime of certificates.
 import { flags } from "../../flags.ts";
 import { spanZh } from "../../time.ts";
 import type { LifetimeChange, lifetimes as english } from "../en/lifetimes.ts";

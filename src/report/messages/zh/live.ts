@@ -1,4 +1,4 @@
-// 中文：运行中的进程。重启及原因、在线节点上的步骤、运行过程中的提示。
+// Chinese: restarts and their reasons, steps on a running node, and their progress messages.
 import { formatDateIso as date } from "../../time.ts";
 import type { TakenBack } from "../../../core/model/faults.ts";
 import type { live as english } from "../en/live.ts";

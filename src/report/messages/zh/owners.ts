@@ -1,8 +1,8 @@
-// 中文：本工具不续期之处由谁续期、用什么命令。每种途径一句话，新增发行版只需数据。
+// Chinese: how distributions that Perennial does not renew are renewed, with one message per method.
 import type { Owner, OwnerWay } from "../../../core/model/owner.ts";
 import type { ownerActions as english } from "../en/owners.ts";
 
-/** 接在“其证书由”之后。 */
+/** Returns the phrase that follows “其证书由”. */
 export function renewsZh({ title, renews, withinDays }: Owner): string {
   switch (renews) {
     case "at-start":

@@ -1,4 +1,4 @@
-// 中文：计划中的原因、提示与标题。
+// Chinese: reasons, notices and headings of a plan.
 import { localPart } from "../../../core/model/address.ts";
 import type { IdentityGap } from "../../../core/model/decision.ts";
 import { lifetimes } from "./lifetimes.ts";
@@ -17,7 +17,7 @@ function caMissing({ authority, isThere }: { readonly authority: string; readonl
   return isThere === true ? `其 CA ${authority} 缺失` : `缺失，其 CA ${authority} 也缺失`;
 }
 
-/** 名称从何而来（drivers/discovery）。 */
+/** Translates the sources of names that drivers/discovery reports. */
 const nameSources: Readonly<Record<string, string>> = {
   "every kubeadm API server": "kubeadm 的固定名称",
   "every kubeadm etcd": "kubeadm 的固定名称",

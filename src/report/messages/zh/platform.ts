@@ -1,4 +1,4 @@
-// 中文：集群之上的平台、它自行做的事，以及须手工处理的事。
+// Chinese: platforms that manage a cluster, what they do automatically, and the manual steps that they need.
 import type { Notice } from "../../../core/model/notice.ts";
 import type { MessagesOf, RefusalMessages } from "../types.ts";
 import { shellQuote } from "../../shell.ts";

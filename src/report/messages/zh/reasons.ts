@@ -1,4 +1,5 @@
-// 中文：参数中的每个英文原因（core/model/reasons.ts）一条；缺一条则无法编译。{1}、{2} 为填入的内容。
+// Chinese: one translation for each reason in core/model/reasons.ts; a missing one is a compile error. {1} and {2} are its
+// arguments.
 import type { ReasonTemplate } from "../../../core/model/reasons.ts";
 
 export const reasons: Readonly<Record<ReasonTemplate, string>> = {

@@ -1,4 +1,4 @@
-// 中文：计划因节点而被拒绝的原因，以及如何继续。
+// Chinese: the reasons for refusing a plan that concern its nodes.
 import { type Refusal, type RefusalCode, refusedNames } from "../../../core/model/refusal.ts";
 import { saidError } from "../said-error.ts";
 import type { RefusalMessages } from "../types.ts";

@@ -1,4 +1,4 @@
-// 中文：计划为何被拒绝，以及如何继续。
+// Chinese: the reasons for refusing a plan.
 import { platformRefusals } from "./platform.ts";
 import { refusalsNodes } from "./refusals-nodes.ts";
 import type { RefusalMessages } from "../types.ts";

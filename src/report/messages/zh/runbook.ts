@@ -1,4 +1,4 @@
-// 中文：操作手册，即写给人看的计划。
+// Chinese: the runbook, which is a plan written as manual instructions.
 import type { runbook as english } from "../en/runbook.ts";
 
 export const runbook: typeof english = {

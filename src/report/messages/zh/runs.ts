@@ -1,4 +1,4 @@
-// 中文：运行中的事件、运行列表与详情。
+// Chinese: the progress events of a run, and the list and details of runs.
 import { formatDateIso } from "../../time.ts";
 import type { runs as english } from "../en/runs.ts";
 

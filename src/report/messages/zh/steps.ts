@@ -1,9 +1,10 @@
-// 中文：每个阶段与每种步骤：计划中的一行，以及操作手册中的原因、预期输出与停止条件。
+// Chinese: each phase and kind of step. It has a line in the plan, and a purpose, expected result and stop condition in the
+// runbook.
 import type { MinReady } from "../../../core/model/readiness.ts";
 import { flags } from "../../flags.ts";
 import type { phases as englishPhases, steps as englishSteps } from "../en/steps.ts";
 
-/** `5 个`、`75%`。 */
+/** Formats the required number of Ready nodes as `5 个` or `75%`. */
 function needed(need: MinReady): string {
   return need.form === "nodes" ? `${need.count} 个` : `${need.percent}% `;
 }
