@@ -7,7 +7,8 @@ fail() {
   exit 0
 }
 
-# A log that etcd goes on writing is what it was when it was read: the same up to a point, and nothing behind it.
+# grew FILE: checks that the copy differs only because etcd appended to this WAL file: it has only zeros after the first
+# difference.
 grew() {
   case $1 in member/wal/*) ;; *) return 1 ;; esac
   at=$(LC_ALL=C cmp "$1" "$new/$1" 2>/dev/null)

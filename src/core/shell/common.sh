@@ -3,11 +3,12 @@
 
 exists() { [ -e "$1" ] || [ -L "$1" ]; }
 
-# started PID: when, in $start; empty when there is no such process, or only what is left of it (proc_pid_stat(5), fields 3 and 22).
+# started PID: sets $start to the start time of the process, or to empty if it is gone or a zombie (proc_pid_stat(5), fields 3,
+# 22).
 started() {
   start=''
   { read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 0
-  # Behind the name in brackets, which may hold blanks.
+  # Skip past the command name in parentheses, which may contain spaces.
   set -- ${stat##*) }
   case $1 in [ZXx]) ;; *) start=${20:-} ;; esac
 }

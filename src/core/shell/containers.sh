@@ -3,7 +3,7 @@
 
 L=io.kubernetes.container.name N=io.kubernetes.pod.namespace
 
-# containers NAME: ids of the running ones; fails when the runtime does not answer. The name @POD selects the containers of a pod.
+# containers NAME: prints the IDs of the running containers, and fails if the runtime does not respond. @POD selects a whole pod.
 containers() {
   case $1 in @*) set -- "${1#@}" io.kubernetes.pod.name ;; *) set -- "$1" "$L" ;; esac
   case $runtime in
@@ -13,7 +13,7 @@ containers() {
   esac
 }
 
-# ctr_running FILTER: a paused one is up as well.
+# ctr_running FILTER: prints the IDs of the matching containers that are running or paused.
 ctr_running() {
   known=$(client 20 containers ls -q "$1") || return 1
   tasks=$(client 20 tasks ls) || return 1

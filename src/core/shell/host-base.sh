@@ -7,14 +7,14 @@ set -f
 owed=0 reader=none me='' group='' safe='' rooms='' lives='' sums='' bare=0 code=0 nl='
 '
 
-# The one way out of a task. Input that was not taken is not the next task's.
+# Ends a task; every task must exit through here. Discards unread input, so that the next task does not receive it.
 finish() {
   [ "$owed" -eq 0 ] || take >/dev/null 2>&1
   printf '.\0'
   exit "$code"
 }
 
-# well KIND: an answer behind which the next task of a chain may begin (script-queue.ts knows the number).
+# well KIND: responds with success, which lets the next task of a chain start. The exit code must match script-queue.ts.
 well() {
   code=42
   answer "$@"
@@ -44,14 +44,14 @@ take() {
 # Syncs the file on descriptor 4; sets err. Without notrunc the dd of uutils empties a file that is its standard output.
 sync_open_file() { err=$(dd if=/dev/null conv=notrunc,fsync 2>&1 >&4); }
 
-# missing PATH: returns when nothing was there; answers when that cannot be said. What has appeared since was not there before.
+# missing PATH: confirms that a path was not found because it did not exist. Responds with any other error.
 missing() {
   err=$(stat -c '' "$1" 2>&1) && return 0
   failed_with "$err" 'No such file or directory' || answer unreadable "$err"
 }
 
-# The current folder can be listed: a glob that gives nothing does not say so. An entry that vanishes meanwhile, which some ls look at, is
-# no fault.
+# Checks that the current directory is listable, which an empty glob does not show. Ignores an entry that vanishes while ls reads
+# it.
 listable() {
   set +f
   set -- *
@@ -61,7 +61,7 @@ listable() {
   failed_with "$err" 'No such file or directory' || answer unreadable "$err"
 }
 
-# regular PATH: a type is said before anything is opened.
+# regular PATH: responds with the file type unless the path is a regular file, so that special files are never opened.
 regular() {
   if [ -L "$1" ]; then answer irregular link
   elif [ -f "$1" ]; then return 0
@@ -75,7 +75,7 @@ regular() {
   answer unreadable 'No such file or directory'
 }
 
-# opens FILE: it can be read, or err says why not. Only a failure costs a process.
+# opens FILE: checks that the file is readable, and sets err if not. Forks a process only on failure.
 opens() {
   { { :; } <"$1"; } 2>/dev/null || err=$( { { :; } <"$1"; } 2>&1)
 }
@@ -86,7 +86,7 @@ sha() {
   digest=${digest%% *}
 }
 
-# is_safe UID MODE: no other user can change what the names in such a folder stand for.
+# is_safe UID MODE: checks that no other user can replace the entries of a directory with this owner and mode.
 is_safe() {
   case $1 in 0 | "$me") ;; *) return 1 ;; esac
   case $2 in
@@ -95,9 +95,9 @@ is_safe() {
   esac
 }
 
-# survey FOLDER...: for the shell that begins the tasks. Sets who we are, and which folders are safe: no task asks again after those. From then
-# on only their owners, who are trusted, can change that or lead such a path elsewhere; therefore outer folders come first, and the first
-# that is not safe ends it.
+# survey FOLDER...: runs once in the parent shell of the tasks. Sets the current user and group, and lists the safe directories,
+# which the tasks do not check again. Only their trusted owners can change or redirect them later. That holds only below safe
+# parents, so pass outer directories first; the first unsafe one ends the list.
 survey() {
   seen=$(stat -L -c '%u:%g %a %n' /proc/self/ "$@" 2>/dev/null)
   IFS=$nl
@@ -111,7 +111,8 @@ survey() {
   unset IFS
 }
 
-# safe_folders FOLDER...: another user who may write to one of them could lead a path elsewhere. Answers with all such folders, outermost first.
+# safe_folders FOLDER...: responds with the directories that another user can write to, outermost first, if there are any. Such a
+# user could redirect a path.
 safe_folders() {
   for each; do
     shift
@@ -133,14 +134,14 @@ safe_folders() {
   [ "$unsafe" = 0 ] || finish
 }
 
-# --- new files; $bare is 1 when $like is known to have no labels; $mode $uid $gid $mtime $xattrs $context $like $sha say what they shall be
+# --- creating files: $mode $uid $gid $mtime $xattrs $context $like $sha describe the result; $bare is 1 if $like has no labels
 
 drop() {
   rm -f "./$draft"
   answer "$@"
 }
 
-# put NAME: input as a new file, 0600 before its first byte, whole and synced when it returns.
+# put NAME: writes the input to a new file, which has mode 0600 before its first byte and is complete and synced on return.
 put() {
   draft=$1
   if [ -e "./$draft" ] || [ -L "./$draft" ]; then err=$(rm -f "./$draft" 2>&1) || answer failed create "$err"; fi
@@ -164,7 +165,7 @@ fill() {
   [ "${err%% *}" = "$sha" ] || drop mismatch "${err%% *}"
 }
 
-# The new file is ours, and shall be: no program is needed to see that.
+# Checks, without forking, that the new file already has the required owner and group.
 is_owned() {
   [ -z "$uid" ] || { [ "$uid" = "$me" ] && [ -O "./$draft" ]; } || return 1
   [ -z "$gid" ] || { [ "$gid" = "$group" ] && [ -G "./$draft" ]; }
@@ -176,7 +177,7 @@ own() {
   [ "$ids" = "$wanted" ] || err=$(chown "$wanted" "./$draft" 2>&1) || drop failed chown "$err"
 }
 
-# Small systems know whole seconds only.
+# Sets the modification time. Falls back to whole seconds for a touch that accepts no fractions.
 age() {
   touch -c -d "@$mtime" "./$draft" 2>/dev/null && return 0
   err=$(touch -c -d "@${mtime%.*}" "./$draft" 2>&1) || drop failed utimes "$err"
@@ -192,7 +193,7 @@ label() {
   fi
 }
 
-# labels_of FILE: sets labels, in the words of getfattr.
+# labels_of FILE: sets labels to the extended attributes in getfattr format, or to the SELinux context if getfattr is missing.
 labels_of() {
   labels=''
   if has getfattr; then
@@ -215,7 +216,7 @@ restore_labels() {
   err=$(printf '# file: /proc/self/fd/4\n%s\n' "$1" | setfattr --restore=- 2>&1) || drop failed labels "$err"
 }
 
-# move FROM TO: rename(2), and never into a folder; sets err.
+# move FROM TO: renames like rename(2), and never moves into a directory. Sets err.
 move() {
   err=$(mv -fT "$1" "$2" 2>&1) && return 0
   case $err in *' option'*) ;; *) return 1 ;; esac
@@ -223,7 +224,7 @@ move() {
   err=$(mv -f "$1" "$2" 2>&1)
 }
 
-# link_new FROM TO: link(2), which fails rather than overwrite; sets err. uutils has its own words for EEXIST.
+# link_new FROM TO: links like link(2), which fails rather than overwrite. Sets err. uutils has a different message for EEXIST.
 link_new() {
   err=$(ln -T "$1" "$2" 2>&1) && return 0
   ! failed_with "$err" 'Already exists' || err='File exists'
@@ -232,5 +233,5 @@ link_new() {
   err=$(ln "$1" "$2" 2>&1)
 }
 
-# An older sync takes no name and writes everything: slow, but done.
+# Syncs a directory. An older sync ignores the name and syncs everything, which is slow but correct.
 sync_folder() { err=$(sync "$1" 2>&1) || answer failed sync-directory "$err"; }

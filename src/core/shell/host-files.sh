@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # The file store operations on a host. INPUTS: files below the root. OUTPUTS: `.perennial-RUN-TOKEN-NAME`, then the target itself.
 
-# --- looking
+# --- reading
 
 read_file() {
   if [ "$labelled" = 1 ]; then walk "$path" folders; else walk "$path" none; fi
@@ -12,7 +12,7 @@ read_file() {
   { show; } 3<"$p" || answer unreadable again
 }
 
-# The file that is open as 3, whatever its name leads to by now.
+# Responds with the file that is open on descriptor 3, even if its path now refers to another file.
 show() {
   traits=$(stat -L -c '%s %a %u %g %Y %y links=%h:%i %F' /proc/self/fd/3 2>&1) || answer unreadable "$traits"
   case $traits in *' regular file' | *' regular empty file') ;; *) answer unreadable again ;; esac
@@ -26,7 +26,7 @@ show() {
     base64 <&3 2>/dev/null
     ended=$?
     ;;
-  # What has no size, as in /proc, may have no end either.
+  # A file that reports size 0, as in /proc, may be endless, so limit the read.
   *) { ended=$( { { head -c "$((limit + 1))" <&3 2>/dev/null; echo "$?" >&5; } | base64 >&4; } 5>&1); } 4>&1 ;;
   esac
   printf '\0&\0'
@@ -48,10 +48,10 @@ list_folder() {
   finish
 }
 
-# --- changing
+# --- writing
 
-# glimpse FILE...: for the shell that begins the tasks: what live files are before new ones are staged beside them. Each is looked at again
-# right before it is replaced.
+# glimpse FILE...: runs once in the parent shell of the tasks, and caches the attributes and hashes of the target files before
+# staging. Each file is checked again right before it is replaced.
 glimpse() {
   for each; do
     shift
@@ -67,13 +67,13 @@ glimpse() {
   if has getfattr && err=$(getfattr -d -m - -e base64 --absolute-names "$@" 2>&1) && [ -z "$err" ]; then bare=1; fi
 }
 
-# line_before TEXT END: sets line to what stands before END in the line of TEXT that ends so.
+# line_before TEXT END: finds the line of TEXT that ends with END, and sets line to the part before END.
 line_before() {
   line=$nl$1$nl
   case $line in *"$2$nl"*) line=${line%%"$2$nl"*} line=${line##*"$nl"} ;; *) return 1 ;; esac
 }
 
-# As look, from what was glimpsed.
+# Sets the same variables as look, from the cache that glimpse filled. Fails if the file is not cached.
 recall() {
   [ "$state" = found ] && [ -f "./$name" ] && [ ! -L "./$name" ] || return 1
   line_before "$lives" " $ROOT$at/$name" && traits=$line && line_before "$sums" "  $ROOT$at/$name" && found=$line
@@ -101,7 +101,7 @@ stage() {
   answer staged "$at"
 }
 
-# One folder that is missing is made as its parent is, less what lets others write, and is the current one then.
+# Creates and enters one missing directory. It gets the mode of its parent, without write access for group and others.
 make_folder() {
   to_missing
   folder_mode=000$(stat -c %a .) || answer failed make-directory unknown
@@ -116,7 +116,7 @@ make_folder() {
   enter
 }
 
-# verify NAME: sets verdict, empty for the staged bytes.
+# verify NAME: sets verdict to empty if the file has the staged content, and to the problem otherwise.
 verify() {
   verdict=''
   if [ "$state" = nowhere ] || [ "$at" != "$folder" ]; then verdict=directory-moved
@@ -131,7 +131,7 @@ verify() {
   fi
 }
 
-# Both files are what they were when this was staged, and one program says so.
+# Checks with a single process that neither the temporary file nor the target has changed since staging.
 is_ready() {
   [ "$state" = found ] && [ "$at" = "$folder" ] && [ "$unchanged" = 0 ] || return 1
   for each in "$temporary" "$name"; do [ -f "./$each" ] && [ ! -L "./$each" ] || return 1; done
@@ -162,7 +162,7 @@ compare() {
   [ -z "$verdict" ] || answer unverified "$verdict"
 }
 
-# The newest claim of the node's lock still is ours, or nothing is changed: the holder of a newer one sweeps our file.
+# Ends the task unless the newest claim on the node's lock is still ours. The holder of a newer claim removes our temporary file.
 held() {
   newest=0
   set +f
@@ -175,7 +175,7 @@ held() {
   [ "$newest" -eq "$token" ] || answer lost "$newest"
 }
 
-# Nothing lies between the look and this.
+# Moves the staged file into place. Call it directly after checking the target.
 make_live() {
   draft=$temporary
   [ -z "$lock" ] || held
@@ -192,7 +192,7 @@ make_live() {
 
 forget() { err=$(rm -f "./$1" 2>&1) || answer failed unlink-temporary "$err"; }
 
-# The file gets the name $file and leaves a link to it, or comes back in its place.
+# Gives the file the name $file and leaves a symlink to it at the old name, or reverts that if $undone is 1.
 link_file() {
   aim "$path"
   [ "$state" = found ] || answer failed open-directory 'No such file or directory'
@@ -221,7 +221,7 @@ remove() {
   answer removed
 }
 
-# --- staged files after the fact; $folder is where they lie, $prefix and $suffix are around the token
+# --- files staged earlier: $folder is their directory, and their names are $prefix, the lock token and $suffix
 
 hold() {
   walk "$folder/." all
@@ -260,7 +260,7 @@ discard() {
   answer discarded
 }
 
-# Names of temporary files in a folder that is ours; which of them are old is not for the shell to say.
+# Lists the temporary files in a directory that we may write to. The caller decides which of them are stale.
 temporaries() {
   walk "$path" none
   [ "$state" != nowhere ] || answer none

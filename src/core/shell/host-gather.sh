@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2086,SC2209
 # Reads many files of a host with few processes, in the same way as host-files.sh reads one. INPUTS: files below the root.
 
-# read_files NUMBER PATH...: read_file for each, whose answers have the numbers from NUMBER on. Plain files behind no link are read in one
-# go, what is odd is read alone. An answer that is left out is asked for once more, alone: nothing here has to explain itself.
+# read_files NUMBER PATH...: responds like read_file for each path, numbering the responses from NUMBER. Regular files with no
+# symlink in their path are read in one batch, and others individually. On any problem it can simply exit, because the caller
+# requests missing responses again, one by one.
 read_files() {
   [ -d "$ROOT/" ] || exit
   number=$1 numbers='' gone='' gone_numbers=''
@@ -21,8 +22,8 @@ read_files() {
   [ "$#" -eq 0 ] || show_files "$@"
 }
 
-# Sets kind, without any program, and p to the file or to the first thing on its way that is not there. Odd are links, names that programs
-# print in their own way, and files without a size, since those of /proc have none.
+# Sets kind (file, gone or odd) without forking, and p to the file or to its first missing path component. Odd means a symlink, a
+# name that programs would escape, or a file of size 0, as in /proc.
 tell_kind() {
   p=$ROOT rest=$path kind=odd
   case $p/$rest in *[!A-Za-z0-9/._@:+-]*) return 0 ;; esac
@@ -35,7 +36,7 @@ tell_kind() {
   [ ! -f "$p" ] || [ ! -s "$p" ] || kind=file
 }
 
-# As missing, for all of them.
+# Responds for all missing files, after the same check that missing does.
 show_gone() {
   IFS=$nl
   for line in $(stat -c '' $gone 2>&1); do
@@ -49,7 +50,7 @@ show_gone() {
   done
 }
 
-# The bytes of all, then what belongs to each. A file that is changed, replaced or moved meanwhile is noticed.
+# Prints the contents of all files, and then the attributes of each. Exits if a file is changed, replaced or moved meanwhile.
 show_files() {
   before=$(stat -c '%d:%i:%Z %s %a %u %g %Y %y links=%h:%i %F' "$@" 2>/dev/null) || exit
   total=0
@@ -81,7 +82,7 @@ show_files() {
   done
 }
 
-# Sets labels and folders of the next file; those that lie together have the same folders.
+# Sets labels and folders for the file $p. Consecutive files in one directory reuse folders.
 beside() {
   case $every in
   "# file: $p$nl"*) labels=${every%%"$nl$nl"*} every=${every#*"$nl$nl"} ;;

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Checks whether a file on a host can be replaced, without changing anything.
 
-# Answers with what a write would fail with, or with the room there is.
+# Responds with the error that a write would fail with, or with the free space.
 preflight() {
   aim "$path"
   if [ "$state" = nowhere ]; then to_missing; found=absent; else glance; fi
@@ -22,8 +22,9 @@ preflight() {
   answer room "$room" "$me"
 }
 
-# forecast FOLDER...: what new files in them will meet: the shell that begins the tasks asks for all, a task for a folder that a link led to.
-# rmdir(2) of what is not there says EROFS before it looks.
+# forecast FOLDER...: collects the free space, mount points and read-only state. The parent shell calls it for all directories,
+# and a task for one that a symlink led to. rmdir(2) of a missing name detects a read-only file system, because it reports EROFS
+# first.
 forecast() {
   rooms=$(stat -f -c '%n %S %f %a %c %d' "$@" 2>&1)
   points=$(sed 's/^\([^ ]* \)\{4\}\([^ ]*\) .*/\2/' /proc/self/mountinfo)
@@ -34,7 +35,7 @@ forecast() {
   sealed=$(rmdir "$@" 2>&1)
 }
 
-# What look finds, as far as it matters before anything is written.
+# Like look, but collects only what the preflight needs, without hashing the file.
 glance() {
   found=absent
   if [ ! -e "./$name" ] && [ ! -L "./$name" ]; then
@@ -49,7 +50,8 @@ glance() {
   opens "./$name" || answer unreadable "$err"
 }
 
-# Of many folders one may be read-only: then it is asked for this one. Root may write anywhere, as some shells have it.
+# Checks that a file can be created here. If any directory was read-only, tests this one: in some shells, -w is always true for
+# root.
 may_create() {
   case $sealed in
   *'Read-only file system'*)
@@ -75,7 +77,7 @@ may_replace() {
   done
 }
 
-# Only root gives files away.
+# Checks that the new file can get the same owner and group. Only root can assign a file to another user.
 may_give() {
   [ -n "$me" ] || me=$(id -u)
   [ "$me" -ne 0 ] || return 0

@@ -2,13 +2,14 @@
 # The state directory operations on a host. INPUTS and OUTPUTS: everything below one 0700 directory. Its safety relies on
 # host-base.sh, and on the shell's working directory being the directory that was checked.
 
-# A folder as such, no link to one.
+# Responds with an error if the path is a symlink, or exists and is not a directory.
 refuse_link() {
   [ ! -L "$1" ] || answer state-link "$1" "$(readlink "$1")"
   [ -d "$1" ] || [ ! -e "$1" ] || answer state-not-directory "$1"
 }
 
-# Once, by the shell that begins the tasks: mine is the owner and mode of the directory, when all above it is safe.
+# Runs once in the parent shell of the tasks. Sets mine to the owner and mode of the state directory, if it and its parents are
+# safe.
 look_ahead() {
   mine=''
   survey "$@" "$STATE/"
@@ -21,7 +22,7 @@ look_ahead() {
   esac
 }
 
-# Stands in the directory, or answers with what keeps it from being trusted.
+# Changes to the state directory, or responds with the reason why it cannot be trusted.
 enter_state() {
   refuse_link "$UP"
   refuse_link "$STATE"
@@ -50,14 +51,14 @@ make_state() {
   refuse_link "$STATE"
 }
 
-# An ordinary folder of the system, where it is missing.
+# above PARENT FOLDER: creates a missing parent of the state directory as an ordinary system directory.
 above() {
   [ ! -d "$2" ] || return 0
   err=$(mkdir -m 0755 "$2" 2>&1) || [ -d "$2" ] || answer failed mkdir "$err"
   sync_folder "$1"
 }
 
-# inner PARENT FOLDER, as seen from the state directory.
+# inner PARENT FOLDER: creates a missing private subdirectory. Both paths are relative to the state directory.
 inner() {
   ! exists "./$2" || return 0
   err=$(mkdir -m 0700 "./$2" 2>&1) || [ -d "./$2" ] || answer failed mkdir "$err"
@@ -144,7 +145,7 @@ state_append() {
   answer done
 }
 
-# What did not fit is not taken back: others may have appended behind it.
+# Appends the input. A partial write is not truncated, because other processes may have appended after it.
 append_input() {
   size=$owed
   # Through cat: the dd of uutils overwrites a file that is its standard output, even if it is open for appending.
@@ -181,7 +182,7 @@ state_keep() {
   answer done
 }
 
-# liken FOLDER...: gives them the modes and owners of $folders, a line for each. All are looked at first.
+# liken FOLDER...: applies the modes and owners in $folders, one line per directory. All are read before any is changed.
 liken() {
   now=$(stat -c '%a %u:%g' "$@" 2>&1) || answer failed chmod-folders "$now"
   for each; do

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Resolves a path on a host one component at a time. Symlinks are resolved against the root, and the shell holds each directory.
 
-# Takes slashes and dots off the front of what is left of a link.
+# Removes leading slashes and "." components from the remaining symlink target.
 trim() {
   while :; do
     case $link in
@@ -13,8 +13,9 @@ trim() {
   done
 }
 
-# walk PATH KEEP: sets at (folder as the node sees it), name, linked, state (found, absent, nowhere: no such folder) and dangling.
-# KEEP all: refuses folders on the way that others may write to; folders: lists the path's own folders in $folders.
+# walk PATH KEEP: resolves PATH. Sets at (its directory on the node), name, linked, dangling, and state (found, absent, or nowhere
+# if the directory is missing).
+# KEEP=all rejects directories on the path that others can write to. KEEP=folders stores their modes and owners in $folders.
 walk() {
   rest=$1 keep=$2 link='' at='' name='' linked=0 hops=0 dangling='' folders='' target=''
   set --
@@ -68,13 +69,14 @@ follow() {
   trim
 }
 
-# From here on names are looked up in the very folder that was walked to.
+# Changes to the resolved directory, so that later names are looked up in it even if its path is redirected.
 enter() {
   cd -P "$ROOT/" 2>/dev/null && real=$PWD && cd -P "$ROOT$at/" 2>/dev/null || answer unreadable 'Permission denied'
   [ "$PWD" = "${real%/}$at" ] || [ "$PWD" = "${real%/}$at/" ] || answer unreadable again
 }
 
-# aim PATH: as walk, for a change.
+# aim PATH: resolves a path for writing and enters its directory. Rejects dangling symlinks and those that leave the allowed
+# trees.
 aim() {
   walk "$1" all
   [ -z "$dangling" ] || answer refused "$dangling"
@@ -83,15 +85,15 @@ aim() {
   enter
 }
 
-# to_missing: after a walk that led nowhere, makes the parent of $part current, the folder that alone is missing: below one of the
-# trees and behind no link. Answers otherwise.
+# to_missing: after a walk with state nowhere, enters the parent of the missing directory $part. Responds with an error unless
+# only that directory is missing, it is inside an allowed tree, and the path has no symlink.
 to_missing() {
   [ "$linked" = 0 ] && [ -n "$rest" ] && in_trees "$at/$part" || answer failed open-directory 'No such file or directory'
   case $rest in */*) answer failed open-directory 'No such file or directory' ;; esac
   enter
 }
 
-# look: sets found (sha256, or absent) and what a file has beside its bytes.
+# look: sets found to the SHA-256 of the file, or to absent, and traits to its size, mode, owner and time.
 look() {
   found=absent traits=''
   [ "$state" != nowhere ] || return 0

@@ -19,11 +19,11 @@ say() {
   printf '%s %s\n' "$1" "$main" >"$status.$main" && mv -f "$status.$main" "$status"
 }
 
-# A rename keeps bytes, mode, owner, times and label. Never over a file that somebody else has put there.
+# Moves the manifest back, but never over a file that appeared meanwhile. A rename keeps content, mode, owner, times and label.
 put_back() {
   exists "$held" || return 0
   if ! exists "$manifest"; then
-    # Somebody else may be at it just now: gone is as good.
+    # Another process may be moving it back at the same time, which also counts as success.
     mv "$held" "$manifest" || ! exists "$held"
   elif cmp -s "$held" "$manifest"; then
     rm -f "$held"
@@ -63,10 +63,10 @@ sandboxes() {
   esac
 }
 
-# The pod's own alone: other control planes of this machine have processes of the same names.
+# Prints the PIDs of this pod only, because other control planes on this machine have processes with the same names.
 by_mark() {
   [ -n "$marks" ] || return 0
-  # By mark and not by process: a node has few of these and thousands of those.
+  # Loop over the marks, because a node has few of them but thousands of processes.
   for mark in $marks; do
     case $mark in
     pid=*) mark=${mark#pid=}; is_life "${mark%@*}" "$mark" && echo "/proc/${mark%@*}/stat" ;;
@@ -79,10 +79,10 @@ by_mark() {
   return 0
 }
 
-# is_life PID PID@START: the same process, and no later one with its number.
+# is_life PID PID@START: checks that the PID still belongs to the same process and has not been reused.
 is_life() { started "$1"; [ "$1@$start" = "$2" ]; }
 
-# Something of the pod is up, or the runtime does not answer.
+# Succeeds if any part of the pod is running, or if the runtime does not respond.
 is_up() {
   up=$(running) || return 0
   [ -z "$up" ] || return 0
@@ -91,7 +91,7 @@ is_up() {
 }
 
 stop_all() {
-  # A name alone is no proof that it is ours: that only waits.
+  # Without a runtime, only wait: a process name does not prove that the process belongs to this pod.
   [ "$runtime" != proc ] || return 0
   ids=$(running) || return 0
   pods=$(sandboxes) || return 0
@@ -105,19 +105,19 @@ stop_all() {
   done
 }
 
-# What the CRI plugin of containerd made is its own to remove.
+# Removes a Docker container. Containers created by containerd's CRI plugin are left for the plugin to remove.
 remove() { [ "$runtime" != docker ] || client 20 rm -f "$1"; }
 
-# The terminal may go, we stay.
+# Keep running if the terminal closes.
 trap '' HUP
 guard=
 trap 'finish back' INT TERM
 say begun
-# A run that was killed may have left it there.
+# A killed run may have left the manifest in the holding directory.
 if ! put_back; then say conflict; exit 0; fi
 if ! exists "$manifest"; then say failed; exit 0; fi
 
-# Puts it back when the limit is over, or we were killed; it is not held up by a runtime that hangs.
+# A watchdog restores the manifest after the time limit or if this script is killed, even if the runtime hangs.
 (
   trap '' INT TERM
   waited=0
@@ -134,17 +134,17 @@ mkdir -p "$(dirname "$held")"
 if ! mv "$manifest" "$held"; then say failed; kill -KILL "$guard"; exit 0; fi
 say out
 
-# A container that goes is the proof that the kubelet has noticed; without one the time has to do.
+# A stopped container shows that the kubelet has noticed. If none was running, wait for the full time instead.
 waited=0
 while [ "$waited" -lt "$patience" ]; do
-  # Somebody has put one there: what runs now is theirs.
+  # Another process has created a manifest, so the running containers belong to that one.
   exists "$manifest" && finish done
   [ "$was_up" = yes ] && ! is_up && break
   exists "$held" || break
   sleep 1
   waited=$((waited + 1))
 done
-# A kubelet that was restarted while the API is down ends nothing (kubernetes/kubernetes#88402).
+# A kubelet that was restarted while the API is down stops no containers (kubernetes/kubernetes#88402).
 exists "$manifest" && finish done
 if is_up; then
   say stopping

@@ -3,7 +3,8 @@
 
 umask 077
 
-# Outside the manifests folder when that is on one file system with its parent; else a dot-named folder inside. It is told with every later question.
+# Sets held, the manifest's temporary path, unless the caller has passed it. Its hidden directory is next to the manifests
+# directory if both are on one file system, and inside it otherwise.
 find_held() {
   folder=${manifest%/*}
   [ -z "$held" ] || return 0
@@ -13,15 +14,15 @@ find_held() {
   held=${beside%/}/.perennial-held/${manifest##*/}
 }
 
-# A pid may be another process's by now: ours has the script's path among its words.
+# Checks that the PID has not been reused: our process has the script's path in its arguments.
 is_script() { [ -n "$1" ] && [ -d "/proc/$1" ] && tr '\0' '\n' 2>/dev/null <"/proc/$1/cmdline" | grep -qxF -e "$script"; }
 
-# Sets word and alive.
+# Sets word to the script's last status, and alive to whether it is running.
 read_status() {
   word='' said='' alive=no
   if [ -e "$status" ]; then read -r word said <"$status"; fi
   for pid in $said $started; do is_script "$pid" && alive=yes; done
-  # What it said at its end, when it has ended meanwhile.
+  # Read the status again, because the script may have finished in the meantime.
   [ ! -e "$status" ] || read -r word said <"$status"
 }
 
@@ -34,15 +35,15 @@ look() {
   printf 'folder %s\nthere %s\nheld %s\nalive %s\nword %s\n' "$is_folder" "$there" "$held" "$alive" "$word"
 }
 
-# One that has said its last word touches nothing more, though its process may take a moment to end.
+# Checks whether the script is still working. After its final status it changes nothing, though it may take a moment to exit.
 at_work() {
   case $word in done | stuck | back | failed | conflict) return 1 ;; esac
   [ "$alive" = yes ]
 }
 
-# Puts a manifest back that a killed script left in its holding place; a script still at work is left to it.
+# Restores a manifest that a killed script left in the holding directory. Does nothing while the script is still running.
 restore() {
-  # Mostly there is nothing in either place.
+  # Fast path: usually neither holding directory has the manifest.
   folder=${manifest%/*}
   exists "$folder/.perennial-held/${manifest##*/}" || exists "${folder%/*}/.perennial-held/${manifest##*/}" || {
     echo nothing
@@ -59,7 +60,7 @@ restore() {
   else printf 'conflict %s\n' "$held"; fi
 }
 
-# The script's text is standard input.
+# Installs the script from standard input, starts it in the background, and prints its PID.
 launch() {
   mkdir -p "${script%/*}" "${held%/*}" || exit 1
   rm -f "$status" "$script"
@@ -70,7 +71,7 @@ launch() {
   command -v setsid >/dev/null 2>&1 || session=''
   $session nohup /bin/sh "$script" </dev/null >/dev/null 2>&1 &
   pid=$!
-  # Until it is the script: a child that was forked has its parent's words first.
+  # Wait for the exec: until then, the forked child has the arguments of its parent.
   for _ in 1 2 3 4 5 6 7 8 9 10; do
     [ ! -e "$status" ] && ! is_script "$pid" && kill -0 "$pid" 2>/dev/null || break
     sleep 0.1 2>/dev/null || sleep 1

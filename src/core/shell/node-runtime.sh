@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Detects a node's container runtime from within a script or runbook. Used with containers.sh.
 
-# limited SECONDS COMMAND...: nothing hangs for ever; the input is passed on.
+# limited SECONDS COMMAND...: runs the command with a timeout, and passes standard input on to it.
 limited() {
   seconds_left=$1
   shift
@@ -21,7 +21,7 @@ limited() {
   wait "$job" 2>/dev/null
 }
 
-# Where the kubelet has its runtime: crictl's own default is another one on many hosts.
+# The runtime endpoint that the kubelet uses. On many hosts, the default of crictl is a different one.
 endpoint=''
 find_endpoint() {
   kubelet=$ROOT/var/lib/kubelet
@@ -30,8 +30,8 @@ find_endpoint() {
   endpoint=${endpoint#unix://}
 }
 
-# The runtimes of this root: below another one those of this machine are not the node's, unless the environment says which are.
-# They end the shell that they are in, which limited has made for them.
+# These run a runtime CLI for the node at $ROOT. If ROOT is set, the runtimes of this machine are used only if the environment
+# selects them. They replace the current shell, so call them through limited, which starts a subshell.
 crictl_here() {
   case $endpoint in
   /*) exec crictl -r "unix://$ROOT$endpoint" "$@" ;;
@@ -58,7 +58,7 @@ client() {
   limited "$seconds" "${runtime}_here" "$@"
 }
 
-# Exited ones too: while one is listed the kubelet holds its successor back for up to 5 minutes.
+# Lists containers, including exited ones. While an exited one exists, the kubelet delays its replacement for up to 5 minutes.
 remains() {
   case $runtime in
   crictl) client 20 ps -a -q --label "$L=$1" --label "$N=kube-system" ;;
@@ -73,7 +73,7 @@ sandboxes() {
   esac
 }
 
-# The runtime that knows the process, else the first that answers.
+# Sets runtime to the CLI that finds a container of the process, or else to the first one that responds.
 choose_runtime() {
   find_endpoint
   first=''
@@ -87,7 +87,7 @@ choose_runtime() {
   [ -n "$runtime" ] || stop "$t_no_runtime"
 }
 
-# end_containers GRACE: those of $process that are listed now; a successor may come before we are through.
+# end_containers GRACE: stops and removes the current containers of $process. A replacement may start before this returns.
 end_containers() {
   pods=$(sandboxes "$process")
   exited=$(remains "$process")
@@ -95,7 +95,7 @@ end_containers() {
   remove_remains "$exited" "$pods"
 }
 
-# What containerd made is containerd's to remove: only crictl and docker do.
+# Removes containers and sandboxes with crictl or docker. With other CLIs, containerd is left to remove them.
 remove_remains() {
   case $runtime in
   crictl)
@@ -107,7 +107,7 @@ remove_remains() {
   return 0
 }
 
-# A running container that is not one of those before; $came names it, though it may have ended again since.
+# Checks for a running container that is not in $old_ids, and sets came to its ID. It may have exited again since.
 successor() {
   for id in $(containers "$process"); do
     case " $old_ids " in *" $id "*) ;; *) came=$id; return 0 ;; esac
@@ -115,10 +115,10 @@ successor() {
   return 1
 }
 
-# Seconds since the machine came up, in $up: that clock cannot be set.
+# Sets up to the seconds since boot. Unlike the wall clock, this one cannot be set.
 up_seconds() { read -r up </proc/uptime && up=${up%%.*}; }
 
-# wait_for SECONDS COMMAND...: what it takes to ask counts as well.
+# wait_for SECONDS COMMAND...: repeats the command until it succeeds. The time that it takes counts toward the timeout.
 wait_for() {
   up_seconds
   limit=$((up + $1))

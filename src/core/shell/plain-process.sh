@@ -6,7 +6,7 @@ umask 077
 nl='
 '
 
-# Processes with this name, outside pods; of this machine's own /proc those with our root directory.
+# Lists the processes with this name outside pods. In this machine's own /proc, only those with our root directory count.
 find_all() {
   cd "$proc" && boot || exit 1
   ours=$(stat -L -c '%d:%i' /)
@@ -32,7 +32,7 @@ boot() {
 
 show() { printf 'process %s %s %s\n' "$pid" "$whose" "$(tr '\n' ' ' 2>/dev/null <"$pid/stat")"; }
 
-# show_all PID...: those that are there.
+# show_all PID...: lists those of the processes that exist.
 show_all() {
   cd "$proc" && boot || exit 1
   whose=unsaid
@@ -40,7 +40,8 @@ show_all() {
   echo done
 }
 
-# Sets whose: `own` when a flag of the process names the node's file, `other` when such flags only name others. $flags has a NAME=PATH a line.
+# Sets whose to `own` if a flag of the process names this node's file, or to `other` if such flags name only other files. $flags
+# has one NAME=PATH per line.
 find_owner() {
   words=$(tr '\000\012' '\012\001' 2>/dev/null <"$pid/cmdline")
   IFS=$nl
@@ -58,7 +59,7 @@ find_owner() {
   unset IFS
 }
 
-# The same process, and no later one with its number.
+# Checks that the PID still belongs to the same process and has not been reused.
 is_life() {
   wanted=$start
   started "$pid"
@@ -80,10 +81,10 @@ fail() {
 
 line() { printf '%s\n' "$1"; }
 
-# Words that end with NUL, each as one quoted word of a shell on a line that goes on; line ends inside stay.
+# Converts NUL-terminated arguments to quoted shell words, one per continuation line. Newlines inside them are preserved.
 quoted() { tr '\000\012' '\012\001' | sed "s/'/'\\\\''/g; s/^/'/; s/\$/' \\\\/" | tr '\001' '\012'; }
 
-# Paths can be opened again; pipes, sockets, terminals and deleted files cannot.
+# Prints the path of a file descriptor if it can be reopened. Pipes, sockets, terminals and deleted files cannot.
 output() {
   target=$(readlink "$1") || return 1
   case $target in
@@ -94,7 +95,7 @@ output() {
 
 word() { printf %s "$1" | sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/"; [ -n "$1" ] || printf "''"; }
 
-# Nothing is stopped that could not be started again: everything is read, and the script is written, or it is said why not.
+# Writes a script that restarts the process, or reports why it cannot. A process must not be stopped unless this has succeeded.
 remember() {
   here=$proc/$pid
   exe=$(readlink "$here/exe") || fail "$here/exe"
@@ -109,7 +110,7 @@ remember() {
   write_record
 }
 
-# keep NAME: standard input, beside the record. convert: a record of version 0.1.0, whose words and variables were kept so.
+# For records of version 0.1.0: keep NAME saves standard input (arguments or variables), and convert writes a script from that.
 keep() { mkdir -p "$record.old" && cat >"$record.old/$1"; }
 old_record() { [ -e "$record" ] || cat "${record%.sh}.json" 2>/dev/null; }
 convert() {
@@ -118,11 +119,11 @@ convert() {
   rm -rf "$here"
 }
 
-# From $exe $cwd $out $err $uid $gid, and the words and variables in the folder $here.
+# Writes the restart script from $exe $cwd $out $err $uid $gid, and the files cmdline and environ in $here.
 write_record() {
   first=$(tr '\0' '\n' <"$here/cmdline" | head -n 1)
   program=$exe
-  # A program with several names goes by the one it was called with, through a link where none of that name leads to it.
+  # A multi-call binary depends on the name that it was started with. Create a symlink if that name does not resolve to it.
   if [ "${first##*/}" != "${exe##*/}" ]; then
     program=$(cd "$cwd" && command -v "$first") && [ "$(readlink -f "$program")" = "$(readlink -f "$exe")" ] || {
       program=${record%.sh}/${first##*/}
@@ -160,7 +161,7 @@ write_record() {
   echo remembered
 }
 
-# When it was kept, and the command; nothing when its program is gone.
+# Prints the time and the command of the record. Prints nothing if the record or its program is missing.
 recorded() {
   program=$(sed -n '2s/^# //p' "$record" 2>/dev/null)
   [ -x "$record" ] && { [ -z "$program" ] || [ -x "$program" ]; } || return 0
@@ -168,7 +169,7 @@ recorded() {
   sed -n '3s/^# /command /p' "$record"
 }
 
-# Resolves when the program runs: until then the process is the script's shell.
+# Starts the recorded process, and waits until the script's shell has executed the program.
 launch() {
   [ -e "$record" ] || { echo unknown; return; }
   rm -f "$record.pid"

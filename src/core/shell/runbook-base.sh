@@ -14,7 +14,7 @@ certificate_with() {
   done
   stop "$1 does not hold the CA of the plan"
 }
-# CAs of older kubeadm have no key identifier. OpenSSL 3 fails when it is asked for one, and names the CA's serial when it is not asked.
+# CAs from older kubeadm have no key identifier. OpenSSL 3 fails if one is requested, and writes the CA serial number by default.
 for_issuer() {
   if openssl x509 -in "$1" -noout -text | grep -q 'Subject Key Identifier'; then cat "$2"; return; fi
   grep -v '^authorityKeyIdentifier' "$2"

@@ -2,7 +2,7 @@
 # For runbooks with restarts, with node-runtime.sh: `bounce NAME GRACE`, `end NAME GRACE`, `served HOST PORT SNI` (the serial presented).
 
 t_no_runtime='none of crictl, docker, nerdctl, ctr answers'
-# Both in a shell of their own: a terminal is told of no background jobs there.
+# Both run in a subshell, so that an interactive shell prints no messages about background jobs.
 end() (
   process=$1
   choose_runtime "$1" && end_containers "$2" || stop "$1 could not be stopped"

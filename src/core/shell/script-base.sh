@@ -5,7 +5,7 @@
 newline='
 '
 
-# Prints a sentence and the values in it; what a terminal would obey is left out of the values.
+# Prints a format string with its values. Terminal control characters are removed.
 tell() {
   sentence=$1
   shift
@@ -20,15 +20,15 @@ stop() {
   return 1
 }
 
-# What is asked often is answered in a variable: a command substitution would be one process more each time.
+# Frequently used functions return their result in a variable, because each command substitution forks a process.
 
-# sha FILE: in $digest.
+# sha FILE: sets digest to the SHA-256 of the file.
 sha() { digest=$(sha256sum <"$1") && digest=${digest%% *}; }
 
-# is_file FILE SHA TRAITS: its bytes, and mode, owner and group in the words that coreutils and busybox share.
+# is_file FILE SHA TRAITS: checks the hash, and the mode, owner and group in a format that coreutils and busybox share.
 is_file() { sha "$1" && [ "$digest" = "$2" ] && [ "$(stat -c '%a %u %g' "$1")" = "$3" ]; }
 
-# Where a path leads is in $at, links followed one by one: below another root an absolute link stays below it.
+# resolve PATH: sets at to the real path. Symlinks are followed one by one, so that absolute ones stay below $ROOT.
 resolve() {
   rest=$1 at='' hops=0
   while [ -n "$rest" ]; do
@@ -55,7 +55,7 @@ differs() {
   tell "$t_differs" "$@" >&2
 }
 
-# guard PATH REALPATH SHA TRAITS: adds to $differences whatever is not as planned.
+# guard PATH REALPATH SHA TRAITS: counts in $differences how the file differs from the plan.
 guard() {
   resolve "$1" || at='?'
   if [ "$one_by_one" = '' ]; then
@@ -71,7 +71,7 @@ guard() {
   [ "$found" = "$4" ] || differs "$1" mode/uid/gid "$4" "$found"
 }
 
-# compare TABLE...: counts in $differences. All files are asked at once, and one by one only to say what differs.
+# compare TABLE...: sets differences. All files are checked in one batch, and individually only to report what differs.
 compare() {
   differences=0 one_by_one='' files='' digests='' traits=''
   for table in "$@"; do "$table"; done
@@ -84,7 +84,7 @@ compare() {
   for table in "$@"; do "$table"; done
 }
 
-# Files that are only read hold at any time, those that are written until the first of them is.
+# Checks the files against the plan. Files that the plan writes are checked only until the swap starts.
 guards() {
   if [ -e "$W/swapping" ]; then compare guards_read; else compare guards_read guards_written; fi
   [ "$differences" -eq 0 ] || { tell "$t_guards_differ" "$differences" >&2; return 4; }
@@ -98,7 +98,7 @@ needs() {
 
 # --- lock and log
 
-# The highest claim is in $newest. Names are as long as their numbers, at least 8 digits.
+# Sets newest to the highest claim. Claims are named by their number, with at least 8 digits.
 find_claim() {
   newest=''
   for claim in "$S"/lock/[0-9]*; do
@@ -112,7 +112,7 @@ find_claim() {
 
 newest_claim() { find_claim; printf '%s\n' "$newest"; }
 
-# A claim of this script whose process is gone is ours to go on with; everybody else's is not.
+# Allows taking over a claim that is free, or that belongs to a dead process of this script.
 may_take() {
   claim=''
   read -r claim <"$1" || [ -n "$claim" ] || return 1
@@ -129,7 +129,7 @@ lock() {
   { read -r boot </proc/sys/kernel/random/boot_id; } 2>/dev/null
   mkdir -p -m 0700 "$S" && mkdir -p -m 0700 "$W" || return 1
   for claim in "$W"/claim.*; do [ ! -e "$claim" ] || rm -f "$claim"; done
-  # OpenSSL before 1.1 keeps its seed in the home folder unless told where.
+  # OpenSSL before 1.1 writes its seed to the home directory unless RANDFILE is set.
   export RANDFILE="$W/random"
   take_lock >/dev/null || return 5
   find_claim
@@ -138,12 +138,12 @@ lock() {
   case $claim in *"\"processStart\":\"$mark\""*) ;; *) stop "$t_lock_lost"; return 5 ;; esac
 }
 
-# Somebody who breaks the lock has a higher claim from then on.
+# Fails if the lock was lost: a process that breaks the lock creates a higher claim.
 fence() { find_claim; [ "$newest" = "$token" ] || stop "$t_lock_lost"; }
 
 unlock() { find_claim; [ "$newest" != "$token" ] || release_lock >/dev/null; }
 
-# A killed run of this script holds it still.
+# Checks whether a run of this script still holds the lock, as it does after being killed.
 is_left_locked() {
   find_claim
   [ -n "$newest" ] && read -r claim <"$S/lock/$newest" || return 1
@@ -152,7 +152,7 @@ is_left_locked() {
 
 note() { printf '%s\n' "$*" >>"$W/log"; }
 
-# step ID COMMAND...: does it, and says so in the log.
+# step ID COMMAND...: runs the command and logs the result.
 step() {
   step_id=$1
   shift

@@ -2,7 +2,7 @@
 # File operations of the generated script: backups, staging, swapping by rename, and rollback.
 # INPUTS: the plan's objects. OUTPUTS: dot files next to them, then the objects themselves.
 
-# Mode and owner come last in a copy: without them it is a half one.
+# Checks a backup. cp sets the mode and owner last, so a copy without them is incomplete.
 is_before_image() { [ -f "$1" ] && is_file "$1" "$sha" "$old_mode $ids"; }
 
 back_up() {
@@ -12,21 +12,21 @@ back_up() {
   cp -a "$real" "$W/before-$1" && is_before_image "$W/before-$1"
 }
 
-# rm -f where there is something to remove.
+# Runs rm -f, but only if one of the files exists, to save a process.
 drop() {
   for dropped in "$@"; do
     if exists "$dropped"; then rm -f "$@"; return; fi
   done
 }
 
-# The label goes along where there are labels.
+# Copies a file to the temporary path next to the target, with the SELinux label of the target.
 beside() {
   drop "$temporary"
   cp -a "$1" "$temporary" || return 1
   [ ! -e /sys/fs/selinux/enforce ] || chcon --reference="$real" "$temporary" 2>/dev/null || :
 }
 
-# The new bytes beside the target: mode first, so that a key is never readable by others.
+# Writes the new content next to the target. The mode is set first, so that a key is never readable by others.
 put_beside() {
   read -r new <"$W/new-$1.sha" && beside "$real" && chmod "$new_mode" "$temporary" && cat "$W/new-$1" >"$temporary" &&
     is_file "$temporary" "$new" "$new_mode $ids"
@@ -38,8 +38,8 @@ stage() {
   printf '%s\n' "$digest" >"$W/new-$1.sha" && put_beside "$1"
 }
 
-# has_certificate FILE pem INDEX|kubeconfig USER SLOT: that very certificate is in the file, and its key where both are. What was
-# written is what was made, byte by byte; that the two belong together was seen then.
+# has_certificate FILE pem INDEX|kubeconfig USER SLOT: checks that the file has the issued certificate and, in a kubeconfig, its
+# key. The comparison is byte for byte; that the two match was verified when they were issued.
 has_certificate() {
   case $2 in
   pem) certificate_of "$1" "$3" ;;
@@ -59,10 +59,10 @@ swap() {
   mv -f "$temporary" "$real" && sha "$real" && [ "$digest" = "$new" ]
 }
 
-# prove FILE pem INDEX|kubeconfig USER SLOT: read back from the disk.
+# prove FILE pem INDEX|kubeconfig USER SLOT: verifies the certificate by reading it back from disk.
 prove() { has_certificate "$@" || stop "$t_not_in_place $1"; }
 
-# May the object be put back? Not when somebody else has changed it since.
+# Checks that a file can be restored, and counts a difference if something else has changed it since.
 may_undo() {
   object "$1"
   sha "$real" || digest='?'
@@ -79,7 +79,7 @@ put_back() {
   fence && beside "$W/before-$1" && mv -f "$temporary" "$real" && is_file "$real" "$sha" "$old_mode $ids"
 }
 
-# Nothing with a key in it stays: working files, what lies beside the targets.
+# Removes the working files and the temporary files next to the targets, because they may contain private keys.
 sweep() {
   drop "$W"/slot-*.key "$W"/new-*[0-9] "$W/read" "$W/random"
   sweep_live

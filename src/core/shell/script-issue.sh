@@ -3,14 +3,16 @@
 # 1.0.2 gives the same result: `x509 -x509toreq` keeps the old public key before 3.0, and `x509 -req` makes its own additions
 # since.
 
-# der subjects: do $OLD and $NEW name the same one? der tbs: hash, algorithm and what is to be signed (RFC 5280 section 4.1), after
-# the certificate in the file $OLD, by that in $CA, for the key whose PEM is $PUBLIC; where identifiers of keys are needed that are not
-# in $KEY_ID and $CA_KEY_ID, only the bits that they are made from. der whole TBS ALGORITHM, the signature's hex digits as input: the
-# certificate. Bytes are hex digits, and octal where printf is to write them.
+# Processes DER. Bytes are hex digits, or octal escapes where printf has to write them.
+#   der subjects: checks that the certificates in the files $OLD and $NEW have the same subject.
+#   der tbs: prints the hash name, the algorithm and the TBSCertificate (RFC 5280 section 4.1). It is based on the file $OLD,
+#     issued by the file $CA, for the PEM key in $PUBLIC. If key identifiers are needed and are not in $KEY_ID and $CA_KEY_ID,
+#     it prints only the key bits to compute them from.
+#   der whole TBS ALGORITHM: reads the signature as hex digits, and prints the certificate.
 der() {
   awk -v task="$1" -v one="${2:-}" -v two="${3:-}" '
     function nibble(c) { return index("0123456789abcdef", c) - 1 }
-    # The first block of a text in PEM.
+    # Decodes a PEM block to hex digits.
     function decoded(text, i, n, four, out) {
       sub(/^.*-----BEGIN [A-Z ]*-----/, "", text); sub(/-----END .*$/, "", text); gsub(/[^A-Za-z0-9+\/=]/, "", text)
       for (i = 1; i <= length(text); i += 4) {
@@ -30,7 +32,7 @@ der() {
       return out
     }
     function octet(p) { return nibble(substr(h, p, 1)) * 16 + nibble(substr(h, p + 1, 1)) }
-    # Reads tag T, first digit B and end E of the value that begins at digit p.
+    # Parses the value at digit p. Sets T to its tag, and B and E to the start and end of its content.
     function head(p, n, size) {
       T = substr(h, p, 2); n = octet(p + 2); B = p + 4; size = n
       if (n > 127) { size = 0; for (n -= 128; n > 0; n--) { size = size * 256 + octet(B); B += 2 } }
@@ -54,7 +56,7 @@ der() {
       while (next_at < end) { head(next_at); if (T == "a3") extensions = substr(h, B, E - B); next_at = E }
     }
     function bits(key) { h = key; head(1); head(B); head(E); return substr(h, B + 2, E - B - 2) }
-    # The list of extensions as arrays: whole, oid, critical, value.
+    # Splits the list of extensions into the arrays whole, oid, critical and value.
     function split_extensions(list, at, last, stop_at) {
       count = 0
       if (list == "") return
@@ -79,7 +81,7 @@ der() {
       for (i = 1; i <= n; i++) if (!has(list, name[i])) list = tlv("30", content(list) name[i])
       return list
     }
-    # The forms that the old one has, with what the authority is now.
+    # Builds the authority key identifier with the same fields as the old one, for the current CA.
     function key_id(list, at, last, out) {
       out = ""; h = list; head(1); at = B; last = E
       while (at < last) {
@@ -98,12 +100,12 @@ der() {
       mp = int((5 * doy + 2) / 153); d = doy - int((153 * mp + 2) / 5) + 1
       m = mp < 10 ? mp + 3 : mp - 9; if (m <= 2) y++
       text = sprintf("%04d%02d%02d%02d%02d%02d", y, m, d, int(rest / 3600), int(rest / 60) % 60, rest % 60)
-      # RFC 5280 section 4.1.2.5: two digits of the year until 2049.
+      # RFC 5280 section 4.1.2.5: years through 2049 have two digits.
       if (y < 2050) text = substr(text, 3)
       for (i = 1; i <= length(text); i++) out = out "3" substr(text, i, 1)
       return tlv(y < 2050 ? "17" : "18", out "5a")
     }
-    # The hash of a curve has its size (as the tool has it); RSA stays with SHA-384 and SHA-512 where it was.
+    # Chooses the signature algorithm as Perennial does: the hash matches the size of a curve, and RSA keeps SHA-384 or SHA-512.
     function choose(key) {
       if (index(key, "06092a864886f70d010101")) {
         hash = "sha256"; rsa = "0b"
@@ -131,7 +133,7 @@ der() {
       split_extensions(extensions)
       for (i = 1; i <= count; i++) if (oid[i] == "0603551d0e") ca_key_id = content(value[i])
       parse(certificate(ENVIRON["OLD"]))
-      # Without a CA, it is its own issuer.
+      # A self-signed certificate is its own issuer.
       if (ENVIRON["SELF"] != "") { ca_spki = public; ca_subject = ca_issuer = subject; ca_serial = tlv("02", ENVIRON["SERIAL"]); ca_key_id = ENVIRON["KEY_ID"] }
       signed_by = choose(ca_spki)
       split_extensions(extensions); list = ""; names = ENVIRON["ADD"]
@@ -163,7 +165,7 @@ der() {
 
 key_id_of() { digest=$(printf "$1" | openssl dgst -sha1) && printf '%s\n' "${digest##*[= ]}"; }
 
-# The certificate of a bundle that was planned with, by its hash, in $t.ca; and it belongs to the authority's key.
+# Finds the planned CA certificate in the bundle by its fingerprint, writes it to $t.ca, and checks that it matches the CA key.
 pick_authority() {
   public=$(openssl pkey -in "$ROOT$ca_key" -pubout) && [ -n "$public" ] || return 1
   n=0
@@ -175,10 +177,10 @@ pick_authority() {
   stop "$t_authority $ROOT$ca"
 }
 
-# belongs TEXT CERT KEY: is the public key, in $public, in what openssl says of the certificate?
+# belongs TEXT CERT KEY: checks that TEXT, the output of openssl for the certificate, contains the public key in $public.
 belongs() { case $1 in *"$public"*) ;; *) stop "$2 and $3 do not belong together" ;; esac; }
 
-# make_certificate: $t.crt from $t.old, $t.ca, the authority's key and $t.key, whose public one is $public.
+# make_certificate: creates $t.crt from $t.old, $t.ca, the CA key and $t.key. Sets public to the public key of $t.key.
 make_certificate() {
   now=$(date +%s)
   until=$((now + seconds))
@@ -205,7 +207,7 @@ make_certificate() {
   printf "$(od -An -v -tx1 <"$t.sig" | der whole "${parts%%"$newline"*}" "$signed_by")" | openssl x509 -inform DER -out "$t.crt"
 }
 
-# Lines of extensions: the names of hosts in $names, all else in $others.
+# Splits extension lines: sets names to the subject alternative names, and others to the remaining lines.
 split_names() {
   names='' others=$1
   case $1 in *subjectAltName=*)
@@ -215,7 +217,7 @@ split_names() {
   esac
 }
 
-# has_names LIST LIST: is each of the first in the second?
+# has_names LIST LIST: checks that every name of the first list is in the second.
 has_names() {
   rest=${1:+$1,}
   while [ -n "$rest" ]; do
@@ -224,7 +226,7 @@ has_names() {
   done
 }
 
-# What openssl thinks of it: chain, pair, subject, extensions, every name of the old one and those added, the end.
+# Verifies the new certificate with openssl: chain, expiry, key, subject, extensions, and the old and added names.
 verify_certificate() {
   [ -z "$self" ] || cp "$t.crt" "$t.ca" || return 1
   case $(openssl verify -partial_chain -CAfile "$t.ca" "$t.crt" 2>&1) in *": OK"*) ;; *) stop "$t_chain $name"; return 1 ;; esac
@@ -265,7 +267,7 @@ issue() {
   tell "$t_issued" "$name" "$end"
 }
 
-# Takes a certificate that stays, so that a stale copy can follow it.
+# Reads a certificate that is not renewed, so that its stale copies can be updated.
 take() {
   slot "$1"
   t=$W/slot-$1

@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # Reads and replaces one user's data in a kubeconfig without kubectl. Only the layout of kubeadm and kubectl is accepted.
 
-# Prints the numbers of the two data lines of a user, and the data: one list of users in block style, each field once, in its place.
+# Prints the line numbers and values of a user's certificate and key data. Requires one block-style list of users, with each field
+# once and correctly indented.
 kube_lines() {
   KUBE_USER=$2 awk '
     function trimmed(s) { sub(/^[ \t]+/, "", s); sub(/[ \t\r]+$/, "", s); return s }
@@ -56,7 +57,7 @@ kube_get() {
   printf '%s\n' "$lines" | base64 -d
 }
 
-# kube_put FILE USER CERT KEY: prints FILE with other data; quotes, comments and all other lines stay.
+# kube_put FILE USER CERT KEY: prints FILE with the user's data replaced. Quotes, comments and all other lines are preserved.
 kube_put() {
   lines=$(kube_lines "$1" "$2") || { stop "$t_kubeconfig $1"; return 1; }
   KUBE_LINES=$lines KUBE_CERT=$(base64 <"$3") KUBE_KEY=$(base64 <"$4") awk '

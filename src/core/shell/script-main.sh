@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # The script's commands: check, apply, undo, status.
 #
-#   apply:  guards ─▶ before-images, snapshot, issue, stage ─▶ `swapping` ─▶ swap, prove, restart, prove served ─▶ `finished`
-#             │ 4          │ 1, nothing changed                  │ 1 undone, or 6 when the old ones had expired
-#   undo:   may every file be put back? ─▶ `undoing` ─▶ put back ─▶ restart what was restarted ─▶ nothing left but before-images
+#   apply:  guards ─▶ backups, snapshot, issue, stage ─▶ `swapping` ─▶ swap, verify, restart, verify served ─▶ `finished`
+#             │ exit 4     │ exit 1, nothing changed                    │ exit 1 if rolled back; 6 if not, as after expiry
+#   undo:   check that every file can be restored ─▶ `undoing` ─▶ restore ─▶ restart the same processes ─▶ only backups remain
 
 confirm() {
   [ "$yes" = 1 ] && return 0
@@ -13,7 +13,7 @@ confirm() {
   [ "$answer" = yes ] || { tell "$t_declined" >&2; return 4; }
 }
 
-# Before the first live write: as if nothing had been.
+# Cleans up and unlocks after a failure before the first target was written.
 abandon() {
   trap '' HUP INT TERM
   sweep
@@ -64,7 +64,7 @@ apply() {
     tell "$t_finished"
     exit 0
   fi
-  # Forward is no way any more: processes may have been brought back with the old certificates.
+  # An interrupted undo cannot be resumed forward: processes may have been restarted with the old certificates.
   if [ -e "$W/swapping" ] && [ -e "$W/undoing" ]; then say_midway >&2; exit 6; fi
   guards || exit 4
   layouts || exit 4
@@ -77,12 +77,12 @@ apply() {
   if [ ! -e "$W/swapping" ]; then
     guards || { abandon; exit 4; }
     prepare || { abandon; exit 1; }
-    # The last look before the first write.
+    # Check once more before the first write.
     compare guards_read guards_written
     [ "$differences" -eq 0 ] || { rm -f "$W/swapping"; abandon; exit 4; }
   else
     tell "$t_resuming"
-    # Not made again: what is in place already belongs to them.
+    # Do not issue again: the files that are already in place belong to the certificates issued before.
     guards || exit 4
   fi
   change || midway
@@ -97,13 +97,13 @@ apply() {
   follow_up
 }
 
-# Puts every file back, last one first; 4 and nothing changed when one of them is somebody else's by now.
+# Restores every file, in reverse order. Returns 4 and changes nothing if something else has changed one of them.
 restore() {
   restore_manifests
   differences=0
   for number in $OBJECTS; do may_undo "$number"; done
   [ "$differences" -eq 0 ] || { tell "$t_guards_differ" "$differences" >&2; return 4; }
-  # Half undone is midway as well.
+  # Mark the run as unfinished, in case the undo is interrupted.
   : >"$W/swapping"
   : >"$W/undoing"
   rm -f "$W/finished"
@@ -124,7 +124,7 @@ restore() {
 undo() {
   needs || exit 1
   if [ ! -e "$W/swapping" ] && [ ! -e "$W/finished" ]; then
-    # Killed before its first write, or in its very last lines.
+    # A run that was killed before its first write, or just before it exited, still holds the lock.
     if is_left_locked; then lock || exit "$?"; abandon; fi
     tell "$t_nothing_to_undo"
     exit 0
@@ -142,7 +142,7 @@ undo() {
 }
 
 check() {
-  # What it changed is no longer as planned: that is how it has to be.
+  # After a finished run, the files are expected to differ from the plan.
   if [ -e "$W/finished" ] && [ ! -e "$W/undoing" ]; then
     tell "$t_finished"
     exit 0

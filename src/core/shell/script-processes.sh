@@ -4,7 +4,7 @@
 
 is_gone() { gone=$(containers "$process") && [ -z "$gone" ]; }
 
-# Dot-named the kubelet does not see it. A run that was killed meanwhile puts it back first of all.
+# Restarts a pod by hiding its manifest under a dot name, which the kubelet ignores. After a kill, the next run restores it first.
 manifest_out_and_in() {
   manifest=$ROOT/etc/kubernetes/manifests/$process.yaml
   held=$ROOT/etc/kubernetes/manifests/.perennial-held-$process.yaml
@@ -15,13 +15,14 @@ manifest_out_and_in() {
   restore_manifests
 }
 
-# Kubelets of 1.22 and 1.23 lose a pod whose manifest comes back soon (kubernetes/kubernetes#104648): restarted they start it, too.
+# Detects kubelet 1.22 and 1.23, which lose a pod whose manifest returns quickly until they are restarted
+# (kubernetes/kubernetes#104648).
 loses_pods() {
   [ -n "$ROOT" ] || case $(kubelet --version 2>/dev/null) in *' v1.22.'* | *' v1.23.'*) return 0 ;; *' v'*) return 1 ;; esac
   grep -q 'image:.*:v1\.2[23]\.' "$ROOT/etc/kubernetes/manifests/kube-apiserver.yaml" 2>/dev/null
 }
 
-# What did not come by itself; the file $1 notes which kubelet there was.
+# Starts a pod that did not restart automatically. The file $1 records the kubelet process from before.
 start_anew() {
   if loses_pods; then restart_kubelet "$1"; else manifest_out_and_in; fi
 }
@@ -34,7 +35,7 @@ restore_manifests() {
   done
 }
 
-# Pid and start of the node's kubelets.
+# Prints the PID and start time of each kubelet on the node.
 kubelets() {
   for folder in "$ROOT"/proc/[0-9]*; do
     word=$({ tr '\000' '\n' <"$folder/cmdline" | sed -n 1p; } 2>/dev/null)
@@ -47,8 +48,8 @@ other_kubelet() {
   [ -n "$found" ] && [ "$found" != "$(cat "$1")" ]
 }
 
-# systemd where it runs below this root (sd_booted(3)): below another root this machine's own is not the node's. Elsewhere the
-# operator restarts the kubelet, and another process than before is what counts.
+# Restarts the kubelet with systemd if that runs below $ROOT (sd_booted(3)); with another root, this machine's systemd is not the
+# node's. Otherwise asks the operator to restart it, and waits for a new process.
 restart_kubelet() {
   if [ -d "$ROOT/run/systemd/system" ]; then
     limited 15 systemctl reset-failed kubelet >/dev/null 2>&1
@@ -59,7 +60,7 @@ restart_kubelet() {
   other_kubelet "$1" || { tell "$t_restart_kubelet" && wait_for 120 other_kubelet "$1"; } || stop "$t_not_back kubelet"
 }
 
-# cycle NAME GRACE [MARK]: another process than before; a re-run does not stop the successor.
+# cycle NAME GRACE [MARK]: restarts a process. MARK records the old containers, so that a rerun does not stop the new one.
 cycle() {
   process=$1 grace=$2 mark=${3:-$W/bounce-$1}
   if [ "$process" = kubelet ]; then restart_kubelet "$mark"; return; fi
@@ -77,7 +78,7 @@ cycle() {
   tell "$t_returned" "$process" "$came"
 }
 
-# bounce NUMBER: restarted when need be, well, and presenting what it has to.
+# bounce NUMBER: restarts a process if necessary, and waits until it is healthy and serves the expected certificates.
 bounce() {
   process_of "$1"
   if [ "$when" = if-needed ] && [ ! -f "$W/bounce-$consumer" ]; then
@@ -85,24 +86,24 @@ bounce() {
   fi
   rm -f "$W/rebounce-$consumer"
   fence && note "bounced $consumer" && cycle "$consumer" "$grace_of" || return 1
-  # What came and is not well is no successor: the next run restarts it.
+  # If the new process is unhealthy, remove the mark, so that the next run restarts it.
   wait_for "$timeout" well "$1" || { rm -f "$W/bounce-$consumer"; stop "$t_not_well $consumer"; return 1; }
   tell "$t_well" "$consumer"
 }
 
-# Did this run restart it, and nothing take that back since?
+# Checks in the log whether this run restarted the process and has not undone that since.
 is_bounced() {
   awk -v name="$1" '$0 == "undone" || $0 == "rebounced " name { is = 0 } $0 == "bounced " name { is = 1 } END { exit !is }' "$W/log"
 }
 
-# Those that this run has restarted hold the new certificates in memory. The kubelet is the last of $BOUNCED: with bytes that have
-# expired it may not start again, and without it nothing else does. One that does not come back keeps none of the others.
+# Restarts the processes that this run restarted, because they have the new certificates in memory. The kubelet is last in
+# $BOUNCED: it may not start with expired certificates, and the others need it. One failure does not stop the other restarts.
 rebounce() {
   [ -f "$W/log" ] || return 0
   lost=''
   for consumer in $BOUNCED; do
     is_bounced "$consumer" || continue
-    # Gone before it is restarted: what comes then has the old files, and is no successor for a run that goes on after all.
+    # Remove the mark first: the new process has the old files, so a resumed run must not count it as already restarted.
     rm -f "$W/bounce-$consumer"
     fence || return 1
     if cycle "$consumer" 30 "$W/rebounce-$consumer"; then note "rebounced $consumer"; else lost="$lost $consumer"; fi

@@ -2,16 +2,16 @@
 # Live verification in the generated script: served certificates, health checks, and a write to the API.
 # INPUTS: listeners. OUTPUTS: an API object, which is created and deleted again.
 
-# s_client before OpenSSL 1.1 takes the first colon for the one before the port: no proof could be had.
+# Fails for IPv6 with OpenSSL before 1.1, whose s_client takes the first colon as the port separator, so verification would fail.
 can_dial() {
   [ -n "$DIALS_IPV6" ] || return 0
   case $(openssl version 2>/dev/null) in 'OpenSSL 0.'* | 'OpenSSL 1.0.'*) stop "$t_no_ipv6" ;; esac
 }
 
-# ask SCHEME HOST PORT METHOD PATH [CERT KEY]: the status of the answer.
+# ask SCHEME HOST PORT METHOD PATH [CERT KEY]: sends an HTTP request and prints the response.
 ask() {
   if [ "$1" = https ]; then
-    # No command substitution: it would take the empty line at the end.
+    # Avoid a command substitution, which would strip the final empty line.
     printf '%s %s HTTP/1.0\r\nHost: %s\r\nAccept: application/json\r\nContent-Type: application/json\r\nContent-Length: %s\r\n\r\n%s' \
       "$4" "$5" "$2" "${#body}" "$body" |
       limited 10 openssl s_client -quiet -connect "$2:$3" ${6:+-cert "$6" -key "$7"} 2>/dev/null
@@ -38,7 +38,7 @@ answers() {
   esac
 }
 
-# A fingerprint as sha256sum writes it.
+# Converts an openssl fingerprint to the format of sha256sum.
 plain_print() { sed 's/.*=//; s/://g; y/ABCDEF/abcdef/'; }
 
 served() {
@@ -46,7 +46,7 @@ served() {
     openssl x509 -noout -fingerprint -sha256 2>/dev/null | plain_print
 }
 
-# serves HOST PORT SNI SHA256: that very certificate; any, when nothing was planned for it.
+# serves HOST PORT SNI SHA256: checks that the endpoint serves this certificate, or any certificate if SHA256 is empty.
 serves() {
   presented=$(served "$1" "$2" "$3")
   [ -n "$presented" ] && { [ -z "$4" ] || [ "$presented" = "$4" ]; }
@@ -54,7 +54,8 @@ serves() {
 
 slot_print() { openssl x509 -in "$W/slot-$1.crt" -noout -fingerprint -sha256 | plain_print; }
 
-# etcd_reads HOST PORT CERT KEY: /health is a read with the quorum. With --listen-client-http-urls this port serves only gRPC.
+# etcd_reads HOST PORT CERT KEY: checks /health, which does a quorum read. With --listen-client-http-urls this port serves only
+# gRPC.
 etcd_reads() {
   body=''
   ask https "$1" "$2" GET /health "$ROOT$3" "$ROOT$4" >"$W/api.health"
@@ -76,7 +77,7 @@ etcdctl_reads() {
   fi
 }
 
-# api_write KUBECONFIG USER HOST PORT: an object is created and deleted again.
+# api_write KUBECONFIG USER HOST PORT: checks that the API accepts writes, by creating and deleting a ConfigMap.
 api_write() {
   api_client "$1" "$2" || return 1
   objects=/api/v1/namespaces/kube-system/configmaps
@@ -87,5 +88,5 @@ api_write() {
   ask https "$3" "$4" DELETE "$objects/perennial-by-hand-$D12" "$W/api.crt" "$W/api.key" | sed -n 1p | grep -q '^HTTP/[0-9.]* 200'
 }
 
-# prove_live NUMBER: a process that was last may have become well only just now.
+# prove_live NUMBER: retries the verification for a minute, because the last restarted process may only just have become healthy.
 prove_live() { wait_for 60 live "$1" || stop "$t_not_proved"; }

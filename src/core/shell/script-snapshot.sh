@@ -4,7 +4,8 @@
 
 # --- etcd's data before the first write
 
-# A client certificate for one day in the snapshot's own files: the stored one may have expired. OpenSSL before 1.1 would sign with SHA-1.
+# Issues a one-day client certificate, because the stored one may have expired. Without -sha256, OpenSSL before 1.1 would use
+# SHA-1.
 snapshot_client() {
   t=$W/snapshot
   printf '%s\n' '[req]' distinguished_name=dn prompt=no '[dn]' "CN=$etcd_name" '[ext]' extendedKeyUsage=clientAuth >"$t.cnf"
@@ -13,7 +14,8 @@ snapshot_client() {
       -extfile "$t.cnf" -extensions ext -out "$t.crt" 2>/dev/null
 }
 
-# Its certificate may have expired; its key is the one on the disk or, until it reads its new files, one that its CA signed. Else it is not etcd.
+# Checks that the server is etcd, even if its certificate has expired. It must use the key on disk or, until it reloads its files,
+# a certificate signed by its CA.
 is_etcd() {
   limited 10 openssl s_client -connect "$etcd_host:$etcd_port" </dev/null 2>/dev/null | openssl x509 >"$W/snapshot.peer" 2>/dev/null
   spki=$(openssl x509 -in "$W/snapshot.peer" -noout -pubkey 2>/dev/null | openssl pkey -pubin -outform DER 2>/dev/null | sha256sum)
@@ -29,7 +31,7 @@ copy_cold() {
   rm -rf "$W/etcd-data.new" && cp -a "$ROOT$etcd_data" "$W/etcd-data.new" && rm -rf "$W/etcd-data" && mv "$W/etcd-data.new" "$W/etcd-data"
 }
 
-# What a killed run may have left where etcd's container sees it.
+# Removes temporary files, including those that a killed run may have left in the directories mounted into etcd's container.
 sweep_live() {
   rm -f "$W"/snapshot.* "$W"/api.*
   etcd_of 1 || return 0
@@ -37,7 +39,7 @@ sweep_live() {
   [ -z "$etcd_data" ] || rm -f "$ROOT$etcd_data/.perennial-snapshot.db"
 }
 
-# Anew each time: a run that goes on before the first write may do so days later.
+# Takes a new snapshot each time, because a run that stopped before its first write may be resumed days later.
 snapshot() {
   [ "$snapshot" = 1 ] || { tell "$t_no_snapshot"; return 0; }
   etcd_of "$1"
@@ -45,7 +47,7 @@ snapshot() {
   id=''
   [ -z "$runtime" ] || id=$(containers etcd | sed -n 1p)
   if [ -z "$id" ] && [ -n "$runtime" ] && [ -z "$(served "$etcd_host" "$etcd_port" '')" ]; then
-    # The member is stopped: its files are whole.
+    # The member is stopped, so its files are consistent.
     [ -n "$etcd_data" ] && copy_cold && { tell "$t_cold_copy" "$W/etcd-data"; return 0; }
   fi
   is_etcd && snapshot_client && save_snapshot && [ -s "$W/etcd-snapshot.db" ] || { stop "$t_snapshot_failed"; return 1; }
@@ -53,7 +55,7 @@ snapshot() {
   tell "$t_snapshot" "$W/etcd-snapshot.db"
 }
 
-# in_etcd COMMAND...: in the container $id.
+# in_etcd COMMAND...: runs the command in the container $id.
 in_etcd() {
   [ "$runtime" = ctr ] || { client 300 exec "$id" "$@" >/dev/null 2>&1; return; }
   client 300 tasks exec --exec-id "perennial-$$-$#" "$id" "$@" >/dev/null 2>&1
@@ -64,13 +66,13 @@ save_snapshot() {
     ETCDCTL_API=3 limited 300 etcdctl $(etcdctl_words) --cert "$W/snapshot.crt" --key "$W/snapshot.key" snapshot save "$W/etcd-snapshot.db" >/dev/null 2>&1
     return
   fi
-  # In the container, with what it has mounted: the folder of its certificates and its data.
+  # Run etcdctl in the container, and exchange files through its mounted certificate and data directories.
   [ -n "$etcd_data" ] && [ -n "$id" ] || return 1
   pki=${etcd_ca%/*}
   for part in crt key; do cat "$W/snapshot.$part" >"$ROOT$pki/.perennial-snapshot.$part" || return 1; done
   set -- etcdctl $(etcdctl_words) --cert "$pki/.perennial-snapshot.crt" --key "$pki/.perennial-snapshot.key" \
     snapshot save "$etcd_data/.perennial-snapshot.db"
-  # Before 3.4 etcdctl takes the words of version 2 unless told otherwise; those images have a shell, later ones need none.
+  # Before 3.4, etcdctl defaults to API version 2. Those images have a shell to set the variable; later ones do not need it.
   in_etcd "$@" || in_etcd sh -c 'ETCDCTL_API=3 exec "$@"' sh "$@"
   code=$?
   rm -f "$ROOT$pki/.perennial-snapshot.crt" "$ROOT$pki/.perennial-snapshot.key"
