@@ -1,8 +1,11 @@
 // Turns profiles/*/profile.yaml into src/core/profile/profiles.gen.ts, so that nothing parses them at start-up; those with an owner, which few
 // nodes need, into owned.gen.ts; and the shell functions of src/core/shell/*.sh and bin/perennial-collect into texts, src/core/shell/shell.gen.ts.
+// Run as a command, it also updates the generated blocks of docs/reference (see reference/pages.ts); the build does not.
 // `--check` only compares, for the tests.
 import { createHash } from "node:crypto";
-import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parse } from "yaml";
 
@@ -75,18 +78,49 @@ function shellSource() {
   ].join("\n");
 }
 
-/** A file that is right already stays untouched: others may be reading it. */
-export function generate() {
-  for (const { path, source } of targets) {
+/** Returns the generated pages of the reference. Their generator is TypeScript, so it is bundled first. */
+async function loadReferencePages() {
+  const { build } = await import("esbuild");
+  const directory = mkdtempSync(join(tmpdir(), "perennial-reference-"));
+  const outfile = join(directory, "pages.cjs");
+  // The commands' implementations are imported on demand and never run here.
+  const skipDynamicImports = {
+    name: "skip-dynamic-imports",
+    setup: (bundler) =>
+      bundler.onResolve({ filter: /\/commands\/|\/main\.ts$/ }, ({ kind }) =>
+        kind === "dynamic-import" ? { external: true } : null,
+      ),
+  };
+  try {
+    await build({
+      entryPoints: [join(root, "scripts/reference/pages.ts")],
+      outfile,
+      bundle: true,
+      platform: "node",
+      plugins: [skipDynamicImports],
+    });
+    return createRequire(import.meta.url)(outfile).referencePages(root);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+/** Writes the files that are out of date. The others are not touched, because another process may be reading them. */
+export function generate(files = targets) {
+  for (const { path, source } of files) {
     const text = source();
     if (!existsSync(path) || readFileSync(path, "utf8") !== text) writeFileSync(path, text);
   }
 }
 
 if (process.argv[1] === import.meta.filename) {
-  if (!process.argv.includes("--check")) generate();
-  else {
-    const stale = targets.filter(({ path, source }) => readFileSync(path, "utf8") !== source());
+  if (!process.argv.includes("--check")) {
+    generate();
+    generate(await loadReferencePages());
+  } else {
+    const stale = [...targets, ...(await loadReferencePages())].filter(
+      ({ path, source }) => readFileSync(path, "utf8") !== source(),
+    );
     for (const { path } of stale)
       console.error(`error: ${path} is out of date\nhint: run node scripts/generate.mjs`);
     if (stale.length > 0) process.exit(1);

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
+import { referencePages } from "../scripts/reference/pages.ts";
 import { exitCodes } from "../src/cli/exit-codes.ts";
 import { builtCli, runCli } from "./support/cli.ts";
 import { needs } from "./support/prerequisites.ts";
@@ -72,6 +73,32 @@ function documentationPaths(source: string): readonly Link[] {
   return [...read(source).matchAll(/(?<![\w/.-])(docs\/[\w/-]+\.md)(?:#([\p{L}\p{N}_-]+))?/gu)].map(
     ([text, target = "", anchor]) => ({ text, target, anchor }),
   );
+}
+
+const sourceDirectories = ["src", "test", "scripts", "web", "bin", "deploy", "profiles", "bench", ".github"];
+
+/** Returns the files and directories at the top level and below the source directories, each with a leading slash. */
+function repositoryPaths(): readonly string[] {
+  return readdirSync(root).flatMap((name) => [
+    `/${name}`,
+    ...(sourceDirectories.includes(name)
+      ? readdirSync(join(root, name), { recursive: true, encoding: "utf8" }).map((path) => `/${name}/${path}`)
+      : []),
+  ]);
+}
+
+/**
+ * Returns the source paths that a page names: any path below a source directory, and any script or module, whose path may omit
+ * leading directories. Absolute paths, patterns, placeholders in capitals and build output are skipped.
+ */
+function sourcePaths(page: string): readonly string[] {
+  return (read(page).match(/[\w./*{}<>$~:@-]+/g) ?? [])
+    .map((word) => word.replace(/^(?:\.\.?\/)+|[./:]+$/g, ""))
+    .filter((word) => /^[a-z.][a-z\d_./-]*$/.test(word) && !word.startsWith("dist/"))
+    .filter(
+      (word) =>
+        /\w\.(?:tsx?|[cm]js|sh)$/.test(word) || sourceDirectories.some((name) => word.startsWith(`${name}/`)),
+    );
 }
 
 function isBroken({ target, anchor }: Link): boolean {
@@ -156,6 +183,15 @@ describe("the documents", () => {
     expect(brokenLinks(sources, documentationPaths)).toEqual([]);
   });
 
+  it("name only source files that exist, in the pages for contributors", () => {
+    const pages = ["CONTRIBUTING.md", ...markdownBelow("docs/development")];
+    const files = repositoryPaths();
+    const named = pages.flatMap((page) => sourcePaths(page).map((path) => ({ page, path })));
+    expect(named.length).toBeGreaterThan(0);
+    const missing = named.filter(({ path }) => !files.some((file) => file.endsWith(`/${path}`)));
+    expect(missing.map(({ page, path }) => `${page}: ${path}`)).toEqual([]);
+  });
+
   it("list every profile", () => {
     const page = read("docs/distributions/README.md");
     const ids = readdirSync(join(root, "profiles"));
@@ -171,15 +207,15 @@ describe("the documents", () => {
     expect(pages.filter((page) => !linked.has(page))).toEqual([]);
   });
 
-  it("name every command on the page of commands, and no other", async () => {
-    const known = await help("");
-    for (const readme of ["docs/reference/cli.md", "docs/zh/reference/cli.md"]) {
-      const table = [...prose(readme).matchAll(/^\| (`.*?) \|/gm)].map(([, cell = ""]) => cell);
-      const named = table.flatMap((cell) => [...cell.matchAll(/`([a-z][a-z ]*)`/g)].map(([, name]) => name));
-      const ours = named.filter(
-        (name = "") => name !== "perennial" && known.includes(name.split(" ")[0] ?? name),
-      );
-      expect(new Set(ours), readme).toEqual(new Set(commands));
+  it("have up-to-date generated pages (run node scripts/generate.mjs)", () => {
+    const stale = referencePages(root).filter(({ path, source }) => readFileSync(path, "utf8") !== source());
+    expect(stale.map(({ path }) => path)).toEqual([]);
+  });
+
+  it("name every command on the page of commands, and no other", () => {
+    for (const page of ["docs/reference/cli.md", "docs/zh/reference/cli.md"]) {
+      const named = [...prose(page).matchAll(/^### perennial (.+)$/gm)].map(([, name]) => name);
+      expect(new Set(named), page).toEqual(new Set(commands));
     }
   });
 

@@ -134,7 +134,7 @@ const recognition = v.union(
   "[/etc/example] | { any: [], all: [], none: [] }",
 );
 
-const profileSchema = v.strictObject({
+export const profileSchema = v.strictObject({
   id,
   title: text,
   params: v.record(text, text),
@@ -210,7 +210,7 @@ const owner = v.strictObject({
   stale: texts,
 });
 
-const ownedSchema = v.strictObject({
+export const ownedSchema = v.strictObject({
   id,
   title: text,
   recognise: recognition,
