@@ -267,7 +267,8 @@ describe("the documents", () => {
   });
 
   it("name no place of the machine they were written on, and no registry", () => {
-    const mentions = /\/work\/|\/root\/(?!\.kube)|perennial-(?:demo|sessions|fixtures)-|registry\.|npmjs/;
+    const mentions =
+      /\/work\/|\/root\/(?!\.kube)|perennial-(?:demo|sessions|fixtures)-|registry\.(?!ts\b)|npmjs/;
     expect(documents.filter((document) => mentions.test(read(document)))).toEqual([]);
   });
 
