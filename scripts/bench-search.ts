@@ -9,7 +9,7 @@ import { toClusterApi } from "../src/app/session/cluster-apis.ts";
 import { parseCertificate } from "../src/core/pki/certificate.ts";
 import type { KubeClient } from "../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../src/drivers/shared/kubernetes/open-kube-client.ts";
-import { findCopies } from "../src/engine/stages/survey.ts";
+import { findObjects } from "../src/engine/stages/survey.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority, makeLeaf } from "../src/lab/lab-issuer.ts";
 import { startApiServer } from "../test/support/api-server.ts";
 import { expired, valid, years } from "../test/support/machine-time.ts";
@@ -33,7 +33,7 @@ async function search([kubeconfig = "", ca = "", leaf = ""]: readonly string[]):
   const sources = { authorities: [read(ca)], leaves: [{ ...read(leaf), issuer: read(ca).certificate }] };
   const api = toClusterApi(await connect(kubeconfig), {});
   const rule = { authorities: [], leaves: [], named: [], others: "list", workloads: null } as const;
-  const { length: found } = await findCopies({ api, rule, sources }, []);
+  const { length: found } = (await findObjects({ api, rule, sources, at: Date.now() }, [])).stale;
   api.close();
   return { found, peakMib: process.resourceUsage().maxRSS / 1024 };
 }

@@ -295,6 +295,10 @@ export const findingMeanings: Descriptions<FindingCode> = {
     en: "An API object contains an outdated copy of a certificate.",
     zh: "API 对象中含有过时的证书副本。",
   },
+  "api-leaf-expiring": {
+    en: "An API object contains a certificate that a cluster CA signed and that is due, but that is not a copy of a node's certificate.",
+    zh: "API 对象中含有由集群 CA 签发、即将或已经过期、但不是节点证书副本的证书。",
+  },
   "api-copies-omitted": {
     en: "More API objects contain outdated copies than are listed individually.",
     zh: "还有更多含有过时副本的 API 对象未逐一列出。",

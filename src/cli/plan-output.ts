@@ -7,6 +7,7 @@ import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { hasWork } from "../core/plan/copies/stage-plan.ts";
 import { leftOutOf } from "../core/plan/left-out.ts";
+import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
@@ -172,5 +173,6 @@ function nothingWords(plan: Plan, words: CliMessages): string {
   const missed = leftOutOf(plan).length;
   const hasEnded = plan.notices.some((notice) => notice.code === "authority-due" && notice.hasEnded);
   if (missed === 0 && hasEnded) return words.nothingUnderAuthority;
+  if (missed === 0 && plan.preview?.some(hasDueCertificates) === true) return words.nothingButApi;
   return missed > 0 ? words.nothingPossible(missed) : words.nothingToDo;
 }

@@ -25,7 +25,8 @@ export function describeManualStages(
   const words = lang === "zh" ? manualStagesZh : manualStagesEn;
   const isRelevant =
     preview.some(
-      ({ copies, workloads, unchecked }) => copies.length + workloads.length + unchecked.length > 0,
+      ({ copies, workloads, unchecked, dueLeaves = [] }) =>
+        copies.length + dueLeaves.length + workloads.length + unchecked.length > 0,
     ) ||
     stageOptions(plan).length > 0 ||
     plan.notices.some(({ code }) => code === "authority-in-api");

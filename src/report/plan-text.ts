@@ -28,6 +28,7 @@ import { adviseNotice } from "./advice/notices.ts";
 import { adviseRefusal } from "./advice/refusals.ts";
 import { mergedRefusals } from "../core/model/refusal.ts";
 import type { NextStep } from "../core/model/next-step.ts";
+import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { remainingManualSteps } from "../core/plan/manual.ts";
 import { adviseStages, withoutRun } from "./advice/stages.ts";
 import { stagePlanLines, stageSummary } from "./stage-text.ts";
@@ -294,8 +295,9 @@ function closingLines({ plan, text, paint, lang }: Context): readonly string[] {
   const summary = paint("bold", text.summary(count("renew"), count("follow"), kept, missed));
   if (plan.refusals.length > 0) return [text.refused(plan.refusals.length), summary];
   const leftOut = missed === 0 ? [] : [paint("red", text.leftOut(missed))];
+  const nothing = plan.preview?.some(hasDueCertificates) === true ? text.nothingOnNodes : text.nothing;
   if (!hasChanges(plan))
-    return [...(missed === 0 ? [isOfAnswers(plan) ? text.nothingSigned : text.nothing] : leftOut), summary];
+    return [...(missed === 0 ? [isOfAnswers(plan) ? text.nothingSigned : nothing] : leftOut), summary];
   return [...leftOut, summary, ...stageSummary(plan, lang).map((line) => paint("bold", line))];
 }
 

@@ -5,6 +5,7 @@ import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
 import type {
+  DueLeaf,
   ObjectSelector,
   Stage,
   StageOutcome,
@@ -13,6 +14,7 @@ import type {
   Survey,
 } from "../core/model/stage.ts";
 import { clusterCaName } from "../core/plan/copies/select.ts";
+import { splitKeyless } from "../core/policy/verify/api-copies.ts";
 import { actionLines } from "./action-text.ts";
 import { adviseStages, withoutRun } from "./advice/stages.ts";
 import { shownData } from "./details.ts";
@@ -148,7 +150,7 @@ export function leftLines(outcomes: readonly StageOutcome[], options: StageTextO
     );
   const because = (what: string, reason: ReasonOrText): string =>
     `${safeText(what)}${check.colon}${wordReason(reason, lang)}`;
-  const copies = surveys.flatMap((survey) => survey.copies);
+  const copies = splitKeyless(surveys.flatMap((survey) => survey.copies));
   const workloads = surveys.flatMap((survey) => survey.workloads);
   return [
     ...capped(
@@ -160,6 +162,10 @@ export function leftLines(outcomes: readonly StageOutcome[], options: StageTextO
         words.copies[verdict],
         copies.filter((one) => one.verdict === verdict).map((one) => copyLine(one, options)),
       ),
+    ),
+    ...capped(
+      words.dueLeaves,
+      surveys.flatMap(({ dueLeaves = [] }) => dueLeaves).map((one) => dueLeafLine(one, options)),
     ),
     ...(["not-published", "not-selected", "needs-naming"] as const).flatMap((verdict) =>
       capped(
@@ -225,6 +231,17 @@ function copyLine(copy: StaleCopy, { lang, at }: Omit<StageTextOptions, "again">
     words.copy(sources.join(check.comma), hasKey),
     words.expiry(notAfter, at),
     ...(owner ? [words.owner(owner)] : []),
+  ];
+  return `${formatObjectName(object)}${check.colon}${details.join(plan.joiner)}`;
+}
+
+function dueLeafLine(leaf: DueLeaf, { lang, at }: StageTextOptions): string {
+  const { stages: words, check, plan } = messagesFor(lang);
+  const { object, commonName, authority, notAfter, owner } = safeData(leaf);
+  const details = [
+    words.dueLeaf(commonName, authority),
+    words.expiry(notAfter, at),
+    ...(owner ? [words.managedBy(owner)] : []),
   ];
   return `${formatObjectName(object)}${check.colon}${details.join(plan.joiner)}`;
 }

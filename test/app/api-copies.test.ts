@@ -9,10 +9,11 @@ import { encodePlan } from "../../src/core/model/encode-records.ts";
 import { type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
 import type { Survey } from "../../src/core/model/stage.ts";
 import { parsePlan } from "../../src/core/plan/parse-plan.ts";
+import { copyFindings } from "../../src/core/policy/verify/api-copies.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { certificatePem, keyPem, makeLeaf } from "../../src/lab/lab-issuer.ts";
-import { isIncomplete } from "../../src/report/advice/stages.ts";
+import { isIncomplete, withoutRun } from "../../src/report/advice/stages.ts";
 import { renderPlan } from "../../src/report/plan-text.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { authorityIn, controlPlane, day, issuedAt, pki } from "../support/control-plane.ts";
@@ -221,6 +222,88 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     });
     await rollback(stagedSession(root), run, { acceptExpired: false });
     expect(await read()).toEqual(before);
+  });
+
+  it("searches custom resources, and reports one whose conversion webhook is down as not checked", async () => {
+    const root = await controlPlane();
+    const definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+    const version = (name: string, storage: boolean) => ({ name, served: true, storage, schema });
+    const old = storedPair(root, client);
+    for (const [plural, kind] of [
+      ["backups", "Backup"],
+      ["brokens", "Broken"],
+    ] as const) {
+      await create(definitions, `${plural}.example.org`, {
+        spec: {
+          group: "example.org",
+          scope: "Cluster",
+          names: { plural, kind },
+          versions: [version("v1", true)],
+        },
+      });
+      const collection = `/apis/example.org/v1/${plural}`;
+      await expect.poll(() => made.kube.get(collection)).not.toBeNull();
+      await made.kube.create(collection, {
+        apiVersion: "example.org/v1",
+        kind,
+        metadata: { name: plural },
+        spec: old,
+      });
+    }
+    const webhook = { conversionReviewVersions: ["v1"], clientConfig: { url: "https://127.0.0.1:1" } };
+    await made.kube.patch(`${definitions}/brokens.example.org`, {
+      spec: {
+        versions: [version("v1", false), version("v2", true)],
+        conversion: { strategy: "Webhook", webhook },
+      },
+    });
+    await expect.poll(() => made.kube.get("/apis/example.org/v2")).not.toBeNull();
+
+    const listed = await planWithApi(root, made.server.kubeconfig, { all: true });
+    expect(verdicts(listed.preview?.[0])).toEqual({ backups: "not-named" });
+    const plan = await planWithApi(root, made.server.kubeconfig, { all: true, copies: "all" });
+    const { stages } = await applyPlan(stagedSession(root), plan, {});
+
+    expect((await made.kube.get("/apis/example.org/v1/backups/backups"))?.["spec"]).toEqual(
+      storedPair(root, client),
+    );
+    expect(stages[0]?.survey.unchecked).toMatchObject([{ what: "brokens.example.org" }]);
+    expect(stages.some(isIncomplete)).toBe(false);
+    // The definition cannot be deleted while its objects cannot be listed.
+    await made.kube.patch(`${definitions}/brokens.example.org`, {
+      spec: { conversion: { strategy: "None", webhook: null } },
+    });
+  });
+
+  it("reports an expired certificate that is no copy, with its owner's procedure", async () => {
+    const root = await controlPlane();
+    const web = await makeLeaf(authorityIn(root, "ca"), "ECDSA-P256", {
+      commonName: "web",
+      usages: ["serverAuth"],
+      notBefore: issuedAt - 366 * day,
+      notAfter: issuedAt - day,
+    });
+    const data = { "tls.crt": base64(certificatePem(web)), "tls.key": base64(keyPem(web)) };
+    const issuedBy = (name: string) => ({ annotations: { "cert-manager.io/certificate-name": name } });
+    await create(secrets, "web", { data, metadata: issuedBy("site") });
+    await create(secrets, "other", { data, metadata: issuedBy("--all") });
+
+    const plan = await planWithApi(root, made.server.kubeconfig, named("secret/default/web"));
+
+    const text = renderPlan(plan, { lang: "en", color: false });
+    expect(text).toContain("secrets/default/web: CN=web, signed by ca; expired on");
+    expect(text.match(/cmctl.*/g)).toEqual(["cmctl renew -n default site"]);
+    expect(text).toContain("has to reissue it");
+    expect(text).not.toContain("no certificate is due");
+    expect(plan.preview?.map(withoutRun).some(isIncomplete)).toBe(true);
+    const context = { node: "m1", path: "", ca: { name: "ca", path: "" }, at: Date.now() };
+    expect(copyFindings(plan.preview ?? [], context)).toMatchObject([
+      { code: "api-leaf-expiring", severity: "critical", params: { certManagerName: "site" } },
+      { code: "api-leaf-expiring", params: { object: "secrets/default/other", certManagerName: null } },
+    ]);
+    const unnamed = await planWithApi(root, made.server.kubeconfig);
+    expect(unnamed.preview?.map(withoutRun).some(isIncomplete)).toBe(false);
   });
 
   it("writes no key to an object that appears after --copies all was approved", async () => {

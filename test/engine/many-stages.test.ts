@@ -31,6 +31,7 @@ it("is rolled back node by node after its stage has restarted a workload", async
   const pod = { workload, uid: "1", createdAt: 0, objects: [], mountsCa: false, caLoadedAt: null };
   const api: ClusterApi = {
     scan: async () => {},
+    scanCustom: async () => [],
     read: async () => null,
     write: async () => false,
     listPods: async () => ({ pods: [pod], published: [] }),

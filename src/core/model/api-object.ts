@@ -18,6 +18,13 @@ export interface ObjectRef extends ObjectName {
   readonly version: string;
 }
 
+/** The resource that a CustomResourceDefinition defines. */
+export interface CustomResource extends Resource {
+  readonly version: string;
+  /** False if its schema has no field that suggests a certificate. It is then searched only by name. */
+  readonly mayHoldCertificates: boolean;
+}
+
 /** A string in an object. */
 export interface FieldRef {
   /** A JSON pointer (RFC 6901), such as `/data/tls.crt`. */
@@ -98,6 +105,10 @@ export interface ApiObject {
   /** True if a controller of Kubernetes keeps the CA certificates in it up to date. */
   readonly isPublished: boolean;
   readonly owner: ObjectOwner | null;
+  /** Set for a Secret that cert-manager issues: the name of its Certificate. */
+  readonly certManagerName?: string;
+  /** Set for a CustomResourceDefinition. */
+  readonly defines?: CustomResource;
 }
 
 /** A tool that can write its own version of an object back. */

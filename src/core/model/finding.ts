@@ -10,7 +10,7 @@ import type { EtcdClient, Objection } from "./quorum.ts";
 import type { LeftAlone, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { ObjectOwner } from "./api-object.ts";
-import type { StaleCopy } from "./stage.ts";
+import type { DueLeaf, StaleCopy } from "./stage.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ReasonOrText } from "./reason.ts";
@@ -335,6 +335,13 @@ export interface FindingParams {
   "api-copy-outdated": Pick<StaleCopy, "sources" | "notAfter" | "hasKey" | "verdict"> & {
     readonly object: string;
     readonly managedBy: ObjectOwner | null;
+  };
+  /** A leaf certificate in an object that is due and that no run replaces. `others` counts those that have no finding. */
+  "api-leaf-expiring": Omit<DueLeaf, "object" | "isNamed" | "owner"> & {
+    readonly object: string;
+    readonly namespace: string | null;
+    readonly managedBy: ObjectOwner | null;
+    readonly others: number;
   };
   /** Further objects with this verdict, which have no finding of their own. */
   "api-copies-omitted": Pick<StaleCopy, "verdict"> & { readonly count: number };

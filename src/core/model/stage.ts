@@ -69,6 +69,8 @@ export interface CopyRule {
    * All other objects are not searched, or listed, or updated after a confirmation, or updated if they have one of these UIDs.
    */
   readonly others: "ignore" | "list" | "ask" | { readonly uids: readonly string[] };
+  /** Leaf certificates that are no copies are reported if they expire within this time. Absent if `leaves` is only a selection. */
+  readonly dueWithinSeconds?: number;
   /** null if the stage restarts nothing. */
   readonly workloads: WorkloadRule | null;
 }
@@ -100,6 +102,24 @@ export interface StaleCopy {
   readonly owner: ObjectOwner | null;
   /** `published`: a controller of Kubernetes updates it. `no-key`: it lacks the key of its certificate, so it gets no new one. */
   readonly verdict: "update" | "not-named" | "published" | "no-key" | "immutable";
+  /** Further outdated certificates in it, which no update replaces because it lacks their keys. */
+  readonly keyless?: Pick<StaleCopy, "sources" | "notAfter">;
+}
+
+/** A leaf certificate that a cluster CA signed and that is due. It is no copy of a node's certificate, so no run replaces it. */
+export interface DueLeaf {
+  readonly object: ObjectRef;
+  readonly commonName: string;
+  /** The name of the CA that signed it. */
+  readonly authority: string;
+  readonly notAfter: number;
+  /** True if the object holds its private key. */
+  readonly hasKey: boolean;
+  readonly owner: ObjectOwner | null;
+  /** The cert-manager Certificate that issues it. */
+  readonly certManagerName: string | null;
+  /** True if the operator named the object. */
+  readonly isNamed: boolean;
 }
 
 export interface StaleWorkload {
@@ -136,6 +156,8 @@ export interface Survey {
   readonly copies: readonly StaleCopy[];
   readonly workloads: readonly StaleWorkload[];
   readonly unchecked: readonly Unchecked[];
+  /** Absent if there are none. */
+  readonly dueLeaves?: readonly DueLeaf[];
   /** How many more objects and workloads are outdated. They are not changed, and too many to record. */
   readonly omitted?: number;
 }

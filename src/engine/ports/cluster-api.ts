@@ -1,13 +1,15 @@
 // Port for a Kubernetes API whose objects and workloads must be updated when the nodes' certificates change.
-import type { ApiObject, Field, ObjectRef } from "../../core/model/api-object.ts";
+import type { ApiObject, CustomResource, Field, ObjectRef } from "../../core/model/api-object.ts";
 import type { PodInputs, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
-import type { ApiPlace, ObjectSelector } from "../../core/model/stage.ts";
+import type { ApiPlace, ObjectSelector, Unchecked } from "../../core/model/stage.ts";
 import type { Timer } from "./live.ts";
 
 export interface ObjectQuery extends ObjectSelector {
   /** A field selector that the API server evaluates. */
   readonly fieldSelector?: string;
+  /** Defaults to the preferred version of the group. */
+  readonly version?: string;
 }
 
 export interface RestartRequest {
@@ -22,6 +24,11 @@ export interface RestartRequest {
 export interface ClusterApi {
   /** Calls `visit` with one object at a time, and keeps none. An unknown resource has no objects. */
   scan(query: ObjectQuery, visit: (object: ApiObject) => void): Promise<void>;
+  /** Scans custom resources within a time limit. Returns those that could not be listed, and rejects only with the signal's reason. */
+  scanCustom(
+    resources: readonly CustomResource[],
+    visit: (object: ApiObject) => void,
+  ): Promise<readonly Unchecked[]>;
   read(object: ObjectRef): Promise<ApiObject | null>;
   /** Replaces the fields in one write. Returns false, with nothing written, if the object has changed since it was read. */
   write(object: ApiObject, fields: readonly Field[]): Promise<boolean>;

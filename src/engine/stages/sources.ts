@@ -26,6 +26,7 @@ export async function readSources(store: Reader, rule: CopyRule, at: number): Pr
   const isUsable = (source: Source): boolean => isPending(source) || source.certificate.notAfter > at;
   const issuers = authorities.flat();
   return {
+    stored: { authorities: issuers, leaves: leaves.flat() },
     authorities: issuers.filter((source) => source.isSource && isUsable(source)),
     leaves: leaves
       .flat()

@@ -1,6 +1,8 @@
 // Searches an API with the rule of a stage. The preview of a plan, `verify` and the stage itself all use it.
 import {
+  type ApiObject,
   certificateResources,
+  type CustomResource,
   formatObjectName,
   formatResource,
   isSameObject,
@@ -10,12 +12,14 @@ import { wordsOf } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type {
   CopyRule,
+  DueLeaf,
   ObjectSelector,
   Stage,
   Survey,
   Unchecked,
   WorkloadRule,
 } from "../../core/model/stage.ts";
+import { findDueLeaf } from "../../core/plan/copies/due-leaves.ts";
 import type { Sources } from "../../core/plan/copies/match.ts";
 import {
   type FoundCopy,
@@ -24,6 +28,7 @@ import {
   selectWorkloads,
 } from "../../core/plan/copies/select.ts";
 import { type Found, toSurvey, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
+import { credentials } from "../../core/plan/copies/stages.ts";
 import { allOf } from "../batches.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
 import type { Store } from "../ports/store.ts";
@@ -57,42 +62,65 @@ export interface Search {
 export async function search(request: Search): Promise<Found> {
   const { rule, sources } = request;
   const unchecked: Unchecked[] = [];
-  const copies = await withApproval(await findCopies(request, unchecked), request);
-  if (rule.workloads === null) return { copies, workloads: [], unchecked };
+  const { stale, dueLeaves } = await findObjects(request, unchecked);
+  const copies = await withApproval(stale, request);
+  if (rule.workloads === null) return { copies, dueLeaves, workloads: [], unchecked };
   const running = await readRunning(request, rule.workloads, unchecked);
-  if (running === null) return { copies, workloads: [], unchecked };
+  if (running === null) return { copies, dueLeaves, workloads: [], unchecked };
   const input = { rule: rule.workloads, sources, running, copies: copies.map(({ copy }) => copy) };
   const workloads = selectWorkloads(input);
   for (const name of rule.workloads.named) {
     if (!workloads.some(({ workload }) => isSameObject(workloadObject(workload), name)))
       unchecked.push({ what: formatObjectName(name), reason: "it has no pods", ...missing });
   }
-  return { copies, workloads, unchecked };
+  return { copies, dueLeaves, workloads, unchecked };
 }
 
-/** Returns the stale objects in the order of their names. */
-export async function findCopies(
-  { api, rule: { named, others }, sources }: Pick<Search, "api" | "rule" | "sources">,
+/** Returns the stale objects and the leaf certificates that are due, in the order of their objects' names. */
+export async function findObjects(
+  { api, rule: { named, others, dueWithinSeconds: withinSeconds }, sources, at }: Omit<Search, "approve">,
   unchecked: Unchecked[],
-): Promise<readonly FoundCopy[]> {
-  const found = new Map<string, FoundCopy>();
-  const scan = async (query: ObjectQuery, isNamed: boolean): Promise<void> => {
-    let count = 0;
-    const isRead = await unlessDenied(describeSelector(query), unchecked, async () => {
-      await api.scan(query, (object) => {
-        count++;
-        const copy = selectCopy(object, sources, { isNamed, others });
-        if (copy !== null) found.set(formatObjectName(object.ref), copy);
-      });
-      return true;
-    });
-    if (isRead === true && count === 0 && query.isRequired === true)
-      unchecked.push({ what: describeSelector(query), reason: "it does not exist", ...missing });
+): Promise<{ readonly stale: readonly FoundCopy[]; readonly dueLeaves: readonly DueLeaf[] }> {
+  const stale = new Map<string, FoundCopy>();
+  const dueLeaves = new Map<string, DueLeaf>();
+  const custom = new Map<string, CustomResource>();
+  const visit = (object: ApiObject, selector?: ObjectSelector): void => {
+    const name = formatObjectName(object.ref);
+    if (object.defines !== undefined) custom.set(formatResource(object.defines), object.defines);
+    const copy = selectCopy(object, sources, { isNamed: selector !== undefined, others });
+    if (copy !== null) stale.set(name, copy);
+    if (withinSeconds === undefined) return;
+    const leaf = findDueLeaf(object, sources, { at, withinSeconds, isNamed: selector?.isRequired === true });
+    if (leaf !== null) dueLeaves.set(name, leaf);
   };
-  if (others !== "ignore") await allOf(searchedResources, (query) => scan(query, false));
+  if (others !== "ignore") {
+    await allOf(searchedResources, (query) =>
+      unlessDenied(describeSelector(query), unchecked, () => api.scan(query, visit)),
+    );
+    // The credentials have their own stage.
+    const candidates = [...custom.values()].filter((one) => one.mayHoldCertificates && formatResource(one) !== formatResource(credentials));
+    unchecked.push(...(await api.scanCustom(candidates, visit)));
+  }
   // Reading an object by name needs no permission to list, and its result replaces that of the search.
-  await allOf(named, (query) => scan(query, true));
-  return [...found].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, copy]) => copy);
+  await allOf(named, async (selector) => {
+    const what = describeSelector(selector);
+    const version = custom.get(formatResource(selector))?.version;
+    const count = await unlessDenied(what, unchecked, async () => {
+      let visited = 0;
+      await api.scan({ ...selector, ...(version !== undefined && { version }) }, (object) => {
+        visited++;
+        visit(object, selector);
+      });
+      return visited;
+    });
+    if (count === 0 && selector.isRequired === true)
+      unchecked.push({ what, reason: "it does not exist", ...missing });
+  });
+  return { stale: sortByName(stale), dueLeaves: sortByName(dueLeaves) };
+}
+
+function sortByName<T>(found: ReadonlyMap<string, T>): readonly T[] {
+  return [...found].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
 }
 
 function describeSelector({ name, ...selector }: ObjectSelector): string {

@@ -6,6 +6,7 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
+import { adviseDueLeaf } from "./stages.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
 
 /** Up to this number, each object is reported with its own certificates and dates. */
@@ -61,6 +62,7 @@ function restartOldCaHolders(workloads: readonly Workload[], tool: Tool): readon
 
 export const apiAdvisers = {
   "api-copy-outdated": ({ params, tool }) => adviseCopies(params.verdict, params.object, tool),
+  "api-leaf-expiring": ({ params }) => [adviseDueLeaf(params)],
   "api-copies-omitted": ({ tool }) => [run("list-api-copies", tool("plan -o json"))],
   "api-backend-expiring": ({ params, tool }) => [restartNamed([params.backend], tool)],
   "cluster-info-old-ca": ({ tool }) => [run("update-cluster-info", tool("renew"))],

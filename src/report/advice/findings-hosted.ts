@@ -97,6 +97,7 @@ const stageCodes: ReadonlySet<FindingCode> = new Set([
   "api-backend-old",
   "api-copies-omitted",
   "api-copy-outdated",
+  "api-leaf-expiring",
   "cluster-info-old-ca",
   "pods-old-ca",
 ] as const);

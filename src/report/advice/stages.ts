@@ -1,10 +1,11 @@
 // Advice for the API objects and workloads that the stages of a run did not update or restart.
 import { formatWorkload } from "../../core/model/ca-copies.ts";
 import type { StageOutcome, Survey } from "../../core/model/stage.ts";
+import { maxCopyFindings } from "../../core/policy/verify/api-copies.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
-import { type Action, onControlPlane, run, when } from "./action.ts";
+import { type Action, note, onControlPlane, run, when } from "./action.ts";
 
 /** Returns the outcome of a stage that does not run. */
 export function withoutRun(survey: Survey): StageOutcome {
@@ -16,8 +17,28 @@ export function isIncomplete({ survey, failedObjects, failedWorkloads }: StageOu
   return (
     failedObjects.length + failedWorkloads.length > 0 ||
     survey.unchecked.some(({ isRequired }) => isRequired) ||
+    (survey.dueLeaves ?? []).some(({ isNamed }) => isNamed) ||
     survey.workloads.some(({ verdict }) => verdict === "not-published")
   );
+}
+
+/** Returns how to reissue a leaf certificate that no run replaces. */
+export function adviseDueLeaf(leaf: {
+  readonly namespace: string | null;
+  readonly certManagerName: string | null;
+}): Action {
+  const { namespace, certManagerName: name } = leaf;
+  if (namespace === null || name === null) return note("reissue-api-leaf");
+  return run("renew-with-cert-manager", `cmctl renew -n ${shellQuote(namespace)} ${shellQuote(name)}`);
+}
+
+/** Each cert-manager Certificate has its own command. All other certificates share one note. */
+function adviseDueLeaves(outcomes: readonly StageOutcome[]): readonly Action[] {
+  const actions = outcomes
+    .flatMap(({ survey }) => survey.dueLeaves ?? [])
+    .slice(0, maxCopyFindings)
+    .map(({ object: { namespace }, certManagerName }) => adviseDueLeaf({ namespace, certManagerName }));
+  return [...new Map(actions.map((action) => [action.command, action])).values()];
 }
 
 /** Returns the advice for unfinished stage work. The action `next` comes last and never restarts a pod that may lose data. */
@@ -46,6 +67,7 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
       survey.unchecked.some(({ isRequired, isMissing }) => isRequired && !isMissing),
   );
   return [
+    ...adviseDueLeaves(outcomes),
     ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
     ...failed.map(({ workload: { kind, namespace, name } }) =>
       onControlPlane(

@@ -6,7 +6,9 @@ import { stages as stagesEn } from "./en/stages.ts";
 import type { FindingMessages, ManyMessage } from "./types.ts";
 import { stages as stagesZh } from "./zh/stages.ts";
 
-type Messages = FindingMessages<"api-copy-outdated" | "api-copies-omitted" | "api-backend-expiring">;
+type Messages = FindingMessages<
+  "api-copy-outdated" | "api-copies-omitted" | "api-backend-expiring" | "api-leaf-expiring"
+>;
 type Remarks = Readonly<Record<StaleCopy["verdict"], readonly string[]>>;
 
 const remarksEn: Remarks = {
@@ -18,6 +20,15 @@ const remarksEn: Remarks = {
 };
 
 export const apiCopyFindingsEn: Messages = {
+  "api-leaf-expiring": ({ params: p, at }) =>
+    [
+      `the object holds the certificate ${stagesEn.dueLeaf(p.commonName, p.authority)}`,
+      stagesEn.expiry(p.notAfter, at),
+      "it is not a copy of a node's certificate, so no run renews it",
+      ...(p.hasKey ? [] : remarksEn["no-key"]),
+      ...(p.managedBy === null ? [] : [stagesEn.managedBy(p.managedBy)]),
+      ...(p.others === 0 ? [] : [`perennial plan -o json lists ${p.others} more`]),
+    ].join("; "),
   "api-copy-outdated": ({ params: p, at }) =>
     [
       `the object holds an outdated copy of ${stagesEn.copy(p.sources.join(", "), p.hasKey)}`,
@@ -51,6 +62,15 @@ const remarksZh: Remarks = {
 };
 
 export const apiCopyFindingsZh: Messages = {
+  "api-leaf-expiring": ({ params: p, at }) =>
+    [
+      `该对象持有证书 ${stagesZh.dueLeaf(p.commonName, p.authority)}`,
+      stagesZh.expiry(p.notAfter, at),
+      "它不是节点证书的副本，任何运行都不会为它续期",
+      ...(p.hasKey ? [] : remarksZh["no-key"]),
+      ...(p.managedBy === null ? [] : [stagesZh.managedBy(p.managedBy)]),
+      ...(p.others === 0 ? [] : [`另有 ${p.others} 个，见 perennial plan -o json`]),
+    ].join("；"),
   "api-copy-outdated": ({ params: p, at }) =>
     [
       `该对象持有过时的证书副本：${stagesZh.copy(p.sources.join("、"), p.hasKey)}`,

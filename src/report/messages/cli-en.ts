@@ -62,6 +62,8 @@ export const cliEn = {
     rollback: (run: string) =>
       `This puts back everything run ${run} changed. Only 'yes' will be accepted to go on: `,
   },
+  nothingButApi:
+    "This run changes nothing, but the certificates in the API that are listed above need attention.",
   nothingToDo: "Nothing is due: no file was changed.",
   nothingChanged: "Nothing was changed.",
   nothingPossible: (count: number) =>

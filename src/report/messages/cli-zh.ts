@@ -48,6 +48,7 @@ export const cliZh: typeof cliEn = {
       `这 ${count} 次运行的记录连同运行前的文件都将删除，之后不能再回滚。只有输入 yes 才会继续：`,
     rollback: (run) => `将恢复运行 ${run} 改动的全部内容。只有输入 yes 才会继续：`,
   },
+  nothingButApi: "本次运行不做任何更改，但上面列出的 API 中的证书需要处理。",
   nothingToDo: "没有证书需要续期：未改动任何文件。",
   nothingChanged: "未改动任何文件。",
   nothingPossible: (count) => `未改动任何文件，但并非一切正常：有 ${count} 个证书未能处理。`,

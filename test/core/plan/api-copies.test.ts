@@ -7,9 +7,11 @@ import type { Json } from "../../../src/core/model/foreign-json.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/stage.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
+import { findDueLeaf } from "../../../src/core/plan/copies/due-leaves.ts";
 import { matchObject, type Source, type Sources, updateFields } from "../../../src/core/plan/copies/match.ts";
 import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
 import { toSurvey } from "../../../src/core/plan/copies/stage-plan.ts";
+import { copyFindings } from "../../../src/core/policy/verify/api-copies.ts";
 import { toApiObject } from "../../../src/drivers/shared/kubernetes/object-fields.ts";
 import {
   certificatePem,
@@ -19,6 +21,7 @@ import {
   makeAuthority,
   makeLeaf,
 } from "../../../src/lab/lab-issuer.ts";
+import { surveyLines } from "../../../src/report/stage-text.ts";
 import { day, expired, now, valid, years } from "../../support/machine-time.ts";
 
 const identity = { commonName: "etcd-client", organizations: ["readers"], usages: ["clientAuth"] };
@@ -111,6 +114,23 @@ describe("a leaf certificate in an object", () => {
     expect(update({ bundle: bundle(made.old), ...other })).toEqual({ bundle: bundle(made.current) });
   });
 
+  it("is reported without its key even if the object also holds an outdated CA certificate", () => {
+    const ca = toSource("ca", made.ca);
+    const replaces = { sha256: sha256Hex(ca.certificate.der), notAfter: ca.certificate.notAfter };
+    const sources = { ...made.sources, authorities: [{ ...ca, replaces }] };
+    const object = configMap({ ca: pairOf(made.ca).crt, crt: pairOf(made.old).crt });
+    const copies = [selectCopy(object, sources, { isNamed: true, others: "list" })!];
+    const survey = toSurvey({ id: "copies" }, { copies, workloads: [], unchecked: [] });
+    const context = { node: "m1", path: "", ca: { name: "ca", path: "" }, at: now };
+    expect(copyFindings([survey], context).map(({ params }) => params)).toMatchObject([
+      { verdict: "update", sources: ["ca"] },
+      { verdict: "no-key", sources: ["client"] },
+    ]);
+    expect(surveyLines(survey, { lang: "en", at: now, again: [] }).join("\n")).toMatch(
+      /private key:\n +- configmaps\/a\/b: client; expired/,
+    );
+  });
+
   it("is not written in an immutable object", () => {
     expect(select(pairOf(made.old), { immutable: true })?.verdict).toBe("immutable");
   });
@@ -128,6 +148,33 @@ describe("a leaf certificate in an object", () => {
     [{ labels: { release: "stable" } }, null],
   ])("names the tool that would revert it: %j", (metadata, owner) => {
     expect(select(pairOf(made.old), { metadata })?.owner).toEqual(owner);
+  });
+});
+
+describe("a leaf certificate that is no copy", () => {
+  const web = (change: Partial<LeafRequest> = {}, ca = made.ca) => leaf({ commonName: "web", ...change }, ca);
+  const find = (data: Json, sources = made.sources) =>
+    findDueLeaf(
+      configMap(data),
+      { ...sources, stored: made.sources },
+      { at: now, withinSeconds: 30 * 86_400, isNamed: false },
+    );
+
+  it("is reported if a cluster CA signed it and it is due", async () => {
+    const pair = pairOf(await web());
+    expect(find(pair)).toMatchObject({ commonName: "web", authority: "ca", hasKey: true });
+    expect(find({ crt: pair.crt })).toMatchObject({ hasKey: false });
+    expect(find(pairOf(await web({ notBefore: now - 345 * day, notAfter: now + 20 * day })))).not.toBeNull();
+  });
+
+  it("is not reported if it is valid, short-lived and fresh, or from another CA", async () => {
+    expect(find(pairOf(await web({ notBefore: now - 325 * day, notAfter: now + 40 * day })))).toBeNull();
+    expect(find(pairOf(await web({ notBefore: now - day, notAfter: now + 6 * day })))).toBeNull();
+    expect(find(pairOf(await web({}, await makeAuthority("etcd-ca", "ECDSA-P256", years))))).toBeNull();
+  });
+
+  it("is not confused with a copy whose original on the node has expired", () => {
+    expect(find(pairOf(made.old), { ...made.sources, leaves: [] })).toBeNull();
   });
 });
 

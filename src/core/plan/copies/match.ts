@@ -34,6 +34,13 @@ export interface Sources {
   readonly authorities: readonly Source[];
   /** The leaf certificates, latest expiry date first. */
   readonly leaves: readonly (Source & { readonly issuer: Certificate })[];
+  /** Every CA and leaf certificate of the rule, including those from which no copy may be updated. */
+  readonly stored?: Stored;
+}
+
+interface Stored {
+  readonly authorities: readonly Source[];
+  readonly leaves: readonly Source[];
 }
 
 export interface Match {
@@ -80,7 +87,7 @@ export function matchObject({ fields }: ApiObject, sources: Sources): readonly M
 }
 
 /** Parses a certificate only if it contains a source's issuer name. Most do not, and the search is much cheaper than parsing. */
-function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Sources): Certificate | null {
+export function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Stored): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
   const names = ({ certificate }: Source): boolean => bytes.includes(Buffer.from(certificate.issuerDer));
@@ -132,7 +139,7 @@ function findLeaf(old: Certificate, leaves: Sources["leaves"]): Source | undefin
  * Checks for the same identity and no added groups. Groups may shrink: kubeadm 1.29 removed `system:masters` from its etcd
  * clients.
  */
-function grantsNoMore(current: Certificate, old: Certificate): boolean {
+export function grantsNoMore(current: Certificate, old: Certificate): boolean {
   const groups = organizations(parseName(old.subjectDer));
   return (
     describeIdentity(current) === describeIdentity(old) &&
@@ -148,7 +155,7 @@ function describeIdentity(certificate: Certificate): string {
   ]);
 }
 
-function findKey(certificate: Certificate, held: readonly Held[]): HeldKey | "absent" {
+export function findKey(certificate: Certificate, held: readonly Held[]): HeldKey | "absent" {
   const blocks = held.flatMap(({ pointer, block: { label, der } }) => {
     if (!label.endsWith("PRIVATE KEY")) return [];
     const key = attempt(() => readPrivateKey(encodePem(label, der)));

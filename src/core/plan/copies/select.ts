@@ -11,7 +11,7 @@ import {
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
 import { isUnpublished } from "../../policy/verify/api-copies.ts";
 import { availableSince } from "../../policy/verify/old-ca.ts";
-import { changedFields, isPending, matchObject, type Source, type Sources } from "./match.ts";
+import { changedFields, isPending, type Match, matchObject, type Source, type Sources } from "./match.ts";
 
 /** The name of the CA that Kubernetes publishes to pods. */
 export const clusterCaName = "ca";
@@ -40,13 +40,20 @@ export function selectCopy(
   const copy = {
     object: ref,
     uid,
-    sources: [...new Set(matches.map(({ source }) => source.name))],
-    notAfter: Math.min(...matches.map(({ old }) => old.notAfter)),
+    ...summarize(matches),
     hasKey: replaceable.some(({ key }) => key !== "kept"),
     owner,
     verdict: findObstacle(object, replaceable.length) ?? (isApproved ? "update" : "not-named"),
+    ...(replaceable.length > 0 && keyless.length > 0 && { keyless: summarize(keyless) }),
   } as const;
   return { copy, fields, sha256: hashFields(fields, object.fields) };
+}
+
+function summarize(matches: readonly Match[]): Pick<StaleCopy, "sources" | "notAfter"> {
+  return {
+    sources: [...new Set(matches.map(({ source }) => source.name))],
+    notAfter: Math.min(...matches.map(({ old }) => old.notAfter)),
+  };
 }
 
 function findObstacle(object: ApiObject, replaceable: number): StaleCopy["verdict"] | null {

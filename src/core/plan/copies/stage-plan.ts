@@ -2,13 +2,15 @@
 import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
-import type { Stage, Survey, Unchecked } from "../../model/stage.ts";
+import type { DueLeaf, Stage, Survey, Unchecked } from "../../model/stage.ts";
+import { byUrgency } from "./due-leaves.ts";
 import type { FoundCopy, FoundWorkload } from "./select.ts";
 
 export interface Found {
   readonly copies: readonly FoundCopy[];
   readonly workloads: readonly FoundWorkload[];
   readonly unchecked: readonly Unchecked[];
+  readonly dueLeaves?: readonly DueLeaf[];
 }
 
 /** Returns the survey and the phases of a stage. `at` is the start of the stage, in ms since the epoch. */
@@ -65,13 +67,24 @@ export function toSurvey({ id }: Pick<Stage, "id">, found: Found): Survey {
     found.workloads.map(({ pods: _pods, isNamed: _isNamed, ...rest }) => rest),
     "restart",
   );
-  const omitted = found.copies.length - copies.length + found.workloads.length - workloads.length;
+  const due = (found.dueLeaves ?? []).toSorted(
+    (a, b) => Number(b.isNamed) - Number(a.isNamed) || byUrgency(a, b),
+  );
+  const dueLeaves = due.slice(0, maxPerVerdict);
+  const omitted =
+    found.copies.length -
+    copies.length +
+    found.workloads.length -
+    workloads.length +
+    due.length -
+    dueLeaves.length;
   return {
     stage: id,
     isReached: true,
     copies,
     workloads,
     unchecked: found.unchecked,
+    ...(dueLeaves.length > 0 && { dueLeaves }),
     ...(omitted > 0 && { omitted }),
   };
 }
@@ -94,6 +107,11 @@ function limit<T extends { readonly verdict: string }>(
 /** Returns the survey of a stage whose gate is closed. */
 export function unreachedSurvey({ id }: Stage, unchecked: Unchecked): Survey {
   return { stage: id, isReached: false, copies: [], workloads: [], unchecked: [unchecked] };
+}
+
+/** Checks whether the search found a certificate that is outdated or due, even if no run replaces it. */
+export function hasDueCertificates({ copies, dueLeaves = [] }: Survey): boolean {
+  return copies.length + dueLeaves.length > 0;
 }
 
 export function hasWork({ copies, workloads }: Survey): boolean {

@@ -26,7 +26,8 @@ import { templateOf } from "../template-of.ts";
 import { hasWork } from "./stage-plan.ts";
 
 const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
-const credentials = { group: "platform.tkestack.io", resource: "clustercredentials" };
+/** The resource of the stage `platform-copies`. */
+export const credentials = { group: "platform.tkestack.io", resource: "clustercredentials" };
 const gateSeconds = 120;
 
 export interface StageInput {
@@ -69,6 +70,7 @@ export function draftStages(input: StageInput): readonly Stage[] {
         ...byOperator.map((one) => ({ ...one, isRequired: true as const })),
       ],
       others: request.copies === "all" ? "ask" : "list",
+      ...(isGeneral(request) && { dueWithinSeconds: request.withinSeconds }),
       workloads: {
         oldCa: request.restartsWorkloads === true ? "all" : "kube-system",
         named: request.namedWorkloads ?? [],

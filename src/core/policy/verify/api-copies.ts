@@ -3,7 +3,7 @@ import { fileAddress } from "../../model/address.ts";
 import { formatObjectName } from "../../model/api-object.ts";
 import type { Workload } from "../../model/ca-copies.ts";
 import type { AnyFinding, Severity } from "../../model/finding.ts";
-import type { StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
+import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
 import type { Proof } from "../../model/verification.ts";
 import { findingOf } from "../finding-of.ts";
 
@@ -23,7 +23,9 @@ export interface SearchContext {
 }
 
 export function copyFindings(surveys: readonly Survey[], context: SearchContext): readonly AnyFinding[] {
-  const copies = surveys.flatMap((survey) => survey.copies).filter((one) => !isClusterInfo(one, context));
+  const copies = splitKeyless(surveys.flatMap((survey) => survey.copies)).filter(
+    (one) => !isClusterInfo(one, context),
+  );
   const verdicts = [...new Set(copies.map(({ verdict }) => verdict))];
   return [
     ...verdicts.flatMap((verdict) =>
@@ -32,8 +34,19 @@ export function copyFindings(surveys: readonly Survey[], context: SearchContext)
         context,
       ),
     ),
+    ...dueLeafFindings(
+      surveys.flatMap(({ dueLeaves = [] }) => dueLeaves),
+      context,
+    ),
     ...surveys.flatMap(({ workloads }) => workloads).flatMap((one) => loopbackFindings(one, context)),
   ];
+}
+
+/** Adds a `no-key` entry for each object that holds both certificates that can be replaced and ones that cannot. */
+export function splitKeyless(copies: readonly StaleCopy[]): readonly StaleCopy[] {
+  return copies.flatMap(({ keyless, ...copy }): readonly StaleCopy[] =>
+    keyless === undefined ? [copy] : [copy, { ...copy, ...keyless, hasKey: false, verdict: "no-key" }],
+  );
 }
 
 /** Returns the findings about `cluster-info` and the pods that hold the previous certificate of the cluster CA. */
@@ -108,6 +121,22 @@ function staleFindings(copies: readonly StaleCopy[], { node, at }: SearchContext
   if (earliest === undefined) return listed;
   const params = { count: omitted.length, verdict: earliest.verdict };
   return [...listed, about(node, "copies")("api-copies-omitted", severity(earliest), params)];
+}
+
+/** `leaves` are ordered by urgency. One without its key is only a note, because any tenant can store a public certificate. */
+function dueLeafFindings(leaves: readonly DueLeaf[], { node, at }: SearchContext): readonly AnyFinding[] {
+  return leaves
+    .slice(0, maxCopyFindings)
+    .map(({ object: ref, owner: managedBy, isNamed: _isNamed, ...leaf }, index) => {
+      const object = formatObjectName(ref);
+      const others = index === maxCopyFindings - 1 ? leaves.length - maxCopyFindings : 0;
+      const params = { ...leaf, object, namespace: ref.namespace, managedBy, others };
+      return about(node, object)(
+        "api-leaf-expiring",
+        leaf.hasKey ? severityAt(leaf.notAfter, at) : "info",
+        params,
+      );
+    });
 }
 
 function loopbackFindings(

@@ -2,6 +2,7 @@
 import { pemMarks } from "../../../core/codec/object-field.ts";
 import type { ApiObject, Field, ObjectOwner, ObjectRef } from "../../../core/model/api-object.ts";
 import { arrayOf, isObject, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { readDefinition } from "./custom-resources.ts";
 
 export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
   const { metadata: given, status: _status, ...content } = item;
@@ -11,6 +12,11 @@ export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resourc
   const ref = { group, version, resource, namespace, name };
   const fields: Field[] = [];
   collectFields(content, "", fields);
+  const defines = group === "apiextensions.k8s.io" ? readDefinition(item) : null;
+  const certManagerName = textOf(objectOf(metadata["annotations"])["cert-manager.io/certificate-name"]);
+  // The name becomes an argument of an advised command, and anyone can write an annotation.
+  const isIssued =
+    group === "" && resource === "secrets" && /^[a-z\d][a-z\d.-]{0,252}$/.test(certManagerName);
   return {
     ref,
     uid: textOf(metadata["uid"]),
@@ -19,6 +25,8 @@ export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resourc
     isImmutable: item["immutable"] === true,
     isPublished: isPublished(ref, item),
     owner: findOwner(metadata),
+    ...(isIssued && { certManagerName }),
+    ...(defines !== null && { defines }),
   };
 }
 

@@ -1,7 +1,15 @@
 // Reads and writes fields of API objects of any resource, including custom and aggregated ones.
-import type { ObjectRef, Resource } from "../../../core/model/api-object.ts";
+import {
+  type ApiObject,
+  formatResource,
+  type ObjectRef,
+  type Resource,
+} from "../../../core/model/api-object.ts";
+import { wordsOf } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import type { Unchecked } from "../../../core/model/stage.ts";
+import { allOf } from "../../../engine/batches.ts";
 import type { ClusterApi, ObjectQuery } from "../../../engine/ports/cluster-api.ts";
 import type { Asking, KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
@@ -11,20 +19,38 @@ import { isOwn } from "./write-values.ts";
 const pageSize = 500;
 const pageDeadlineMs = 60_000;
 
-export function openObjects(client: KubeClient, asking: Asking): Pick<ClusterApi, "scan" | "read" | "write"> {
+/** Limits for custom resources, of which a cluster can have hundreds. A conversion webhook that is down makes a list hang. */
+const customLimits = { concurrency: 8, pageMs: 5000, totalMs: 20_000 };
+
+type Visit = (object: ApiObject) => void;
+
+export function openObjects(
+  client: KubeClient,
+  asking: Asking,
+  limits = customLimits,
+): Pick<ClusterApi, "scan" | "scanCustom" | "read" | "write"> {
   return {
-    async scan(query, visit) {
-      const version = await preferredVersion(client, query, asking);
-      if (version === null) return;
-      const kind = { ...query, version };
-      for await (const items of readPages(client, kind, asking)) {
-        for (const item of items) {
-          const isSelected = Object.entries(query.fields ?? {}).every(
-            ([name, value]) => item[name] === value,
-          );
-          if (isSelected && !isOwn(item)) visit(toApiObject(kind, item));
+    scan: (query, visit) => scan({ client, asking }, query, visit),
+    async scanCustom(resources, visit) {
+      const timeout = AbortSignal.timeout(limits.totalMs);
+      const signal = asking.signal ? AbortSignal.any([asking.signal, timeout]) : timeout;
+      const limited = { client, asking: { signal, deadlineMs: limits.pageMs } };
+      const unchecked: Unchecked[] = [];
+      const queue = resources.values();
+      await allOf(Array.from({ length: limits.concurrency }), async () => {
+        for (const resource of queue) {
+          try {
+            signal.throwIfAborted();
+            await scan(limited, { ...resource, namespace: null, name: null }, visit);
+          } catch (error) {
+            asking.signal?.throwIfAborted();
+            if (!isAppError(error) && !timeout.aborted) throw error;
+            const reason = isAppError(error) ? wordsOf(error) : "no answer in time";
+            unchecked.push({ what: formatResource(resource), reason });
+          }
         }
-      }
+      });
+      return unchecked.toSorted((a, b) => (a.what < b.what ? -1 : 1));
     },
     async read(ref) {
       const item = await client.get(objectPath(ref), asking);
@@ -43,6 +69,22 @@ export function openObjects(client: KubeClient, asking: Asking): Pick<ClusterApi
       }
     },
   };
+}
+
+async function scan(
+  { client, asking }: { readonly client: KubeClient; readonly asking: Asking },
+  query: ObjectQuery,
+  visit: Visit,
+): Promise<void> {
+  const version = query.version ?? (await preferredVersion(client, query, asking));
+  if (version === null) return;
+  const kind = { ...query, version };
+  for await (const items of readPages(client, kind, asking)) {
+    for (const item of items) {
+      const isSelected = Object.entries(query.fields ?? {}).every(([name, value]) => item[name] === value);
+      if (isSelected && !isOwn(item)) visit(toApiObject(kind, item));
+    }
+  }
 }
 
 /** Validation errors and admission webhooks can quote the rejected value, which may be a private key. */
@@ -73,9 +115,9 @@ async function* readPages(
     return;
   }
   const options = {
-    ...asking,
     pageSize,
     deadlineMs: pageDeadlineMs,
+    ...asking,
     ...(fieldSelector && { fieldSelector }),
   };
   try {

@@ -189,6 +189,10 @@ export const findingActions = {
     "wait a minute and verify again; if the finding remains, check kube-controller-manager",
   "copy-without-key":
     "no run gives it a private key; if a client uses this certificate, replace the certificate and its key yourself",
+  "renew-with-cert-manager":
+    "have cert-manager reissue the certificate, then restart the pods that do not reload it",
+  "reissue-api-leaf":
+    "the tool or person that created the certificate has to reissue it; then restart the pods that load it",
   "recreate-immutable": "recreate the immutable object with the current certificate",
   "check-global-cluster": "check the kubeconfig that globalCluster names in the cluster file",
   "update-without-stage":

@@ -292,6 +292,7 @@ export const plan = {
     `Undo: ${command} restores bytes, mode, owner and links; after a failure the last lines say what was taken back already.`,
   digest: (digest: string) => `Digest: ${digest}`,
   nothing: "Nothing to do: no certificate is due.",
+  nothingOnNodes: "No certificate on the nodes needs to be renewed.",
   nothingSigned: "Nothing to install: no answer to a request that waits here was found.",
   leftOut: (count: number) =>
     `Left out: ${count === 1 ? "1 certificate that cannot be renewed as it is" : `${count} certificates that cannot be renewed as they are`}, see above.`,

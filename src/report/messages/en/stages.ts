@@ -23,8 +23,8 @@ export const stages = {
     named: (objects: string) => `update outdated copies of this cluster's certificates in ${objects}`,
     credential: (cluster: string | null) =>
       cluster === null ? "the ClusterCredentials" : `the ClusterCredential of ${cluster}`,
-    list: "list such copies in other Secrets, ConfigMaps and CA bundles, without changing them",
-    ask: "update such copies in other Secrets, ConfigMaps and CA bundles, after listing them and asking (--yes answers that too)",
+    list: "list such copies in other Secrets, ConfigMaps, CA bundles and custom resources, without changing them",
+    ask: "update such copies in other Secrets, ConfigMaps, CA bundles and custom resources, after listing them and asking (--yes answers that too)",
     keys: "write a private key only over the key of a certificate that this cluster's CA signed for the same identity",
     loaders: "restart the workloads that load an updated object",
     oldCa: {
@@ -52,6 +52,10 @@ export const stages = {
   expiry: (notAfter: number, at: number) =>
     `${notAfter < at ? "expired" : "expires"} on ${formatDate(notAfter)}`,
   owner: ({ tool, name }: ObjectOwner) => `${tools[tool]} ${name} may revert it: update its source too`,
+  dueLeaves:
+    "Certificates that are due but not renewed, because they are not copies of a node's certificate:",
+  dueLeaf: (commonName: string, authority: string) => `CN=${commonName}, signed by ${authority}`,
+  managedBy: ({ tool, name }: ObjectOwner) => `managed by ${tools[tool]} ${name}`,
   workloads: {
     restart: "Workloads to restart, within their disruption budgets:",
     "not-selected": "Workloads that keep the old CA certificate until they are restarted:",

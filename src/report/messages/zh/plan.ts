@@ -260,6 +260,7 @@ export const plan: typeof english = {
     `回滚：${command} 恢复内容、权限、属主与链接；中途失败时，最后几行会说明哪些已自动回滚。`,
   digest: (digest) => `计划校验值：${digest}`,
   nothing: "无需操作：没有到期的证书。",
+  nothingOnNodes: "节点上没有需要续期的证书。",
   nothingSigned: "没有可安装的内容：没有找到对本机待签请求的签发结果。",
   leftOut: (count) => `未包括：${count} 个证书不能照原样续期，见上。`,
   refused: (count) => `已拒绝：${count} 个原因，无法执行。`,

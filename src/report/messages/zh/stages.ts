@@ -10,8 +10,8 @@ export const stages: typeof english = {
     unreached: (reason) => `目前无法搜索该 API：${reason}。API 恢复后，本阶段只执行以下操作：`,
     named: (objects) => `更新 ${objects} 中本集群证书的过时副本`,
     credential: (cluster) => (cluster === null ? "ClusterCredential" : `${cluster} 的 ClusterCredential`),
-    list: "列出其他 Secret、ConfigMap 和 CA bundle 中的此类副本，但不修改",
-    ask: "列出其他 Secret、ConfigMap 和 CA bundle 中的此类副本，确认后更新（--yes 同样适用）",
+    list: "列出其他 Secret、ConfigMap、CA bundle 和自定义资源中的此类副本，但不修改",
+    ask: "列出其他 Secret、ConfigMap、CA bundle 和自定义资源中的此类副本，确认后更新（--yes 同样适用）",
     keys: "仅当对象已持有本集群 CA 为同一身份签发的证书及其私钥时，才写入新私钥",
     loaders: "重启加载了已更新对象的工作负载",
     oldCa: {
@@ -35,6 +35,9 @@ export const stages: typeof english = {
   copy: (sources, hasKey) => `${sources}${hasKey ? "，含私钥" : ""}`,
   expiry: (notAfter, at) => `${notAfter < at ? "已" : "将"}于 ${formatDateIso(notAfter)} 过期`,
   owner: ({ tool, name }) => `${tools[tool]} ${name} 可能将其还原，请同时更新其来源`,
+  dueLeaves: "即将或已经过期、但不是节点证书的副本、因而不会续期的证书：",
+  dueLeaf: (commonName, authority) => `CN=${commonName}，由 ${authority} 签发`,
+  managedBy: ({ tool, name }) => `由${tools[tool]} ${name} 管理`,
   workloads: {
     restart: "将在干扰预算范围内重启的工作负载：",
     "not-selected": "重启前一直持有旧 CA 证书的工作负载：",

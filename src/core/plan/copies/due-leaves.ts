@@ -1,0 +1,60 @@
+// Finds the leaf certificates in an API object that a cluster CA signed and that are due, but that are no copy of a node's.
+import { blocksInField } from "../../codec/object-field.ts";
+import type { ApiObject } from "../../model/api-object.ts";
+import type { DueLeaf } from "../../model/stage.ts";
+import type { Certificate } from "../../pki/certificate.ts";
+import { equalBytes } from "../../pki/der.ts";
+import { commonName, parseName } from "../../pki/names.ts";
+import { isAuthority, isSignedBy } from "../../pki/verify.ts";
+import { findKey, grantsNoMore, matchObject, readCandidate, type Sources } from "./match.ts";
+
+interface Options {
+  /** The current time, in ms since the epoch. */
+  readonly at: number;
+  readonly withinSeconds: number;
+  /** True if the operator named the object. */
+  readonly isNamed: boolean;
+}
+
+/** Returns the most urgent such certificate: one with its private key, and then the one that expires first. */
+export function findDueLeaf(object: ApiObject, sources: Sources, options: Options): DueLeaf | null {
+  const { stored } = sources;
+  if (stored === undefined || object.isPublished) return null;
+  const held = object.fields.flatMap((field) =>
+    blocksInField(field).map((block) => ({ pointer: field.pointer, block })),
+  );
+  const due = held.flatMap(({ block }): readonly DueLeaf[] => {
+    const leaf = readCandidate(block, stored);
+    if (leaf === null || !isDue(leaf, options) || isAuthority(leaf)) return [];
+    const issuer = stored.authorities.find(({ certificate }) => isSignedBy(leaf, certificate));
+    const hasCounterpart = stored.leaves.some(
+      ({ certificate }) =>
+        equalBytes(certificate.issuerDer, leaf.issuerDer) && grantsNoMore(certificate, leaf),
+    );
+    if (issuer === undefined || hasCounterpart) return [];
+    if (matchObject(object, sources).some(({ old }) => equalBytes(old.der, leaf.der))) return [];
+    return [
+      {
+        object: object.ref,
+        commonName: commonName(parseName(leaf.subjectDer)) ?? "",
+        authority: issuer.name,
+        notAfter: leaf.notAfter,
+        hasKey: findKey(leaf, held) !== "absent",
+        owner: object.owner,
+        certManagerName: object.certManagerName ?? null,
+        isNamed: options.isNamed,
+      },
+    ];
+  });
+  return due.toSorted(byUrgency)[0] ?? null;
+}
+
+/** Orders certificates with their private key first, because a tenant cannot forge them, and then by expiry date. */
+export function byUrgency(a: DueLeaf, b: DueLeaf): number {
+  return Number(b.hasKey) - Number(a.hasKey) || a.notAfter - b.notAfter;
+}
+
+/** A short-lived certificate is due only in the last third of its lifetime, when cert-manager would have renewed it. */
+function isDue({ notBefore, notAfter }: Certificate, { at, withinSeconds }: Options): boolean {
+  return notAfter < at + Math.min(withinSeconds * 1000, (notAfter - notBefore) / 3);
+}
