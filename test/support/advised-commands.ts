@@ -2,7 +2,7 @@
 
 /** Program names. Those that also occur in prose match only if typical arguments follow. */
 const programs = [
-  "ETCDCTL_API=3|age-keygen|apt-get|awk|cat|chattr|chmod|chown|chronyc|cp|crictl|ctr|curl|df|dmesg|etcdctl|etcdutl|findmnt|getent|grep|gzip",
+  "ETCDCTL_API=3|age-keygen|apt-get|awk|cat|chattr|chmod|chown|chronyc|cmctl|cp|crictl|ctr|curl|df|dmesg|etcdctl|etcdutl|findmnt|getent|grep|gzip",
   "htpasswd|iconv|journalctl|ln|ls|lsattr|mkdir|mv|npm|openssl|perennial|ps|restorecon|rmdir|rm|scp|sed|sha256sum|ss|ssh-add",
   "ssh-keygen|stat|swapoff|swapon|sysctl|systemctl|tar|timedatectl|xz|yum|zstd|e\\(\\)|for(?= \\w+ in /)|export(?= [A-Z])",
   "(?:date|find|free|head|install|kill|mount|ssh|tail)(?= [-/'|\\d])|sudo(?= perennial)|docker(?= (?:logs|load|stop|exec|ps))",

@@ -9,4 +9,5 @@ export const untypedAdvice: Readonly<Record<string, readonly Advice[]>> = {
   ],
   // https://access.redhat.com/documentation/en-us/red_hat_enterprise_linux/9/html/securing_networks/assembly_using-secure-communications-between-two-systems-with-openssh_securing-networks
   "It is Red Hat's, whose manual names the package": ["error ssh-missing: yum"],
+  "It needs a running cert-manager, which no test cluster has": ["finding api-leaf-expiring: cmctl"],
 };

@@ -98,7 +98,9 @@ export async function findObjects(
       unlessDenied(describeSelector(query), unchecked, () => api.scan(query, visit)),
     );
     // The credentials have their own stage.
-    const candidates = [...custom.values()].filter((one) => one.mayHoldCertificates && formatResource(one) !== formatResource(credentials));
+    const candidates = [...custom.values()].filter(
+      (one) => one.mayHoldCertificates && formatResource(one) !== formatResource(credentials),
+    );
     unchecked.push(...(await api.scanCustom(candidates, visit)));
   }
   // Reading an object by name needs no permission to list, and its result replaces that of the search.
