@@ -9,7 +9,6 @@ import { wordsOf } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
 import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
 import type { Unchecked } from "../../../core/model/stage.ts";
-import { allOf } from "../../../engine/batches.ts";
 import type { ClusterApi, ObjectQuery } from "../../../engine/ports/cluster-api.ts";
 import type { Asking, KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
@@ -37,7 +36,7 @@ export function openObjects(
       const limited = { client, asking: { signal, deadlineMs: limits.pageMs } };
       const unchecked: Unchecked[] = [];
       const queue = resources.values();
-      await allOf(Array.from({ length: limits.concurrency }), async () => {
+      const work = async (): Promise<void> => {
         for (const resource of queue) {
           try {
             signal.throwIfAborted();
@@ -49,7 +48,8 @@ export function openObjects(
             unchecked.push({ what: formatResource(resource), reason });
           }
         }
-      });
+      };
+      await Promise.all(Array.from({ length: limits.concurrency }, work));
       return unchecked.toSorted((a, b) => (a.what < b.what ? -1 : 1));
     },
     async read(ref) {
