@@ -17,6 +17,7 @@ import { preflightArchives } from "./archive-of-plan.ts";
 import { doubtsOfNow } from "../read/clock-witnesses.ts";
 import { preflightFiles } from "./file-preflight.ts";
 import { preflightProcesses } from "./process-preflight.ts";
+import { rememberPaths } from "./remember-paths.ts";
 import { findRuns, openAmong, planOfRun, runPlaces } from "./run-copies.ts";
 import { type Session, theOnlyPlace } from "../session/session.ts";
 import {
@@ -53,6 +54,8 @@ export async function applyPlan(
     await preflightFiles(plan, stores);
     await preflightProcesses(plan, ports);
     await preflightArchives(plan, ports.store);
+    // Before the run, so that this also holds for a run that is interrupted and resumed.
+    await rememberPaths(session, plan);
     return runPlan(ports, plan, { ...options, overruled, keys });
   });
 }

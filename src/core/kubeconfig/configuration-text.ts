@@ -3,7 +3,7 @@
 const configurationOption = /^(?:-[cCf]|--?(?:[\w.-]+[.-])?(?:conf|cfg|config)(?:[.-]?(?:file|path))?)$/;
 const configurationEnding = /\.(?:conf|cfg|ya?ml|toml|ini|json)$/;
 const credentialEnding = /\.(?:pem|crt|cer|cert|key)$/;
-const credentialWord = /cert|crt|key|ssl|tls/i;
+const credentialWord = /cert|crt|key|ssl|tls|kube_?config/i;
 /** Devices, kernel interfaces and logs hold neither settings nor credentials. */
 const excluded = /^\/(?:dev|proc|sys|var\/log)\/|\.log$/;
 
@@ -18,6 +18,33 @@ export function configurationPaths(words: readonly string[]): readonly string[] 
     return isNamed || configurationEnding.test(value) ? [value] : [];
   });
   return [...new Set(paths)];
+}
+
+/** Returns the arguments that name a configuration file by both their option and their extension, unlike `vi FILE`. */
+export function configurationOptions(words: readonly string[]): readonly string[] {
+  return optionValues(words, configurationOption).filter((value) => configurationEnding.test(value));
+}
+
+/** Returns the values of options that may name a certificate, a key or a kubeconfig, such as `-cert X` or `LISTEN,cert=X`. */
+export function credentialOptions(words: readonly string[]): readonly string[] {
+  const parts = words.flatMap((word) => word.split(","));
+  return optionValues(parts, credentialWord).filter((value) => /[/.]|config/.test(value));
+}
+
+function optionValues(words: readonly string[], option: RegExp): readonly string[] {
+  return words.flatMap((word, index) => {
+    const before = /^-[^=]+$/.exec(words[index - 1] ?? "")?.[0] ?? "";
+    const [, name = before, value = word] = /^([\w.-]+)=(.*)$/.exec(word) ?? [];
+    return option.test(name) && /^[\w./][\w.@+/-]*$/.test(value) && !excluded.test(value) ? [value] : [];
+  });
+}
+
+const includeLine =
+  /(?:^|[\s;{])[.!@$]?(?:include(?:[_-]?(?:optional|dir|config|if_exists))?|crt-list)[\s=:]+["']?([\w.@+/*?-]+)/gi;
+
+/** Returns the paths and patterns that a configuration file includes, as they are written. */
+export function includedPaths(text: string): readonly string[] {
+  return [...withoutComments(text).matchAll(includeLine)].map(([, path = ""]) => path);
 }
 
 export interface PathInText {
@@ -58,7 +85,7 @@ export function credentialPaths(text: string, directory: string): readonly PathI
 }
 
 /** Keeps the line breaks. A block comment must start its line, because the same characters are common in URL patterns. */
-function withoutComments(text: string): string {
+export function withoutComments(text: string): string {
   return text
     .replaceAll(/^[ \t]*(?:\/\*[^]*?(?:\*\/|(?![^]))|<!--[^]*?(?:-->|(?![^]))|;.*)/gm, (comment) =>
       comment.replaceAll(/[^\n]/g, ""),

@@ -10,6 +10,7 @@ export function parseRunning(text: string): readonly RunningCommand[] {
     const valuesOf = (trait: string): readonly string[] =>
       lines.flatMap(([name, value]) => (name === trait ? [value] : []));
     const [pid] = valuesOf("process");
+    const [uid] = valuesOf("uid");
     if (pid === undefined) return [];
     const variables = valuesOf("variable").map((pair): readonly [string, string] => {
       const equals = pair.indexOf("=");
@@ -22,6 +23,7 @@ export function parseRunning(text: string): readonly RunningCommand[] {
         folder: valuesOf("folder")[0] ?? "",
         environment: new Map(variables),
         unit: valuesOf("unit")[0] ?? null,
+        ...(uid === undefined ? {} : { uid: Number(uid) }),
       },
     ];
   });

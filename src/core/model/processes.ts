@@ -58,9 +58,11 @@ export interface RunningCommand {
   readonly environment: ReadonlyMap<string, string>;
   /** Its systemd unit; null if it has none. */
   readonly unit: string | null;
+  /** Its real user. Set only for a program that is listed because of its options. */
+  readonly uid?: number;
 }
 
-export type RunBy = "static-pod" | "unit" | "arguments-file" | "container" | "process";
+export type RunBy = "static-pod" | "unit" | "arguments-file" | "container" | "process" | "cron";
 
 export interface NamingProcess {
   readonly node: NodeName;

@@ -13,6 +13,8 @@ import {
 import { selectClusterProcesses } from "./cluster-clients.ts";
 import { withConfiguredLeaves } from "./configured-leaves.ts";
 import type { Started } from "./context.ts";
+import { commandsOfCron } from "./cron-jobs.ts";
+import { commandsOfOthers } from "./other-processes.ts";
 import type { KubeletSettings } from "./kubelet-files.ts";
 import { namingProcesses } from "./processes.ts";
 
@@ -56,8 +58,9 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
   const kubelet = sources.kubelet === null || hasKubelet ? [] : [kubeletCommand(sources.kubelet)];
   const commands = [...pods, ...elsewhere, ...kubelet];
   const processes = await selectClusterProcesses(view, await namingProcesses(view, commands));
+  const [jobs, others] = await Promise.all([commandsOfCron(view), commandsOfOthers(view)]);
   return [
-    ...(await withConfiguredLeaves(view, processes, commands)),
+    ...(await withConfiguredLeaves(view, processes, [...commands, ...jobs, ...others])),
     ...units.unclear
       .filter(({ component, name }) => !inPods.has(component) && !plain.some(({ unit }) => unit === name))
       .map((one) => unclearProcess(view.node, one)),

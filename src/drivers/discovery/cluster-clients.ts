@@ -47,7 +47,15 @@ export async function isCredential(
 ): Promise<boolean> {
   if (role === "kubeconfig") return (await view.read(path)).state !== "absent";
   if (role !== "certificate") return false;
-  const [leaf, ...chain] = await certificatesOf(view, path);
+  return isClusterLeaf(view, await certificatesOf(view, path), componentFiles);
+}
+
+/** Checks whether a chain starts with a leaf certificate that a CA of the cluster may have signed. */
+export async function isClusterLeaf(
+  view: NodeView,
+  [leaf, ...chain]: readonly Certificate[],
+  componentFiles: readonly NamedFile[],
+): Promise<boolean> {
   if (leaf === undefined || isAuthority(leaf)) return false;
   if (hasClusterIssuer(leaf)) return true;
   return hasPath(leaf, chain, await readAuthorities(view, componentFiles));

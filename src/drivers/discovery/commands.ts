@@ -9,11 +9,13 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import { configurationPaths } from "../../core/kubeconfig/configuration-text.ts";
 import { mountedPath, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import { baseName, programIn } from "../../core/kubeconfig/program.ts";
+import { mayBeScript, scriptsIn, withAssignments } from "../../core/kubeconfig/script-text.ts";
 import type { Environment } from "../../core/kubeconfig/service-unit.ts";
 import { splitWords, unwrapShell } from "../../core/kubeconfig/words.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { readUnit, unitFolders, unitPath } from "./unit-files.ts";
 import { namesIn } from "./names-in.ts";
+import type { Reference } from "./referenced-texts.ts";
 
 export interface FoundCommand {
   readonly name: string;
@@ -25,6 +27,10 @@ export interface FoundCommand {
   readonly user?: string | undefined;
   /** The arguments, without the program. */
   readonly words: readonly string[];
+  /** The files that may be scripts which it runs. */
+  readonly scripts?: readonly Reference[];
+  /** For a running process: the unit in whose control group it is. That may be the SSH server from which it was started. */
+  readonly unit?: string | null;
   readonly environment: Environment;
   /** The file that sets each variable, if it is not `source`. */
   readonly sources: ReadonlyMap<string, string>;
@@ -124,9 +130,10 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
       unit,
       path,
     });
+    const scripts = scriptsOf(command);
     const isRelevant =
       mayBeComponent ||
-      (command[0] ?? "").endsWith(".sh") ||
+      scripts.length > 0 ||
       configurationPaths(command).length > 0 ||
       mayNameCertificate.test([command, ...environment].join(" "));
     if (!isRelevant) return null;
@@ -140,6 +147,7 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
       user,
       source: manifest,
       words: program?.words ?? words.slice(1),
+      scripts,
       environment,
       sources,
       onNode: (inside) => {
@@ -152,6 +160,14 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
     const component = programIn([unit.replace(/\.service$/, "")])?.component;
     return component === undefined ? null : { name: unit, component, path, reason: reasonOf(error) };
   }
+}
+
+/** Returns the program if it may be a script, and the scripts that an interpreter is given. */
+function scriptsOf(command: readonly string[]): readonly Reference[] {
+  const [program = "", ...words] = command;
+  const isInterpreter = /(?:^|\/)(?:env|flock|(?:ba|da|z)?sh|python[\d.]*)$/.test(program);
+  if (!isInterpreter) return mayBeScript(program) ? [{ kind: "program", path: program }] : [];
+  return scriptsIn(words.join(" "), "crontab").map((path) => ({ kind: "script", path }));
 }
 
 /**
@@ -167,17 +183,6 @@ async function insideScript(view: NodeView, command: readonly string[]): Promise
   if (reading.state !== "present" || reading.bytes[0] !== 0x23 || reading.bytes[1] !== 0x21) return command;
   const inner = unwrapShell(["sh", "-c", withAssignments(Buffer.from(reading.bytes).toString("utf8"))]);
   return inner[0] === "sh" ? command : [...inner, ...command.slice(command.indexOf(script) + 1)];
-}
-
-/** Substitutes simple assignments such as `PKI=/srv/pki` into `$PKI/ca.crt`. Computed values are left unchanged. */
-function withAssignments(script: string): string {
-  const lines = script.matchAll(
-    /^\s*(?:export\s+|readonly\s+)?([A-Za-z_]\w*)=(["']?)([^\s"'$`;&|()]*)\2\s*(?:#.*)?$/gm,
-  );
-  const known = new Map([...lines].map(([, name = "", , value = ""]) => [name, value]));
-  return script.replaceAll(/\$(?:\{(\w+)\}|(\w+))/g, (whole, braced?: string, bare?: string) => {
-    return known.get(braced ?? bare ?? "") ?? whole;
-  });
 }
 
 export type Volume = readonly [inside: string, onNode: string];

@@ -1,16 +1,27 @@
-// Finds the cluster's leaf certificates that another program's configuration file names, in any syntax.
+// Finds the cluster's leaf certificates and kubeconfigs that another program's configuration files, scripts or live options name.
 import { posix } from "node:path";
-import { configurationPaths, credentialPaths } from "../../core/kubeconfig/configuration-text.ts";
+import {
+  configurationOptions,
+  configurationPaths,
+  credentialOptions,
+  credentialPaths,
+} from "../../core/kubeconfig/configuration-text.ts";
+import { currentUser, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
+import { runsPerennial } from "../../core/kubeconfig/script-text.ts";
+import { attempt, isAppError } from "../../core/model/errors.ts";
+import type { Certificate } from "../../core/pki/certificate.ts";
+import { certificatesIn } from "../../core/policy/observe.ts";
 import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { isSelfSigned } from "./adopt.ts";
-import { isCredential } from "./cluster-clients.ts";
+import { isClusterLeaf } from "./cluster-clients.ts";
 import type { FoundCommand } from "./commands.ts";
 import { certificatesOf } from "./issuer-here.ts";
 import { findKey } from "./pem-copies.ts";
+import { type Reference, referencedTexts } from "./referenced-texts.ts";
 
-/** The limits per command. docs/guides/other-certificates.md states these numbers. */
-const limits = { configurations: 8, bytes: 256 * 1024, paths: 64 };
+/** The limit per command. docs/guides/other-certificates.md states this number. */
+const maxPaths = 64;
 
 /** Returns the processes with these certificates added, followed by the programs that name no other file of the cluster. */
 export async function withConfiguredLeaves(
@@ -22,8 +33,10 @@ export async function withConfiguredLeaves(
   const others = commands.filter(({ component }) => component === null);
   const found = await Promise.all(others.map((command) => leavesOf(view, command, componentFiles)));
   const result = [...processes];
-  for (const [index, { name, runBy, source, user }] of others.entries()) {
-    const leaves = found[index] ?? [];
+  for (const [index, { name, runBy, source, user, unit }] of others.entries()) {
+    // A process needs no entry for the files of its unit, which is restarted. Units precede processes in `commands`.
+    const ofUnit = result.filter((one) => one.name === unit).flatMap(({ files }) => files);
+    const leaves = (found[index] ?? []).filter((leaf) => !ofUnit.some(({ path }) => path === leaf.path));
     if (leaves.length === 0) continue;
     const at = result.findIndex(
       (one) => one.component === null && one.name === name && one.source === source,
@@ -57,43 +70,87 @@ async function leavesOf(
   const paths = candidates.map(({ path }) => path);
   const leaves = await Promise.all(
     candidates.map(async (file): Promise<readonly NamedFile[]> => {
-      const [leaf] = await certificatesOf(view, file.path);
-      if (leaf === undefined || isSelfSigned(leaf) || !(await isCredential(view, file, componentFiles)))
+      const inFile = await certificatesOf(view, file.path);
+      const chain = inFile.length > 0 ? inFile : await clientChain(view, file.path, command);
+      const [leaf] = chain;
+      if (leaf === undefined || isSelfSigned(leaf) || !(await isClusterLeaf(view, chain, componentFiles)))
         return [];
+      if (command.runBy === "process" && !(await hasTrustedOwner(view, file, componentFiles))) return [];
+      if (inFile.length === 0) return [{ ...file, role: "kubeconfig", purpose: "client" }];
       return [{ ...file, key: await findKey(view, [file.path, ...paths], leaf.spkiDer) }];
     }),
   );
   return leaves.flat();
 }
 
-/** Returns every file that may be a certificate or a key. Only its path and line number are taken from the text. */
-async function candidatesOf(view: NodeView, { words, onNode }: FoundCommand): Promise<readonly NamedFile[]> {
-  const sources = configurationPaths(words)
-    .flatMap((named) => {
-      const source = onNode(named);
-      return source === null ? [] : { source, directory: posix.dirname(named) };
-    })
-    .slice(0, limits.configurations);
-  const readings = await Promise.all(sources.map(({ source }) => view.read(source)));
-  const files = new Map<string, NamedFile>();
-  for (const [index, { source, directory }] of sources.entries()) {
-    const reading = readings[index];
-    if (reading?.state !== "present" || reading.bytes.length > limits.bytes || reading.bytes.includes(0))
-      continue;
-    const text = Buffer.from(reading.bytes).toString("utf8");
-    for (const { path: written, line } of credentialPaths(text, directory)) {
-      const path = onNode(posix.normalize(written));
-      if (path === null || files.has(path) || files.size >= limits.paths) continue;
-      const origin = { source, field: `line ${line}` };
-      files.set(path, {
-        role: "certificate",
-        purpose: "serving",
+/** Returns the client certificate of a kubeconfig's current user, or none for any other file. */
+async function clientChain(
+  view: NodeView,
+  path: string,
+  { onNode }: FoundCommand,
+): Promise<readonly Certificate[]> {
+  const reading = await view.read(path);
+  if (reading.state !== "present" || !Buffer.from(reading.bytes).includes("client-certificate")) return [];
+  const kubeconfig = attempt(() => parseKubeconfig(reading.bytes));
+  const certificate = isAppError(kubeconfig) ? undefined : currentUser(kubeconfig)?.certificate;
+  if (certificate?.form === "embedded") return certificatesIn(certificate.pem);
+  if (certificate?.form !== "file") return [];
+  // A container may see another file under that path.
+  if (certificate.path.startsWith("/") && onNode(certificate.path) !== certificate.path) return [];
+  return certificatesOf(view, posix.resolve(posix.dirname(path), certificate.path));
+}
+
+/** Checks whether root or the owner of a Kubernetes file owns the file. A setuid program runs as root with any user's arguments. */
+async function hasTrustedOwner(
+  view: NodeView,
+  file: NamedFile,
+  componentFiles: readonly NamedFile[],
+): Promise<boolean> {
+  const ownerOf = async ({ path }: NamedFile): Promise<number | undefined> => {
+    const reading = await view.read(path);
+    return reading.state === "present" ? reading.facts.permissions?.uid : undefined;
+  };
+  const owner = await ownerOf(file);
+  return (
+    owner === 0 || (owner !== undefined && (await Promise.all(componentFiles.map(ownerOf))).includes(owner))
+  );
+}
+
+/** Returns every file that may be a certificate, a key or a kubeconfig. Only its path and line number are taken from a text. */
+async function candidatesOf(view: NodeView, command: FoundCommand): Promise<readonly NamedFile[]> {
+  const { words, onNode, runBy, scripts = [] } = command;
+  const configurations = (runBy === "process" ? configurationOptions(words) : configurationPaths(words)).map(
+    (path): Reference => ({ kind: "configuration", path }),
+  );
+  const texts = await referencedTexts(view, [...configurations, ...scripts], onNode);
+  if (runBy === "unit" && texts.some(({ kind, text }) => kind !== "configuration" && runsPerennial(text)))
+    return [];
+  const named = [
+    ...(runBy === "process" ? credentialOptions(words) : []).map((path) => ({
+      path,
+      source: command.source,
+      field: "argv",
+    })),
+    ...texts.flatMap(({ text, path: file, source }) =>
+      credentialPaths(text, posix.dirname(file)).map(({ path, line }) => ({
         path,
-        key: null,
-        verifiedWith: null,
-        ...origin,
-      });
-    }
+        source,
+        field: `line ${line}`,
+      })),
+    ),
+  ];
+  const files = new Map<string, NamedFile>();
+  for (const { path: written, ...origin } of named) {
+    const path = onNode(posix.normalize(written));
+    if (path === null || files.has(path) || files.size >= maxPaths) continue;
+    files.set(path, {
+      role: "certificate",
+      purpose: "serving",
+      path,
+      key: null,
+      verifiedWith: null,
+      ...origin,
+    });
   }
   return [...files.values()];
 }

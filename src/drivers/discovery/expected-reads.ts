@@ -6,12 +6,14 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { snapArguments } from "./all-processes.ts";
 import { containersFolder, enabledUnits, unitsToRead } from "./commands.ts";
 import { pathIn } from "./context.ts";
+import { cronDirectories, cronFiles, crontabs } from "./cron-jobs.ts";
 import { packagedFlags } from "./kubelet-files.ts";
 import { etcdData } from "./missing-manifests.ts";
 import { expandPattern } from "./patterns.ts";
 import { listedUnits, unitFolders } from "./unit-files.ts";
 import { networkPluginDirectories } from "./network-plugin-slots.ts";
 import { containerdTasks } from "./pod-containers.ts";
+import { rememberedFile, rememberedPaths } from "./remembered-paths.ts";
 import { certificateTrees } from "./untraced-leaves.ts";
 import { namesIn } from "./names-in.ts";
 
@@ -45,7 +47,7 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
     .filter((pattern) => pattern.includes("*"))
     .map((pattern) => posix.dirname(pathIn({ profile, params }, pattern).replace(/\*.*$/, "*")));
   return {
-    files: [...named, ...packagedFlags],
+    files: [...named, ...packagedFlags, ...crontabs, rememberedFile],
     folders: [
       ...folders,
       ...manifestFolders(profile, params),
@@ -58,6 +60,7 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
       ...networkPluginDirectories,
       ...certificateTrees,
       containerdTasks,
+      ...cronDirectories,
     ],
   };
 }
@@ -82,7 +85,10 @@ export async function expectedByPatterns(
       filesIn(view, folder),
     ),
   );
-  return { files: [...files, ...units, ...inFolders].flat(), folders: dropIns.flat() };
+  return {
+    files: [...files, ...units, ...inFolders, await cronFiles(view), await rememberedPaths(view)].flat(),
+    folders: dropIns.flat(),
+  };
 }
 
 async function filesIn(view: NodeView, folder: string): Promise<readonly string[]> {

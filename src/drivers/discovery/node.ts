@@ -42,6 +42,7 @@ import { kubeletServing } from "./kubelet-serving.ts";
 import { findNamedSlots, withReaders } from "./readers.ts";
 import { findMountingPods, podConsumers } from "./mounting-pods.ts";
 import { matchRequested, requestedSlots } from "./requested-files.ts";
+import { rememberedPaths } from "./remembered-paths.ts";
 import { withUntracedLeaves } from "./untraced-leaves.ts";
 import { isInPluginDirectory, networkPluginSlots, withPluginAuthority } from "./network-plugin-slots.ts";
 import { namedSlots } from "./named-slots.ts";
@@ -195,8 +196,9 @@ export async function discoverNode(
   const configured = await adoptInUse(adoption, [...shown, ...named], inUse);
   const ofPlugins = await networkPluginSlots(adoption, configured);
   const traced = [...configured, ...ofPlugins];
-  const offered = [...traced, ...(await requestedSlots(discovery, paths, traced))];
-  const selected = new Set((await matchRequested(view, paths, offered)).flatMap((match) => match.slots));
+  const byPath = [...paths, ...(await rememberedPaths(view))];
+  const offered = [...traced, ...(await requestedSlots(discovery, byPath, traced))];
+  const selected = new Set((await matchRequested(view, byPath, offered)).flatMap((match) => match.slots));
   const slots = await adoptInUse(adoption, offered, selected);
   const byRequest = slots.filter((slot) => isAdoptable(slot) && !traced.includes(slot));
   // No configuration on the node specifies which process reads these.

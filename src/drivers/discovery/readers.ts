@@ -88,7 +88,7 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
 const containerRuntimes = /^(?:docker|containerd|crio|cri-docker)\.service$/;
 
 /**
- * Describes a process that the profile does not list as a consumer. Returns null for an extra instance of a control-plane
+ * Describes a process that the profile does not list as a consumer. Returns null for a cron job, and for an extra instance of a control-plane
  * component, such as a leftover container.
  */
 function describeOther(
@@ -96,6 +96,8 @@ function describeOther(
   { name, component, runBy, source }: NamingProcess,
   socket: string | undefined,
 ): Consumer | null {
+  // A job reads its files at every start.
+  if (runBy === "cron") return null;
   const other = { node, name, manifest: null, version: null, slots: [], isOther: true } as const;
   const started = others.find(({ manifest }) => manifest === source);
   if (started === undefined) {

@@ -8,7 +8,7 @@ import { findSlotsAt } from "./readers.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
 /** Returns the path that a name stands for on this node: `/PATH`, `PATH`, `NODE/PATH` or `NODE:/PATH`. */
-function pathOnNode(name: string, node: string): string {
+export function pathOnNode(name: string, node: string): string {
   const hasNode = name.startsWith(`${node}/`) || name.startsWith(`${node}:`);
   // `#USER` selects one user of a kubeconfig.
   return posix.resolve("/", name.slice(hasNode ? node.length + 1 : 0).replace(/#.*$/, ""));

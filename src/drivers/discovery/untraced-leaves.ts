@@ -11,6 +11,7 @@ import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./ba
 import { hasClusterIssuer } from "./cluster-clients.ts";
 import { type Discovery, type Looking, pathIn } from "./context.ts";
 import { namesIn } from "./names-in.ts";
+import { pathsOfOthers } from "./other-processes.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
 /** The directories that are searched recursively. */
@@ -37,10 +38,11 @@ export async function withUntracedLeaves(
   const { view } = discovery;
   const isTraced = await Promise.all(slots.map((slot) => hasKnownUse(view, slot, slots)));
   const traced = slots.filter((_, index) => isTraced[index]);
-  const paths = await listCandidates(discovery, [
+  const stored = await listCandidates(discovery, [
     ...traced.flatMap((slot) => (slot.management === "renew" ? fileOf(slot) : [])),
     ...context.authorities.map(({ certificate }) => certificate.path),
   ]);
+  const paths = [...new Set([...stored, ...(await pathsOfOthers(view))])];
   const listed = new Set(paths);
   // The profile knows who uses its kubeconfigs. One without a slot belongs to a component that does not run on this node.
   const declared = discovery.profile.kubeconfigs.map(({ path }) => pathIn(discovery, path));

@@ -10,12 +10,32 @@ import type { Host } from "../shared/ssh/host.ts";
 import { travelling } from "../shared/ssh/quote.ts";
 import { readOrEmpty } from "../shared/processes.ts";
 
-/** Lists the local Kubernetes and etcd processes that run outside containers. Returns an empty list if there is no /proc. */
+/** Matches a command line that may name a certificate, a kubeconfig or a configuration file. `grep -E` uses it too. */
+const fileOption = "cert|kubeconfig|[.](crt|cer|pem|conf|cfg|ya?ml|toml|ini|json)";
+
+/** Prints such processes as `running` does. The collector omits them, because their arguments may hold passwords. */
+const runningOthers = String.raw`for cmdline in $(grep -lE '${fileOption}' /proc/[0-9]*/cmdline 2>/dev/null); do
+  of=${"$"}{cmdline%/cmdline}
+  grep -q kubepods "$of/cgroup" 2>/dev/null && continue
+  [ "$(stat -L -c '%d:%i' "$of/root" 2>/dev/null || echo "$ours")" = "$ours" ] || continue
+  echo "process ${"$"}{of#/proc/}"
+  sed -n 's|^Uid:[^0-9]*\([0-9]*\).*|uid \1|p; s|^[0-9].*/\([^/]*\.service\)$|unit \1|p' "$of/status" "$of/cgroup" 2>/dev/null
+  echo "folder $(readlink "$of/cwd" 2>/dev/null | tr -d '\012')"
+  tr '\000\012' '\012 ' 2>/dev/null <"$cmdline" | sed 's/^/word /'
+  echo
+done`;
+
+/**
+ * Lists the local processes outside containers that are Kubernetes or etcd programs, or whose arguments may lead to a
+ * certificate. Returns an empty list if there is no /proc.
+ */
 export function runningCommands(proc: string): readonly RunningCommand[] {
   return entriesOf(proc).flatMap((entry): readonly RunningCommand[] => {
     const folder = join(proc, entry);
     const words = wordsIn(readOrEmpty(join(folder, "cmdline")));
-    if (!/^(?:kube|etcd|hyperkube)/.test(basename(words[0] ?? ""))) return [];
+    const hasOption = new RegExp(fileOption).test(words.join(" "));
+    if (!hasOption && !/^(?:kube|etcd|hyperkube)/.test(basename(words[0] ?? ""))) return [];
+    const uid = hasOption ? /^Uid:\s+(\d+)/m.exec(readOrEmpty(join(folder, "status")))?.[1] : undefined;
     if (isInPod(folder) || hasOtherRoot(folder)) return [];
     const variables = Object.entries(environmentIn(readOrEmpty(join(folder, "environ"))));
     return [
@@ -25,6 +45,7 @@ export function runningCommands(proc: string): readonly RunningCommand[] {
         folder: folderOf(folder),
         environment: new Map(variables.filter(([name]) => name.startsWith("ETCD_"))),
         unit: /\/([^/\n]+\.service)$/m.exec(readOrEmpty(join(folder, "cgroup")))?.[1] ?? null,
+        ...(uid === undefined ? {} : { uid: Number(uid) }),
       },
     ];
   });
@@ -81,11 +102,13 @@ function environmentIn(text: string): Readonly<Record<string, string>> {
   );
 }
 
-/**
- * Lists the Kubernetes and etcd processes outside containers on a host, with the shell function that `perennial collect` uses.
- */
+/** Lists the same processes on a host, in one round trip. */
 export async function runningCommandsOn(host: Host): Promise<readonly RunningCommand[]> {
-  const { code, stdout, stderr } = await host.sh(`${travelling(running)}running\nexit 0\n`);
+  const { code, stdout, stderr } = await host.sh(`${travelling(running)}running\n${runningOthers}\nexit 0\n`);
   if (code !== 0) throw new AppError("command-failed", { command: "sh", reason: `${host.name}: ${stderr}` });
-  return parseRunning(Buffer.from(stdout).toString("utf8"));
+  const byPid = new Map<number, RunningCommand>();
+  // A process can be in both lists. Only the first has its variables, and only the second its user.
+  for (const one of parseRunning(Buffer.from(stdout).toString("utf8")))
+    byPid.set(one.pid, { ...one, ...byPid.get(one.pid) });
+  return [...byPid.values()];
 }

@@ -1,0 +1,46 @@
+// Describes the running programs other than Kubernetes components whose options may name a certificate.
+import { posix } from "node:path";
+import { credentialOptions } from "../../core/kubeconfig/configuration-text.ts";
+import { programIn } from "../../core/kubeconfig/program.ts";
+import { runsPerennial } from "../../core/kubeconfig/script-text.ts";
+import type { RunningCommand } from "../../core/model/processes.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+import type { FoundCommand } from "./commands.ts";
+
+/** Returns root's processes. Any user can start a process that names a file, which must not be enough to have it renewed. */
+export async function commandsOfOthers(view: NodeView): Promise<readonly FoundCommand[]> {
+  return (await otherProcesses(view))
+    .filter(({ uid }) => uid === 0)
+    .map(({ pid, words, folder, unit }) => ({
+      name: `${posix
+        .basename(words[0] ?? "")
+        .replaceAll(/[^\w.+-]/g, "")
+        .slice(0, 32)} (${view.node}, pid ${pid})`,
+      component: null,
+      runBy: "process",
+      source: `/proc/${pid}/cmdline`,
+      unit,
+      words: words.slice(1),
+      environment: new Map(),
+      sources: new Map(),
+      onNode: (path) => posix.resolve("/", folder, path),
+    }));
+}
+
+/** Returns the files that the options of any user's process name. They are at least reported once they are due. */
+export async function pathsOfOthers(view: NodeView): Promise<readonly string[]> {
+  return (await otherProcesses(view)).flatMap(({ words, folder }) =>
+    credentialOptions(words).map((path) => posix.resolve("/", folder, path)),
+  );
+}
+
+async function otherProcesses(view: NodeView): Promise<readonly RunningCommand[]> {
+  return (await view.running()).filter(
+    ({ words, uid }) =>
+      uid !== undefined &&
+      programIn(words.slice(0, 1)) === null &&
+      !runsPerennial(words.join(" ")) &&
+      // The command that sudo starts is listed separately.
+      !/(?:^|\/)(?:sudo|hyperkube)$/.test(words[0] ?? ""),
+  );
+}

@@ -1,0 +1,19 @@
+// The list of files on a node that were renewed by their path. It outlives pruned runs, and an operator can edit it.
+import { stateOnNode } from "../../core/model/state-places.ts";
+import type { NodeView } from "../../engine/ports/node-view.ts";
+
+/** Its name in the node's state directory. It has one absolute path per line. */
+export const rememberedName = "renewed-paths";
+export const rememberedFile = `/${stateOnNode}/${rememberedName}`;
+
+export function parseRemembered(bytes: Uint8Array): readonly string[] {
+  return Buffer.from(bytes)
+    .toString("utf8")
+    .split("\n")
+    .filter((line) => line.startsWith("/"));
+}
+
+export async function rememberedPaths(view: NodeView): Promise<readonly string[]> {
+  const reading = await view.read(rememberedFile);
+  return reading.state === "present" ? parseRemembered(reading.bytes) : [];
+}
