@@ -20,6 +20,7 @@ import { type Profile, resolveParams, substitute } from "../../core/profile/prof
 import { signsIn } from "../../core/profile/recognition.ts";
 import type { ClusterSigns, discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
 import type { discoverLive } from "../../drivers/discovery/live.ts";
+import { cronDirectories } from "../../drivers/discovery/cron-jobs.ts";
 import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
 import { applyLayout } from "../../drivers/discovery/layout.ts";
 import { discoverNodeName, discoverToldNames, hostNameIn } from "../../drivers/discovery/node-name.ts";
@@ -359,7 +360,8 @@ async function chooseProfile(
   choice: ProfileChoice,
 ): Promise<ResolvedProfile | FoundOwner> {
   if (choice.id !== null) return namedProfile(choice.loaded ?? (await findProfile(choice.id)), local);
-  if (local.isFar === true) await view.expect(marksOfAll(choice), []);
+  // This request has room for the cron directories, which would overflow the next one.
+  if (local.isFar === true) await view.expect(marksOfAll(choice), cronDirectories);
   for (const builtin of recognisableProfiles()) {
     // An unknown parameter is an error only if this profile fits the node.
     const given = attempt(() => resolveParams(builtin.profile, choice.params));

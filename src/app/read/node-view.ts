@@ -91,9 +91,9 @@ function viewAs(remembered: Remembered, node: string): RememberingView {
       const wanted = [...new Set(paths)].filter((path) => !memory.has(path) && !expected.has(path));
       await Promise.all([
         ...wanted.map(async (path) => expected.set(path, await readOnce(store, addressAt(opened, path)))),
-        ...[...new Set(folders)].map(async (path) =>
-          listings.set(path, await listOnce(store, addressAt(opened, path))),
-        ),
+        ...[...new Set(folders)]
+          .filter((path) => !listings.has(path))
+          .map(async (path) => listings.set(path, await listOnce(store, addressAt(opened, path)))),
       ]);
     },
     forgetExpected() {
