@@ -226,7 +226,7 @@ describe("the layering of imports", () => {
       .flatMap((file) =>
         readFileSync(file, "utf8")
           .split("\n")
-          .map((line) => line.replace(/\/\/.*$|^\s*\*.*$/, ""))
+          .map((line) => line.replace(/\/\/.*$|^\s*\*.*$|^\s*\/\*\*.*\*\/$/, ""))
           .flatMap((line, index) =>
             /\bDate\.now\(|new Date\(\)|Math\.random\(|randomBytes|performance\.now|process\./.test(line)
               ? [`${relative(src, file)}:${index + 1}`]
