@@ -5,6 +5,7 @@ import { runningTool } from "../report/advice/after-nodes.ts";
 import { afterCaRenewalEn, afterCaRenewalZh } from "../report/messages/old-ca.ts";
 import { formatInstant } from "../report/time.ts";
 import type { Io } from "./io.ts";
+import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
 /** Prints what still holds the old CA certificate. Prints nothing if the plan did not renew the cluster CA. */
@@ -12,6 +13,7 @@ export function reportOldCaCopies(
   plan: Plan,
   options: NodeOptions & { readonly output: string },
   io: Io,
+  printNext: PrintNext = (text) => io.out(text),
 ): void {
   const notice = plan.notices.find((one) => one.code === "authority-in-api");
   if (notice === undefined) return;
@@ -23,7 +25,7 @@ export function reportOldCaCopies(
   const words = io.lang === "zh" && options.output !== "json" ? afterCaRenewalZh : afterCaRenewalEn;
   const message = words.summary(notAfter, hasExpired);
   if (options.output !== "json")
-    return io.out(`\n${message}\n${storesObjects ? words.verify(command) : words.renew(command)}\n`);
+    return printNext(`\n${message}\n${storesObjects ? words.verify(command) : words.renew(command)}\n`);
   const line = {
     type: "follow-up",
     code: notice.code,

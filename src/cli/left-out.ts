@@ -101,9 +101,19 @@ function tellCertificates(
     io.err(`hint: ${sudoCommand(toolCommand(again), isPlanSaved ? "plan" : "renew")}\n`);
     return code === exitCodes.ok ? exitCodes.attention : code;
   }
-  const next = isPlanSaved ? words.leftOutPlan(commandLine(["plan"], again)) : words.leftOutAgain;
+  const repeat = hasRenewedCa(plan, code)
+    ? words.leftOutRenew(commandLine(["renew"], again))
+    : words.leftOutAgain;
+  const next = isPlanSaved ? words.leftOutPlan(commandLine(["plan"], again)) : repeat;
   io.err(`hint: ${words.leftOutHint(commandLine(["check"], again), next)}\n`);
   return code === exitCodes.ok ? exitCodes.attention : code;
+}
+
+/** Checks whether the command has renewed or recreated a CA, which repeating it would do again. */
+function hasRenewedCa({ request }: Decided, code: number): boolean {
+  const { authorities = [], recreateAuthorities = [] } = request;
+  const hasSucceeded = code === exitCodes.ok || code === exitCodes.attention;
+  return hasSucceeded && authorities.length + recreateAuthorities.length > 0;
 }
 
 function isUnwritable({ decision }: LeftOut): boolean {

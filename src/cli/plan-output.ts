@@ -21,6 +21,7 @@ import { exitCodes } from "./exit-codes.ts";
 import { ownWords } from "./habits.ts";
 import type { Io } from "./io.ts";
 import { writeLeftOut } from "./left-out.ts";
+import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, type RenewOptions, nodeArguments } from "./options.ts";
 import { keptAt, type RunCommandOptions, reportRun, watched } from "./run-output.ts";
 import { withoutRun } from "../report/advice/stages.ts";
@@ -133,11 +134,12 @@ function savePlan(
 
 type Applied = Told<RunCommandOptions & NodeOptions & { readonly output: string }> & {
   readonly command: string;
+  readonly printNext: PrintNext;
 };
 
 /** Prints the plan, prompts for confirmation if it has changes, applies it and reports the result. Returns the exit code. */
 export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhead): Promise<number> {
-  const { options, io, session, command } = applied;
+  const { options, io, session, command, printNext } = applied;
   const words = cliMessages(io.lang);
   const isYes = options.yes === true;
   if (options.output !== "json")
@@ -146,7 +148,7 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
   if (!hasChanges(plan)) {
     const nothing = { type: "nothing-to-do", digest: plan.digest };
     io.out(options.output === "json" ? `${JSON.stringify(nothing)}\n` : `${nothingWords(plan, words)}\n`);
-    return reportStages((plan.preview ?? []).map(withoutRun), { options, io, isListed: true });
+    return reportStages((plan.preview ?? []).map(withoutRun), { options, io, isListed: true, printNext });
   }
   // With -o json the plan is not printed, so advise `plan` as the preview. A saved plan can be read from its file.
   const look = options.output === "json" && command === "renew" ? { look: "plan" } : {};
@@ -157,7 +159,7 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
   const result = await watched({ options, io, session }, (how) =>
     applyPlan(session, plan, { ...how, maker }),
   );
-  return reportRun(result, { plan, options: atRoot(options, session), io });
+  return reportRun(result, { plan, options: atRoot(options, session), io, printNext });
 }
 
 /** Returns the options with an absolute `root`, so that advised commands work from any directory. */

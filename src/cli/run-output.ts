@@ -22,6 +22,7 @@ import { parseWindow } from "./durations.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { openLiveLine } from "./live-line.ts";
+import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "./options.ts";
 import { remainingManualSteps } from "../core/plan/manual.ts";
 import { approveCopies, reportStages } from "./stage-output.ts";
@@ -124,10 +125,11 @@ interface Reported {
   readonly plan: Plan;
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Io;
+  readonly printNext?: PrintNext | undefined;
 }
 
 /** Prints the result of a run that was applied or resumed, and returns its exit code. */
-export function reportRun(result: RunResult, { plan, options, io }: Reported): number {
+export function reportRun(result: RunResult, { plan, options, io, printNext }: Reported): number {
   const words = cliMessages(io.lang);
   const say = (line: string): void => (options.output === "json" ? undefined : io.out(`${line}\n`));
   if (options.output === "json") io.out(`${JSON.stringify({ type: "result", ...asData(result) })}\n`);
@@ -150,8 +152,8 @@ export function reportRun(result: RunResult, { plan, options, io }: Reported): n
     }
     for (const line of leftBehindLines(plan, again, io.lang)) say(line);
     tellManual(plan, { options, io, report: commandLine(["runs", "report", result.run], again) });
-    reportOldCaCopies(plan, options, io);
-    return reportStages(result.stages, { options, io });
+    reportOldCaCopies(plan, options, io, printNext);
+    return reportStages(result.stages, { options, io, printNext });
   }
   if (result.error) {
     const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";

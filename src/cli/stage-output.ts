@@ -7,6 +7,7 @@ import { approvalLines, remainingLines, remainingNextLines, stageDoneLines } fro
 import { toolCommand } from "../report/tool-command.ts";
 import { exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
+import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 
 /**
@@ -32,12 +33,13 @@ interface Told {
   readonly io: Io;
   /** True if the plan above has listed what remains. */
   readonly isListed?: boolean;
+  readonly printNext?: PrintNext | undefined;
 }
 
 /** Prints the outcomes of the stages, and returns the exit code of a run that succeeded or had nothing to do. */
 export function reportStages(
   outcomes: readonly StageOutcome[],
-  { options, io, isListed = false }: Told,
+  { options, io, isListed = false, printNext = (text) => io.out(text) }: Told,
 ): number {
   if (outcomes.length === 0) return exitCodes.ok;
   const how = { lang: io.lang, at: io.now(), again: nodeArguments(options) };
@@ -47,12 +49,9 @@ export function reportStages(
     if (remaining.length > 0 || stageDoneLines(outcomes, "en").length > 0)
       io.out(`${JSON.stringify({ type: "stages", stages: outcomes, actions })}\n`);
   } else {
-    const lines = [
-      ...stageDoneLines(outcomes, io.lang),
-      ...(isListed ? [] : remaining),
-      ...remainingNextLines(outcomes, how),
-    ];
+    const lines = [...stageDoneLines(outcomes, io.lang), ...(isListed ? [] : remaining)];
     io.out(lines.map((line) => `${line}\n`).join(""));
+    for (const line of remainingNextLines(outcomes, how)) printNext(`${line}\n`);
   }
   return outcomes.some(isIncomplete) ? exitCodes.attention : exitCodes.ok;
 }

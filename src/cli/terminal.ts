@@ -1,9 +1,11 @@
 // Implements `Io` for the real terminal.
+import { existsSync } from "node:fs";
 import { setMaxListeners } from "node:events";
 import { fstatSync, writeSync } from "node:fs";
 import type { Language } from "../report/language.ts";
 import { ownName } from "./called-name.ts";
 import type { Io } from "./io.ts";
+import { defaultClusterFile, setHasClusterFile } from "../report/advice/commands/cluster-file.ts";
 import { defaultProgramName, setProgramName } from "../report/program-name.ts";
 
 /**
@@ -16,6 +18,7 @@ export function terminal(lang: Language, words: readonly string[]): Io {
   let controller: AbortController | null = null;
   let unwritten: string | null = null;
   setProgramName(ownName(env) ?? defaultProgramName);
+  setHasClusterFile(existsSync(defaultClusterFile));
   return {
     environment: env,
     lang,

@@ -1,5 +1,6 @@
 // Predicts the effect of a rollback: which restored certificates have expired, and which processes would fail with them.
 import { fileAddress, formatAddress, type NodeName } from "../core/model/address.ts";
+import { formatWorkload } from "../core/model/ca-copies.ts";
 import { isAppError } from "../core/model/errors.ts";
 import type { SlotId } from "../core/model/inventory.ts";
 import type { EndedCertificate, NodeProcess, Outlook } from "../core/model/outlook.ts";
@@ -28,7 +29,12 @@ export interface LookedBack extends KeptRun {
 export async function outlookOf(kept: LookedBack, view: RunView): Promise<Outlook> {
   const outlook = await outlookOfNodes(kept, view);
   const copies = canBeUndone(view) ? expiredCopies(view, kept.ports.clock.now()) : [];
-  return { ...outlook, ended: [...outlook.ended, ...copies] };
+  if (copies.length === 0) return outlook;
+  const workloads = stageOutcomes(view)
+    .flatMap(({ survey }) => survey.workloads)
+    .filter(({ loads }) => copies.some(({ name }) => loads.includes(name)))
+    .map(({ workload }) => formatWorkload(workload));
+  return { ...outlook, ended: [...outlook.ended, ...copies], workloads };
 }
 
 /** Returns the API objects that the run updated, and whose previous certificates have expired. */

@@ -10,7 +10,7 @@ import { formatInstant } from "./time.ts";
 /** Renders the table of copies, followed by the places that could not be searched. Ends with a newline. */
 export function renderCopies(result: CopiesResult, lang: Language): string {
   const { copies: text, check } = messagesFor(lang);
-  const { holdings, unread } = safeData(result);
+  const { holdings, unread, apiSkipped } = safeData(result);
   const kept = holdings.filter(({ isKept }) => isKept).length;
   const own = holdings.filter(({ isKept }) => !isKept);
   const rows = own.map(({ place, where, holds, of, notAfter }) => [
@@ -23,10 +23,14 @@ export function renderCopies(result: CopiesResult, lang: Language): string {
   const lines = unread.map(
     ({ place, what, reason }) => `${text.unread(place, what, reasonText(reason, lang))}\n`,
   );
+  if (apiSkipped !== undefined) {
+    const { reason } = apiSkipped;
+    lines.push(`${text.apiSkipped(reason === null ? null : reasonText(reason, lang))}\n`);
+  }
   return `${table}${kept === 0 ? "" : `${text.kept(kept)}\n`}${lines.join("")}`;
 }
 
-export function copiesToJson({ at, holdings, unread }: CopiesResult) {
+export function copiesToJson({ at, holdings, unread, apiSkipped }: CopiesResult) {
   return {
     kind: "Copies",
     apiVersion: "perennial/v1",
@@ -36,5 +40,6 @@ export function copiesToJson({ at, holdings, unread }: CopiesResult) {
       notAfter: each.notAfter === null ? null : formatInstant(each.notAfter),
     })),
     unread,
+    isApiSearched: apiSkipped === undefined,
   };
 }

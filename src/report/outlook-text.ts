@@ -19,10 +19,11 @@ export function renderOutlook(
   { lang }: { readonly lang: Language },
 ): { readonly text: string; readonly question: string } {
   const words = outlookMessages[lang];
-  const { ended, dead, run } = outlook;
-  const several = new Set(ended.map(({ node }) => node)).size > 1;
+  const { ended, dead, run, workloads } = outlook;
+  // An API object has no node.
+  const nodes = new Set(ended.flatMap(({ node }) => (node === "" ? [] : node)));
   const named = (each: Outlook["ended"][number]): string =>
-    safeText(several ? `${each.node}/${each.name}` : each.name);
+    safeText(nodes.size > 1 && each.node !== "" ? `${each.node}/${each.name}` : each.name);
   const days = new Map<number, string[]>();
   for (const each of ended) {
     const day = each.notAfter - (each.notAfter % 86_400_000);
@@ -31,7 +32,9 @@ export function renderOutlook(
   const lines = [
     words.ended(run),
     ...[...days].map(([day, names]) => `  ${words.certificates(names.join(words.comma), day)}`),
-    ...(dead.length === 0 ? [words.noneDead] : [words.dead, ...byNode(dead, words)]),
+    ...(dead.length > 0 ? [words.dead, ...byNode(dead, words)] : []),
+    ...(dead.length === 0 && workloads === undefined ? [words.noneDead] : []),
+    ...(workloads === undefined ? [] : [words.notRestarted, ...workloads.map((one) => `  ${safeText(one)}`)]),
   ];
   return { text: ended.length === 0 ? "" : `${lines.join("\n")}\n`, question: words.ask };
 }

@@ -13,7 +13,7 @@ import { outageMessages } from "./messages/outage.ts";
 import { countsOf } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
 import { recoveryOf, type Situation } from "./overview-recovery.ts";
-import { toolCommand } from "./tool-command.ts";
+import { notVerifiedLine, otherNodesLine } from "./unchecked-text.ts";
 import { wrapText } from "./wrap.ts";
 
 const mostLines = 8;
@@ -28,7 +28,7 @@ export interface OverviewOptions {
   readonly again?: readonly string[];
   /** See {@link Situation}. */
   readonly isWorker?: boolean;
-  /** True if one of several control-plane nodes was read. */
+  /** True if one control-plane node was read, and the cluster may have other nodes. */
   readonly hasPeers?: boolean;
   /** See {@link Situation}. */
   readonly controlPlaneSlots?: ReadonlySet<string>;
@@ -92,8 +92,9 @@ export function renderOverview(
     ...(situation.isWorker ? [wrapText(words.bare.worker, width, "  ")] : []),
     ...nextStepLines(situation.next, context, options.lang),
     ...(options.hasPeers === true && situation.next.code === "none"
-      ? [words.bare.otherNodes(tool("init"), toolCommand(["-f", "cluster.yaml"])(""))]
+      ? [otherNodesLine(tool, "", options.lang)]
       : []),
+    ...(heads.length === 0 ? [notVerifiedLine(tool, options.lang)] : []),
     words.bare.look(tool("check")),
     words.nothingChanged,
     "",

@@ -1,4 +1,5 @@
 // The last lines of a plan: the command that runs it, or the next step if something else has to come first.
+import { defaultClusterFile, initCommands } from "./advice/commands/cluster-file.ts";
 import { planCapabilities } from "../core/model/profile-ref.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -28,7 +29,13 @@ export function planNextLines(plan: Plan, { lang, again, next, step }: Options):
   const { plan: words, nextStep } = messagesFor(lang);
   if (step === undefined || isRunByPlan(step, plan)) {
     if (!hasChanges(plan)) return remainingNextLines((plan.preview ?? []).map(withoutRun), { lang, again });
-    return [words.head.next(isOneOfSeveral(plan) ? toolCommand(again)("init") : next)];
+    return [
+      words.head.next(
+        isOneOfSeveral(plan)
+          ? (initCommands(toolCommand(again))[0] ?? toolCommand(["-f", defaultClusterFile])("plan"))
+          : next,
+      ),
+    ];
   }
   const context = {
     at: Date.parse(plan.createdAt),

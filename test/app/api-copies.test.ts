@@ -152,9 +152,10 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect((await planWithApi(root, made.server.kubeconfig, { copies: "all" })).preview?.[0]?.copies).toEqual(
       [],
     );
-    expect((await rollbackOutlook(stagedSession(root), run)).ended).toMatchObject([
-      { name: "secrets/default/old" },
-    ]);
+    expect(await rollbackOutlook(stagedSession(root), run)).toMatchObject({
+      ended: [{ name: "secrets/default/old" }],
+      workloads: [],
+    });
   });
 
   it("propagates a renewed CA to cluster-info, a webhook, a custom resource and a kubeconfig", async () => {

@@ -1,8 +1,9 @@
 // A run that renews the cluster CA ends by naming what still holds the old certificate. test/lab/outdated-copies.test.ts runs the commands.
 import { describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
-import { controlPlane, day } from "../support/control-plane.ts";
+import { authorityIn, controlPlane, day } from "../support/control-plane.ts";
 import { treeCluster } from "../support/tree-cluster.ts";
+import { expiredClient, putPair } from "../support/unlisted-leaves.ts";
 
 const expired = { caValiditySeconds: (5 * day) / 1000 };
 const renewal = (name: string): readonly string[] => ["renew", "--authority", name, "--yes"];
@@ -20,6 +21,20 @@ describe("the closing lines of a run that renewed the cluster CA", () => {
       expect.stringMatching(summary),
       expect.stringMatching(/on the running cluster.*: perennial renew$/),
     ]);
+  });
+
+  it("follow the report of an unused expired certificate, which is renewed by name", async () => {
+    const root = await controlPlane(expired);
+    const path = "etc/kubernetes/pki/unused.crt";
+    putPair(root, [path, "etc/kubernetes/pki/unused.key"], await expiredClient(authorityIn(root, "ca")));
+    let both = "";
+    const onOutput = (text: string): string => (both += text);
+    const { code } = await runCli([...everyCa, "--root", root], { onOut: onOutput, onErr: onOutput });
+    expect(code).toBe(3);
+    expect(both).toMatch(/^error: left out.*unused.crt: .*only if you name it\nhint: .*renew \S+unused.crt/m);
+    expect(both).not.toContain("repeat this command");
+    expect(lastLines(both, 1)[0]).toMatch(/: perennial renew$/);
+    expect(await runCli(["renew", path, "--yes", "--root", root])).toMatchObject({ code: 0 });
   });
 
   it("list the same work in Chinese", async () => {

@@ -13,7 +13,7 @@ const expiring = { now: Date.UTC(2025, 9, 25) };
 const database = "member/snap/db";
 
 /** Runs a real etcd cluster with these members and stores a worker in it. Returns the first member's data directory. */
-async function etcdData(names: readonly string[]): Promise<string> {
+async function etcdData(names: readonly string[], hasWorker = true): Promise<string> {
   const ports = await freePorts(names.length * 2);
   const peerUrl = (index: number): string => `http://127.0.0.${11 + index}:${ports[index * 2 + 1]}`;
   const cluster = `--initial-cluster=${names.map((name, index) => `${name}=${peerUrl(index)}`).join(",")}`;
@@ -40,8 +40,11 @@ async function etcdData(names: readonly string[]): Promise<string> {
     JSON.stringify({ kind: "Node", metadata: { name: "m1" } }),
   );
   etcdctl(endpoint, "put", "/registry/minions/w1", worker);
+  if (!hasWorker) etcdctl(endpoint, "del", "/registry/minions/w1");
+  const last = "the last write";
+  etcdctl(endpoint, "put", "/last", last);
   // etcd commits to its database up to 100 ms after it has responded.
-  await vi.waitUntil(() => readFileSync(join(members[0]!.dataDir, database)).includes(worker), 60_000);
+  await vi.waitUntil(() => readFileSync(join(members[0]!.dataDir, database)).includes(last), 60_000);
   await Promise.all(members.map((member) => member.stop()));
   return members[0]!.dataDir;
 }
@@ -108,4 +111,14 @@ describe("a single control-plane node behind a load balancer", needs("etcd", "et
       ).toEqual([]);
     },
   );
+});
+
+describe("a healthy control-plane node", needs("etcd", "etcdctl"), () => {
+  it.each([true, false])("reports unchecked nodes only if a worker is registered (%s)", async (hasWorker) => {
+    const root = firstNodeWith(await etcdData(["m1"], hasWorker));
+    for (const command of [[], ["renew"]]) {
+      const { code, out } = await runCli([...command, "--root", root], { now: Date.UTC(2025, 0, 1) });
+      expect([code, out.includes("Only this node was checked")], out).toEqual([0, hasWorker]);
+    }
+  });
 });

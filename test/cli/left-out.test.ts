@@ -6,7 +6,10 @@ import { renewRequest } from "../support/renew-request.ts";
 
 const options = { root: "/tmp/n", set: [], output: "table" };
 
-function told(reasons: Readonly<Record<string, KeepReason>>): {
+function told(
+  reasons: Readonly<Record<string, KeepReason>>,
+  authorities: readonly string[] = [],
+): {
   readonly code: number;
   readonly err: string;
 } {
@@ -23,7 +26,7 @@ function told(reasons: Readonly<Record<string, KeepReason>>): {
       err += text;
     },
   } as const;
-  const plan = { decisions, notices: [], request: { ...renewRequest, names: [] } };
+  const plan = { decisions, notices: [], request: { ...renewRequest, names: [], authorities } };
   return { code: tellLeftOut(plan, 0, { options, io, isPlanSaved: false }), err };
 }
 
@@ -37,6 +40,12 @@ describe("skipped certificates", () => {
         "error: left out, not renewed: 2 certificates whose files are unreadable: run as root (sudo)\n" +
         "hint: sudo perennial renew --root /tmp/n\n",
     });
+  });
+
+  it("never lead to the advice to repeat a CA renewal", () => {
+    const reasons = { apiserver: { code: "unreadable", reason: "EIO" } } as const;
+    expect(told(reasons).err).toMatch(/repeat this command\n$/);
+    expect(told(reasons, ["ca"]).err).toMatch(/remaining certificates: perennial renew --root \/tmp\/n\n$/);
   });
 
   it("are named if skipped for another reason, even if a path contains the same text", () => {

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { findCopies } from "../../src/app/inspect/copies.ts";
 import { type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
 import { machineClock } from "../../src/daemon/clock.ts";
 import { startDaemon } from "../../src/daemon/daemon.ts";
@@ -20,7 +21,7 @@ import { builtCli, runCli, spawnCli } from "../support/cli.ts";
 import { pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
-import { storedPair } from "../support/staged-node.ts";
+import { stagedSession, storedPair } from "../support/staged-node.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const dir = join(mkdtempSync(join(tmpdir(), "oc-")), "l");
@@ -154,6 +155,13 @@ describe.sequential(
       await createSecret("named", made.old);
       await createSecret("public", { "tls.crt": made.old["tls.crt"] });
       expect(await verify()).toMatchObject({ findings: [], proof: { outcome: "proved" } });
+    });
+
+    it("are found by `copies` without a kubeconfig option", async () => {
+      const request = { names: ["etcd-healthcheck-client"], at: Date.now(), cluster: null };
+      const { holdings, apiSkipped } = await findCopies(stagedSession(root), request);
+      expect(apiSkipped).toBeUndefined();
+      expect(holdings.map(({ where }) => where)).toContain("secrets/default/named/data.tls.key");
     });
 
     it("are findings after a renewal, and lead to the command that updates them", async () => {

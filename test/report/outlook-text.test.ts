@@ -49,6 +49,18 @@ describe("the preview of a rollback", () => {
     expect(renderOutlook(many, { lang: "en" }).text).toContain("No process depends on them.");
   });
 
+  it("warns about the workloads that use restored API objects", () => {
+    const objects = {
+      run: "R",
+      ended: [ended("", "secrets/a/b")],
+      dead: [],
+      workloads: ["deployment/a/web"],
+    };
+    const { text } = renderOutlook(objects, { lang: "en" });
+    expect(text).toMatch(/only until their next restart.*\n {2}deployment\/a\/web\n$/);
+    expect(text).not.toContain("No process");
+  });
+
   it("needs no prompt while all certificates are valid", () => {
     const valid = { ...outlook, ended: [], dead: [] };
     expect([isBackward(valid), isBackward(outlook)]).toEqual([false, true]);

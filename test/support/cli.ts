@@ -34,6 +34,8 @@ export interface CliOptions {
   readonly unwritten?: string;
   /** Called with everything that is written to standard output. */
   readonly onOut?: (text: string) => unknown;
+  /** Called with everything that is written to standard error. */
+  readonly onErr?: (text: string) => unknown;
   /** Whether the output supports color, as on a terminal without `NO_COLOR` or `TERM=dumb`. */
   readonly hasColor?: boolean;
 }
@@ -51,7 +53,10 @@ export async function runCli(words: readonly string[], options: CliOptions = {})
       if (options.unwritten === undefined) out.push(text);
       options.onOut?.(text);
     },
-    err: (text) => void err.push(text),
+    err: (text) => {
+      err.push(text);
+      options.onErr?.(text);
+    },
     unwritten: () => options.unwritten ?? null,
     isInteractive: options.answer !== undefined,
     hasColor: options.hasColor ?? false,

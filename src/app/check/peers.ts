@@ -1,5 +1,6 @@
 // Finds evidence that other nodes have to be renewed together with the one that was read.
 import { sharedCapabilities } from "../../core/model/capabilities.ts";
+import { isAppError } from "../../core/model/errors.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
 import type { Peers } from "../../core/model/next-step.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -12,6 +13,7 @@ import { discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
 import { gatherClusterSigns, type ProfileChoice } from "../read/gather.ts";
 import type { ReadableNode } from "../session/place.ts";
+import { type Session, theOnlyPlace } from "../session/session.ts";
 
 /**
  * Finds the other nodes to renew together with this one. Returns null if the findings concern only this node or none is known.
@@ -33,6 +35,21 @@ export async function findPeers(
   // An API endpoint that is not this node's address is usually a load balancer for several control-plane nodes.
   const endpoint = servers[0]?.value;
   return mayShareApi && endpoint !== undefined ? { endpoint } : null;
+}
+
+/** Checks whether the session covers only one control-plane node of a cluster that is not known to have a single node. */
+export async function mayHaveOtherNodes(session: Session): Promise<boolean> {
+  if (session.cluster !== null || session.places.some(({ keepsRuns }) => keepsRuns)) return false;
+  try {
+    const signs = await gatherClusterSigns(theOnlyPlace(session), session.choice, discoverClusterSigns);
+    if (!signs.hasApiServer && !signs.hasEtcd) return false;
+    if (signs.members.length > 1 || signs.database === null) return true;
+    return (await readStoredNodes(signs.database.read, 2))?.length !== 1;
+  } catch (error) {
+    // `init` fails in the same way, for example on a read-only distribution.
+    if (isAppError(error)) return false;
+    throw error;
+  }
 }
 
 /** Workers have a copy of the cluster CA, but not of the other CAs. */

@@ -9,8 +9,8 @@ import { inspect } from "../../core/policy/inspect.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
 import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
-import { type PemValues, pemValues } from "../../drivers/shared/kubernetes/pem-values.ts";
 import { gather } from "../read/gather.ts";
+import { listApiValues, listThroughNodes } from "./api-values.ts";
 import { inspectFile } from "./inspect.ts";
 import { type ReadPlace, readPlaces } from "../read/read-places.ts";
 import type { Session } from "../session/session.ts";
@@ -27,12 +27,12 @@ export interface CopiesRequest {
   readonly names: readonly string[];
   /** The current time, in ms since the epoch. */
   readonly at: number;
-  /** The cluster whose API is searched too, or null for none. */
+  /** The cluster whose API is searched, or null for that of the nodes. */
   readonly cluster: Pick<KubeClientOptions, "kubeconfig" | "context"> | null;
 }
 
 /**
- * Searches the session's nodes, and optionally a cluster's API, for the requested certificates and their keys.
+ * Searches the session's nodes and a cluster's API for the requested certificates and their keys.
  * @throws AppError `name-unknown` for a name that is not a known certificate, a file or a fingerprint
  */
 export async function findCopies(session: Session, request: CopiesRequest): Promise<CopiesResult> {
@@ -44,7 +44,11 @@ export async function findCopies(session: Session, request: CopiesRequest): Prom
   const wanted = (await Promise.all(names.map((name) => wantedBy(name, places.read, at)))).flat();
   const found: Holding[] = [];
   for (const read of places.read) found.push(...(await holdingsOn(read, wanted)));
-  const inApi = cluster === null ? nowhere : await valuesOf({ ...cluster, environment: session.environment });
+  const api =
+    cluster === null
+      ? await listThroughNodes(session, places.read, at)
+      : await listApiValues(await openKubeClient({ ...cluster, environment: session.environment }));
+  const inApi = "values" in api ? api : nowhere;
   for (const { where, bytes, isKept } of inApi.values)
     found.push(...holdingsIn(bytes, wanted, { place: inApi.place, where, ...(isKept ? { isKept } : {}) }));
   return {
@@ -54,19 +58,11 @@ export async function findCopies(session: Session, request: CopiesRequest): Prom
       ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: wordsOf(error) })),
       ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
     ],
+    ...("reason" in api && { apiSkipped: api }),
   };
 }
 
 const nowhere = { place: "", values: [], unread: [] } as const;
-
-async function valuesOf(options: KubeClientOptions): Promise<PemValues & { readonly place: string }> {
-  const client = await openKubeClient(options);
-  try {
-    return { place: client.context ?? client.server, ...(await pemValues(client)) };
-  } finally {
-    client.close();
-  }
-}
 
 async function wantedBy(name: string, read: readonly ReadPlace[], at: number): Promise<readonly Wanted[]> {
   const known = read.flatMap(({ facts }) => certificatesOf(facts));

@@ -62,7 +62,7 @@ async function whenServed(client: KubeClient, path: string, asking: Asking): Pro
 }
 
 /** Uses only embedded credentials: a path or a credential plugin in that kubeconfig means the node, and not this machine. */
-async function openThroughNode(
+export async function openThroughNode(
   session: Session,
   store: Reader,
   { node, kubeconfig, user: name, endpoint }: ApiAccess,

@@ -13,8 +13,8 @@ export interface CopiesOptions extends NodeOptions {
 }
 
 /**
- * Runs `copies`. It also searches a cluster's API if `--kubeconfig` or `--context` is given. Returns exit code 3 if something
- * could not be searched.
+ * Runs `copies`. Returns exit code 3 if a node or a resource could not be searched. If the nodes' own API is unavailable, the
+ * output reports that and the exit code does not change.
  */
 export async function runCopies(names: readonly string[], options: CopiesOptions, io: Io): Promise<number> {
   const { kubeconfig = null, context = null, output } = options;

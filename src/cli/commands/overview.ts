@@ -1,6 +1,7 @@
 // `perennial` without a command: checks the nodes' files and prints the impact and the next command. It reads no logs, and probes
 // only the local API server.
 import { checkStored, readStored } from "../../app/check/check-places.ts";
+import { mayHaveOtherNodes } from "../../app/check/peers.ts";
 import { diagnosesOf } from "../../app/diagnose/diagnose-places.ts";
 import { factsOf } from "../../app/read/read-places.ts";
 import type { CheckResult } from "../../core/model/check.ts";
@@ -36,7 +37,10 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     const diagnoses = diagnosesOf(places, result);
     const isSingleNode = session.cluster === null && facts !== null && !result.runsWorkloads;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
-    const hasPeers = isSingleNode && memberCountBeyondNode(facts) !== null;
+    const hasPeers =
+      isSingleNode &&
+      result.next?.code === "none" &&
+      (memberCountBeyondNode(facts) !== null || (await mayHaveOtherNodes(session)));
     // A clock that is behind makes expired certificates look valid.
     const isClockWrong = diagnoses.some(({ cause }) => cause === "clock-wrong");
     const exitCode =

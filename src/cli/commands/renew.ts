@@ -5,6 +5,7 @@ import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/run/apply.ts";
 import { checkPlaces } from "../../app/check/check-places.ts";
+import { mayHaveOtherNodes } from "../../app/check/peers.ts";
 import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
 import type { Session } from "../../app/session/session.ts";
 import { waitingRequests } from "../../app/plan/signing-requests.ts";
@@ -16,12 +17,15 @@ import { parsePlan } from "../../core/plan/parse-plan.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { safeText } from "../../report/escape.ts";
 import { nextStepLines } from "../../report/next-step-text.ts";
+import { otherNodesLine } from "../../report/unchecked-text.ts";
+import { toolCommand } from "../../report/tool-command.ts";
 import { renderScript } from "../../report/script/render-script.ts";
 import { firstSelection } from "../copies-request.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { tellLeftOut } from "../left-out.ts";
 import { minReadyOf, parseBatch } from "../min-ready.ts";
+import { type PrintNext, withNextStepLast } from "../next-step-last.ts";
 import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../options.ts";
 import { atRoot, planExitCode, type PlanOptions, showAndApply, tellPlan } from "../plan-output.ts";
 import { archiveOf, renewRequestOf } from "../requests.ts";
@@ -155,7 +159,7 @@ export async function runRenew(
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
   if (csrDir !== undefined) return runRequests(names, { ...options, csrDir }, io);
   const keys = keysAhead();
-  const renew = async (session: Session): Promise<number> => {
+  const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
     const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
     const unwritable: AppError[] = [];
@@ -163,7 +167,7 @@ export async function runRenew(
     const plan = await makePlan(names, session, { options, io, keys, onUnwritable });
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
     if (hasChanges(plan)) await refuseWhileOpen(session, plan);
-    const code = await showAndApply(plan, { options, io, session, command: "renew" }, keys);
+    const code = await showAndApply(plan, { options, io, session, command: "renew", printNext }, keys);
     if (options.signed !== undefined) return tellUnsettled(plan, code, io);
     const waiting = (): ReturnType<typeof waitingRequests> => waitingRequests(session);
     const advice = await adviceForOutside(leftOutOf(plan), waiting, { options, io });
@@ -171,9 +175,14 @@ export async function runRenew(
     const isCaShared = await isDueCaShared(session, plan, io.now());
     const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice, unwritable, isCaShared });
     if (code === exitCodes.ok) await printWorkerNextStep(plan, session, told);
+    const isAllClear = exitCode === exitCodes.ok && !hasChanges(plan) && options.output !== "json";
+    if (isAllClear && (await mayHaveOtherNodes(session)))
+      io.out(`${otherNodesLine(toolCommand(nodeArguments(told.options)), "renew", io.lang)}\n`);
     return exitCode;
   };
-  return failingAsData({ options, io }, () => withSession(options, io, renew)).finally(() => keys.close());
+  return failingAsData({ options, io }, () =>
+    withNextStepLast(io, (printNext) => withSession(options, io, (session) => renew(session, printNext))),
+  ).finally(() => keys.close());
 }
 
 /**
@@ -235,9 +244,11 @@ async function applySaved(path: string, given: ApplyOptions, io: Io): Promise<nu
       return tellPlan(plan, { options, io, session });
     }
     if (hasChanges(plan)) await refuseWhileOpen(session, plan);
-    const code = await showAndApply(plan, { options, io, session, command: "apply" });
-    if (installSteps(plan).length > 0) return tellUnsettled(plan, code, io);
-    return tellLeftOut(plan, code, { options, io, isPlanSaved: true });
+    return withNextStepLast(io, async (printNext) => {
+      const code = await showAndApply(plan, { options, io, session, command: "apply", printNext });
+      if (installSteps(plan).length > 0) return tellUnsettled(plan, code, io);
+      return tellLeftOut(plan, code, { options, io, isPlanSaved: true });
+    });
   });
 }
 

@@ -25,4 +25,6 @@ export interface CopiesResult {
     readonly what: string;
     readonly reason: ReasonOrText;
   }[];
+  /** Set if no API was searched. `reason` is null if no node offers an API server and an admin kubeconfig. */
+  readonly apiSkipped?: { readonly reason: ReasonOrText | null };
 }

@@ -28,6 +28,8 @@ export interface Outlook {
   readonly ended: readonly EndedCertificate[];
   /** The processes that would fail with these certificates or depend on one that would, in start order. */
   readonly dead: readonly NodeProcess[];
+  /** The workloads that the run found using the API objects in `ended`. Absent if `ended` has no API object. */
+  readonly workloads?: readonly string[];
 }
 
 /** A process that does not work after a rollback. `reason` is its own error or the system's. */

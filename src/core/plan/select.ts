@@ -5,7 +5,7 @@ import type { Decision, KeepReason, RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import { hasMatchingKey, hasPath } from "../policy/issuer-checks.ts";
 import { adoptUntraced } from "../policy/adoption.ts";
-import { isRenewableByName, isWorkersOnly } from "../policy/obstacle.ts";
+import { isWorkersOnly } from "../policy/obstacle.ts";
 import { ownerWay } from "../policy/owner-way.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import { isRotationOverdue, rotatesItself } from "../policy/rotation.ts";
@@ -151,10 +151,9 @@ function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): Keep
   if (slot.slot.isUntraced !== true || slot.certificate.state !== "present") return null;
   const { notAfter } = slot.certificate.value.leaf;
   if (!endsWithin({ notAfter }, facts.at, request.withinSeconds * 1000)) return null;
-  if (isRenewableByName(facts, slot))
-    return { code: "untraced", notAfter, ...(isWorkersOnly(facts) && { needsControlPlane: true }) };
-  if (adoptUntraced(facts, slot) === null) return null;
-  return { code: "renewed-elsewhere", notAfter, way: ownerWay(facts.inventory, slot.slot.node) };
+  if (isWorkersOnly(facts)) return { code: "untraced", notAfter, needsControlPlane: true };
+  // An expired or external CA is reported when the certificate is named, and this plan may renew the CA.
+  return adoptUntraced(facts, slot) === null ? null : { code: "untraced", notAfter };
 }
 
 /**

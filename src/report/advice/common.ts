@@ -1,4 +1,5 @@
 // Actions that findings, refusals and errors share.
+import { initCommands } from "./commands/cluster-file.ts";
 import type { Owner } from "../../core/model/owner.ts";
 import type { EtcdClient, Objection } from "../../core/model/quorum.ts";
 import { flags } from "../flags.ts";
@@ -87,12 +88,13 @@ export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[]
 
 /** Returns the actions that write a cluster file with `init` and then renew all nodes in one run. */
 export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
+  if (initCommands(tool).length === 0) return [renewControlPlane(tool, authorities)];
   return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewTogether(authorities))];
 }
 
 /** Returns the two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
 export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
-  return run("renew-control-plane", `${tool("init")} && ${renewTogether(authorities)}`);
+  return run("renew-control-plane", [...initCommands(tool), renewTogether(authorities)].join(" && "));
 }
 
 /** Returns the actions that renew CAs. `isShared` is true if they are also on other nodes and no cluster file is in use. */

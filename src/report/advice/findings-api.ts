@@ -6,7 +6,7 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
-import { adviseDueLeaf } from "./stages.ts";
+import { adviseDueLeaf, updateImmutable } from "./stages.ts";
 import type { FindingAdvisers, Subject } from "./subject.ts";
 
 /** Up to this number, each object is reported with its own certificates and dates. */
@@ -36,7 +36,7 @@ function adviseCopies(verdict: StaleCopy["verdict"], object: string | null, tool
     case "no-key":
       return [note("copy-without-key")];
     case "immutable":
-      return [note("recreate-immutable")];
+      return object === null ? [note("recreate-immutable")] : updateImmutable(object, tool);
   }
 }
 
@@ -47,7 +47,12 @@ export function adviseCopyGroup(
 ): readonly Action[] | null {
   if (subjects.length <= maxSeparate) return null;
   const verdicts = new Set(subjects.map(({ params }) => params.verdict));
-  return [...verdicts].flatMap((verdict) => adviseCopies(verdict, null, tool));
+  const immutable = subjects.filter(({ params }) => params.verdict === "immutable");
+  return [...verdicts].flatMap((verdict) =>
+    verdict === "immutable" && immutable.length <= maxSeparate
+      ? immutable.flatMap(({ params }) => updateImmutable(params.object, tool))
+      : adviseCopies(verdict, null, tool),
+  );
 }
 
 function restartOldCaHolders(workloads: readonly Workload[], tool: Tool): readonly Action[] {

@@ -1,11 +1,12 @@
 // Builds the commands of the next step.
+import { clusterFileCommands } from "./commands/cluster-file.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import type { NextStep, Renewal } from "../../core/model/next-step.ts";
 import { mergedRefusals } from "../../core/model/refusal.ts";
 import { flags } from "../flags.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { shellQuote } from "../shell.ts";
-import { remoteTool, sudoCommand, type Tool, toolCommand } from "../tool-command.ts";
+import { remoteTool, sudoCommand, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, when } from "./action.ts";
 import { adviseFinding, type Scope } from "./findings.ts";
 import { adviseRefusal } from "./refusals.ts";
@@ -140,9 +141,7 @@ function formatDuration(seconds: number): string {
 
 export function renewalCommands(renewal: Renewal, tool: Tool): readonly string[] {
   const args = renewalArguments(renewal);
-  return renewal.peers === undefined
-    ? [tool(args)]
-    : [tool("init"), toolCommand(["-f", "cluster.yaml"])(args)];
+  return renewal.peers === undefined ? [tool(args)] : clusterFileCommands(tool, args);
 }
 
 /** Returns the command that repairs the files and then continues. */

@@ -1,4 +1,5 @@
 // Advice for the API objects and workloads that the stages of a run did not update or restart.
+import { formatObjectName, tryParseObjectName } from "../../core/model/api-object.ts";
 import { formatWorkload } from "../../core/model/ca-copies.ts";
 import type { StageOutcome, Survey } from "../../core/model/stage.ts";
 import { maxCopyFindings } from "../../core/policy/verify/api-copies.ts";
@@ -6,6 +7,10 @@ import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, when } from "./action.ts";
+import { recreateAsMutable } from "./commands/kubectl-object.ts";
+
+/** The commands for further immutable objects are printed once these are updated. */
+const maxImmutable = 5;
 
 /** Returns the outcome of a stage that does not run. */
 export function withoutRun(survey: Survey): StageOutcome {
@@ -66,8 +71,10 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
       survey.workloads.some(({ verdict }) => verdict === "not-published") ||
       survey.unchecked.some(({ isRequired, isMissing }) => isRequired && !isMissing),
   );
+  const immutable = copies.filter(({ verdict }) => verdict === "immutable").slice(0, maxImmutable);
   return [
     ...adviseDueLeaves(outcomes),
+    ...immutable.flatMap(({ object }) => updateImmutable(formatObjectName(object), tool)),
     ...when(unnamed.length > 0, run("restart-named-pods", restart(unnamed))),
     ...failed.map(({ workload: { kind, namespace, name } }) =>
       onControlPlane(
@@ -76,5 +83,15 @@ export function adviseStages(outcomes: readonly StageOutcome[], tool: Tool): rea
     ),
     ...when(failed.length > 0, run("restart-workloads-again", restart(failed))),
     ...when(options.length > 0 || isRepeated, run("next", tool(["renew", ...options].join(" ")))),
+  ];
+}
+
+/** Returns the actions that recreate an immutable object as a mutable one and then update it. */
+export function updateImmutable(object: string, tool: Tool): readonly Action[] {
+  const name = tryParseObjectName(object);
+  if (name === null) return [note("recreate-immutable")];
+  return [
+    onControlPlane(run("recreate-immutable", recreateAsMutable(name, tool))),
+    run("update-known-copy", tool(`renew ${flags.copy} ${shellQuote(object)}`)),
   ];
 }

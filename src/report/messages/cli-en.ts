@@ -101,6 +101,7 @@ export const cliEn = {
   signedNothing: "Every certificate in the folder is in place already: no file was changed.",
   leftOutHint: (command: string, next: string) => `${command} says what to do for each; then ${next}`,
   leftOutAgain: "repeat this command",
+  leftOutRenew: (command: string) => `renew the remaining certificates: ${command}`,
   leftOutPlan: (command: string) => `make a new plan: ${command}`,
   scriptSaved: (path: string, { check, apply }: Texts<"check" | "apply">) =>
     `Script saved to ${path}; on the node: ${check}, then ${apply}`,
@@ -232,8 +233,11 @@ export const cliEn = {
     well: "All certificates are well",
     worker:
       "This is a worker node. The control plane's certificates were not checked, and its CA keys are not here.",
-    otherNodes: (init: string, check: string) =>
-      `Other nodes were not checked. To check them: ${init} (once); then ${check}`,
+    otherNodes: (commands: string) => `Only this node was checked. For all nodes: ${commands}`,
+    notVerified: (command: string) =>
+      `Running processes and copies in the API were not checked. To check them: ${command}`,
+    notVerifiedCopy: (command: string) =>
+      `Running processes and copies in the API were not checked. On the running node: ${command}`,
     look: (command: string) => `Details: ${command}`,
   },
 };

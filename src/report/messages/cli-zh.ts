@@ -81,6 +81,7 @@ export const cliZh: typeof cliEn = {
   signedNothing: "目录中的证书都已就位：未改动任何文件。",
   leftOutHint: (command, next) => `${command} 会逐个说明处理办法；之后请${next}`,
   leftOutAgain: "重复本命令",
+  leftOutRenew: (command) => `续期其余证书：${command}`,
   leftOutPlan: (command) => `重新制定计划：${command}`,
   scriptSaved: (path, { check, apply }) => `脚本已保存到 ${path}；在节点上：${check}，然后 ${apply}`,
   bundled: (path, nodes, extract) =>
@@ -181,7 +182,9 @@ export const cliZh: typeof cliEn = {
     others: (count) => `另有 ${count} 件事需要注意`,
     matters: (count) => `${count} 件事需要注意`,
     well: "所有证书正常",
-    otherNodes: (init, check) => `未检查其他节点。如需检查：${init}（只需一次）；然后 ${check}`,
+    otherNodes: (commands) => `仅检查了本节点。如需涵盖所有节点：${commands}`,
+    notVerified: (command) => `未检查运行中的进程和 API 中的副本。如需检查：${command}`,
+    notVerifiedCopy: (command) => `未检查运行中的进程和 API 中的副本。请在运行中的节点上执行：${command}`,
     worker: "本节点是工作节点：未检查控制平面的证书，CA 私钥也不在本节点。",
     look: (command) => `详情：${command}`,
   },

@@ -13,6 +13,8 @@ const en = {
   certificates: (names: string, at: number) => `${names} (ended ${formatDay(at)})`,
   dead: "With them these stop working, and stay down until the next renewal:",
   noneDead: "No process depends on them.",
+  notRestarted:
+    "Workloads that use these objects are not restarted. They keep the new certificates only until their next restart, or until they reload the files.",
   on: (node: string, names: string) => `${node}: ${names}`,
   ask: `Only '${wordForExpired}' will be accepted to go on: `,
   downExpected: (names: string, renew: string) =>
@@ -28,6 +30,7 @@ const zh: OutlookMessages = {
   certificates: (names, at) => `${names}（${formatDayIso(at)} 过期）`,
   dead: "换回之后，以下组件将停止工作，直到再次续期：",
   noneDead: "没有组件依赖它们。",
+  notRestarted: "使用这些对象的工作负载不会重启。它们在下次重启或重新加载文件后，就会改用已过期的证书。",
   on: (node, names) => `${node}：${names}`,
   ask: `确定要这样做，请输入 ${wordForExpired}，输入其他内容则取消：`,
   downExpected: (names, renew) => `换回的证书已过期，以下组件无法正常工作：${names}。恢复方法：${renew}`,

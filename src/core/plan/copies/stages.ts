@@ -101,7 +101,12 @@ function toConfigMap({ store, namespace, object }: ApiCopy): readonly ObjectSele
   return store === "config-map" ? [{ group: "", resource: "configmaps", namespace, name: object }] : [];
 }
 
-function findServers({ facts, live, replaced }: StageInput): readonly ApiAccess[] {
+/** Returns the API servers that can be called as an administrator. */
+export function findServers({
+  facts,
+  live,
+  replaced,
+}: Pick<StageInput, "facts" | "live" | "replaced">): readonly ApiAccess[] {
   return live.flatMap((own): readonly ApiAccess[] => {
     const { node, processes } = own.inventory;
     const [serving] = processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];

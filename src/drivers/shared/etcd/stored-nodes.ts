@@ -17,10 +17,14 @@ const keyPrefixBytes = 256;
 const tombstoneKeyBytes = 18;
 const protobufMagic = "k8s\0";
 
-/** Returns the current nodes; null if the database cannot be read. Nodes that are encrypted at rest are not included. */
-export function readStoredNodes(read: ReadRange): Promise<readonly RegisteredNode[] | null> {
+/** Returns up to `limit` current nodes; null if the database cannot be read. Nodes that are encrypted at rest are not included. */
+export function readStoredNodes(
+  read: ReadRange,
+  limit = Number.POSITIVE_INFINITY,
+): Promise<readonly RegisteredNode[] | null> {
   return queryBolt(read, async (file) => {
     const newest = new Map<string, RegisteredNode | null>();
+    let count = 0;
     // The bucket is ordered by revision, so the first entry seen for a key is its current state.
     for await (const { key: revision, value } of file.entries("key")) {
       if (!value.subarray(0, keyPrefixBytes).includes(nodesDirectory)) continue;
@@ -28,6 +32,8 @@ export function readStoredNodes(read: ReadRange): Promise<readonly RegisteredNod
       if (isAppError(entry) || newest.has(entry.text(1))) continue;
       const node = revision.length === tombstoneKeyBytes ? null : attempt(() => decodeNode(entry.bytes(5)));
       newest.set(entry.text(1), isAppError(node) ? null : node);
+      if (node !== null && !isAppError(node)) count += 1;
+      if (count >= limit) break;
     }
     return [...newest.values()].filter((node) => node !== null);
   });

@@ -3,12 +3,13 @@ import { flags } from "../../flags.ts";
 import { shellQuote } from "../../shell.ts";
 import { toolCommand } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
+import { initCommands } from "./cluster-file.ts";
 
 /**
  * Returns the command that renews the CAs in one run. If other nodes have them too (`isShared`), it writes a cluster file first.
  */
 export function renewAuthorities(names: readonly string[], tool: Tool, isShared = false): string {
-  if (isShared) return `${tool("init")}; ${renewTogether(names)}`;
+  if (isShared) return [...initCommands(tool), renewTogether(names)].join("; ");
   const words = [...new Set(names)].map((name) => `${flags.authority} ${shellQuote(name)}`);
   return tool(["renew", ...words].join(" "));
 }

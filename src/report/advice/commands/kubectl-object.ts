@@ -1,5 +1,6 @@
 // Builds kubectl commands for the Secrets, ConfigMaps and workloads of a control plane that runs in another cluster.
 import type { ObjectAddress } from "../../../core/model/address.ts";
+import type { ObjectName } from "../../../core/model/api-object.ts";
 import { kubectlBeside } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
@@ -42,7 +43,17 @@ export function objectCommands(
     restart: `${kubectl} rollout restart ${quoted}`,
     resume: `${kubectl} rollout resume ${quoted}`,
     scale: `${kubectl} scale ${quoted} --replicas=1`,
-    thaw: `${kubectl} get ${quoted} -o json | grep -v '"immutable": true' | ${kubectlBeside(tool)} replace --force -f -`,
+    thaw: recreateAsMutable({ resource, name, namespace }, tool),
     may: (verb) => `${kubectl} auth can-i ${verb} ${quoted}`,
   };
+}
+
+/** Returns the command that recreates an immutable Secret or ConfigMap as a mutable one with the same values. */
+export function recreateAsMutable(
+  { resource, name, namespace }: Omit<ObjectName, "group">,
+  tool: Tool,
+): string {
+  const kubectl = kubectlBeside(tool);
+  const get = `${kubectl} -n ${shellQuote(namespace ?? "")} get ${shellQuote(`${resource}/${name}`)} -o json`;
+  return `${get} | grep -v '"immutable": true' | ${kubectl} replace --force -f -`;
 }

@@ -193,7 +193,7 @@ export const findingActions = {
     "have cert-manager reissue the certificate, then restart the pods that do not reload it",
   "reissue-api-leaf":
     "the tool or person that created the certificate has to reissue it; then restart the pods that load it",
-  "recreate-immutable": "recreate the immutable object with the current certificate",
+  "recreate-immutable": "recreate the immutable object as a mutable one, so that it can be updated",
   "check-global-cluster": "check the kubeconfig that globalCluster names in the cluster file",
   "update-without-stage":
     "update the object or restart the pods with kubectl, in the API of this control plane",

@@ -69,7 +69,7 @@ export const stages = {
   hasOldLoopback: "its in-memory certificate is due",
   named: "named with --restart",
   failsAt: (time: number, at: number) =>
-    `${time < at ? "failing since" : "will fail on"} ${formatDate(time)}`,
+    `the certificate ${time < at ? "expired" : "expires"} on ${formatDate(time)}`,
   more: (number: number) => `and ${number} more (see -o json)`,
   omitted: (number: number) =>
     `Not listed: ${number} more objects and workloads, which this run does not change.`,

@@ -159,7 +159,7 @@ export const findingActions: typeof english = {
   "copy-without-key": "任何运行都不会向它写入私钥；如果有客户端使用该证书，请自行替换证书及其私钥",
   "renew-with-cert-manager": "让 cert-manager 重新签发该证书，然后重启不会自动重新加载证书的 Pod",
   "reissue-api-leaf": "该证书需要由创建它的工具或人员重新签发，然后重启加载它的 Pod",
-  "recreate-immutable": "用当前证书重建这个不可变对象",
+  "recreate-immutable": "将不可变对象重建为可变对象，以便更新",
   "check-global-cluster": "检查集群文件中 globalCluster 指定的 kubeconfig",
   "update-without-stage": "请用 kubectl 在该控制平面的 API 中更新对象或重启 Pod",
   "compare-served": "比较这两个证书",

@@ -1,5 +1,6 @@
 // Chinese: the table of the places where a certificate and its key are stored.
 import type { copies as english } from "../en/copies.ts";
+import { flags } from "../../flags.ts";
 
 export const copies: typeof english = {
   columns: ["位置", "路径", "内容", "到期时间"],
@@ -10,5 +11,7 @@ export const copies: typeof english = {
   },
   kept: (count) => `另有 ${count} 处由 Kubernetes 自行更新：ServiceAccount 的 token、kube-root-ca.crt`,
   none: "没有找到副本。",
+  apiSkipped: (reason) =>
+    `未搜索集群 API${reason === null ? "" : `（${reason}）`}。如需搜索，请添加 ${flags.kubeconfig} FILE。`,
   unread: (place, what, reason) => `未能查看：${place}${what === "" ? "" : `，${what}`}（${reason}）`,
 };

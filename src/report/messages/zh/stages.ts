@@ -48,8 +48,7 @@ export const stages: typeof english = {
   holdsOldCa: "持有旧 CA 证书",
   hasOldLoopback: "内存中的证书即将或已经过期",
   named: "由 --restart 指定",
-  failsAt: (time, at) =>
-    time < at ? `自 ${formatDateIso(time)} 起已失效` : `将于 ${formatDateIso(time)} 失效`,
+  failsAt: (time, at) => `该证书${time < at ? "已于" : "将于"} ${formatDateIso(time)} 过期`,
   more: (number) => `另有 ${number} 个（见 -o json）`,
   omitted: (number) => `另有 ${number} 个对象和工作负载未列出，本次运行不会更改它们。`,
   unchecked: "未检查：",

@@ -99,7 +99,12 @@ describe("the next step", () => {
       "update-copies",
       "perennial renew --copies all",
     ],
-    ["an immutable object", findingsFor(copy("immutable")), "resolve-finding", undefined],
+    [
+      "an immutable object",
+      findingsFor(copy("immutable")),
+      "resolve-finding",
+      expect.stringMatching(/^kubectl -n a get secrets\/b .* replace --force -f -$/),
+    ],
     ["an object without its key", findingsFor(copy("no-key")), "none", undefined],
     ["an in-memory certificate", loopbackFindings(false), "update-copies", "perennial renew"],
     [

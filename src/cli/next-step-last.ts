@@ -1,0 +1,17 @@
+// Keeps the next step of a run on the last line, after the errors and hints that follow the run's result.
+import type { Io } from "./io.ts";
+
+export type PrintNext = (text: string) => void;
+
+/** Runs `action`, then prints the text that it passed to `printNext`. */
+export async function withNextStepLast<T>(
+  io: Pick<Io, "out">,
+  action: (printNext: PrintNext) => Promise<T>,
+): Promise<T> {
+  const held: string[] = [];
+  try {
+    return await action((text) => void held.push(text));
+  } finally {
+    for (const text of held) io.out(text);
+  }
+}

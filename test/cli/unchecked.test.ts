@@ -1,0 +1,58 @@
+// A result without findings names what was not checked, and the advised commands work as printed.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { spawnSync } from "node:child_process";
+import { describe, expect, it } from "vitest";
+import { builtCli, runCli } from "../support/cli.ts";
+import { controlPlane } from "../support/control-plane.ts";
+import { fixture, freshFolder } from "../support/fixtures.ts";
+import { clusterWith, workerOf } from "../support/unlisted-leaves.ts";
+
+describe("a control-plane node without a cluster file", () => {
+  it.each([
+    [[], "perennial -f cluster.yaml"],
+    [["renew", "--yes"], "perennial renew -f cluster.yaml"],
+  ])("is the only node that %j reports on", async (command, advice) => {
+    const root = await controlPlane();
+    const { code, out } = await runCli([...command, "--root", root]);
+    expect(code).toBe(0);
+    expect(out).toContain(
+      `Only this node was checked. For all nodes: perennial init --root ${root}; then ${advice}\n`,
+    );
+  });
+
+  it("gets no such line with a cluster file, or in JSON", async () => {
+    const root = await controlPlane();
+    const words = clusterWith(root, await workerOf(root));
+    for (const command of [words.slice(0, 2), ["renew", ...words], ["renew", "--root", root, "-o", "json"]]) {
+      const { code, out } = await runCli(command);
+      expect(code).toBe(0);
+      expect(out).not.toContain("Only this node");
+    }
+  });
+
+  it("is not advised to run init if cluster.yaml exists", () => {
+    const cwd = freshFolder();
+    const words = [builtCli(), "--root", fixture("kubeadm-ha-expired/m3")];
+    const next = () =>
+      /^Next: .*/m.exec(spawnSync(process.execPath, words, { cwd, encoding: "utf8" }).stdout)?.[0];
+    expect(next()).toMatch(/^Next: perennial init .*; then perennial renew -f cluster.yaml$/);
+    writeFileSync(join(cwd, "cluster.yaml"), "");
+    expect(next()).toBe("Next: perennial renew -f cluster.yaml");
+  });
+});
+
+it("the overview names verify only if it finds no problem", async () => {
+  const line = /^Running processes and copies in the API were not checked\..*perennial verify$/m;
+  expect((await runCli(["--root", await controlPlane()])).out).toMatch(line);
+  expect((await runCli(["--root", fixture("kubeadm-ha-expired/m3")])).out).not.toMatch(line);
+});
+
+it("copies reports an API that it did not search, without failing", async () => {
+  const words = ["copies", "etcd-ca", "--root", await controlPlane()];
+  expect(await runCli(words)).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/API was not searched\. .*--kubeconfig FILE\.\n$/),
+  });
+  expect(JSON.parse((await runCli([...words, "-o", "json"])).out)).toMatchObject({ isApiSearched: false });
+});

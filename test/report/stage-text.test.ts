@@ -1,0 +1,37 @@
+// The lines about the objects and workloads that a stage in the API has left as they are.
+import { expect, it } from "vitest";
+import type { Survey } from "../../src/core/model/stage.ts";
+import { withoutRun } from "../../src/report/advice/stages.ts";
+import { remainingLines } from "../../src/report/stage-text.ts";
+
+const at = Date.UTC(2026, 0, 2);
+const notAfter = Date.UTC(2026, 0, 1);
+
+function linesOf(found: Partial<Survey>): readonly string[] {
+  const survey: Survey = {
+    stage: "copies",
+    isReached: true,
+    copies: [],
+    workloads: [],
+    unchecked: [],
+    ...found,
+  };
+  return remainingLines([withoutRun(survey)], { lang: "en", at, again: [] });
+}
+
+it("reports the expiry date of a workload's certificate, and does not claim that the workload fails", () => {
+  const workload = { namespace: "a", kind: "deployment", name: "web", hasEmptyDir: false } as const;
+  const stale = { workload, loads: [], holdsOldCa: true, hasOldLoopback: false, failsAt: notAfter };
+  expect(linesOf({ workloads: [{ ...stale, verdict: "not-selected" }] })[1]).toBe(
+    "  - deployment/a/web: holds the old CA certificate; the certificate expired on Jan 01, 2026 00:00 UTC",
+  );
+});
+
+it("gives the commands that recreate and update an immutable object", () => {
+  const object = { group: "", version: "v1", resource: "secrets", namespace: "a", name: "b" };
+  const copy = { object, uid: "", sources: ["ca"], notAfter, hasKey: false, owner: null };
+  expect(linesOf({ copies: [{ ...copy, verdict: "immutable" }] }).slice(-2)).toEqual([
+    expect.stringMatching(/: kubectl -n a get secrets\/b -o json .* kubectl replace --force -f -$/),
+    expect.stringMatching(/: perennial renew --copy secrets\/a\/b$/),
+  ]);
+});
