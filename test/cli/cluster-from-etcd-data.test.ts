@@ -1,5 +1,5 @@
 // The first control-plane node's manifest names only itself. While etcd and the API are down, the other nodes come from etcd's database.
-import { copyFileSync, lutimesSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { copyFileSync, lutimesSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it, vi } from "vitest";
 import { parseCluster } from "../../src/app/session/cluster-files.ts";
@@ -116,6 +116,8 @@ describe("a single control-plane node behind a load balancer", needs("etcd", "et
 describe("a healthy control-plane node", needs("etcd", "etcdctl"), () => {
   it.each([true, false])("reports unchecked nodes only if a worker is registered (%s)", async (hasWorker) => {
     const root = firstNodeWith(await etcdData(["m1"], hasWorker));
+    // This copy of admin.conf is outdated.
+    rmSync(join(root, "root/.kube/config"));
     for (const command of [[], ["renew"]]) {
       const { code, out } = await runCli([...command, "--root", root], { now: Date.UTC(2025, 0, 1) });
       expect([code, out.includes("Only this node was checked")], out).toEqual([0, hasWorker]);

@@ -82,7 +82,13 @@ async function run(command: string, root: string): Promise<Pick<Followed, "code"
   if (command.startsWith("perennial")) {
     const words = (command.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ""));
     const yes = ["renew", "rollback"].includes(words[0] ?? "") ? ["--yes"] : [];
-    const { code, out, err } = await runCli([...words, ...yes]);
+    // The commands run in this process, so cluster.yaml must not be written to its working directory.
+    const file = join(root, "..", "cluster.yaml");
+    const placed =
+      words[0] === "init"
+        ? [...words, "--out", file]
+        : words.map((word) => (word === "cluster.yaml" ? file : word));
+    const { code, out, err } = await runCli([...placed, ...yes]);
     return { code, said: out + err };
   }
   const { status, stdout, stderr } = spawnSync("sh", ["-c", command], { encoding: "utf8", cwd: root });

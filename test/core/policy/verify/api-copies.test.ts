@@ -103,7 +103,7 @@ describe("the next step", () => {
       "an immutable object",
       findingsFor(copy("immutable")),
       "resolve-finding",
-      expect.stringMatching(/^kubectl -n a get secrets\/b .* replace --force -f -$/),
+      "perennial renew --copy secrets/a/b",
     ],
     ["an object without its key", findingsFor(copy("no-key")), "none", undefined],
     ["an in-memory certificate", loopbackFindings(false), "update-copies", "perennial renew"],
