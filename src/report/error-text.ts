@@ -34,7 +34,7 @@ export interface ErrorText {
 export function renderError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
   const known = isAppError(error) ? error : new AppError("internal", { reason: reasonOf(error) });
   const refusals = isAppError(known, "refused")
-    ? mergedRefusals(known.params.refusals).map((refusal) => renderRefusal(refusal, lang, again))
+    ? mergedRefusals(known.params.refusals).map((refusal, _, all) => renderRefusal(refusal, lang, again, all))
     : [];
   const details = [...refusals, ...causesOfFailedNode(known).map((cause) => renderError(cause, lang, again))];
   const sentence = describe(known.code, shownParams(known, lang), lang);
@@ -92,7 +92,12 @@ const namesItsSubject: ReadonlySet<Refusal["code"]> = new Set([
 ]);
 
 /** Returns the sentence of one refusal, such as `m1/apiserver: the CA in ... expired ...`, and its advice. */
-export function renderRefusal(refusal: Refusal, lang: Language, again: readonly string[] = []): ErrorText {
+export function renderRefusal(
+  refusal: Refusal,
+  lang: Language,
+  again: readonly string[] = [],
+  all: readonly Refusal[] = [],
+): ErrorText {
   const { refusals, check } = messagesFor(lang);
   const shown = withoutStores(shownData(refusal, lang));
   const subject = namesItsSubject.has(refusal.code)
@@ -100,7 +105,7 @@ export function renderRefusal(refusal: Refusal, lang: Language, again: readonly 
     : `${refusedNames(shown).join(check.comma)}${check.colon}`;
   return errorText(
     `${subject}${wordRefusal(refusals, shown)}`,
-    adviseRefusal(refusal, toolCommand(again)),
+    adviseRefusal(refusal, toolCommand(again), all),
     lang,
   );
 }

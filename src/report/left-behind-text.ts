@@ -22,6 +22,7 @@ export function leftBehindLines(plan: Plan, again: readonly string[], lang: Lang
     ];
     if (notice.code === "hard-links-left") return explained(text[notice.code](safeData(notice)));
     if (notice.code === "pod-restart-needed") return explained(text[notice.code](safeData(notice)));
+    if (notice.code === "hard-links-split") return [text[notice.code](safeData(notice))];
     if (notice.code === "readers-unknown") return [text[notice.code](safeData(notice))];
     return notice.code === "unit-failed" ? advice(notice) : [];
   });

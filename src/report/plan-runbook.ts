@@ -72,7 +72,7 @@ function body(context: Context): readonly string[] {
   const { runbook } = messages;
   if (plan.refusals.length > 0) {
     const lines = mergedRefusals(plan.refusals).flatMap((refusal) => {
-      const { error, hint } = renderRefusal(refusal, lang, again);
+      const { error, hint } = renderRefusal(refusal, lang, again, plan.refusals);
       return [`- ${safeMarkdown(error)}`, ...hint.map((line) => `  - ${safeMarkdown(line)}`)];
     });
     return [`## ${runbook.refusedHeading}`, runbook.refused, lines.join("\n")];

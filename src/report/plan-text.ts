@@ -116,7 +116,7 @@ function commandsIn(plan: Plan, again: readonly string[]): readonly string[] {
   const tool = toolCommand(again);
   const actions = [
     ...plan.notices.flatMap((notice) => adviseNotice(notice, plan.root, tool)),
-    ...mergedRefusals(plan.refusals).flatMap((refusal) => adviseRefusal(refusal, tool)),
+    ...mergedRefusals(plan.refusals).flatMap((refusal) => adviseRefusal(refusal, tool, plan.refusals)),
     ...adviseStages((plan.preview ?? []).map(withoutRun), tool),
   ];
   return [tool("rollback last"), ...printedCommands(actions)];
@@ -268,7 +268,7 @@ function manualPart({ plan, text, paint }: Context): readonly string[] {
 function refusalLines({ plan, text, paint, again, lang }: Context): readonly string[] {
   if (plan.refusals.length === 0) return [];
   const lines = mergedRefusals(plan.refusals).flatMap((refusal) => {
-    const { error, hint } = renderRefusal(refusal, lang, again);
+    const { error, hint } = renderRefusal(refusal, lang, again, plan.refusals);
     return [`  - ${error}`, ...hint.map((line) => `    ${text.wayOn} ${line}`)];
   });
   return [paint(["bold", "red"], text.refusalsHeading), ...lines];

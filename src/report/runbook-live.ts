@@ -41,6 +41,7 @@ export function bounceCommands(step: BounceStep): StepCommands {
 
 /** Returns the argument by which the shell function `containers` finds the process. */
 export function containerSelector({ consumer, pod }: BounceStep): string {
+  if (pod?.namespace !== undefined) return `@${pod.namespace}_${pod.name}_${pod.container}`;
   return pod === undefined ? consumer : `@${pod.name}`;
 }
 

@@ -229,8 +229,11 @@ describe("an expired serving certificate that something else renews", () => {
       "kind: KubeletConfiguration\nrotateCertificates: true\nserverTLSBootstrap: true\n",
     );
     expect((await findingsOf(root)).filter(({ severity }) => severity !== "info")).toMatchObject([
-      { name: "kubelet-server", params: { obstacle: { code: "kubelet-requests" } } },
+      { name: "kubelet-server", severity: "critical", params: { obstacle: { code: "kubelet-requests" } } },
     ]);
+    expect((await on(root, "check")).out).toContain(
+      'logs and exec fail for this node with "tls: internal error"',
+    );
     await expectLeftOut(root, { reason: "kubelet-request-overdue", refusal: "kubelet-managed" });
   });
 

@@ -3,12 +3,15 @@ import { cpSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { buildPlan } from "../../src/core/plan/build.ts";
+import { decideRestarts } from "../../src/core/plan/restarts.ts";
 import { bounceSteps } from "../../src/core/plan/steps.ts";
+import { verify } from "../../src/core/policy/verify/verify.ts";
+import { containerSelector } from "../../src/report/runbook-live.ts";
 import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { seen } from "../support/live-facts.ts";
+import { rewritten, runningSince, type Seen, seen, startedAt } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -197,15 +200,47 @@ describe("a pod from the API that names a kubeconfig in a hostPath mount", () =>
     expect(bounceSteps(plan).map(({ consumer }) => consumer)).toEqual(["agent"]);
   });
 
-  it("is left to the operator if another container has its name", async () => {
-    const { plan } = await planWith("kube-system", "/opt/unrelated");
+  it.each([["monitoring"], ["kube-system", "/opt/unrelated"]])(
+    "is restarted by the name of its pod in %s",
+    async (namespace, ...others) => {
+      const { plan } = await planWith(namespace, ...others);
+      const steps = bounceSteps(plan);
+      expect(steps.map(({ pod }) => pod)).toEqual([{ namespace, name: "agent-10", container: "agent" }]);
+      expect(steps.map(containerSelector)).toEqual([`@${namespace}_agent-10_agent`]);
+      expect(plan.notices.map(({ code }) => code)).not.toContain("pod-restart-needed");
+    },
+  );
+
+  it("is left to the operator if it may not come back, and verify reports it until it is restarted", async () => {
+    const { master } = await planWith("monitoring");
+    const consumer = "monitoring/agent-10/agent";
+    const observe = async (at: number): Promise<Seen> => {
+      const { facts, live } = await seen(master);
+      const process = { ...runningSince(consumer, at), startability: { state: "manual" } } as const;
+      return { facts, live: { ...live, processes: new Map(live.processes).set(consumer, process) } };
+    };
+    const before = await observe(startedAt);
+    const frame = { toolVersion: "1", root: "/", live: { facts: before.live, takesSnapshot: false } };
+    const plan = buildPlan(before.facts, renewRequest, frame);
     expect(bounceSteps(plan)).toEqual([]);
     expect(plan.notices).toContainEqual(
       expect.objectContaining({ code: "pod-restart-needed", pod: "agent-10" }),
     );
+
+    await on(master, "renew", "--yes");
+    const findingsIfStarted = async (at: number) => {
+      const { facts, live } = rewritten(await observe(at), "m1/opt/agent/kubeconfig", today);
+      const restarts = decideRestarts({ facts, live, changed: new Set() });
+      const skipped = { state: "skipped" } as const;
+      return verify(facts, { live, restarts, etcd: skipped, write: skipped, sweep: skipped });
+    };
+    expect(await findingsIfStarted(today - 1000)).toMatchObject([
+      { code: "process-holds-old", severity: "critical", params: { consumer, isManual: true } },
+    ]);
+    expect(await findingsIfStarted(today + 1000)).toEqual([]);
   });
 
-  it("gets its restart command in the closing lines if it is in another namespace", async () => {
+  it("gets its restart command in the closing lines if only files are read", async () => {
     const { master } = await planWith("monitoring");
     const { code, out } = await on(master, "renew", "--yes");
     expect(code).toBe(0);

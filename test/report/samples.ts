@@ -631,6 +631,7 @@ export function planSamples(text: string) {
     "client-is-no-link": { code: "client-is-no-link", node: text, path: text },
     "kubelet-serving-untrusted": { code: "kubelet-serving-untrusted", slots: [text] },
     "unit-failed": { code: "unit-failed", node: text, unit: text },
+    "hard-links-split": { code: "hard-links-split", node: text, paths: [text] },
     "hard-links-left": {
       code: "hard-links-left",
       node: text,

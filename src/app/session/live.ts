@@ -78,7 +78,7 @@ export function openLive(
 
 /** Converts a discovered process into the form that the process drivers take. */
 export function consumerOf(process: ProcessSlot): Consumer {
-  const { consumer, manifest, container, pod, unit, isFromApi, flags = [] } = process;
+  const { consumer, manifest, container, pod, namespace, unit, isFromApi, flags = [] } = process;
   return {
     name: consumer,
     manifest,
@@ -86,6 +86,7 @@ export function consumerOf(process: ProcessSlot): Consumer {
     ...(isFromApi === undefined ? {} : { isFromApi }),
     ...(container === undefined ? {} : { container }),
     ...(pod === undefined ? {} : { pod }),
+    ...(namespace === undefined ? {} : { namespace }),
     ...(unit === undefined ? {} : { unit }),
     ...(process.declared?.commands && { commands: process.declared.commands }),
   };

@@ -83,6 +83,8 @@ export interface FindingParams {
     readonly obstacle?: Obstacle;
     /** Set for a kubelet's serving certificate. */
     readonly kubeletVerification?: KubeletVerification;
+    /** Set if the kubelet no longer serves the certificate, so that every TLS handshake with it fails. */
+    readonly isWithheld?: true;
   };
   "certificate-expiring": {
     readonly notAfter: number;
@@ -196,7 +198,12 @@ export interface FindingParams {
   // --- files
   "mode-too-open": { readonly path: string; readonly mode: string; readonly atMost: string };
   "owner-unexpected": { readonly path: string; readonly uid: number; readonly gid: number };
-  "link-leaves-tree": { readonly path: string; readonly target: string };
+  "link-leaves-tree": {
+    readonly path: string;
+    readonly target: string;
+    /** The targets of all such links of the certificate and its key. */
+    readonly targets?: readonly string[];
+  };
   "left-over-temporary": { readonly path: string };
   /** `path` has each byte that is not UTF-8 as `\\xff`. */
   "name-not-utf8": { readonly path: string };
@@ -310,6 +317,8 @@ export interface FindingParams {
     readonly reloads?: true;
     /** `kubectl rollout restart` would lose etcd's data or skip pods, so it must not be advised. */
     readonly isRolloutUnsafe?: true;
+    /** `renew` does not restart it. */
+    readonly isManual?: true;
   };
   /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
   "etcd-unwell": Supervised & {

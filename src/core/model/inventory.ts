@@ -166,6 +166,8 @@ export interface Consumer {
   /** For a restartable pod that the profile does not list: a container name. Without a manifest, the pod came from the API. */
   readonly container?: string;
   readonly apiPod?: ApiPod;
+  /** For a unit or static pod that only the operator restarts: how `verify` finds it. */
+  readonly manual?: { readonly unit: string } | Omit<ApiPod, "socket">;
   /** For a restartable service that the profile does not list: its systemd unit. */
   readonly unit?: string;
   /** For a pod that the profile does not list: the container runtime's socket, if the kubelet configures one. */

@@ -48,8 +48,8 @@ export interface BounceStep {
   readonly consumer: string;
   /** The systemd unit, if the process is run neither by the kubelet nor by the kubelet's own unit. */
   readonly unit?: string;
-  /** Set for a static pod that the profile does not list, or whose container name is not unique on the node. */
-  readonly pod?: { readonly name: string; readonly container: string };
+  /** Set for a pod that the profile does not list, or whose container name is not unique on the node. */
+  readonly pod?: { readonly name: string; readonly container: string; readonly namespace?: string };
   /** Path of the workload whose pods run it; absent for a process of a node. */
   readonly workload?: string;
   /** The slots that a workload's pods mount. Absent for a process of a node, whose slots are in the profile. */

@@ -53,6 +53,10 @@ export interface ProcessSlot {
   readonly container?: string;
   /** The name of its pod, if that of the container may not be unique on the node. */
   readonly pod?: string;
+  /** The namespace of its pod. If set, a restart affects only `container`. */
+  readonly namespace?: string;
+  /** A run never restarts it. `verify` reports it while it runs with outdated files. */
+  readonly isManual?: true;
   /** The profile does not list it. It is restarted only if it runs with outdated files; nothing else is required of it. */
   readonly isOther?: true;
   /** The systemd unit; the default is `CONSUMER.service`. */
@@ -144,6 +148,8 @@ export type Startability =
   | { readonly state: "can"; readonly method?: "delete-pods" | "in-place" }
   /** An etcd in a pod whose data is on no volume: any restart would delete it. */
   | { readonly state: "reload-only" }
+  /** A container that may not come back, or whose peers may depend on it. Only the operator restarts it. */
+  | { readonly state: "manual" }
   /** It is not running, but an earlier run recorded its command line. */
   | { readonly state: "recorded"; readonly command: string; readonly recordedAt: number }
   | { readonly state: "cannot"; readonly why: NotStartable };
@@ -244,6 +250,8 @@ export type KeepRunningReason =
   /** It would fail to start, because the files of `slot` stay missing or damaged. */
   | { readonly code: "cannot-load"; readonly slot: SlotId }
   | { readonly code: "not-running" }
+  /** It needs a restart that a run cannot make safely. `newer` is a slot that was written after it started. */
+  | { readonly code: "manual-restart"; readonly newer?: SlotId }
   | { readonly code: "scaled-to-zero" };
 
 /** Whether a process is restarted, and why. `node` is set in a multi-node plan. */

@@ -205,6 +205,8 @@ export type Notice =
       readonly inode: string;
       readonly searchFrom: string;
     }
+  /** These names are hard links to one file. Each is replaced separately. */
+  | { readonly code: "hard-links-split"; readonly node: string; readonly paths: readonly string[] }
   /** A container reads a renewed certificate, and the run cannot restart it. */
   | ({ readonly code: "pod-restart-needed"; readonly node: string } & ApiPod)
   /**

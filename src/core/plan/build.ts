@@ -142,7 +142,7 @@ function draftPlan(
       ...(isPossible ? settingNotices(facts) : []),
       ...returned.notices,
       ...hardLinkNotices(written),
-      ...podRestartNotices(facts, [...renewed, ...following]),
+      ...podRestartNotices(facts, [...renewed, ...following], live.restarts),
       ...unknownReaderNotices(facts, [...renewed, ...following]),
       ...(written.length > 0 ? lackingNotices(facts, part) : []),
       ...authorityNotices(facts, { request, isAlone: part.isAlone === true }),
@@ -271,6 +271,6 @@ function madeAgain(
 /** Returns the consumers that the plan restarts itself or that need no restart. */
 function handledBy({ restarts }: LiveSteps): ReadonlySet<string> {
   const isHandled = ({ reasons }: LiveSteps["restarts"][number]): boolean =>
-    !reasons.some(({ code }) => code === "not-here" || code === "several-members");
+    !reasons.some(({ code }) => ["not-here", "several-members", "manual-restart"].includes(code));
   return new Set(restarts.filter(isHandled).map(({ consumer }) => consumer));
 }

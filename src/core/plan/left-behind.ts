@@ -1,11 +1,12 @@
 // Reports what keeps an old certificate after a run: other hard links of a file, programs that were not found, and failed units. Pure.
+import type { RestartDecision } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
 import type { Outcome } from "./still-expired.ts";
 import type { Written } from "./written.ts";
 
-/** Reports hard links that keep the old content. A file is replaced by a rename, which does not affect its other names. */
+/** Reports hard links that keep the old content or become separate files. A file is replaced by a rename, which does not affect its other names. */
 export function hardLinkNotices(written: readonly Written[]): readonly Notice[] {
   const inodes = new Map<string, { readonly first: Written["facts"]; readonly paths: Set<string> }>();
   for (const { facts } of written) {
@@ -18,9 +19,12 @@ export function hardLinkNotices(written: readonly Written[]): readonly Notice[] 
   }
   return [...inodes.values()].flatMap(({ first: { address, link, hardLinks }, paths }): readonly Notice[] => {
     const others = (hardLinks?.count ?? 0) - paths.size;
-    if (hardLinks === undefined || others <= 0) return [];
+    const split: readonly Notice[] =
+      paths.size > 1 ? [{ code: "hard-links-split", node: address.node, paths: [...paths].toSorted() }] : [];
+    if (hardLinks === undefined || others <= 0) return split;
     const { inode } = hardLinks;
     return [
+      ...split,
       {
         code: "hard-links-left",
         node: address.node,
@@ -33,13 +37,23 @@ export function hardLinkNotices(written: readonly Written[]): readonly Notice[] 
   });
 }
 
-/** Reports the containers that read a changed certificate and that no runtime driver can restart. */
-export function podRestartNotices(facts: Facts, changed: readonly SlotFacts[]): readonly Notice[] {
+/** Reports the containers that read a changed certificate and that the plan does not restart. */
+export function podRestartNotices(
+  facts: Facts,
+  changed: readonly SlotFacts[],
+  restarts: readonly RestartDecision[],
+): readonly Notice[] {
   return facts.inventory.nodes
     .flatMap(({ consumers }) => consumers)
     .filter(
       ({ container, slots }) =>
         container === undefined && changed.some(({ slot }) => slots.includes(slot.id)),
+    )
+    .filter(
+      ({ node, name }) =>
+        !restarts.some(
+          (one) => one.action === "bounce" && one.consumer === name && (one.node ?? node) === node,
+        ),
     )
     .flatMap(({ node, apiPod }) => (apiPod ? { code: "pod-restart-needed", node, ...apiPod } : []));
 }

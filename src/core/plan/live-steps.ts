@@ -245,7 +245,14 @@ function bounceStep(
     id: bounceId(component),
     consumer,
     ...(unit === undefined ? {} : { unit }),
-    ...(pod !== undefined && container !== undefined && { pod: { name: pod, container } }),
+    ...(pod !== undefined &&
+      container !== undefined && {
+        pod: {
+          name: pod,
+          container,
+          ...(component.namespace !== undefined && { namespace: component.namespace }),
+        },
+      }),
     ...(isInPod && manifest !== null ? { workload: manifest, loads: reads } : {}),
     ...(declared.order !== undefined && { order: declared.order }),
     when: action === "await" ? "if-needed" : "always",

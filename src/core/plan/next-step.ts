@@ -284,7 +284,12 @@ function peersFor(
 
 function holdsOldCertificate({ code, params }: AnyFinding): boolean {
   if (code === "served-expired") return params.owner === undefined;
-  return code === "process-holds-old" && params.reloads !== true && params.isNewer !== true;
+  return (
+    code === "process-holds-old" &&
+    params.reloads !== true &&
+    params.isNewer !== true &&
+    params.isManual !== true
+  );
 }
 
 /** Returns the renewals to try, the most complete one first. */

@@ -23,6 +23,7 @@ function slotOf(node: NodeName, step: BounceStep): ProcessSlot {
     manifest: workload ?? null,
     ...(unit === undefined ? {} : { unit }),
     ...(pod && { pod: pod.name, container: pod.container }),
+    ...(pod?.namespace !== undefined && { namespace: pod.namespace }),
     // A process without a unit was a pod, which only the kubelet can start.
     ...(unit === undefined && workload === undefined && consumer !== "kubelet" ? { isFromApi: true } : {}),
     version: null,

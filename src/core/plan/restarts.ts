@@ -90,6 +90,14 @@ function decideOther(outcome: Outcome, component: ProcessSlot, running: ProcessF
   const { consumer } = component;
   if (running.state !== "running") return { consumer, action: "keep", reasons: [{ code: "not-running" }] };
   const reasons = [...heldAuthorities(outcome, component), ...heldInMemory(outcome, component, running)];
+  if (reasons.length > 0 && (component.isManual === true || running.startability?.state === "manual")) {
+    const newer = reasons.find((reason) => reason.code === "started-before")?.slot;
+    return {
+      consumer,
+      action: "keep",
+      reasons: [{ code: "manual-restart", ...(newer !== undefined && { newer }) }],
+    };
+  }
   return reasons.length > 0
     ? { consumer, action: "bounce", reasons }
     : { consumer, action: "keep", reasons: [{ code: "nothing-changes" }] };

@@ -17,6 +17,7 @@ import { noTemplate, noTemplateNow } from "./no-template.ts";
 import { placeOf, setAside } from "./set-aside.ts";
 import { renewedTogether } from "./shared-leafs.ts";
 import { trustReasons } from "./trust.ts";
+import { withoutLinkedLeaves } from "./linked-leaves.ts";
 import { withoutUnprovenIdentities } from "./worker-identities.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { extendedKeyUsages } from "../pki/extensions.ts";
@@ -46,7 +47,7 @@ export function select(
   const own = slots
     .filter((slot) => slot.slot.management !== "copy")
     .map((slot) => decide(facts, slot, { request, isAsked: asked.has(slot.slot.id) }));
-  const together = renewedTogether(facts, setAside(facts, own, request));
+  const together = renewedTogether(facts, withoutLinkedLeaves(facts, setAside(facts, own, request), request));
   const first = sharingFiles(facts, withoutUnprovenIdentities(facts, together, { request, workers }));
   const renewed = new Set(
     first.filter((decision) => decision.action === "renew").map((decision) => decision.slot),
@@ -54,7 +55,12 @@ export function select(
   const copies = slots
     .filter((slot) => slot.slot.management === "copy")
     .map((slot) => decideCopy(facts, slot, { renewed, request }));
-  const byId = new Map([...first, ...copies].map((decision) => [decision.slot, decision]));
+  const byId = new Map(
+    [...first, ...withoutLinkedLeaves(facts, copies, request, first)].map((decision) => [
+      decision.slot,
+      decision,
+    ]),
+  );
   return slots.flatMap((slot) => byId.get(slot.slot.id) ?? []);
 }
 

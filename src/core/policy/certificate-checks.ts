@@ -38,7 +38,7 @@ import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { hiddenOriginal, originalOf } from "./originals.ts";
-import { isKubeletServer, kubeletVerification } from "./kubelet-serving.ts";
+import { isKubeletServer, isWithheldOnExpiry, kubeletVerification } from "./kubelet-serving.ts";
 import { isRotationOverdue, rotatesItself } from "./rotation.ts";
 import { endsWithin, isExpired, isForDecades, isNotYetValid } from "../model/validity.ts";
 
@@ -156,6 +156,7 @@ export function expired({ facts, leaf, report, context }: Readable): readonly An
   if (isExpired(leaf, at)) {
     const effect = isKubeletServer(facts.slot) && {
       kubeletVerification: kubeletVerification(context.facts.inventory),
+      ...(isWithheldOnExpiry(facts.slot) && { isWithheld: true as const }),
     };
     return [
       report("certificate-expired", severityOfExpiry(facts, context), { notAfter, ...obstacle, ...effect }),
@@ -192,6 +193,7 @@ function isAuthoritysOwn({ slot }: SlotFacts, leaf: Certificate, { authorities }
 function severityOfExpiry(facts: SlotFacts, context: CheckContext): Severity {
   const { management } = facts.slot;
   if (isOfOtherCluster(facts, context)) return "info";
+  if (isWithheldOnExpiry(facts.slot)) return "critical";
   if (isKubeletServer(facts.slot))
     return kubeletVerification(context.facts.inventory) === "verified" ? "critical" : "warning";
   if (management === "copy") return originalOf(context.facts, facts) ? "critical" : "warning";

@@ -24,7 +24,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
   const all = [
     ...[...facts.slots.values()].flatMap((slot) => [
       ...checkSlot(slot, context),
-      ...fileFindings(facts, slot),
+      ...fileFindings(facts, slot, options.withinMs),
     ]),
     ...[...facts.authorities.values()].flatMap((authority) => checkAuthority(authority, facts, options)),
     ...facts.keyPairs.flatMap((pair) => checkKeyPair(pair, facts)),

@@ -8,6 +8,14 @@ export function isKubeletServer({ name }: Pick<CertificateSlot, "name">): boolea
   return name === kubeletServerName;
 }
 
+/**
+ * Checks whether the kubelet stops serving the certificate when it expires. It does so with one that it requested from the API
+ * (client-go util/certificate: `Current`), but not with a configured pair.
+ */
+export function isWithheldOnExpiry(slot: CertificateSlot): boolean {
+  return isKubeletServer(slot) && slot.isRotatedByKubelet === true && slot.origin.kind === "default";
+}
+
 /** Determines whether API servers verify kubelets. That needs `--kubelet-certificate-authority`, which kubeadm does not set. */
 export function kubeletVerification({ nodes }: Inventory): KubeletVerification {
   const servers = nodes

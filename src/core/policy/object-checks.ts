@@ -2,12 +2,31 @@
 import type { AnyFinding } from "../model/finding.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "./facts.ts";
 import { findingOf } from "./finding-of.ts";
+import { endsWithin } from "../model/validity.ts";
 import { octal } from "../model/file-record.ts";
 
-export function fileFindings(facts: Facts, slot: SlotFacts): readonly AnyFinding[] {
+export function fileFindings(facts: Facts, slot: SlotFacts, withinMs: number): readonly AnyFinding[] {
   const { holder } = slot.slot;
   const keyPath = holder.form === "kubeconfig" ? holder.file.path : (holder.key?.path ?? "");
-  return slot.objects.flatMap((object) => objectFindings(slot.slot, object, keyPath, facts));
+  const targets = [
+    ...new Set(slot.objects.flatMap(({ link, linkLeavesTree }) => (linkLeavesTree ? (link ?? []) : []))),
+  ];
+  // The links of an unlisted certificate block only its own renewal, so they need attention only when it is due.
+  const isHarmless =
+    (slot.slot.isAdopted === true || slot.slot.isUntraced === true) &&
+    slot.certificate.state === "present" &&
+    !endsWithin(slot.certificate.value.leaf, facts.at, withinMs);
+  return slot.objects
+    .flatMap((object) => objectFindings(slot.slot, object, keyPath, facts))
+    .map((finding) =>
+      finding.code === "link-leaves-tree"
+        ? {
+            ...finding,
+            severity: isHarmless ? "info" : finding.severity,
+            params: { ...finding.params, targets },
+          }
+        : finding,
+    );
 }
 
 /**

@@ -2,6 +2,7 @@
 import { kindOf, restartOrder } from "../../core/policy/consumers.ts";
 import {
   type CertificateSlot,
+  type Consumer,
   type Holder,
   isAdoptable,
   type NodeInventory,
@@ -59,17 +60,13 @@ export async function discoverLive(
 
 /** Returns the static pods and units that the profile does not list, and that read a certificate which a run can replace. */
 function otherProcesses({ node, consumers, certificates }: NodeInventory): readonly ProcessSlot[] {
-  return consumers.flatMap(({ name, isOther, manifest, container, unit, slots }): readonly ProcessSlot[] => {
+  return consumers.flatMap((consumer): readonly ProcessSlot[] => {
+    const { name, isOther, manifest, slots } = consumer;
     const reads = certificates
       .filter((slot) => (slot.management !== "observe" || isAdoptable(slot)) && slots.includes(slot.id))
       .map(({ id }) => id);
-    const runBy =
-      container === undefined
-        ? unit !== undefined && { unit }
-        : manifest === null
-          ? { isFromApi: true as const }
-          : { container, pod: `${name}-${node}`.toLowerCase() };
-    if (isOther !== true || runBy === false || reads.length === 0) return [];
+    const runBy = runByOf(consumer);
+    if (isOther !== true || runBy === null || reads.length === 0) return [];
     return [
       {
         node,
@@ -85,6 +82,24 @@ function otherProcesses({ node, consumers, certificates }: NodeInventory): reado
       },
     ];
   });
+}
+
+/** Returns the fields by which the process drivers find a consumer, or null if they cannot. */
+function runByOf({
+  node,
+  name,
+  manifest,
+  container,
+  unit,
+  apiPod,
+  manual,
+}: Consumer): Partial<ProcessSlot> | null {
+  if (manual !== undefined) return { ...manual, isManual: true };
+  if (container !== undefined)
+    return manifest === null ? { isFromApi: true } : { container, pod: `${name}-${node}`.toLowerCase() };
+  if (apiPod !== undefined)
+    return { isFromApi: true, namespace: apiPod.namespace, pod: apiPod.pod, container: apiPod.container };
+  return unit === undefined ? null : { unit };
 }
 
 /**

@@ -7,7 +7,7 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import { isCredential } from "./cluster-clients.ts";
 import { bound, type FoundCommand } from "./commands.ts";
-import { manualConsumer, type PodContainer, podContainers } from "./pod-containers.ts";
+import { qualifiedConsumer, type PodContainer, podContainers } from "./pod-containers.ts";
 import { namingProcesses } from "./processes.ts";
 import { findNamedSlots } from "./readers.ts";
 
@@ -105,11 +105,11 @@ export async function podConsumers(
       container,
       ...(pod === "" ? {} : { apiPod: { socket, namespace, pod, container } }),
     };
-    // The runtime drivers list only this namespace, and select a container by its name.
+    // A container name alone identifies a consumer only in kube-system.
     const isAmbiguous = pods.some(
       (other) => other !== one && other.namespace === namespace && other.container === container,
     );
-    consumers.push(namespace === "kube-system" && !isAmbiguous ? consumer : manualConsumer(consumer));
+    consumers.push(namespace === "kube-system" && !isAmbiguous ? consumer : qualifiedConsumer(consumer));
   }
   return consumers;
 }

@@ -37,8 +37,8 @@ export async function podContainers(
   );
 }
 
-/** Returns the consumer as one that the operator restarts, under a name that no other container has. */
-export function manualConsumer(given: Consumer): Consumer {
+/** Returns the consumer under the name NAMESPACE/POD/CONTAINER, which is unique on the node. */
+export function qualifiedConsumer(given: Consumer): Consumer {
   const { container: _, ...consumer } = given;
   const { apiPod } = consumer;
   return apiPod ? { ...consumer, name: `${apiPod.namespace}/${apiPod.pod}/${apiPod.container}` } : consumer;

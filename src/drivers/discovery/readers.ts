@@ -5,7 +5,7 @@ import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import type { Discovery } from "./context.ts";
-import { manualConsumer } from "./pod-containers.ts";
+import { qualifiedConsumer } from "./pod-containers.ts";
 
 /** Returns the slots that hold these certificates and kubeconfigs, under any name that leads to the same file. */
 export async function findNamedSlots(
@@ -79,7 +79,7 @@ export async function withReaders(discovery: Discovery, found: Found): Promise<r
   }
   for (const pod of found.pods) {
     if (!consumers.has(pod.name)) consumers.set(pod.name, pod);
-    else if (pod.apiPod !== undefined) consumers.set(manualConsumer(pod).name, manualConsumer(pod));
+    else if (pod.apiPod !== undefined) consumers.set(qualifiedConsumer(pod).name, qualifiedConsumer(pod));
   }
   return [...consumers.values()];
 }
@@ -102,15 +102,20 @@ function describeOther(
   const started = others.find(({ manifest }) => manifest === source);
   if (started === undefined) {
     if (profile.consumers.some((consumer) => consumer.name === component)) return null;
-    return runBy === "unit" && !containerRuntimes.test(name) ? { ...other, unit: name } : other;
+    if (runBy !== "unit") return other;
+    return containerRuntimes.test(name) ? { ...other, manual: { unit: name } } : { ...other, unit: name };
   }
   const { namespace, containers } = started.pod;
-  // The runtime drivers list only this namespace.
-  const container = namespace === "kube-system" ? containers[0]?.name : undefined;
+  const container = containers[0]?.name;
+  const pod = `${name}-${node}`.toLowerCase();
   return {
     ...other,
     manifest: fileAddress(node, source),
-    ...(container === undefined ? {} : { container }),
+    // A manifest is moved only for a pod in kube-system.
+    ...(container !== undefined &&
+      (namespace === "kube-system"
+        ? { container }
+        : { manual: { namespace: namespace ?? "default", pod, container } })),
     ...(socket === undefined ? {} : { socket }),
   };
 }

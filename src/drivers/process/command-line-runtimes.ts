@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
 import { parseCrictl, parseCtr, parseInspect, parseTasks } from "./parse-listings.ts";
-import { ofSystem, podLabels, systemNamespace, type PodListing, type PodRuntime } from "./pod-runtime.ts";
+import { ofNamespace, podLabels, systemNamespace, type PodListing, type PodRuntime } from "./pod-runtime.ts";
 import { complaintOf, type CommandResult, type RunCommand } from "./commands.ts";
 
 export type CommandLineName = "crictl" | "docker" | "nerdctl" | "ctr";
@@ -16,7 +16,7 @@ interface Console {
 interface CommandLine {
   /** Returns the leading arguments, which select the daemon and namespace. */
   readonly leading: (socket: string) => readonly string[];
-  list(console: Console): Promise<PodListing>;
+  list(console: Console, namespace: string): Promise<PodListing>;
   /** How to stop containers. With `waits`, one command blocks until they stop. With `signals`, each command sends one signal. */
   readonly stop:
     | {
@@ -70,8 +70,8 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
   docker: {
     ...dockerWords,
     leading: (socket) => ["-H", `unix://${socket}`],
-    list: async (console) => {
-      const filter = `label=${podLabels.namespace}=${systemNamespace}`;
+    list: async (console, namespace) => {
+      const filter = `label=${podLabels.namespace}=${namespace}`;
       return inspectAll(console, ["ps", "-a", "-q", "--no-trunc", "--filter", filter]);
     },
   },
@@ -84,8 +84,8 @@ const commandLines: Readonly<Record<CommandLineName, CommandLine>> = {
   },
   ctr: {
     leading: (socket) => ["-a", socket, "-n", "k8s.io"],
-    list: async ({ ask, run }) => {
-      const filter = `labels."${podLabels.namespace}"==${systemNamespace}`;
+    list: async ({ ask, run }, namespace) => {
+      const filter = `labels."${podLabels.namespace}"==${namespace}`;
       const ids = words(await ask(["containers", "ls", "-q", filter]));
       const infos: string[] = [];
       for (const id of ids) {
@@ -191,7 +191,8 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
     socket,
     removes: line.removes,
     through: `${name} ${socket}`,
-    list: async (signal) => ofSystem(await line.list(console(signal))),
+    list: async (signal, namespace = systemNamespace) =>
+      ofNamespace(await line.list(console(signal), namespace), namespace),
     stop,
     remove: (ids, signal) => (ids.length === 0 ? Promise.resolve() : each(line.remove(ids), signal)),
     stopSandboxes: (ids, signal) =>

@@ -5,6 +5,7 @@ import {
   isSandbox,
   podLabels,
   podOf,
+  sandboxPodOf,
   type Labels,
   type PodContainer,
   type PodSandbox,
@@ -68,7 +69,7 @@ export function parseSandboxes(bytes: Uint8Array): readonly PodSandbox[] {
   return decodeMessage(bytes)
     .messages(1)
     .map((item) => ({
-      ...podOf(labelsIn(item, 5)),
+      ...sandboxPodOf(labelsIn(item, 5)),
       id: item.text(1),
       // SANDBOX_READY is 0
       isReady: item.uint(3) === 0n,

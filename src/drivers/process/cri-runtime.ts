@@ -80,14 +80,12 @@ export function criRuntime(socket: string, dial?: Dial): PodRuntime {
     socket,
     through,
     removes: true,
-    list: (signal) =>
+    list: (signal, namespace = systemNamespace) =>
       connected(async (call) => {
         const containers = parseContainers(
-          await call("ListContainers", listRequest("containers", systemNamespace)),
+          await call("ListContainers", listRequest("containers", namespace)),
         );
-        const sandboxes = parseSandboxes(
-          await call("ListPodSandbox", listRequest("sandboxes", systemNamespace)),
-        );
+        const sandboxes = parseSandboxes(await call("ListPodSandbox", listRequest("sandboxes", namespace)));
         return { containers: await withStatus(containers, call), sandboxes };
       }, signal),
     stop: (ids, graceSeconds, signal) =>

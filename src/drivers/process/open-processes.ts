@@ -11,6 +11,7 @@ import { runOn } from "./commands.ts";
 import type { ConsumerDriver } from "./consumer-driver.ts";
 import { restoreManifest } from "./manifest-bounce.ts";
 import { type OwnFlag, plainProcess, type ProcessGround } from "./plain-process.ts";
+import { podContainer } from "./pod-container.ts";
 import type { RuntimeName } from "./pod-runtime.ts";
 import { findPodRuntimes, possibleSockets, type RuntimeSockets } from "./pod-runtimes.ts";
 import { openRuntimeChoice, type RuntimeChoice } from "./runtime-choice.ts";
@@ -32,6 +33,8 @@ export interface Consumer {
   readonly container?: string;
   /** The pod's name (metadata.name plus the node name), such as `etcd-m1`. By default, any pod with the container matches. */
   readonly pod?: string;
+  /** The pod's namespace. If set, only `container` of `pod` is restarted. */
+  readonly namespace?: string;
   /** The systemd unit. Defaults to `NAME.service`. */
   readonly unit?: string;
   /** For a process outside pods, the flags that name this node's files. They distinguish it from another node's process. */
@@ -162,6 +165,16 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
 
   function pod(consumer: Consumer, manifest: string | null, { runtimes, find }: Ground): ConsumerDriver {
     const container = consumer.container ?? consumer.name;
+    const { namespace } = consumer;
+    if (namespace !== undefined && consumer.pod !== undefined)
+      return podContainer({
+        consumer: consumer.name,
+        namespace,
+        pod: consumer.pod,
+        container,
+        runtimes,
+        pollMs,
+      });
     return staticPod({
       consumer: consumer.name,
       container,

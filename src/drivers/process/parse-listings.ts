@@ -1,7 +1,7 @@
 // Parses the output of crictl, docker, nerdctl and ctr into pod listings. Ignores unknown fields; invalid JSON is
 // `command-failed`.
 import { AppError } from "../../core/model/errors.ts";
-import { isSandbox, podLabels, podOf, type Labels, type PodListing } from "./pod-runtime.ts";
+import { isSandbox, podLabels, podOf, sandboxPodOf, type Labels, type PodListing } from "./pod-runtime.ts";
 import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
 
 /** Parses `crictl ps -a -o json` and `crictl pods -o json`, which print CRI messages in protobuf's JSON format. */
@@ -20,7 +20,7 @@ export function parseCrictl(ps: string, pods: string): PodListing {
     };
   });
   const sandboxes = objects(parseJson("crictl pods", pods)["items"]).map((item) => ({
-    ...podOf(labelsOf(item["labels"])),
+    ...sandboxPodOf(labelsOf(item["labels"])),
     id: textOf(item["id"]),
     isReady: item["state"] === "SANDBOX_READY",
     source: labelsOf(item["annotations"])[podLabels.source] ?? null,
@@ -50,7 +50,7 @@ export function parseInspect(output: string): PodListing {
       pid: isRunning(state) ? pidOf(state["Pid"]) : null,
     })),
     sandboxes: sandboxes.map(({ item, state, labels }) => ({
-      ...podOf(labels),
+      ...sandboxPodOf(labels),
       id: textOf(item["Id"]),
       isReady: isRunning(state),
       // dockershim keeps annotations as labels with a prefix
@@ -81,7 +81,7 @@ export function parseCtr(infos: readonly string[], tasks: string): PodListing {
       };
     }),
     sandboxes: sandboxes.map((item) => ({
-      ...podOf(labelsOf(item["Labels"])),
+      ...sandboxPodOf(labelsOf(item["Labels"])),
       id: textOf(item["ID"]),
       isReady: running.has(textOf(item["ID"])),
       source: null,

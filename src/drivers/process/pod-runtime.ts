@@ -30,6 +30,8 @@ export interface PodSandbox {
    * it.
    */
   readonly source: string | null;
+  /** Set for a pod of a DaemonSet or Deployment. */
+  readonly isRestartable?: true;
 }
 
 export interface PodListing {
@@ -38,7 +40,7 @@ export interface PodListing {
 }
 
 /**
- * A client for a container runtime. `list` is never cached, is complete for `kube-system`, and throws `AppError` if the runtime
+ * A client for a container runtime. `list` is never cached, is complete for one namespace, and throws `AppError` if the runtime
  * does not respond. The other methods accept IDs that no longer exist, try every ID, and may reject. The caller lists again to
  * determine the outcome.
  */
@@ -53,7 +55,8 @@ export interface PodRuntime {
    * only stop containers, and the kubelet removes them.
    */
   readonly removes: boolean;
-  list(signal?: AbortSignal): Promise<PodListing>;
+  /** Lists the pods of a namespace, by default `kube-system`. */
+  list(signal?: AbortSignal, namespace?: string): Promise<PodListing>;
   /** Stops containers with SIGTERM, followed by SIGKILL after `graceSeconds`. */
   stop(ids: readonly string[], graceSeconds: number, signal?: AbortSignal): Promise<void>;
   remove(ids: readonly string[], signal?: AbortSignal): Promise<void>;
@@ -86,6 +89,17 @@ export function podOf(labels: Labels): Pick<PodContainer, "namespace" | "pod" | 
 }
 
 /**
+ * Returns the pod of a sandbox, which also has the pod's own labels. Only DaemonSets and Deployments set these two. Their
+ * restartPolicy is always `Always`, whereas a Job or a bare pod may not come back, and a StatefulSet may need a quorum.
+ */
+export function sandboxPodOf(
+  labels: Labels,
+): Pick<PodSandbox, "namespace" | "pod" | "podUid" | "isRestartable"> {
+  const isRestartable = "pod-template-generation" in labels || "pod-template-hash" in labels;
+  return { ...podOf(labels), ...(isRestartable && { isRestartable }) };
+}
+
+/**
  * Checks whether the labels belong to a sandbox. docker and containerd list sandboxes as containers, but they are never
  * consumers.
  */
@@ -97,10 +111,9 @@ export function isSandbox(labels: Labels): boolean {
   );
 }
 
-/** Filters a listing to the kube-system namespace. */
-export function ofSystem(listing: PodListing): PodListing {
+export function ofNamespace(listing: PodListing, wanted: string): PodListing {
   return {
-    containers: listing.containers.filter(({ namespace }) => namespace === systemNamespace),
-    sandboxes: listing.sandboxes.filter(({ namespace }) => namespace === systemNamespace),
+    containers: listing.containers.filter(({ namespace }) => namespace === wanted),
+    sandboxes: listing.sandboxes.filter(({ namespace }) => namespace === wanted),
   };
 }

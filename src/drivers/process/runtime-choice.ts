@@ -12,13 +12,14 @@ export interface ChosenRuntime {
 export interface RuntimeChoice {
   /**
    * Returns a runtime and its listing. Keeps the previously chosen runtime while it responds; otherwise chooses the first whose
-   * listing satisfies `wanted`. Falls back to the first that lists any kube-system pod, then to the first that responds. Throws
+   * listing satisfies `wanted`. Falls back to the first that lists any pod of the namespace, then to the first that responds. Throws
    * `process-unknowable` if none responds.
    */
   choose(
     consumer: string,
     wanted: (listing: PodListing) => boolean,
     signal?: AbortSignal,
+    namespace?: string,
   ): Promise<ChosenRuntime>;
 }
 
@@ -30,12 +31,12 @@ export function openRuntimeChoice(
   let preferred: PodRuntime | null = null;
 
   return {
-    async choose(consumer, wanted, signal) {
+    async choose(consumer, wanted, signal, namespace) {
       const tried: ReasonOrText[] = [...absent];
       const answers: ChosenRuntime[] = [];
       const order = [...candidates].sort((a, b) => Number(b === preferred) - Number(a === preferred));
       for (const runtime of order) {
-        const answer = await ask(runtime, tried, signal);
+        const answer = await ask(runtime, tried, signal, namespace);
         if (answer === null) continue;
         // Keep this runtime even if it lists nothing during a restart. A less capable client could see the new container first.
         if (runtime === preferred) return answer;
@@ -56,9 +57,10 @@ async function ask(
   runtime: PodRuntime,
   tried: ReasonOrText[],
   signal: AbortSignal | undefined,
+  namespace: string | undefined,
 ): Promise<ChosenRuntime | null> {
   try {
-    return { runtime, listing: await runtime.list(signal) };
+    return { runtime, listing: await runtime.list(signal, namespace) };
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     signal?.throwIfAborted();

@@ -137,7 +137,7 @@ async function marksOf(
   ];
 }
 
-function instanceOf({ id, state, startedAt, image, pid }: PodContainer): ProcessInstance {
+export function instanceOf({ id, state, startedAt, image, pid }: PodContainer): ProcessInstance {
   return { id, state, startedAt, image, pid };
 }
 
@@ -203,11 +203,14 @@ async function stopPods(target: StopPods): Promise<void> {
 }
 
 /** Stops the containers and throws if any is still running, because removing it would send SIGKILL without SIGTERM. */
-async function stopContainers(target: StopPods, ids: readonly string[]): Promise<void> {
+export async function stopContainers(
+  target: Omit<StopPods, "listing" | "uids"> & { readonly namespace?: string },
+  ids: readonly string[],
+): Promise<void> {
   const { runtime, consumer, graceSeconds, pollMs, signal } = target;
   let left = ids;
   const isStopped = async (): Promise<boolean> => {
-    const { containers } = await runtime.list(signal);
+    const { containers } = await runtime.list(signal, target.namespace);
     const running = new Set(containers.filter(({ state }) => state === "running").map(({ id }) => id));
     left = ids.filter((id) => running.has(id));
     return left.length === 0;

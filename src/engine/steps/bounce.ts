@@ -8,6 +8,7 @@
 // because that successor was unhealthy.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { BounceStep } from "../../core/model/live-step.ts";
+import { noSuccessor } from "../derive-run.ts";
 import type { Live } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { supervisorOf } from "../process-errors.ts";
@@ -17,7 +18,7 @@ import { type AdminLogin, adminAccessFor, asAdmin } from "./admin-api.ts";
 import { type BackOffHelp, backOffHelp } from "./back-off.ts";
 import { withKubeletRelease } from "./blocked-kubelet.ts";
 import { isClient, isOneByOne } from "../../core/policy/consumers.ts";
-import { changeLife, runningOf, tellProcess } from "./change-life.ts";
+import { changeLife, isPodGone, runningOf, tellProcess } from "./change-life.ts";
 import { healthShortfall, type Shortfall, servedShortfall, untilSatisfied } from "./demands.ts";
 import { whileDrained } from "./drain.ts";
 import { notingStaticPods } from "./kubelet-restart.ts";
@@ -94,7 +95,7 @@ function wavesOf(steps: readonly BounceStep[]): readonly (readonly BounceStep[])
   return waves;
 }
 
-/** Restarts one process. Returns false if it reloaded the new certificate without a restart. */
+/** Restarts one process. Returns false if it reloaded the new certificate without a restart, or its pod is gone. */
 async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean> {
   const { journal, ports } = context;
   const live = liveOf(context, step);
@@ -108,6 +109,10 @@ async function bounceOne(context: RunContext, step: BounceStep): Promise<boolean
       return false;
     }
     checkSignal(context);
+  }
+  if (!isBegun(context, step) && (await isPodGone(live, step))) {
+    await journal.append({ type: "effect", step: step.id, sha256: noSuccessor });
+    return false;
   }
   const help = withKubeletRelease(context, { live, step }, backOffHelp(context, live, step));
   const restart = (): Promise<ProcessInstance> => replace(context, live, { step, help });

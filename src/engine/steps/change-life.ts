@@ -172,6 +172,11 @@ async function untilReturned(
   }
 }
 
+/** Checks whether the pod that a step names was deleted after planning. No container of that pod will start again. */
+export async function isPodGone({ processes }: Live, { consumer, pod }: BounceStep): Promise<boolean> {
+  return pod?.namespace !== undefined && (await processes.look(consumer)).instances.length === 0;
+}
+
 /** Returns a running instance whose id is not in `before`. */
 export function runningOf(
   instances: readonly ProcessInstance[],

@@ -12,7 +12,7 @@ import { guardQuorum } from "../quorum-guard.ts";
 import { checkSignal, liveOf, nodeOf, type RunContext, viewOf } from "../run-context.ts";
 import { touchedNodes } from "../touched-nodes.ts";
 import { backOffHelp } from "./back-off.ts";
-import { changeLife, letGo, tellProcess } from "./change-life.ts";
+import { changeLife, isPodGone, letGo, tellProcess } from "./change-life.ts";
 import { servedShortfall, type Shortfall, untilSatisfied } from "./demands.ts";
 import type { PreparedUndo } from "./step-handler.ts";
 
@@ -132,6 +132,10 @@ async function rebounce(context: RunContext, step: BounceStep): Promise<void> {
   await live.processes.restore();
   await journal.append({ type: "undo-intent", step: step.id });
   await ports.failpoints.hit("rollback.before-rebounce");
+  if (await isPodGone(live, step)) {
+    await journal.append({ type: "undone", step: step.id, sha256: noSuccessor });
+    return;
+  }
   const { instances } = await live.processes.look(step.consumer);
   const { original = null } = viewOf(context).steps.get(step.id) ?? {};
   const survivor = instances.find(({ id, state }) => state === "running" && original?.includes(id) === true);

@@ -74,8 +74,12 @@ export function nothingChanged(): Action {
   return note("nothing-changed");
 }
 
-export function allowLink(target: string): Action {
-  return note("repeat-if-intended", { option: `${flags.allowLinksTo} ${shellQuote(target)}` });
+export function linkOptions(targets: readonly string[]): string {
+  return [...new Set(targets)].map((target) => `${flags.allowLinksTo} ${shellQuote(target)}`).join(" ");
+}
+
+export function allowLink(...targets: readonly string[]): Action {
+  return note("repeat-if-intended", { option: linkOptions(targets) });
 }
 
 /** Returns the two steps of a renewal with an external CA. `names` is empty for all certificates that are due. */

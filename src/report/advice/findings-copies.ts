@@ -7,7 +7,7 @@ import { searchCommand } from "./commands/search-manifest.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, note, renew, run, shell, when } from "./action.ts";
-import { inspectFile, ownerProcedure, parentDirectory, quoteAll } from "./common.ts";
+import { inspectFile, ownerProcedure, parentDirectory, quoteAll, linkOptions } from "./common.ts";
 import { renewDue } from "./findings-files.ts";
 import { adviseExternalCa } from "./obstacles.ts";
 import type { FindingAdvisers } from "./subject.ts";
@@ -90,7 +90,7 @@ export const copyAdvisers = {
   "mode-too-open": ({ params }) => [restrictMode(params.atMost, [params.path])],
   "owner-unexpected": ({ params }) => changeOwner([params]),
   "link-leaves-tree": ({ params, target, tool }) => [
-    run("renew-through-link", tool(`renew ${target} ${flags.allowLinksTo} ${shellQuote(params.target)}`)),
+    run("renew-through-link", tool(`renew ${target} ${linkOptions(params.targets ?? [params.target])}`)),
   ],
   "left-over-temporary": ({ params, tool }) => removeLeftovers([params.path], tool),
   "name-not-utf8": ({ params }) => [

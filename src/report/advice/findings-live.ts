@@ -70,16 +70,23 @@ export const liveAdvisers = {
     params.hasFailed ? startFailedUnit(params.unit ?? params.consumer) : explainLogs(tool, node),
   ],
   "process-unseen": () => [note("name-runtime", { option: flags.runtime })],
-  "process-holds-old": ({ params, tool }) => [
-    ...when(params.reloads, awaitReload(params.consumer, tool)),
-    ...when(params.isNewer, note("newer-in-memory")),
-    ...restart(params.consumer, tool),
-    ...(params.container ? [shell("stop-container", stopCommand(params.container))] : []),
-    ...when(
-      !params.isContainer,
-      restartByHand(`systemctl restart ${shellQuote(params.unit ?? params.consumer)}`),
-    ),
-  ],
+  "process-holds-old": ({ params, tool }) =>
+    params.isManual
+      ? [
+          params.container
+            ? shell("stop-pod-container", stopCommand(params.container))
+            : shell("restart-unit", `systemctl restart ${shellQuote(params.unit ?? params.consumer)}`),
+        ]
+      : [
+          ...when(params.reloads, awaitReload(params.consumer, tool)),
+          ...when(params.isNewer, note("newer-in-memory")),
+          ...restart(params.consumer, tool),
+          ...(params.container ? [shell("stop-container", stopCommand(params.container))] : []),
+          ...when(
+            !params.isContainer,
+            restartByHand(`systemctl restart ${shellQuote(params.unit ?? params.consumer)}`),
+          ),
+        ],
   "etcd-unwell": ({ params, node, tool }) => [
     ...when(isEtcdFull(params), freeEtcdSpace(makeRoom(params.client), params.client)),
     readLog({ ...params, consumer: "etcd" }, tool),

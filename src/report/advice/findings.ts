@@ -115,11 +115,10 @@ function withoutRefusedRenewals(
 ): readonly Action[] {
   if (!actions.some(({ isRenewal }) => isRenewal)) return actions;
   if (findings.some(isRenewable)) return actions;
+  const refused = findings.flatMap(({ refusals = [] }) => refusals);
   const instead = [
     ...findings.flatMap(({ unwritten }) => (unwritten === undefined ? [] : adviseObstacle(unwritten, tool))),
-    ...mergedRefusals(findings.flatMap(({ refusals = [] }) => refusals)).flatMap((refusal) =>
-      adviseRefusal(refusal, tool),
-    ),
+    ...mergedRefusals(refused).flatMap((refusal) => adviseRefusal(refusal, tool, refused)),
   ];
   return [...actions.filter(({ isRenewal }) => isRenewal !== true), ...instead];
 }

@@ -88,7 +88,7 @@ function adviseByCode(step: NextStep, scope: Scope): readonly Action[] {
     case "resolve-refusals":
       return distinctActions([
         note("renewal-refused", { renewal: renewalArguments(step.renewal) }),
-        ...mergedRefusals(step.refusals).flatMap((refusal) => adviseRefusal(refusal, tool)),
+        ...mergedRefusals(step.refusals).flatMap((refusal) => adviseRefusal(refusal, tool, step.refusals)),
       ]);
     case "resolve-finding":
       return adviseFinding(step.finding, scope);

@@ -52,8 +52,13 @@ const notAtAddress: ReadonlySet<RefusalCode> = new Set([
 ]);
 
 /** Returns the advice for one refusal, which may list several certificates that are refused for the same reason. */
-export function adviseRefusal(refusal: Refusal, tool: Tool): readonly Action[] {
-  const advise = (one: Refusal): readonly Action[] => callForRefusal(refusalAdvisers, one, tool);
+export function adviseRefusal(refusal: Refusal, tool: Tool, all: readonly Refusal[] = []): readonly Action[] {
+  // A command is accepted only if it allows the links of all refusals at once.
+  const links = all.flatMap((one) => (one.code === "link-leaves-tree" ? one.target : []));
+  const advise = (one: Refusal): readonly Action[] =>
+    one.code === "link-leaves-tree" && links.length > 0
+      ? [allowLink(...links)]
+      : callForRefusal(refusalAdvisers, one, tool);
   return notAtAddress.has(refusal.code)
     ? locate(advise(refusal), placeOfNode(null))
     : atAddress(refusal, tool, advise);

@@ -45,10 +45,20 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
   function open(runtime?: "cri" | "ctr"): NodeProcesses {
     return openProcesses({
       host: localHost({ name: "m1" }),
-      consumers: ["etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"].map((name) => ({
-        name,
-        manifest: join(containerd.folder, "manifests", `${name}.yaml`),
-      })),
+      consumers: [
+        ...["etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"].map((name) => ({
+          name,
+          manifest: join(containerd.folder, "manifests", `${name}.yaml`),
+        })),
+        ...["cri", "ctr", "job"].map((pod) => ({
+          name: `mon/${pod}/c`,
+          manifest: null,
+          isFromApi: true as const,
+          namespace: "mon",
+          pod,
+          container: "c",
+        })),
+      ],
       runtimeEndpoint: `unix://${containerd.socket}`,
       workFolder: join(containerd.folder, "work"),
       // Never use the machine's own containerd.
@@ -149,6 +159,34 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     symlinkSync(containerd.socket, join(root, "run/containerd/containerd.sock"));
     await typeAdvice("notice pod-restart-needed: ctr", () => on(root, "renew", "--yes"));
     await expect.poll(running).toEqual(others);
+  });
+
+  it.each(["cri", "ctr"] as const)(
+    "stops one container of a DaemonSet in another namespace through %s",
+    async (pod) => {
+      const running = () =>
+        containerd
+          .ctr("tasks", "ls")
+          .match(/^\S+(?= .*RUNNING)/gm)!
+          .toSorted();
+      const wish = { container: "c", pod, namespace: "mon", source: "api" } as const;
+      const { container, sandbox } = await containerd.makePod({
+        ...wish,
+        labels: { "pod-template-generation": "1" },
+      });
+      await containerd.makePod({ ...wish, container: "sidecar", sandbox });
+      await containerd.makePod({ ...wish, namespace: "default", uid: `other-${pod}` });
+      const others = running().filter((id) => id !== container);
+      expect(await open(pod).startability(`mon/${pod}/c`)).toEqual({ state: "can" });
+      expect(await open(pod).stop(`mon/${pod}/c`, { graceSeconds: 5 })).toEqual([container]);
+      await expect.poll(running).toEqual(others);
+    },
+  );
+
+  it("leaves the restart of a Job's container to the operator", async () => {
+    const labels = { "job-name": "job" };
+    await containerd.makePod({ container: "c", pod: "job", namespace: "mon", source: "api", labels });
+    expect(await open("cri").startability("mon/job/c")).toEqual({ state: "manual" });
   });
 
   it("accepts the advised commands without crictl", async () => {

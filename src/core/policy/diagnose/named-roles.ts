@@ -2,7 +2,7 @@
 import type { ConcernedCertificate } from "../../model/diagnosis.ts";
 import type { NamedFile, NamingProcess } from "../../model/processes.ts";
 import type { Facts } from "../facts.ts";
-import { kubeletServerName, kubeletVerification } from "../kubelet-serving.ts";
+import { isWithheldOnExpiry, kubeletServerName, kubeletVerification } from "../kubelet-serving.ts";
 import { roleOfSlot } from "./slot-roles.ts";
 
 /** Maps a component, file role and purpose to the name of the equivalent kubeadm slot. */
@@ -46,6 +46,7 @@ export function rolesOf(facts: Facts, certificates: readonly ConcernedCertificat
     const named = inventory.nodes.flatMap(({ processes = [] }) =>
       processes.flatMap((one) => rolesIn(one, path)),
     );
+    if (stored !== undefined && isWithheldOnExpiry(stored.slot)) return [kubeletServerName];
     const verification = kubeletVerification(inventory);
     if ([name, ...named].includes(kubeletServerName))
       return [verification === "verified" ? kubeletServerName : `${kubeletServerName}-${verification}`];

@@ -25,13 +25,20 @@ export function heldOld(
 ): readonly AnyFinding[] {
   const { consumer, manifest } = component;
   const decision = restarts.find((each) => each.consumer === consumer);
-  if (decision?.action !== "bounce") return [];
+  const startedAt = live.processes.get(consumer)?.startedAt ?? null;
+  const isContainer = manifest !== null || component.isFromApi === true;
+  if (decision?.action !== "bounce") {
+    const what = decision?.reasons.find((reason) => reason.code === "manual-restart")?.newer;
+    if (what === undefined) return [];
+    const params = { consumer, startedAt, what, isContainer, ...supervised(live, consumer) };
+    return [
+      report("process-holds-old", "critical", { ...params, because: "started-before", isManual: true }),
+    ];
+  }
   const held = tellingMost.flatMap((code) => decision.reasons.filter((reason) => reason.code === code));
   const [reason] = held;
   const because = tellingMost.find((code) => code === reason?.code);
   if (reason === undefined || because === undefined) return [];
-  const startedAt = live.processes.get(consumer)?.startedAt ?? null;
-  const isContainer = manifest !== null;
   const startability = live.processes.get(consumer)?.startability;
   const isNewer =
     reason.code === "serves-other" && presentsNewer(facts, live, { component, id: reason.endpoint });

@@ -37,8 +37,11 @@ function processProof({ live, restarts }: RunningState, { consumer, reads, isOth
   if (seen?.state === "running" && seen.ailment === null) {
     const { startedAt } = seen;
     const old = restarts.flatMap((decision) =>
-      decision.consumer === consumer && decision.action === "bounce"
-        ? decision.reasons.flatMap((reason) => (reason.code === "started-before" ? [reason.slot] : []))
+      decision.consumer === consumer
+        ? decision.reasons.flatMap((reason) => {
+            if (reason.code === "manual-restart") return reason.newer ?? [];
+            return reason.code === "started-before" ? [reason.slot] : [];
+          })
         : [],
     );
     return { ...proof, outcome: "proved", evidence: { code: "runs", startedAt, through, reads, old } };

@@ -202,6 +202,7 @@ export const findingActions = {
   "name-runtime": (p: Texts<"option">) => `name the container runtime with ${p.option}; run as root`,
   "newer-in-memory":
     "it keeps the renewed certificate until it is restarted; if the file was restored by mistake, put the newer one back first",
+  "restart-unit": "restart the unit when its workloads can be interrupted",
   "stop-container": "or stop its container by hand; the kubelet starts it again",
   "query-readiness": "query the API server's readiness with the same identity",
   "describe-node": "see the conditions of the node",

@@ -30,7 +30,7 @@ type Codes =
 export const findingsTime = {
   "clock-ahead": ({ params }) => clockAheadEn(params),
   "certificate-expired": ({ params, at }) =>
-    `certificate expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; ${params.kubeletVerification ? kubeletServing.effects[params.kubeletVerification] : "peers refuse it"}`,
+    `certificate expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; ${params.kubeletVerification ? kubeletServing.effects[params.isWithheld ? "withheld" : params.kubeletVerification] : "peers refuse it"}`,
   "certificate-expiring": ({ params, at }) =>
     `certificate ends on ${formatDate(params.notAfter)}, in ${spanEn(params.notAfter - at)}; the threshold is ${spanEn(params.withinMs)}`,
   "certificate-not-yet-valid": ({ params, at }) =>

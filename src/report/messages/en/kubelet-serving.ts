@@ -4,6 +4,8 @@ import { formatDate } from "../../time.ts";
 export const kubeletServing = {
   effects: {
     verified: "the API server verifies kubelets, so kubectl logs and exec fail for this node",
+    withheld:
+      'the kubelet does not serve an expired certificate that it requested, so kubectl logs and exec fail for this node with "tls: internal error"',
     unverified: "the API server does not verify kubelets, so this does not affect kubectl logs and exec",
     unknown: "this affects kubectl logs and exec only if the API server has --kubelet-certificate-authority",
   },

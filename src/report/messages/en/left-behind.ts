@@ -5,11 +5,20 @@ import type { MessagesOf } from "../types.ts";
 export const leftBehind: MessagesOf<
   Extract<
     Notice,
-    { readonly code: "hard-links-left" | "pod-restart-needed" | "readers-unknown" | "unit-failed" }
+    {
+      readonly code:
+        | "hard-links-left"
+        | "hard-links-split"
+        | "pod-restart-needed"
+        | "readers-unknown"
+        | "unit-failed";
+    }
   >
 > = {
   "hard-links-left": (n) =>
     `${n.path} on ${n.node} has ${n.others === 1 ? "another hard link, which keeps" : `${n.others} other hard links, which keep`} the old content. Copy the renewed file over each name that is in use`,
+  "hard-links-split": (n) =>
+    `the renewal turns the hard links ${n.paths.join(", ")} on ${n.node} into separate files. Each is renewed, and a later change to one does not affect the others`,
   "pod-restart-needed": (n) =>
     `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart it`,
   "unit-failed": (n) => `${n.unit} on ${n.node} has failed, and the run does not start it`,

@@ -38,6 +38,7 @@ const keepRunning: MessagesOf<KeepRunningReason> = {
   "data-in-container": () =>
     "no volume was found for its data, so a restart would delete it; it reads a renewed certificate at the next handshake",
   "cannot-load": (r) => `it cannot start until ${r.slot} is repaired`,
+  "manual-restart": () => "it cannot be restarted safely by a run, so you have to restart it",
   "not-running": () => "it is not running, and reads its files when it starts",
   "scaled-to-zero": () => "its workload is scaled to 0; it reads what is new when it is started",
   "not-here": (r) => `it could not be looked at${r.through === "" ? "" : ` (${r.through})`}`,

@@ -7,7 +7,7 @@ import { kubeletServing } from "./kubelet-serving.ts";
 export const findingsTime: typeof english = {
   "clock-ahead": ({ params }) => clockAheadZh(params),
   "certificate-expired": ({ params, at }) =>
-    `证书已于 ${date(params.notAfter)} 过期（${spanZh(at - params.notAfter)}前），${params.kubeletVerification ? kubeletServing.effects[params.kubeletVerification] : "对端会拒绝它"}`,
+    `证书已于 ${date(params.notAfter)} 过期（${spanZh(at - params.notAfter)}前），${params.kubeletVerification ? kubeletServing.effects[params.isWithheld ? "withheld" : params.kubeletVerification] : "对端会拒绝它"}`,
   "certificate-expiring": ({ params, at }) =>
     `证书将于 ${date(params.notAfter)} 过期，还剩 ${spanZh(params.notAfter - at)}（阈值 ${spanZh(params.withinMs)}）`,
   "certificate-not-yet-valid": ({ params, at }) =>

@@ -5,6 +5,8 @@ import type { kubeletServing as english } from "../en/kubelet-serving.ts";
 export const kubeletServing: typeof english = {
   effects: {
     verified: "apiserver 会校验 kubelet 的证书，因此对该节点的 kubectl logs、exec 会失败",
+    withheld:
+      "kubelet 不会使用它申请的已过期证书，因此对该节点的 kubectl logs、exec 会失败并报 tls: internal error",
     unverified: "apiserver 不校验 kubelet 的证书，因此不影响 kubectl logs、exec",
     unknown: "仅当 apiserver 设置了 --kubelet-certificate-authority 时，才会影响 kubectl logs、exec",
   },

@@ -39,6 +39,7 @@ export const live: typeof english = {
     "data-in-container": () =>
       "未找到其数据所在的存储卷，重启会导致数据丢失；它会在下次握手时读取续期后的证书",
     "cannot-load": (r) => `修复 ${r.slot} 之前它无法启动`,
+    "manual-restart": () => "无法安全地自动重启，需要手动重启",
     "not-running": () => "它未在运行，启动时会读取其文件",
     "scaled-to-zero": () => "其工作负载的副本数为 0，启动时会读取新证书",
     "not-here": (r) => `无法查看${r.through === "" ? "" : `（${r.through}）`}`,

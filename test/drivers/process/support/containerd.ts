@@ -19,6 +19,8 @@ export interface PodWish {
   readonly uid?: string;
   readonly attempt?: number;
   readonly source?: "file" | "api";
+  /** The pod's own labels. */
+  readonly labels?: Readonly<Record<string, string>>;
   /** A shell command line. */
   readonly line?: string;
   /** Adds the container to an existing sandbox. */
@@ -124,7 +126,7 @@ async function makePod(socket: string, folder: string, wish: PodWish): Promise<M
       ]),
     ],
     [3, "bytes", join(folder, "pod-logs")],
-    ...map(6, podLabels),
+    ...map(6, { ...wish.labels, ...podLabels }),
     ...map(7, { "kubernetes.io/config.source": wish.source ?? "file" }),
     [8, "bytes", encodeMessage([[2, "bytes", encodeMessage([[1, "bytes", host]])]])],
   ]);
