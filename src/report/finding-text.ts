@@ -56,12 +56,20 @@ export function renderFindingGroups(
     const own = findings.filter((finding) => finding.severity === severity);
     const codes = [...new Set(own.map(({ code }) => code))];
     return codes.toSorted(unreadFirst).flatMap((code) => {
-      const ofCode = own.filter((finding) => finding.code === code);
-      return [ofCode.filter(isRenewable), ofCode.filter((one) => !isRenewable(one))].flatMap((group) =>
-        groupsOf(group, context, lang),
-      );
+      const all = own.filter((finding) => finding.code === code);
+      const ofCode = all.filter((finding) => !hasOwnEffect(finding));
+      return [
+        ofCode.filter(isRenewable),
+        ofCode.filter((one) => !isRenewable(one)),
+        ...all.filter(hasOwnEffect).map((one) => [one]),
+      ].flatMap((group) => groupsOf(group, context, lang));
     });
   });
+}
+
+/** Checks whether a finding states an effect that the sentence of a group would omit. */
+function hasOwnEffect({ code, params }: AnyFinding): boolean {
+  return code === "certificate-expired" && params.isWithheld === true;
 }
 
 /** Sorts unreadable files first, because they can hide other problems. */

@@ -235,6 +235,8 @@ describe("an expired serving certificate that something else renews", () => {
       'logs and exec fail for this node with "tls: internal error"',
     );
     await expectLeftOut(root, { reason: "kubelet-request-overdue", refusal: "kubelet-managed" });
+    const later = new Date(Date.now() + 400 * day).toISOString();
+    expect((await on(root, "check", "--at", later)).out).toContain('"tls: internal error"');
   });
 
   it("is left to the other CA that signed it", async () => {

@@ -74,7 +74,7 @@ export const liveAdvisers = {
     params.isManual
       ? [
           params.container
-            ? shell("stop-pod-container", stopCommand(params.container))
+            ? shell("stop-unmanaged-container", stopCommand(params.container))
             : shell("restart-unit", `systemctl restart ${shellQuote(params.unit ?? params.consumer)}`),
         ]
       : [

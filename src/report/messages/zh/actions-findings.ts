@@ -167,6 +167,7 @@ export const findingActions: typeof english = {
   "name-runtime": (p) => `请用 ${p.option} 指定容器运行时，并以 root 身份执行`,
   "newer-in-memory": "重启之前它仍使用续期后的证书；如果文件是误恢复的，请先换回较新的文件",
   "restart-unit": "在其工作负载可以中断时重启该单元",
+  "stop-unmanaged-container": "重启该 Pod；若其 restartPolicy 不是 Never 或 OnFailure，也可以只停止该容器",
   "stop-container": "或手动停止其容器；kubelet 会重新启动它",
   "query-readiness": "用同一身份查询 apiserver 的就绪状态",
   "describe-node": "查看该节点的状况",
