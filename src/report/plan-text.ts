@@ -143,7 +143,7 @@ export function reasonsText(decision: Decision, text: Messages["plan"]): string 
 
 /** Escapes a decision and returns its reasons as one line in the given language. */
 export function renderReasons(decision: Decision, lang: Language): string {
-  return reasonsText(withoutStores(shownData(decision, lang)), messagesFor(lang).plan);
+  return reasonsText(shownData(decision, lang), messagesFor(lang).plan);
 }
 
 /** Formats SANs as `dns:lb.example, ip:192.0.2.10`. */
