@@ -203,7 +203,8 @@ export const findingActions = {
   "newer-in-memory":
     "it keeps the renewed certificate until it is restarted; if the file was restored by mistake, put the newer one back first",
   "restart-unit": "restart the unit when its workloads can be interrupted",
-  "stop-unmanaged-container": "restart the pod, or stop the container unless the pod has restartPolicy Never or OnFailure",
+  "stop-unmanaged-container":
+    "restart the pod, or stop the container unless the pod has restartPolicy Never or OnFailure",
   "stop-container": "or stop its container by hand; the kubelet starts it again",
   "query-readiness": "query the API server's readiness with the same identity",
   "describe-node": "see the conditions of the node",
