@@ -21,7 +21,8 @@ import { builtCli, runCli, spawnCli } from "../support/cli.ts";
 import { pki } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
-import { stagedSession, storedPair } from "../support/staged-node.ts";
+import { nodeSession } from "../support/sessions.ts";
+import { storedPair } from "../support/staged-node.ts";
 import { localShell, typeAdvice } from "../support/type-advice.ts";
 
 const dir = join(mkdtempSync(join(tmpdir(), "oc-")), "l");
@@ -159,7 +160,10 @@ describe.sequential(
 
     it("are found by `copies` without a kubeconfig option", async () => {
       const request = { names: ["etcd-healthcheck-client"], at: Date.now(), cluster: null };
-      const { holdings, apiSkipped } = await findCopies(stagedSession(root), request);
+      const { holdings, apiSkipped } = await findCopies(
+        nodeSession(root, { live: { runtime: null } }),
+        request,
+      );
       expect(apiSkipped).toBeUndefined();
       expect(holdings.map(({ where }) => where)).toContain("secrets/default/named/data.tls.key");
     });
