@@ -9,14 +9,14 @@ import { etcdConfiguration } from "../src/core/kubeconfig/etcd-settings.ts";
 import { parseKubeconfig } from "../src/core/kubeconfig/kubeconfig.ts";
 import { parseKubeletConfig, parseKubeletFlags } from "../src/core/kubeconfig/kubelet-config.ts";
 import { parseManifest } from "../src/core/kubeconfig/manifest.ts";
-import { readFlags, splitWords, unwrapShell } from "../src/core/kubeconfig/words.ts";
+import { readFlags, splitWords, unwrapShell } from "../src/core/kubeconfig/command-line.ts";
 import { isAppError } from "../src/core/model/errors.ts";
 import { parseCertificate } from "../src/core/pki/certificate.ts";
 import { createRequest, parseRequest } from "../src/core/pki/csr.ts";
 import { subjectAltNames } from "../src/core/pki/extensions.ts";
 import { asPrivateKey } from "../src/core/pki/keys.ts";
 import { parsePem } from "../src/core/pki/pem.ts";
-import { readPublicHalf } from "../src/core/pki/public-half.ts";
+import { derivePublicKey } from "../src/core/pki/derive-public-key.ts";
 import { parsePlan } from "../src/core/plan/parse-plan.ts";
 import { parseCollectedText } from "../src/core/policy/collected-text.ts";
 import { parseCluster } from "../src/app/session/cluster-files.ts";
@@ -79,7 +79,7 @@ const parsers: readonly (readonly [string, readonly Uint8Array[], (bytes: Uint8A
   [
     "keys",
     [file("etc/kubernetes/pki/apiserver.key"), file("etc/kubernetes/pki/ca.key")],
-    (bytes) => readPublicHalf(bytes),
+    (bytes) => derivePublicKey(bytes),
   ],
   ["kubeconfigs", [file("etc/kubernetes/admin.conf")], parseKubeconfig],
   ["manifests", [file("etc/kubernetes/manifests/kube-apiserver.yaml")], parseManifest],

@@ -24,7 +24,7 @@ export interface Address {
 const views: readonly View[] = ["clusters", "plans", "runs", "history"];
 const ranges: readonly Range[] = [90, 365, 3650];
 
-export const start: Address = {
+export const defaultAddress: Address = {
   view: "clusters",
   id: null,
   find: "",
@@ -37,7 +37,7 @@ export const start: Address = {
 };
 
 /** Parses the navigation state from a URL. Invalid values are ignored. */
-export function addressOf(url: URL): Address {
+export function parseNavigationUrl(url: URL): Address {
   const [name, id] = url.pathname.split("/").filter((part) => part !== "");
   const words = url.searchParams;
   const lang = words.get("lang");
@@ -46,9 +46,9 @@ export function addressOf(url: URL): Address {
     view: views.find((view) => view === name) ?? "clusters",
     id: id === undefined ? null : decoded(id),
     find: words.get("find") ?? "",
-    range: ranges.find((range) => String(range) === words.get("range")) ?? start.range,
+    range: ranges.find((range) => String(range) === words.get("range")) ?? defaultAddress.range,
     order: words.get("order") === "name" ? "name" : "urgency",
-    ends: ends !== null && daysOf(ends) !== null ? ends : null,
+    ends: ends !== null && parseDateRange(ends) !== null ? ends : null,
     open: words.get("open"),
     cluster: words.get("cluster"),
     lang: lang === "en" || lang === "zh" ? lang : null,
@@ -63,13 +63,13 @@ function decoded(part: string): string {
   }
 }
 
-export function hrefOf(address: Address): string {
+export function formatHref(address: Address): string {
   const { view, id } = address;
   const path = id === null ? (view === "clusters" ? "/" : `/${view}`) : `/${view}/${encodeURIComponent(id)}`;
   const words = new URLSearchParams();
   if (address.find !== "") words.set("find", address.find);
-  if (address.range !== start.range) words.set("range", String(address.range));
-  if (address.order !== start.order) words.set("order", address.order);
+  if (address.range !== defaultAddress.range) words.set("range", String(address.range));
+  if (address.order !== defaultAddress.order) words.set("order", address.order);
   for (const name of ["ends", "open", "cluster", "lang"] as const) {
     const value = address[name];
     if (value !== null) words.set(name, value);
@@ -79,7 +79,7 @@ export function hrefOf(address: Address): string {
 }
 
 /** Splits an `ends` filter into its two dates, such as `2027-02-01`. Returns null if it is malformed. */
-export function daysOf(ends: string): readonly [from: string, to: string] | null {
+export function parseDateRange(ends: string): readonly [from: string, to: string] | null {
   const [, from, to] = /^(\d{4}-\d\d-\d\d)\.\.(\d{4}-\d\d-\d\d)$/.exec(ends) ?? [];
   return from === undefined || to === undefined ? null : [from, to];
 }

@@ -1,6 +1,6 @@
 // The HTTP client for the API of the daemon that serves the dashboard.
 import type { Problem, Session } from "../src/daemon/views.ts";
-import { Refused } from "./documents.ts";
+import { DaemonResponseError } from "./documents.ts";
 
 export interface Api {
   readonly get: (path: string) => Promise<unknown>;
@@ -19,7 +19,7 @@ export function createApi(session: () => Session | null, onLoggedOut: () => void
     const text = await response.text();
     if (response.ok) return text === "" ? null : (JSON.parse(text) as unknown);
     if (response.status === 401 && path !== "session") onLoggedOut();
-    throw new Refused(response.status, problemIn(text, response.status));
+    throw new DaemonResponseError(response.status, problemIn(text, response.status));
   };
   return {
     get: (path) => request(path, { headers: { accept: "application/json" } }),

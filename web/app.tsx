@@ -2,16 +2,16 @@
 import type { JSX } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useMemo, useReducer, useRef, useState } from "preact/hooks";
 import type { Problem, Session } from "../src/daemon/views.ts";
-import { type Address, addressOf, hrefOf, type Language } from "./address.ts";
+import { type Address, parseNavigationUrl, formatHref, type Language } from "./address.ts";
 import { createApi } from "./api.ts";
-import { datesFor } from "./dates.ts";
-import { createDocuments, Refused } from "./documents.ts";
-import { keep, kept } from "./kept.ts";
+import { createDateFormats } from "./dates.ts";
+import { createDocuments, DaemonResponseError } from "./documents.ts";
+import { savePreference, readPreference } from "./preferences.ts";
 import { followKeys, type KeyActions } from "./keyboard.ts";
 import { followChanges } from "./live.ts";
-import { elsewhere, type Page, PageContext, type Width } from "./page.ts";
+import { addressWith, type Page, PageContext, type Width } from "./page.ts";
 import { Footer } from "./parts/footer.tsx";
-import { Lost } from "./parts/lost.tsx";
+import { ConnectionBanner } from "./parts/connection-banner.tsx";
 import { TopBar } from "./parts/top-bar.tsx";
 import { useTheme } from "./parts/use-theme.ts";
 import { Cluster } from "./views/cluster.tsx";
@@ -27,15 +27,15 @@ import { en } from "./words/en.ts";
 import { zh } from "./words/zh.ts";
 
 /** The current session. It is undefined until the daemon has responded, and null if a login is required. */
-type Known = Session | null | undefined;
+type SessionState = Session | null | undefined;
 
 export function App(): JSX.Element {
   const [address, go] = useAddress();
   const lang = languageOf(address);
   const words = lang === "zh" ? zh : en;
-  const [session, setSession] = useState<Known>(undefined);
+  const [session, setSession] = useState<SessionState>(undefined);
   const [problem, setProblem] = useState<Problem | null>(null);
-  const current = useRef<Known>(undefined);
+  const current = useRef<SessionState>(undefined);
   current.current = session;
   const api = useMemo(
     () =>
@@ -51,8 +51,8 @@ export function App(): JSX.Element {
       setSession((await api.get("session")) as Session);
       setProblem(null);
     } catch (error) {
-      if (error instanceof Refused && error.status === 401) setSession(null);
-      else setProblem(error instanceof Refused ? error.problem : { error: "", hint: "" });
+      if (error instanceof DaemonResponseError && error.status === 401) setSession(null);
+      else setProblem(error instanceof DaemonResponseError ? error.problem : { error: "", hint: "" });
     }
   }, [api]);
   useEffect(() => void greet(), [greet]);
@@ -88,7 +88,7 @@ export function App(): JSX.Element {
 }
 
 function languageOf({ lang }: Address): Language {
-  const wanted = lang ?? kept("lang") ?? navigator.language;
+  const wanted = lang ?? readPreference("lang") ?? navigator.language;
   return wanted.startsWith("zh") ? "zh" : "en";
 }
 
@@ -100,7 +100,7 @@ type InsideProps = Pick<Page, "address" | "go" | "lang" | "words" | "session" | 
 function Inside({ theme, onLogOut, ...given }: InsideProps): JSX.Element {
   const { address, go, lang, words, session, api } = given;
   const documents = useMemo(() => createDocuments(api.get), [api]);
-  const dates = useMemo(() => datesFor(lang, session.zone), [lang, session.zone]);
+  const dates = useMemo(() => createDateFormats(lang, session.zone), [lang, session.zone]);
   const width = useWidth();
   const [said, say] = useState("");
   const [hasKeys, setHasKeys] = useState(false);
@@ -110,8 +110,8 @@ function Inside({ theme, onLogOut, ...given }: InsideProps): JSX.Element {
   );
   useEffect(() => followChanges(documents), [documents]);
   useKeys({
-    onView: (view) => go(elsewhere(page, { view })),
-    onAll: () => go(elsewhere(page, {})),
+    onView: (view) => go(addressWith(page, { view })),
+    onAll: () => go(addressWith(page, {})),
     onKeys: () => setHasKeys(true),
   });
   useArrival(address);
@@ -122,7 +122,7 @@ function Inside({ theme, onLogOut, ...given }: InsideProps): JSX.Element {
       </a>
       <TopBar isDark={theme.isDark} onTheme={theme.turn} onKeys={() => setHasKeys(true)} />
       <main id="main" tabIndex={-1}>
-        <Lost />
+        <ConnectionBanner />
         <Shown address={address} />
       </main>
       <Footer onLogOut={onLogOut} />
@@ -181,17 +181,17 @@ function useWidth(): Width {
 
 /** Returns the navigation state and a function that changes it. Links change it too, without reloading the page. */
 function useAddress(): readonly [Address, Page["go"]] {
-  const [address, setAddress] = useState(() => addressOf(new URL(location.href)));
+  const [address, setAddress] = useState(() => parseNavigationUrl(new URL(location.href)));
   const go = useCallback<Page["go"]>((next, how = "push") => {
-    if (next.lang !== null) keep("lang", next.lang);
+    if (next.lang !== null) savePreference("lang", next.lang);
     const before = location.pathname;
-    if (how === "push") history.pushState(null, "", hrefOf(next));
-    else history.replaceState(null, "", hrefOf(next));
+    if (how === "push") history.pushState(null, "", formatHref(next));
+    else history.replaceState(null, "", formatHref(next));
     setAddress(next);
     if (how === "push" && location.pathname !== before) scrollTo(0, 0);
   }, []);
   useEffect(() => {
-    const onPop = (): void => setAddress(addressOf(new URL(location.href)));
+    const onPop = (): void => setAddress(parseNavigationUrl(new URL(location.href)));
     const onClick = (event: MouseEvent): void => {
       const isPlain =
         event.button === 0 && !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);
@@ -200,7 +200,7 @@ function useAddress(): readonly [Address, Page["go"]] {
       if (!isPlain || event.defaultPrevented || href === null || href === undefined || !href.startsWith("/"))
         return;
       event.preventDefault();
-      go(addressOf(new URL(href, location.origin)));
+      go(parseNavigationUrl(new URL(href, location.origin)));
     };
     addEventListener("popstate", onPop);
     document.addEventListener("click", onClick);

@@ -3,7 +3,7 @@ import type { Language } from "./address.ts";
 
 const dayLong = 86_400_000;
 
-export interface Dates {
+export interface DateFormats {
   /** Formats as "Dec 30", with the year if the date is more than 300 days from today. */
   readonly day: (at: number) => string;
   /** Formats as "03:08". */
@@ -21,7 +21,7 @@ export interface Dates {
   readonly parts: (at: number) => readonly [year: number, month: number, day: number];
 }
 
-export function datesFor(lang: Language, zone: string): Dates {
+export function createDateFormats(lang: Language, zone: string): DateFormats {
   const locale = lang === "zh" ? "zh-CN" : "en-US";
   const format = (options: Intl.DateTimeFormatOptions): ((at: number) => string) => {
     const formatter = new Intl.DateTimeFormat(locale, { timeZone: zone, ...options });

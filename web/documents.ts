@@ -7,7 +7,7 @@ export interface Loaded<T> {
 }
 
 /** An error response from the daemon, with its status and reason. */
-export class Refused extends Error {
+export class DaemonResponseError extends Error {
   override readonly name = "Refused";
   readonly status: number;
   readonly problem: Problem;
@@ -83,16 +83,16 @@ export function createDocuments(ask: (path: string) => Promise<unknown>): Docume
     let rest = restMs;
     const before = entry.loaded;
     try {
-      entry.loaded = { value: sameOr(before.value, await ask(path)), problem: null };
+      entry.loaded = { value: reuseUnchanged(before.value, await ask(path)), problem: null };
       count(0);
     } catch (error) {
-      if (error instanceof Refused) {
+      if (error instanceof DaemonResponseError) {
         // Drop a document that no longer exists. After any other error, keep showing the last value.
         const isGone = error.status === 404;
         entry.loaded = { value: isGone ? null : before.value, problem: error.problem };
         count(0);
       } else count(failures + 1);
-      const isFinal = error instanceof Refused && error.status < 429;
+      const isFinal = error instanceof DaemonResponseError && error.status < 429;
       entry.isStale = !isFinal;
       if (!isFinal) rest = retryMs;
     }
@@ -141,12 +141,12 @@ export function createDocuments(ask: (path: string) => Promise<unknown>): Docume
 /**
  * Returns `fresh` with each unchanged part replaced by the same object from `old`, so that only changed parts are rendered again.
  */
-export function sameOr(old: unknown, fresh: unknown): unknown {
+export function reuseUnchanged(old: unknown, fresh: unknown): unknown {
   if (Object.is(old, fresh) || !isObject(old) || !isObject(fresh)) return fresh;
   if (Array.isArray(old) !== Array.isArray(fresh)) return fresh;
   let isSame = Object.keys(old).length === Object.keys(fresh).length;
   for (const [name, value] of Object.entries(fresh)) {
-    const merged = sameOr(old[name], value);
+    const merged = reuseUnchanged(old[name], value);
     fresh[name] = merged;
     if (!Object.is(merged, old[name])) isSame = false;
   }

@@ -2,9 +2,9 @@
 import { createContext } from "preact";
 import { useContext, useEffect, useReducer, useRef } from "preact/hooks";
 import type { Session } from "../src/daemon/views.ts";
-import { type Address, hrefOf, type Language, start } from "./address.ts";
+import { type Address, formatHref, type Language, defaultAddress } from "./address.ts";
 import type { Api } from "./api.ts";
-import type { Dates } from "./dates.ts";
+import type { DateFormats } from "./dates.ts";
 import type { Documents, Loaded } from "./documents.ts";
 import type { Words } from "./words/en.ts";
 
@@ -15,7 +15,7 @@ export interface Page {
   readonly address: Address;
   readonly lang: Language;
   readonly words: Words;
-  readonly dates: Dates;
+  readonly dates: DateFormats;
   readonly width: Width;
   readonly session: Session;
   readonly api: Api;
@@ -35,13 +35,13 @@ export function usePage(): Page {
 }
 
 /** Returns the address of another view, keeping the current range, order and language. */
-export function elsewhere({ address }: Page, change: Partial<Address>): Address {
+export function addressWith({ address }: Page, change: Partial<Address>): Address {
   const { range, order, lang } = address;
-  return { ...start, range, order, lang, ...change };
+  return { ...defaultAddress, range, order, lang, ...change };
 }
 
 export function linkTo(page: Page, change: Partial<Address>): string {
-  return hrefOf(elsewhere(page, change));
+  return formatHref(addressWith(page, change));
 }
 
 const nothing: Loaded<never> = { value: null, problem: null };

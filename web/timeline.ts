@@ -1,7 +1,7 @@
 // The layout of the timeline. Positions are percentages of its width, so that resizing needs no rendering.
 import type { ClusterRow, Mark } from "../src/daemon/views.ts";
 import type { Range } from "./address.ts";
-import type { Dates } from "./dates.ts";
+import type { DateFormats } from "./dates.ts";
 
 export const dayMs = 86_400_000;
 /** The position of today. Expired certificates are drawn to its left. */
@@ -13,7 +13,7 @@ export interface Scale {
   readonly range: Range;
 }
 
-export function placeOf(at: number, { now, range }: Scale): number {
+export function timelinePosition(at: number, { now, range }: Scale): number {
   const days = (at - now) / dayMs;
   const place = todayAt + (days / range) * (lastAt - todayAt);
   if (days < 0) return Math.max(1, Math.min(place, todayAt - 1.6));
@@ -21,7 +21,7 @@ export function placeOf(at: number, { now, range }: Scale): number {
 }
 
 /** Returns the times of the grid lines: the start of each month, half month (90-day range) or year (10-year range). */
-export function ticksOf({ now, range }: Scale, dates: Dates): readonly number[] {
+export function computeTicks({ now, range }: Scale, dates: DateFormats): readonly number[] {
   const [year, month] = dates.parts(now);
   const all =
     range === 3650
@@ -48,33 +48,35 @@ export interface Column {
 const twoNames = 9.5;
 
 /** Returns the header columns, one for each tick. Narrow columns are merged, and a slim layout shows a year as quarters. */
-export function columnsOf(
+export function computeColumns(
   rows: readonly ClusterRow[],
-  { scale, dates, isSlim }: { readonly scale: Scale; readonly dates: Dates; readonly isSlim: boolean },
+  { scale, dates, isSlim }: { readonly scale: Scale; readonly dates: DateFormats; readonly isSlim: boolean },
 ): readonly Column[] {
   const { now, range } = scale;
   const name = range === 3650 ? dates.year : range === 90 ? dates.day : dates.month;
   // Include the whole last day, so that the count matches the result of the date filter.
   const [year, month, day] = dates.parts(now + range * dayMs);
   const end = dates.startOf(year, month, day + 1);
-  const ticks = ticksOf(scale, dates);
+  const ticks = computeTicks(scale, dates);
   const begins: { at: number; last: number }[] = [{ at: now, last: now }];
   for (const at of ticks) {
     const before = begins.at(-1);
     if (before === undefined) continue;
     const isInQuarter = isSlim && range === 365 && dates.parts(at)[1] % 3 !== 0;
-    const isNarrow = placeOf(at, scale) - placeOf(before.at, scale) < 6 || placeOf(at, scale) > 94;
+    const isNarrow =
+      timelinePosition(at, scale) - timelinePosition(before.at, scale) < 6 ||
+      timelinePosition(at, scale) > 94;
     if (isNarrow || isInQuarter) before.last = at;
     else begins.push({ at, last: at });
   }
   return begins.map(({ at, last }, index) => {
     const to = begins[index + 1]?.at ?? end;
     const isJoined = name(at) !== name(last);
-    const x = placeOf(at, scale);
+    const x = timelinePosition(at, scale);
     const first = isJoined ? name(at).replace(/月$/, "") : "";
     const isTight = index === 0 && !isSlim;
     const label = isJoined ? `${isTight ? "" : first}–${name(last)}` : name(at);
-    const prefix = isTight && placeOf(to, scale) - x > twoNames ? first : "";
+    const prefix = isTight && timelinePosition(to, scale) - x > twoNames ? first : "";
     return { from: at, to, x, label, prefix, count: countBetween(rows, at, to) };
   });
 }
@@ -86,18 +88,18 @@ export function countBetween(rows: readonly ClusterRow[], from: number, to: numb
   return count;
 }
 
-export type Ink = "down" | "due" | "live" | "old" | "self" | "";
+export type MarkerColor = "down" | "due" | "live" | "old" | "self" | "";
 
 export interface Point {
   readonly x: number;
   readonly mark: Mark;
-  readonly ink: Ink;
+  readonly ink: MarkerColor;
   /** The position of the automatic renewal, or null if none is drawn, as when the renewal needs approval. */
   readonly bar: number | null;
 }
 
 /** A group of points that are too close for separate date labels, and share one. */
-export interface Cluster {
+export interface PointGroup {
   readonly points: readonly Point[];
   readonly from: number;
   readonly to: number;
@@ -108,19 +110,19 @@ const labelRoom = 13;
 /** Points closer than this are merged into one marker. */
 const shapeRoom = 2.2;
 
-export function pointsOf(row: ClusterRow, scale: Scale): readonly Cluster[] {
+export function groupTimelinePoints(row: ClusterRow, scale: Scale): readonly PointGroup[] {
   const { now, range } = scale;
   const shown = row.marks.filter(({ at }) => at <= now + range * dayMs);
   const first = shown.find(({ renewsAt }) => renewsAt === null);
   const groups: Point[][] = [];
   for (const mark of shown) {
     const point: Point = {
-      x: placeOf(mark.at, scale),
+      x: timelinePosition(mark.at, scale),
       mark,
-      ink: inkOf(row, mark, { now, first }),
+      ink: chooseMarkerColor(row, mark, { now, first }),
       bar:
         mark.renewsAt !== null && mark.renewsAt > now && range !== 3650
-          ? placeOf(mark.renewsAt, scale)
+          ? timelinePosition(mark.renewsAt, scale)
           : null,
     };
     const group = groups.at(-1);
@@ -140,11 +142,11 @@ export function pointsOf(row: ClusterRow, scale: Scale): readonly Cluster[] {
 }
 
 /** Chooses a marker's color. Color means that action is needed, so certificates that expire long after the first have none. */
-function inkOf(
+function chooseMarkerColor(
   { standing }: ClusterRow,
   mark: Mark,
   { now, first }: { readonly now: number; readonly first: Mark | undefined },
-): Ink {
+): MarkerColor {
   if (standing === "unreachable") return "old";
   if (mark.at <= now) return "down";
   if (mark.renewsAt !== null) return "self";

@@ -1,7 +1,7 @@
 // Runs asynchronous actions with limited concurrency.
 
 /** The maximum number of nodes that are contacted concurrently. */
-export const nodesAtOnce = 32;
+export const maxConcurrentNodes = 32;
 
 /** Maps `items` with at most `limit` concurrent actions and keeps their order. Rejects with the first error. */
 export async function inParallel<T, R>(

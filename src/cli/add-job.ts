@@ -1,14 +1,14 @@
 // Defines the command `job`, which renews a hosted control plane from inside its cluster.
 import type { Command } from "commander";
 import { toolVersion } from "../app/version.ts";
-import type { Parts } from "./command-parts.ts";
+import type { CommandContext } from "./command-parts.ts";
 import type { JobOptions } from "./commands/job.ts";
 import { collect, defaultWithin } from "./options.ts";
 
 /** Once a day, at night. Most runs find nothing due. */
 const usualSchedule = "17 3 * * *";
 
-export function addJob(program: Command, { io, words, done }: Parts): void {
+export function addJob(program: Command, { io, words, done }: CommandContext): void {
   const { commands, options } = words;
   program
     .command("job")

@@ -1,6 +1,6 @@
 // Defines the `lab` commands.
 import type { Command } from "commander";
-import { type Parts, output } from "./command-parts.ts";
+import { type CommandContext, output } from "./command-parts.ts";
 import type {
   LabExpireOptions,
   LabOptions,
@@ -9,7 +9,7 @@ import type {
   LabUpOptions,
 } from "./commands/lab.ts";
 
-export function addLab(program: Command, { io, words, done }: Parts): void {
+export function addLab(program: Command, { io, words, done }: CommandContext): void {
   const load = () => import("./commands/lab.ts");
   const lab = program.command("lab").description(words.commands.lab);
   const command = (name: "up" | "expire" | "status" | "down"): Command =>

@@ -1,10 +1,10 @@
 // Defines the commands `resume`, `rollback` and `runs`.
 import { type Command, Option } from "commander";
-import { type Parts, liveCommand, output } from "./command-parts.ts";
+import { type CommandContext, liveCommand, output } from "./command-parts.ts";
 import type { PruneOptions, ResumeOptions, RunsOptions, RunsReportOptions } from "./commands/runs.ts";
 import { addClusterOption, addNodeOptions, addRunOptions } from "./options.ts";
 
-export function addRuns(program: Command, { io, words, done }: Parts): void {
+export function addRuns(program: Command, { io, words, done }: CommandContext): void {
   const load = () => import("./commands/runs.ts");
   addClusterOption(liveCommand(program, "resume", words), words)
     .argument("[run]", words.args.run)

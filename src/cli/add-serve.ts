@@ -1,9 +1,9 @@
 // Defines the command `serve`.
 import type { Command } from "commander";
-import type { Parts } from "./command-parts.ts";
+import type { CommandContext } from "./command-parts.ts";
 import type { ServeOptions } from "./commands/serve.ts";
 
-export function addServe(program: Command, { io, words, done }: Parts): void {
+export function addServe(program: Command, { io, words, done }: CommandContext): void {
   program
     .command("serve")
     .description(words.commands.serve)

@@ -1,9 +1,9 @@
 // The last lines of a run that renewed the cluster CA without a stage in the API. They name what still holds the old certificate.
 import type { Plan } from "../core/model/plan.ts";
 import { planCapabilities } from "../core/model/profile-ref.ts";
-import { runningTool } from "../report/advice/after-nodes.ts";
+import { runningTool } from "../report/advice/stage-commands.ts";
 import { afterCaRenewalEn, afterCaRenewalZh } from "../report/messages/old-ca.ts";
-import { formatInstant } from "../report/time.ts";
+import { formatTimestamp } from "../report/time.ts";
 import type { Io } from "./io.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
@@ -30,7 +30,7 @@ export function reportOldCaCopies(
     type: "follow-up",
     code: notice.code,
     authority,
-    notAfter: formatInstant(notAfter),
+    notAfter: formatTimestamp(notAfter),
     hasExpired,
     message,
     next: [{ node: null, command }],

@@ -6,7 +6,7 @@ import { shellQuote } from "../report/shell.ts";
 /**
  * Returns the name to use in advised commands, or null for the default. The launcher passes the typed name in PERENNIAL_CALLED.
  */
-export function ownName(environment: Readonly<Record<string, string | undefined>>): string | null {
+export function detectProgramName(environment: Readonly<Record<string, string | undefined>>): string | null {
   const called = environment["PERENNIAL_CALLED"] ?? "";
   const name = called.slice(called.lastIndexOf("/") + 1);
   if (name === "kubectl-perennial") return "kubectl perennial";

@@ -4,15 +4,15 @@ import type { cliMessages } from "../report/cli-messages.ts";
 import type { Io } from "./io.ts";
 import { addLiveOptions, addNodeOptions, addRenewOptions } from "./options.ts";
 
-export type Words = ReturnType<typeof cliMessages>;
+export type CommandMessages = ReturnType<typeof cliMessages>;
 
-export interface Parts {
+export interface CommandContext {
   readonly io: Io;
-  readonly words: Words;
+  readonly words: CommandMessages;
   readonly done: (code: Promise<number>) => Promise<void>;
 }
 
-export function output(words: Words, ...forms: readonly string[]): Option {
+export function output(words: CommandMessages, ...forms: readonly string[]): Option {
   const [first = "table"] = forms;
   return new Option(`-o, --output <${forms.join("|")}>`, words.options.output).choices(forms).default(first);
 }
@@ -21,17 +21,21 @@ export function output(words: Words, ...forms: readonly string[]): Option {
 export function liveCommand(
   program: Command,
   name: "verify" | "apply" | "resume" | "rollback",
-  words: Words,
+  words: CommandMessages,
 ): Command {
   const restarts = name === "verify" ? "only-looks" : "restarts";
   return addLiveOptions(addNodeOptions(described(program, name, words), words), words, restarts);
 }
 
 /** Defines a command that selects certificates for renewal, with the node, probe and renewal options. */
-export function renewCommand(program: Command, name: "plan" | "renew", words: Words): Command {
+export function renewCommand(program: Command, name: "plan" | "renew", words: CommandMessages): Command {
   return addLiveOptions(addRenewOptions(described(program, name, words), words), words);
 }
 
-function described(program: Command, name: keyof Words["commands"], words: Words): Command {
+function described(
+  program: Command,
+  name: keyof CommandMessages["commands"],
+  words: CommandMessages,
+): Command {
   return program.command(name).description(words.commands[name]);
 }

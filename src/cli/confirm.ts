@@ -9,7 +9,7 @@ import { shellQuote } from "../report/shell.ts";
 import { wrapText } from "../report/wrap.ts";
 import type { Io } from "./io.ts";
 
-export interface Asked {
+export interface ConfirmOptions {
   readonly isYes: boolean;
   readonly command: string;
   /** The command that previews the change. If absent, the preview has already been printed. */
@@ -24,13 +24,13 @@ export interface Asked {
 }
 
 /** Prompts the operator to confirm the time if the plan suspects that the clock is ahead. */
-export async function confirmClock(plan: Plan, how: Asked): Promise<void> {
+export async function confirmClock(plan: Plan, how: ConfirmOptions): Promise<void> {
   const doubt = plan.notices.find((notice) => notice.code === "clock-ahead");
   if (doubt) await confirm(cliMessages(how.io.lang).ask.clock(doubt.now), how);
 }
 
 /** Prompts the operator to confirm the names of certificates that were inferred instead of copied from an old certificate. */
-export async function confirmReconstructed(plan: Plan, how: Asked): Promise<void> {
+export async function confirmReconstructed(plan: Plan, how: ConfirmOptions): Promise<void> {
   const slots = plan.notices.flatMap((notice) => (notice.code === "reconstructed" ? notice.slots : []));
   if (slots.length === 0) return;
   const { comma, colon } = messagesFor(how.io.lang).check;
@@ -55,7 +55,7 @@ export async function confirmReconstructed(plan: Plan, how: Asked): Promise<void
  */
 export async function confirm(
   question: string,
-  { isYes, command, look = "", word = "yes", warning = [], isOneOfSeveral = false, io }: Asked,
+  { isYes, command, look = "", word = "yes", warning = [], isOneOfSeveral = false, io }: ConfirmOptions,
 ): Promise<void> {
   if (isYes) return;
   if (!io.isInteractive) {

@@ -10,7 +10,7 @@ export function parseDuration(text: string): number {
 }
 
 /** Parses `2027-11-22` (midnight UTC) or `2027-11-22T15:35:00Z` into ms since the epoch. @throws AppError `value-invalid` */
-export function parseInstant(text: string): number {
+export function parseTimestampOption(text: string): number {
   const [, day = "", time = ""] = /^(\d{4}-\d{2}-\d{2})(T.*)?$/.exec(text) ?? [];
   // Date.parse accepts February 30 as March 2.
   const isDay = !Number.isNaN(Date.parse(day)) && new Date(Date.parse(day)).toISOString().startsWith(day);

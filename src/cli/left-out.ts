@@ -3,14 +3,14 @@ import { encodeDecision } from "../core/model/encode-records.ts";
 import type { AppError } from "../core/model/errors.ts";
 import { hasReason } from "../core/model/reason.ts";
 import type { Plan } from "../core/model/plan.ts";
-import { type LeftOut, leftOutOf } from "../core/plan/left-out.ts";
+import { type SkippedCertificate, findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
 import { isForbidden } from "../core/policy/unreadable.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { renderError } from "../report/error-text.ts";
 import { flags } from "../report/flags.ts";
 import { safeText } from "../report/escape.ts";
 import { sudoCommand, toolCommand } from "../report/tool-command.ts";
-import { renewAuthorities } from "../report/advice/commands/authorities.ts";
+import { renewCasCommand } from "../report/advice/commands/ca-renewal.ts";
 import { actionLines } from "../report/action-text.ts";
 import { renewUntraced } from "../report/advice/obstacles.ts";
 import { renderReasons } from "../report/plan-text.ts";
@@ -21,7 +21,7 @@ import { type NodeOptions, nodeArguments } from "./options.ts";
 
 type Decided = Pick<Plan, "decisions" | "request" | "notices">;
 
-interface Told {
+interface LeftOutContext {
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Pick<Io, "lang" | "out" | "err">;
   /** True if the plan was saved earlier. Repeating the command then does not create a new plan. */
@@ -35,8 +35,8 @@ interface Told {
 }
 
 /** Prints the `left-out` line of `-o json`, before the run starts. */
-export function writeLeftOut(plan: Decided, { options, io }: Pick<Told, "options" | "io">): void {
-  const leftOut = leftOutOf(plan).map(({ decision }) => encodeDecision(decision));
+export function writeLeftOut(plan: Decided, { options, io }: Pick<LeftOutContext, "options" | "io">): void {
+  const leftOut = findSkippedCertificates(plan).map(({ decision }) => encodeDecision(decision));
   if (options.output !== "json" || leftOut.length === 0) return;
   io.out(`${JSON.stringify({ type: "left-out", slots: leftOut })}\n`);
 }
@@ -45,28 +45,28 @@ export function writeLeftOut(plan: Decided, { options, io }: Pick<Told, "options
  * Reports the due certificates and CAs that the plan left out, and returns the final exit code. A successful `code` becomes
  * `attention` if a certificate was left out or a CA has expired.
  */
-export function tellLeftOut(plan: Decided, code: number, told: Told): number {
+export function reportLeftOut(plan: Decided, code: number, told: LeftOutContext): number {
   const { options, io } = told;
   const due = plan.notices.find((notice) => notice.code === "authority-due");
-  const ended = tellCertificates(plan, code, told);
+  const ended = reportLeftOutCertificates(plan, code, told);
   if (due === undefined) return ended;
   const words = cliMessages(io.lang);
   const level = due.hasEnded ? "error" : "warning";
   io.err(`${level}: ${words.authorityDue(due.authorities.map(safeText), due.hasEnded)}\n`);
   io.err(
-    `hint: ${renewAuthorities(due.authorities, toolCommand(nodeArguments(options)), told.isCaShared === true || due.members !== undefined)}\n`,
+    `hint: ${renewCasCommand(due.authorities, toolCommand(nodeArguments(options)), told.isCaShared === true || due.members !== undefined)}\n`,
   );
   // If the operator named CAs to renew, another expired CA does not change the exit code.
   const isMissed = due.hasEnded && (plan.request.authorities ?? []).length === 0;
   return ended === exitCodes.ok && isMissed ? exitCodes.attention : ended;
 }
 
-function tellCertificates(
+function reportLeftOutCertificates(
   plan: Decided,
   code: number,
-  { options, io, isPlanSaved, advice = [], unwritable = [] }: Told,
+  { options, io, isPlanSaved, advice = [], unwritable = [] }: LeftOutContext,
 ): number {
-  const leftOut = leftOutOf(plan);
+  const leftOut = findSkippedCertificates(plan);
   if (leftOut.length === 0) return code;
   const words = cliMessages(io.lang);
   const again = nodeArguments(options);
@@ -116,21 +116,21 @@ function hasRenewedCa({ request }: Decided, code: number): boolean {
   return hasSucceeded && authorities.length + recreateAuthorities.length > 0;
 }
 
-function isUnwritable({ decision }: LeftOut): boolean {
+function isUnwritable({ decision }: SkippedCertificate): boolean {
   return decision.reasons.some(
     (reason) => reason.code === "not-usable" && hasReason(reason.reason, "its files cannot be replaced: {}"),
   );
 }
 
 /** Checks whether a certificate was left out for lack of read permission. These are reported together. */
-function isUnread({ decision }: LeftOut): boolean {
+function isUnread({ decision }: SkippedCertificate): boolean {
   return decision.reasons.some(
     (reason) => (reason.code === "unreadable" || reason.code === "not-usable") && isForbidden(reason.reason),
   );
 }
 
 /** Returns the missing CAs that `--recreate-authority` can restore or recreate. */
-function missingAuthorities(leftOut: readonly LeftOut[]): readonly string[] {
+function missingAuthorities(leftOut: readonly SkippedCertificate[]): readonly string[] {
   const names = leftOut.flatMap(({ decision }) =>
     decision.reasons.flatMap((reason) =>
       reason.code === "authority-missing" && reason.authority === "front-proxy-ca" ? [reason.authority] : [],

@@ -2,24 +2,24 @@
 import type { Argument, Command, Option } from "commander";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "../report/wrap.ts";
-import type { Words } from "./command-parts.ts";
+import type { CommandMessages } from "./command-parts.ts";
 import type { Io } from "./io.ts";
 
 /** Returns an option's description. It replaces commander's, which appends an English `(default: [])` and repeats the choices. */
-function optionText({ description, defaultValue, flags }: Option, words: Words): string {
+function optionText({ description, defaultValue, flags }: Option, words: CommandMessages): string {
   const value: unknown = defaultValue;
   if (typeof value !== "string" || value === "" || flags.startsWith("--root")) return description;
   return `${description}${words.byDefault(value)}`;
 }
 
 /** Returns an argument's description with its translated default. */
-function argumentText({ description, defaultValue }: Argument, words: Words): string {
+function argumentText({ description, defaultValue }: Argument, words: CommandMessages): string {
   const value: unknown = defaultValue;
   return typeof value === "string" ? `${description}${words.byDefault(value)}` : description;
 }
 
 /** Translates the help of a command and its subcommands, and makes commander throw errors instead of printing them. */
-export function localise(command: Command, words: Words, io: Io): void {
+export function localise(command: Command, words: CommandMessages, io: Io): void {
   const titles: Readonly<Record<string, string>> = {
     "Usage:": words.headings.usage,
     "Arguments:": words.headings.arguments,

@@ -1,27 +1,33 @@
 // The entry point of the command line. It prints every error as an `error:` line and `hint:` lines on stderr.
 import { encodeError } from "../core/model/encode-records.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
-import { formatError, reasonOf, errorLines, renderClosedError, renderError } from "../report/error-text.ts";
+import {
+  formatError,
+  describeUnexpectedError,
+  errorLines,
+  renderClosedError,
+  renderError,
+} from "../report/error-text.ts";
 import { type Language, chooseLanguage, isLanguage } from "../report/language.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
-import { ownWords } from "./habits.ts";
+import { translateKubeadmArgs } from "./kubeadm-syntax.ts";
 import type { Io } from "./io.ts";
 import { refuseUnusedFlags } from "./named-cluster.ts";
 import { nodeArgumentsIn } from "./options.ts";
 import { createProgram } from "./program.ts";
 import { terminal } from "./terminal.ts";
-import { commandTyped, explainUsage } from "./usage-errors.ts";
+import { findTypedCommand, explainUsage } from "./usage-errors.ts";
 
 /** Runs one command line; resolves to the exit code. */
 export async function main(typed: readonly string[], io: Io): Promise<number> {
-  const words = ownWords(typed);
+  const words = translateKubeadmArgs(typed);
   let exitCode: number = exitCodes.ok;
   let again: readonly string[] = [];
   const finish = (code: number): void => {
     exitCode = code;
   };
   const program = createProgram(io, finish, words[0]);
-  const { path } = commandTyped({ program, words });
+  const { path } = findTypedCommand({ program, words });
   // Record the options that select the node, so that the commands advised by an error can repeat them.
   program.hook("preAction", (_, command) => {
     // For `lab`, --runtime configures the lab and does not select a node.
@@ -40,13 +46,13 @@ export async function main(typed: readonly string[], io: Io): Promise<number> {
     // The lost output has already been reported.
     if (isAppError(explained, "output-lost")) return exitCode;
   }
-  return delivered(exitCode, io, { again, changes });
+  return checkOutputDelivered(exitCode, io, { again, changes });
 }
 
 /** Expands `-f FILE` for a hosted control plane. The code for that is loaded only if `-f` is given. */
 async function withoutApiFile(words: readonly string[]): Promise<readonly string[]> {
   if (!words.some((word) => /^(?:-f|--file)/.test(word))) return words;
-  return (await import("./api-files.ts")).withoutApiFile(words);
+  return (await import("./hosted-cluster-file.ts")).expandHostedClusterFile(words);
 }
 
 /** The commands that may change something. If their output is lost, the error reports whether they succeeded. */
@@ -65,14 +71,14 @@ const changing: Readonly<Record<string, "run" | "other">> = {
   "lab down": "other",
 };
 
-interface Spoken {
+interface ErrorContext {
   /** The arguments that select the node. */
   readonly again: readonly string[];
   readonly changes: "run" | "other" | "nothing";
 }
 
 /** Returns the final exit code. If stdout could not be written, it reports that and turns a success into a failure. */
-function delivered(exitCode: number, io: Io, { again, changes }: Spoken): number {
+function checkOutputDelivered(exitCode: number, io: Io, { again, changes }: ErrorContext): number {
   const cause = io.unwritten();
   if (cause === null) return exitCode;
   const isWell = exitCode === exitCodes.ok || exitCode === exitCodes.attention;
@@ -85,7 +91,7 @@ function delivered(exitCode: number, io: Io, { again, changes }: Spoken): number
 function explain(
   thrown: unknown,
   io: Io,
-  { again, changes, isOfEarlierRun }: Spoken & { readonly isOfEarlierRun: boolean },
+  { again, changes, isOfEarlierRun }: ErrorContext & { readonly isOfEarlierRun: boolean },
 ): number {
   const error = internalOf(interruptedBefore(thrown, io), changes === "nothing");
   // A started run returns a result instead of throwing. So no run is open here, except an earlier one or after an internal error.
@@ -101,7 +107,9 @@ function explain(
 }
 
 function internalOf(error: unknown, onlyReads: boolean): AppError {
-  return isAppError(error) ? error : new AppError("internal", { reason: reasonOf(error), onlyReads });
+  return isAppError(error)
+    ? error
+    : new AppError("internal", { reason: describeUnexpectedError(error), onlyReads });
 }
 
 /** Converts an abort into an `interrupted` error marked `isBefore`. A started run returns a result instead of throwing. */

@@ -3,7 +3,7 @@ import type { BatchSize, MinReady } from "../core/model/readiness.ts";
 import { AppError } from "../core/model/errors.ts";
 
 /** Parses `--min-ready`. Returns an empty object if it was not given. @throws AppError `value-invalid` */
-export function minReadyOf({ minReady }: { readonly minReady?: string }): {
+export function parseMinReadyOption({ minReady }: { readonly minReady?: string }): {
   readonly minReady?: MinReady | null;
 } {
   return minReady === undefined ? {} : { minReady: parseMinReady(minReady) };

@@ -6,28 +6,28 @@ import { AppError } from "../core/model/errors.ts";
 import type { Notice } from "../core/model/notice.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { hasWork } from "../core/plan/copies/stage-plan.ts";
-import { leftOutOf } from "../core/plan/left-out.ts";
+import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
 import { hasDueCertificates } from "../core/plan/copies/stage-plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
 import { type CliMessages, cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
-import { isOneOfSeveral } from "../report/plan-head.ts";
+import { coversOneOfSeveralMembers } from "../report/plan-summary.ts";
 import { renderRunbook } from "../report/plan-runbook.ts";
 import { type PlanTextOptions, renderPlan } from "../report/plan-text.ts";
 import { shellQuote } from "../report/shell.ts";
 import { commandLine } from "./command-line.ts";
 import { confirm, confirmClock, confirmReconstructed } from "./confirm.ts";
 import { exitCodes } from "./exit-codes.ts";
-import { ownWords } from "./habits.ts";
+import { translateKubeadmArgs } from "./kubeadm-syntax.ts";
 import type { Io } from "./io.ts";
 import { writeLeftOut } from "./left-out.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, type RenewOptions, nodeArguments } from "./options.ts";
-import { keptAt, type RunCommandOptions, reportRun, watched } from "./run-output.ts";
+import { runDirectories, type RunCommandOptions, reportRun, runWithProgress } from "./run-output.ts";
 import { withoutRun } from "../report/advice/stages.ts";
 import { reportStages } from "./stage-output.ts";
 import { writeOut } from "./write-out.ts";
-import type { KeysAhead } from "../app/plan/keys-ahead.ts";
+import type { KeyPregenerator } from "../app/plan/key-pregenerator.ts";
 import { programName } from "../report/program-name.ts";
 import type { NextStep } from "../core/model/next-step.ts";
 
@@ -43,7 +43,7 @@ export interface PlanOptions extends RenewOptions {
 /** The options that control how a plan is printed. */
 type ShownOptions = NodeOptions & Pick<PlanOptions, "out" | "runbook" | "detailedExitcode" | "output">;
 
-interface Told<T> {
+interface PlanOutputContext<T> {
   readonly options: T;
   readonly io: Io;
   readonly session: Session;
@@ -52,7 +52,7 @@ interface Told<T> {
 }
 
 /** Prints a plan, saves it if `--out` is given, and returns the exit code. @throws AppError `refused` if the plan has refusals */
-export function tellPlan(plan: Plan, told: Told<ShownOptions>): number {
+export function printPlan(plan: Plan, told: PlanOutputContext<ShownOptions>): number {
   const { options, io } = told;
   refuseText(plan, options.output);
   io.out(planAs(plan, told));
@@ -72,7 +72,7 @@ export function planExitCode(
   return detailedExitcode === true && isDue ? exitCodes.attention : exitCodes.ok;
 }
 
-function planAs(plan: Plan, told: Told<ShownOptions>): string {
+function planAs(plan: Plan, told: PlanOutputContext<ShownOptions>): string {
   const { options, io, session } = told;
   if (options.runbook === true)
     return renderRunbook(plan, {
@@ -85,14 +85,16 @@ function planAs(plan: Plan, told: Told<ShownOptions>): string {
   return planText(
     plan,
     told,
-    options.out === undefined ? { next: doneBy(io.words), ...(told.step && { step: told.step }) } : {},
+    options.out === undefined
+      ? { next: toRenewCommand(io.words), ...(told.step && { step: told.step }) }
+      : {},
   );
 }
 
 /** Converts the arguments of a `plan` or dry run into the command that performs it. */
-function doneBy(words: readonly string[]): string {
+function toRenewCommand(words: readonly string[]): string {
   const isOfPlan = /^--(?:dry-run|runbook|detailed-exitcode)(?:=|$)/;
-  const kept = ownWords(words)
+  const kept = translateKubeadmArgs(words)
     .filter((word) => !isOfPlan.test(word))
     .map((word) => (word === "plan" ? "renew" : word));
   return `${programName()} ${kept.map(shellQuote).join(" ")}`;
@@ -100,7 +102,7 @@ function doneBy(words: readonly string[]): string {
 
 function planText(
   plan: Plan,
-  { options, io, session }: Told<NodeOptions>,
+  { options, io, session }: PlanOutputContext<NodeOptions>,
   how: Pick<PlanTextOptions, "next" | "step" | "isAsked">,
 ): string {
   return renderPlan(plan, {
@@ -108,7 +110,7 @@ function planText(
     ...(io.width === null ? {} : { width: io.width }),
     lang: io.lang,
     color: io.hasColor,
-    ...keptAt(session),
+    ...runDirectories(session),
     again: nodeArguments(options),
   });
 }
@@ -132,13 +134,13 @@ function savePlan(
   );
 }
 
-type Applied = Told<RunCommandOptions & NodeOptions & { readonly output: string }> & {
+type Applied = PlanOutputContext<RunCommandOptions & NodeOptions & { readonly output: string }> & {
   readonly command: string;
   readonly printNext: PrintNext;
 };
 
 /** Prints the plan, prompts for confirmation if it has changes, applies it and reports the result. Returns the exit code. */
-export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhead): Promise<number> {
+export async function showAndApply(plan: Plan, applied: Applied, maker?: KeyPregenerator): Promise<number> {
   const { options, io, session, command, printNext } = applied;
   const words = cliMessages(io.lang);
   const isYes = options.yes === true;
@@ -152,18 +154,18 @@ export async function showAndApply(plan: Plan, applied: Applied, maker?: KeysAhe
   }
   // With -o json the plan is not printed, so advise `plan` as the preview. A saved plan can be read from its file.
   const look = options.output === "json" && command === "renew" ? { look: "plan" } : {};
-  const asked = { isYes, command, io, ...look, isOneOfSeveral: isOneOfSeveral(plan) };
+  const asked = { isYes, command, io, ...look, isOneOfSeveral: coversOneOfSeveralMembers(plan) };
   await confirmClock(plan, asked);
   await confirmReconstructed(plan, asked);
   await confirm(words.ask.apply, asked);
-  const result = await watched({ options, io, session }, (how) =>
+  const result = await runWithProgress({ options, io, session }, (how) =>
     applyPlan(session, plan, { ...how, maker }),
   );
-  return reportRun(result, { plan, options: atRoot(options, session), io, printNext });
+  return reportRun(result, { plan, options: withAbsoluteRoot(options, session), io, printNext });
 }
 
 /** Returns the options with an absolute `root`, so that advised commands work from any directory. */
-export function atRoot<T extends NodeOptions>(options: T, { cluster, places }: Session): T {
+export function withAbsoluteRoot<T extends NodeOptions>(options: T, { cluster, places }: Session): T {
   const [place] = places;
   return cluster === null && place ? { ...options, root: place.root } : options;
 }
@@ -172,7 +174,7 @@ function nothingWords(plan: Plan, words: CliMessages): string {
   const tells = (code: Notice["code"]): boolean => plan.notices.some((notice) => notice.code === code);
   if (tells("answer-awaited") || tells("answer-none")) return words.signedMissing;
   if (tells("answer-unmatched")) return words.signedNothing;
-  const missed = leftOutOf(plan).length;
+  const missed = findSkippedCertificates(plan).length;
   const hasEnded = plan.notices.some((notice) => notice.code === "authority-due" && notice.hasEnded);
   if (missed === 0 && hasEnded) return words.nothingUnderAuthority;
   if (missed === 0 && plan.preview?.some(hasDueCertificates) === true) return words.nothingButApi;

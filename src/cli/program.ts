@@ -4,13 +4,20 @@ import { toolVersion } from "../app/version.ts";
 import { AppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
-import { addDoing } from "./add-doing.ts";
+import { addRenewCommands } from "./add-renew-commands.ts";
 import { addJob } from "./add-job.ts";
 import { addLab } from "./add-lab.ts";
-import { addCollect, addDiagnose, addInit, addCopies, addLooking, addVerify } from "./add-looking.ts";
+import {
+  addCollect,
+  addDiagnose,
+  addInit,
+  addCopies,
+  addCheckAndInspect,
+  addVerify,
+} from "./add-read-commands.ts";
 import { addRuns } from "./add-runs.ts";
 import { addServe } from "./add-serve.ts";
-import { output, type Parts, type Words } from "./command-parts.ts";
+import { output, type CommandContext, type CommandMessages } from "./command-parts.ts";
 import type { Shell } from "./commands/completion.ts";
 import { editDistance } from "./edit-distance.ts";
 import type { Io } from "./io.ts";
@@ -28,13 +35,13 @@ import {
 type Finish = (exitCode: number) => void;
 
 const groups = [
-  { commands: ["check", "inspect"], add: addLooking },
+  { commands: ["check", "inspect"], add: addCheckAndInspect },
   { commands: ["verify"], add: addVerify },
   { commands: ["copies"], add: addCopies },
   { commands: ["diagnose"], add: addDiagnose },
   { commands: ["collect"], add: addCollect },
   { commands: ["init"], add: addInit },
-  { commands: ["plan", "renew", "apply"], add: addDoing },
+  { commands: ["plan", "renew", "apply"], add: addRenewCommands },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },
@@ -81,7 +88,7 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
 }
 
 /** Defines `--lang`. It rejects unsupported languages instead of silently falling back to English. */
-function languageOption({ options, usage }: Words): Option {
+function languageOption({ options, usage }: CommandMessages): Option {
   return new Option("--lang <en|zh>", options.lang).argParser((value) => {
     if (isLanguage(value)) return value;
     throw new AppError("usage", { reason: usage.notAllowed(value, "--lang", "en, zh") });
@@ -92,7 +99,7 @@ function languageOption({ options, usage }: Words): Option {
 function refuseMisplaced(
   command: string,
   options: Partial<NodeOptions> & PlanningOptions,
-  { usage }: Words,
+  { usage }: CommandMessages,
 ): void {
   const { file, root = "/", askPass, askBecomePass } = options;
   if (file !== undefined) {
@@ -105,7 +112,7 @@ function refuseMisplaced(
   if (misplaced !== null) throw new AppError("usage", { reason: usage.needsFile(misplaced) });
 }
 
-function unknownCommand(word: string, program: Command, { usage }: Words): AppError<"usage"> {
+function unknownCommand(word: string, program: Command, { usage }: CommandMessages): AppError<"usage"> {
   const known = program.commands.map((command) => command.name());
   const [nearest] = known
     .map((name) => ({ name, distance: editDistance(word, name) }))
@@ -117,7 +124,7 @@ function unknownCommand(word: string, program: Command, { usage }: Words): AppEr
   });
 }
 
-function addProfiles(program: Command, { io, words, done }: Parts): void {
+function addProfiles(program: Command, { io, words, done }: CommandContext): void {
   const load = () => import("./commands/profile.ts");
   const profile = program.command("profile").description(words.commands.profile);
   profile
@@ -136,7 +143,7 @@ function addProfiles(program: Command, { io, words, done }: Parts): void {
     .action(async (path: string) => done((await load()).runProfileLint(path, io)));
 }
 
-function addVersion(program: Command, { io, words, done }: Parts): void {
+function addVersion(program: Command, { io, words, done }: CommandContext): void {
   program
     .command("version")
     .description(words.commands.version)
@@ -152,7 +159,7 @@ function addVersion(program: Command, { io, words, done }: Parts): void {
 }
 
 /** Defines `completion` and `manual`. Both create a new program, because they need all commands to be registered. */
-function addCompletion(program: Command, { io, words, done }: Parts): void {
+function addCompletion(program: Command, { io, words, done }: CommandContext): void {
   const whole = (): Command => createProgram(io, () => {});
   program
     .command("completion")

@@ -17,7 +17,7 @@ import type { NodeOptions, RenewOptions } from "./options.ts";
 import { parseProcessCommands } from "./process-commands.ts";
 
 /** Loads the node that `--facts FILE` describes; `-` is stdin. @throws AppError `usage`, `input-unreadable`, `facts-damaged` */
-export async function factsNodeOf(
+export async function loadFactsNode(
   path: string,
   io: Io,
   { root, file }: Partial<NodeOptions>,
@@ -32,7 +32,7 @@ export async function factsNodeOf(
 }
 
 /** Returns how to find the node's processes, or null to use files only. With `--root`, processes are used only with `--probe`. */
-export function liveChoiceOf({ root, probe, runtime }: NodeOptions): LiveChoice | null {
+export function parseLiveChoice({ root, probe, runtime }: NodeOptions): LiveChoice | null {
   const known = runtimeNames.find((name) => name === runtime);
   if (runtime !== undefined && known === undefined)
     throw new AppError("value-invalid", {
@@ -43,7 +43,7 @@ export function liveChoiceOf({ root, probe, runtime }: NodeOptions): LiveChoice 
   return (probe ?? root === "/") ? { runtime: known ?? null } : null;
 }
 
-export function profileChoiceOf(options: NodeOptions): ProfileChoice {
+export function parseProfileChoice(options: NodeOptions): ProfileChoice {
   const params = options.set.map((pair) => {
     const at = pair.indexOf("=");
     if (at < 1) throw new AppError("value-invalid", { what: "--set", value: pair, expected: "NAME=VALUE" });
@@ -52,7 +52,7 @@ export function profileChoiceOf(options: NodeOptions): ProfileChoice {
   return { id: options.profile ?? null, params: Object.fromEntries(params) };
 }
 
-export function renewRequestOf(names: readonly string[], options: RenewOptions): RenewRequest {
+export function buildRenewRequest(names: readonly string[], options: RenewOptions): RenewRequest {
   // Accept kubeadm's `renew all` as `--all`.
   const isAll = options.all === true || names.includes("all");
   if (options.keepKey === true && options.keyAlgorithm !== undefined) {
@@ -84,7 +84,7 @@ export function renewRequestOf(names: readonly string[], options: RenewOptions):
 function processesOf(options: RenewOptions): Pick<RenewRequest, "processes"> {
   const { process: texts = [] } = options;
   if (texts.length === 0) return {};
-  if (liveChoiceOf(options) === null)
+  if (parseLiveChoice(options) === null)
     throw new AppError("usage", {
       reason: "--process needs the running node: no --no-probe, and --probe with --root",
     });
@@ -95,7 +95,7 @@ function processesOf(options: RenewOptions): Pick<RenewRequest, "processes"> {
  * Parses `--backup-to` and `--backup-recipient`. Returns null if neither is given.
  * @throws AppError `usage`, `recipient-invalid`, `archive-target`
  */
-export async function archiveOf({
+export async function parseArchiveOptions({
   backupTo,
   backupRecipient = [],
 }: RenewOptions): Promise<ArchiveChoice | null> {

@@ -5,7 +5,7 @@ import type { RunOptions, RunResult } from "../app/run/apply.ts";
 import type { Session } from "../app/session/session.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { Plan } from "../core/model/plan.ts";
-import { nodeDirectoryOf } from "../core/model/state-places.ts";
+import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { type AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { formatError, renderError, errorLines, renderClosedError } from "../report/error-text.ts";
@@ -13,7 +13,7 @@ import { createProgress, formatProgressLine } from "../report/events-text.ts";
 import { leftBehindLines } from "../report/left-behind-text.ts";
 import { manualObject } from "../report/manual-steps.ts";
 import { messagesFor } from "../report/messages.ts";
-import { replacesExpired } from "../report/plan-head.ts";
+import { replacesExpired } from "../report/plan-summary.ts";
 import { safeText } from "../report/escape.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { reportOldCaCopies } from "./after-ca-renewal.ts";
@@ -21,7 +21,7 @@ import { commandLine } from "./command-line.ts";
 import { parseWindow } from "./durations.ts";
 import { exitCodeOfError, exitCodeOfSignal, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
-import { openLiveLine } from "./live-line.ts";
+import { openStatusLine } from "./status-line.ts";
 import type { PrintNext } from "./next-step-last.ts";
 import { type NodeOptions, nodeArguments, nodeArgumentsIn } from "./options.ts";
 import { remainingManualSteps } from "../core/plan/manual.ts";
@@ -39,38 +39,38 @@ export interface RunCommandOptions {
   readonly acceptClock?: boolean;
 }
 
-export interface Watched {
+export interface RunOutputContext {
   readonly options: RunCommandOptions & { readonly output: string };
   readonly io: Io;
   readonly session: Session;
 }
 
 /** Returns the directories that messages name for a run: the local state directory and, for a cluster, the one on its nodes. */
-export function keptAt({ stateDirectory, cluster }: Session): {
+export function runDirectories({ stateDirectory, cluster }: Session): {
   readonly stateDirectory: string;
   readonly nodeDirectory?: string;
 } {
   return cluster === null
     ? { stateDirectory }
-    : { stateDirectory, nodeDirectory: nodeDirectoryOf(cluster.name) };
+    : { stateDirectory, nodeDirectory: clusterStateDirectory(cluster.name) };
 }
 
-const toldAsData = new WeakSet<AppError>();
+const printedAsJson = new WeakSet<AppError>();
 
 /** Runs `action`. With `-o json`, it also prints a thrown error as a JSON line, once, even if the run never started. */
-export async function failingAsData<T>(
+export async function withJsonErrors<T>(
   {
     options,
     io,
-  }: Pick<Watched, "io"> & { readonly options: Partial<NodeOptions> & { readonly output: string } },
+  }: Pick<RunOutputContext, "io"> & { readonly options: Partial<NodeOptions> & { readonly output: string } },
   action: () => Promise<T>,
 ): Promise<T> {
   try {
     return await action();
   } catch (error) {
     // The message on stderr omits details that only programs need, such as file hashes.
-    if (options.output === "json" && isAppError(error) && !toldAsData.has(error)) {
-      toldAsData.add(error);
+    if (options.output === "json" && isAppError(error) && !printedAsJson.has(error)) {
+      printedAsJson.add(error);
       const actions = wordActions(renderClosedError(error, "en", nodeArgumentsIn(options)).actions, "en");
       io.out(`${JSON.stringify({ type: "error", ...encodeError(error), actions })}\n`);
     }
@@ -82,25 +82,25 @@ export async function failingAsData<T>(
  * Runs `action` and prints its events: as text with a status line on a terminal, or with `-o json` as one object per line. The
  * first Ctrl-C is acknowledged immediately, although the run stops only at its next safe point.
  */
-export async function watched<T>(
-  { options, io, session }: Watched,
+export async function runWithProgress<T>(
+  { options, io, session }: RunOutputContext,
   action: (options: RunOptions) => Promise<T>,
 ): Promise<T> {
   const isData = options.output === "json";
-  const line = isData ? null : openLiveLine(io);
+  const line = isData ? null : openStatusLine(io);
   const print = (write: () => void): void => (line ? line.print(write) : write());
-  const progress = createProgress({ lang: io.lang, ...keptAt(session) });
+  const progress = createProgress({ lang: io.lang, ...runDirectories(session) });
   const stopping = (): void =>
     print(() => io.err(`hint: ${cliMessages(io.lang).stopping(String(io.signal.reason))}\n`));
   io.signal.addEventListener("abort", stopping, { once: true });
   const onEvent = (event: RunEvent): void => {
     if (isData) return io.out(`${JSON.stringify({ ...event, at: io.now() })}\n`);
-    const lines = progress.tell(event).map(formatProgressLine);
+    const lines = progress.linesFor(event).map(formatProgressLine);
     if (lines.length > 0) print(() => io.out(lines.map((text) => `${text}\n`).join("")));
     line?.tell(event);
   };
   try {
-    return await failingAsData({ options, io }, () =>
+    return await withJsonErrors({ options, io }, () =>
       action({
         ticket: options.ticket ?? null,
         reason: options.reason ?? null,
@@ -132,7 +132,8 @@ interface Reported {
 export function reportRun(result: RunResult, { plan, options, io, printNext }: Reported): number {
   const words = cliMessages(io.lang);
   const say = (line: string): void => (options.output === "json" ? undefined : io.out(`${line}\n`));
-  if (options.output === "json") io.out(`${JSON.stringify({ type: "result", ...asData(result) })}\n`);
+  if (options.output === "json")
+    io.out(`${JSON.stringify({ type: "result", ...runResultToJson(result) })}\n`);
   const again = nodeArguments(options);
   if (result.outcome === "succeeded") {
     const counts = { issued: result.issued.length, files: result.changed.length };
@@ -141,7 +142,10 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
     say(
       allSteps(plan).length === 0
         ? messagesFor(io.lang).stages.doneAlone(result.run)
-        : words.done(counts, result.run, { isLive: isProvedLive(plan), isCluster: plan.nodes !== undefined }),
+        : words.done(counts, result.run, {
+            isLive: isVerifiedLive(plan),
+            isCluster: plan.nodes !== undefined,
+          }),
     );
     const restart = plan.notices.find((notice) => notice.code === "restart-needed");
     if (restart) say(words.restart(restart.consumers.join(messagesFor(io.lang).check.comma)));
@@ -151,23 +155,23 @@ export function reportRun(result: RunResult, { plan, options, io, printNext }: R
       say(words.skipped(nodes, commandLine(["renew"], again)));
     }
     for (const line of leftBehindLines(plan, again, io.lang)) say(line);
-    tellManual(plan, { options, io, report: commandLine(["runs", "report", result.run], again) });
+    printManualSteps(plan, { options, io, report: commandLine(["runs", "report", result.run], again) });
     reportOldCaCopies(plan, options, io, printNext);
     return reportStages(result.stages, { options, io, printNext });
   }
   if (result.error) {
     const isOpen = result.outcome === "interrupted" || result.error.code === "interrupted";
     const told = isOpen
-      ? toldError(result.error, again, io)
+      ? formatRunError(result.error, again, io)
       : errorLines(renderClosedError(result.error, io.lang, again));
-    io.err(told + notTakenBack(result, again, io));
+    io.err(told + rollbackFailureHint(result, again, io));
   }
   for (const object of result.leftAlone) io.err(`hint: ${words.leftAlone(safeText(object))}\n`);
   return reportFailure(result, again, io);
 }
 
 /** Lists the copies that the run could not reach. They hold the old certificate until the operator updates them. */
-function tellManual(
+function printManualSteps(
   plan: Plan,
   { options, io, report }: Omit<Reported, "plan"> & { readonly report: string },
 ): void {
@@ -180,25 +184,33 @@ function tellManual(
 }
 
 /** Checks whether the plan verifies a certificate on a listener. Only then is a successful run reported as verified live. */
-function isProvedLive(plan: Plan): boolean {
+function isVerifiedLive(plan: Plan): boolean {
   return allSteps(plan).some((step) => step.kind === "prove-live" && step.demands.length > 0);
 }
 
 /** Formats the error of a run. An interruption gets no hints, because the run's closing lines already have them. */
-export function toldError(error: AppError, again: readonly string[], io: Io): string {
+export function formatRunError(error: AppError, again: readonly string[], io: Io): string {
   if (error.code !== "interrupted") return formatError(error, io.lang, again);
   return `error: ${renderError(error, io.lang, again).error}\n`;
 }
 
 /** Returns a hint with the error of the automatic rollback, if its failure is why the run is still open. */
-function notTakenBack({ error, notTakenBack: why }: RunResult, again: readonly string[], io: Io): string {
+function rollbackFailureHint(
+  { error, notTakenBack: why }: RunResult,
+  again: readonly string[],
+  io: Io,
+): string {
   // A `node-failed` error already lists its causes.
   if (error?.code === "node-failed" || why === undefined) return "";
   return `hint: ${cliMessages(io.lang).notTakenBack(renderError(why, io.lang, again).error)}\n`;
 }
 
 /** Errors whose own hints already explain that the run is open, and how to resume it or roll it back. */
-const saysItAll: ReadonlySet<string> = new Set(["node-failed", "workers-failed", "stage-api-lost"]);
+const errorsWithResumeHints: ReadonlySet<string> = new Set([
+  "node-failed",
+  "workers-failed",
+  "stage-api-lost",
+]);
 
 /** True if the error's own advice already explains how to continue and how to roll back. */
 function advisesResumeAndRollback({ error }: RunResult, again: readonly string[]): boolean {
@@ -208,11 +220,11 @@ function advisesResumeAndRollback({ error }: RunResult, again: readonly string[]
 }
 
 /** Checks whether another process has changed the run's files, in which case a retry would fail in the same way. */
-function isOvertaken(error: unknown): boolean {
+function isConcurrentChange(error: unknown): boolean {
   return (
     isAppError(error) &&
     (["store-conflict", "store-mismatch", "rollback-refused"].includes(error.code) ||
-      isOvertaken(error.cause))
+      isConcurrentChange(error.cause))
   );
 }
 
@@ -227,11 +239,11 @@ function reportFailure(result: RunResult, again: readonly string[], io: Io): num
       return signalCode(result) ?? (result.error ? exitCodeOfError(result.error.code) : exitCodes.failed);
     case "succeeded":
     case "interrupted":
-      if (isOvertaken(result.error) || isOvertaken(result.notTakenBack)) {
+      if (isConcurrentChange(result.error) || isConcurrentChange(result.notTakenBack)) {
         io.err(`hint: ${words.closeWith(toolCommand(again)(`runs close ${result.run}`))}\n`);
         return exitCodes.interrupted;
       }
-      if (result.error && saysItAll.has(result.error.code)) return exitCodes.interrupted;
+      if (result.error && errorsWithResumeHints.has(result.error.code)) return exitCodes.interrupted;
       io.err(`hint: ${words.failedInterrupted(result.run)}\n`);
       if (advisesResumeAndRollback(result, again)) return exitCodes.interrupted;
       io.err(`hint: ${words.resumeWith(commandLine(["resume"], again))}\n`);
@@ -247,7 +259,7 @@ function signalCode(result: RunResult): number | null {
   return exitCodeOfSignal(signal);
 }
 
-export function asData({
+export function runResultToJson({
   run,
   outcome,
   changed,

@@ -9,7 +9,7 @@ const limitBytes = 4096;
  * Reads a password line from stdin, byte by byte so that the input after it is not consumed.
  * @throws AppError `no-password` at the end of input, `input-unreadable`
  */
-export function nextLine(): string {
+export function readPasswordLine(): string {
   const bytes: number[] = [];
   const byte = Buffer.alloc(1);
   for (;;) {
@@ -21,11 +21,11 @@ export function nextLine(): string {
       throw new AppError("input-unreadable", { path: "-", reason: "the line is too long for a password" });
   }
   byte.fill(0);
-  return passwordIn(Buffer.from(bytes));
+  return decodePassword(Buffer.from(bytes));
 }
 
 /** Decodes a password line, removing a byte order mark and a carriage return. @throws AppError `input-unreadable` for UTF-16 */
-export function passwordIn(line: Buffer): string {
+export function decodePassword(line: Buffer): string {
   if (line.includes(0))
     throw new AppError("input-unreadable", { path: "-", reason: "it is UTF-16: save it as UTF-8" });
   return line.toString("utf8").replace(/^\uFEFF|\r$/g, "");

@@ -3,20 +3,25 @@ import { resolveParams } from "../core/profile/profile.ts";
 import type { ProfileChoice } from "../app/read/gather.ts";
 import { isProfilePath } from "../core/profile/is-profile-path.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../app/session/profile-registry.ts";
-import { argumentsOf, findClusterFiles, optionsOf, readClusterFile } from "../app/session/cluster-files.ts";
+import {
+  clusterFileArguments,
+  findClusterFiles,
+  clusterFileOptions,
+  readClusterFile,
+} from "../app/session/cluster-files.ts";
 import { closeSession, openCluster, openNode, type Passwords, type Session } from "../app/session/session.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import { type ClusterPart, clustersToJson, renderClusters } from "../report/clusters.ts";
 import { renderJson, renderYaml } from "../report/data-text.ts";
 import { toolVersion } from "../app/version.ts";
-import { clusterInApi } from "./api-files.ts";
+import { readHostedClusterFile } from "./hosted-cluster-file.ts";
 import { exitCodeOfError, exitCodes } from "./exit-codes.ts";
 import type { Io } from "./io.ts";
 import { compareWithFlags, refuseOverriddenFlags } from "./named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "./options.ts";
 import { askPasswords } from "./passwords.ts";
-import { liveChoiceOf, profileChoiceOf } from "./requests.ts";
+import { parseLiveChoice, parseProfileChoice } from "./requests.ts";
 
 /**
  * Opens the session, runs `action` and closes the session.
@@ -92,14 +97,14 @@ async function withSessionOf<T>(
     allowLinksTo: options.allowLinksTo ?? [],
     stateDirectory: options.stateDir ?? null,
   };
-  const given = profileChoiceOf(options);
+  const given = parseProfileChoice(options);
   const guarded = async (session: Session): Promise<T> => {
     await guard(session, options, io);
     return action(session);
   };
   if (file === null) {
     const { choice, failure } = await loadChoice(given, isProfileOptional);
-    const lone = { ...common, choice, live: liveChoiceOf(options) };
+    const lone = { ...common, choice, live: parseLiveChoice(options) };
     const profile = choice.loaded && !isReadOnly(choice.loaded) ? choice.loaded.profile : null;
     if (profile?.place === undefined) {
       const session = openNode(options.root, lone);
@@ -109,9 +114,9 @@ async function withSessionOf<T>(
       if (await hasRunOfProfile(session, given.id ?? "")) return guarded(session);
       throw failure;
     }
-    const { openApi } = await import("../app/session/api-place.ts");
+    const { openHostedSession } = await import("../app/session/api-place.ts");
     const { kubeconfig = null, context = null } = options;
-    return closedBehind(await openApi(profile, { ...lone, kubeconfig, context }), action);
+    return runAndClose(await openHostedSession(profile, { ...lone, kubeconfig, context }), action);
   }
   const cluster = await readClusterFile(file);
   // Options on the command line override the cluster file.
@@ -119,14 +124,14 @@ async function withSessionOf<T>(
   const session = await openCluster(cluster, {
     ...common,
     choice: (await loadChoice(wanted, isProfileOptional)).choice,
-    live: options.probe === false ? null : liveChoiceOf({ ...options, probe: true }),
+    live: options.probe === false ? null : parseLiveChoice({ ...options, probe: true }),
     isProbed: options.probe === true,
     passwords: await passwords(),
   });
-  return closedBehind(session, guarded);
+  return runAndClose(session, guarded);
 }
 
-async function closedBehind<T>(session: Session, action: (session: Session) => Promise<T>): Promise<T> {
+async function runAndClose<T>(session: Session, action: (session: Session) => Promise<T>): Promise<T> {
   try {
     return await action(session);
   } finally {
@@ -134,13 +139,13 @@ async function closedBehind<T>(session: Session, action: (session: Session) => P
   }
 }
 
-export interface Answered<T> {
+export interface QueryResult<T> {
   readonly answer: T;
   readonly exitCode: number;
 }
 
 /** The result or the error for one cluster file, or for a single node. In a directory, an error does not stop the other files. */
-type Answer<T> = {
+type ClusterOutcome<T> = {
   /** The path of the cluster file. Empty for a single node. */
   readonly path: string;
   /** The arguments that select the same nodes again. */
@@ -148,9 +153,9 @@ type Answer<T> = {
   readonly exitCode: number;
 } & ({ readonly answer: T } | { readonly error: AppError });
 
-export interface Answers<T> {
+export interface ClusterOutcomes<T> {
   readonly isFolder: boolean;
-  readonly answers: readonly Answer<T>[];
+  readonly answers: readonly ClusterOutcome<T>[];
   readonly exitCode: number;
 }
 
@@ -161,12 +166,12 @@ export interface Answers<T> {
 export async function eachSession<T>(
   { guard, ...options }: NodeOptions & Pick<Opening, "guard">,
   io: Io,
-  ask: (session: Session, again: readonly string[]) => Promise<Answered<T>>,
-): Promise<Answers<T>> {
+  ask: (session: Session, again: readonly string[]) => Promise<QueryResult<T>>,
+): Promise<ClusterOutcomes<T>> {
   if (options.file === undefined) {
     const again = nodeArguments(options);
     const opening = { options, io, guard, passwords: () => askPasswords(options, io) };
-    return oneAnswer(await withSessionOf(null, opening, (session) => ask(session, again)), again);
+    return singleOutcome(await withSessionOf(null, opening, (session) => ask(session, again)), again);
   }
   const { paths, isFolder } = await findClusterFiles(options.file);
   if (isFolder && options.stateDir !== undefined)
@@ -174,14 +179,14 @@ export async function eachSession<T>(
   let asked: Promise<Passwords> | null = null;
   // Prompt once for all files, and only after one of them has proved valid.
   const passwords = (): Promise<Passwords> => (asked ??= askPasswords(options, io));
-  const answers: Answer<T>[] = [];
+  const answers: ClusterOutcome<T>[] = [];
   for (const path of paths) {
     let again = nodeArguments({ ...options, file: path });
     try {
       io.signal.throwIfAborted();
-      const ofApi = isFolder ? await clusterInApi(path) : null;
-      if (ofApi !== null) again = argumentsOf(ofApi, path);
-      const own = ofApi === null ? options : { ...options, ...optionsOf(ofApi) };
+      const ofApi = isFolder ? await readHostedClusterFile(path) : null;
+      if (ofApi !== null) again = clusterFileArguments(ofApi, path);
+      const own = ofApi === null ? options : { ...options, ...clusterFileOptions(ofApi) };
       refuseOverriddenFlags(options, { ...own, path }, io);
       const opening = { options: own, io, passwords, guard };
       const answered = await withSessionOf(ofApi === null ? path : null, opening, (session) =>
@@ -193,16 +198,19 @@ export async function eachSession<T>(
       answers.push({ path, again, error, exitCode: exitCodeOfError(error.code) });
     }
   }
-  return { ...answersOf(answers), isFolder };
+  return { ...combineOutcomes(answers), isFolder };
 }
 
 /** Combines the results for a directory of cluster files, with the worst exit code. */
-export function answersOf<T>(answers: Answers<T>["answers"]): Answers<T> {
+export function combineOutcomes<T>(answers: ClusterOutcomes<T>["answers"]): ClusterOutcomes<T> {
   return { isFolder: true, answers, exitCode: worstOf(answers.map(({ exitCode }) => exitCode)) };
 }
 
 /** Wraps the result for a single node, or for facts that were collected from one. */
-export function oneAnswer<T>({ answer, exitCode }: Answered<T>, again: readonly string[]): Answers<T> {
+export function singleOutcome<T>(
+  { answer, exitCode }: QueryResult<T>,
+  again: readonly string[],
+): ClusterOutcomes<T> {
   return { isFolder: false, answers: [{ path: "", again, answer, exitCode }], exitCode };
 }
 
@@ -212,7 +220,7 @@ function worstOf(codes: readonly number[]): number {
   return order.find((code) => codes.includes(code)) ?? Math.max(...codes);
 }
 
-interface Forms<T> {
+interface OutputFormatters<T> {
   /** The value of `-o`. */
   readonly output: string;
   /** The `kind` of the JSON object that wraps several clusters. */
@@ -223,9 +231,9 @@ interface Forms<T> {
 }
 
 /** Prints the results in the chosen format and returns the exit code. */
-export function tellAnswers<T>(
-  found: Answers<T>,
-  { output, kind, at, data, text }: Forms<T>,
+export function printOutcomes<T>(
+  found: ClusterOutcomes<T>,
+  { output, kind, at, data, text }: OutputFormatters<T>,
   io: Io,
 ): number {
   const { isFolder, exitCode } = found;

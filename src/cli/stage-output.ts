@@ -28,7 +28,7 @@ export async function approveCopies(
   return answer.trim() === "yes";
 }
 
-interface Told {
+interface StageOutputContext {
   readonly options: NodeOptions & { readonly output: string };
   readonly io: Io;
   /** True if the plan above has listed what remains. */
@@ -39,7 +39,7 @@ interface Told {
 /** Prints the outcomes of the stages, and returns the exit code of a run that succeeded or had nothing to do. */
 export function reportStages(
   outcomes: readonly StageOutcome[],
-  { options, io, isListed = false, printNext = (text) => io.out(text) }: Told,
+  { options, io, isListed = false, printNext = (text) => io.out(text) }: StageOutputContext,
 ): number {
   if (outcomes.length === 0) return exitCodes.ok;
   const how = { lang: io.lang, at: io.now(), again: nodeArguments(options) };

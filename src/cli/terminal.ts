@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { setMaxListeners } from "node:events";
 import { fstatSync, writeSync } from "node:fs";
 import type { Language } from "../report/language.ts";
-import { ownName } from "./called-name.ts";
+import { detectProgramName } from "./called-name.ts";
 import type { Io } from "./io.ts";
 import { defaultClusterFile, setHasClusterFile } from "../report/advice/commands/cluster-file.ts";
 import { defaultProgramName, setProgramName } from "../report/program-name.ts";
@@ -17,7 +17,7 @@ export function terminal(lang: Language, words: readonly string[]): Io {
   const mayBeTerminal = isCharacterDevice(1);
   let controller: AbortController | null = null;
   let unwritten: string | null = null;
-  setProgramName(ownName(env) ?? defaultProgramName);
+  setProgramName(detectProgramName(env) ?? defaultProgramName);
   setHasClusterFile(existsSync(defaultClusterFile));
   return {
     environment: env,
@@ -106,8 +106,8 @@ async function ask(question: string): Promise<string> {
 }
 
 async function askSecret(question: string): Promise<string> {
-  const { askWithoutEcho, nextLine } = await import("./secret-input.ts");
-  if (!process.stdin.isTTY || !process.stderr.isTTY) return nextLine();
+  const { askWithoutEcho, readPasswordLine } = await import("./secret-input.ts");
+  if (!process.stdin.isTTY || !process.stderr.isTTY) return readPasswordLine();
   return askWithoutEcho(process.stdin, question, (text) => void writeAll(2, text));
 }
 

@@ -3,9 +3,9 @@ import { type Command, CommanderError } from "commander";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { cliMessages } from "../report/cli-messages.ts";
 import type { Language } from "../report/language.ts";
-import type { Words } from "./command-parts.ts";
+import type { CommandMessages } from "./command-parts.ts";
 
-export interface Typed {
+export interface TypedCommandLine {
   readonly program: Command;
   readonly words: readonly string[];
   readonly lang: Language;
@@ -15,8 +15,8 @@ export interface Typed {
  * Converts a thrown value into a `usage` error that names the typed command. Returns null if commander only printed help, and
  * returns any other error unchanged.
  */
-export function explainUsage(thrown: unknown, typed: Typed): unknown {
-  const { path } = commandTyped(typed);
+export function explainUsage(thrown: unknown, typed: TypedCommandLine): unknown {
+  const { path } = findTypedCommand(typed);
   const command = path.length === 0 ? {} : { command: path.join(" ") };
   if (isAppError(thrown, "usage")) return new AppError("usage", { ...command, ...thrown.params });
   if (!(thrown instanceof CommanderError)) return thrown;
@@ -25,7 +25,7 @@ export function explainUsage(thrown: unknown, typed: Typed): unknown {
 }
 
 /** Finds the subcommand that the arguments select, and its path, such as `["runs", "show"]`. */
-export function commandTyped({ program, words }: Pick<Typed, "program" | "words">): {
+export function findTypedCommand({ program, words }: Pick<TypedCommandLine, "program" | "words">): {
   readonly command: Command;
   readonly path: readonly string[];
 } {
@@ -40,7 +40,7 @@ export function commandTyped({ program, words }: Pick<Typed, "program" | "words"
   return { command, path };
 }
 
-function reasonOf(error: CommanderError, typed: Typed): string | null {
+function reasonOf(error: CommanderError, typed: TypedCommandLine): string | null {
   const { usage } = cliMessages(typed.lang);
   if (error.code === "commander.help") return helpReason(typed, usage);
   if (error.exitCode === 0) return null;
@@ -69,8 +69,8 @@ function reasonOf(error: CommanderError, typed: Typed): string | null {
 }
 
 /** Returns why commander printed help: a missing or unknown subcommand. Returns null if the operator requested the help. */
-function helpReason(typed: Typed, usage: Words["usage"]): string | null {
-  const { command, path } = commandTyped(typed);
+function helpReason(typed: TypedCommandLine, usage: CommandMessages["usage"]): string | null {
+  const { command, path } = findTypedCommand(typed);
   const operands = typed.words.filter((word) => !word.startsWith("-"));
   const stranger = operands.slice(operands.indexOf("help") + 1).find((word) => !path.includes(word));
   if (operands.includes("help")) return stranger === undefined ? null : usage.unknownCommand(stranger);

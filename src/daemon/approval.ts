@@ -1,5 +1,5 @@
 // Decides when an approval lets a run start. Pure. An approval is checked against the current cluster file, not the one it was given under.
-import type { Upkeep } from "../core/model/upkeep.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { KeptPlan } from "./plan-view.ts";
 import { windowFrom } from "./upkeep.ts";
 import { spansFrom } from "./windows.ts";
@@ -19,7 +19,7 @@ export function isAutomatic({ isAutomatic: flag, by, ticket }: Approval): boolea
 
 /** Returns the approval that the policy gives: for the current or next window, or for now in a verified outage. Null if no window is ahead. */
 export function automaticApproval(
-  upkeep: Upkeep,
+  upkeep: RenewalPolicy,
   { now, isOutage }: { readonly now: number; readonly isOutage: boolean },
 ): Approval | null {
   const approval = { by: ownName, at: now, ticket: "", reason: "", isAutomatic: true };
@@ -35,7 +35,11 @@ export function hasSameSchedule(one: Approval, other: Approval, now: number): bo
 }
 
 /** Reports whether the time that a user approved is still ahead and, if it was a window, is still within the file's windows. */
-export function isStillValid({ at, startAt, untilAt }: Approval, { windows }: Upkeep, now: number): boolean {
+export function isStillValid(
+  { at, startAt, untilAt }: Approval,
+  { windows }: RenewalPolicy,
+  now: number,
+): boolean {
   if (startAt === null) return false;
   if (untilAt === null) return now - at < startNowMs;
   if (untilAt <= now) return false;

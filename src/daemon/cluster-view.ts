@@ -1,10 +1,10 @@
 // One cluster for people: what is alike on several nodes once, and a line of its own for what differs.
 import type { AnyFinding } from "../core/model/finding.ts";
-import type { Upkeep } from "../core/model/upkeep.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
 import { inLocalTime } from "../report/time.ts";
 import { renderFindingGroups } from "../report/finding-text.ts";
 import type { Language } from "../report/language.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { contextOf, type Known, type KnownCertificate, type KnownServed } from "./known.ts";
 import { groupBy } from "./group-by.ts";
@@ -39,8 +39,8 @@ function isLive(known: Known | null): boolean {
   return proved + failed + skipped > 0;
 }
 
-export function policyText({ leaves, before }: Upkeep, lang: Language): string {
-  const { policy } = serveWords(lang);
+export function policyText({ leaves, before }: RenewalPolicy, lang: Language): string {
+  const { policy } = serveMessages(lang);
   const span = "ms" in before ? policy.days(before.ms) : policy.share(before.share);
   return leaves === "alone" ? policy.alone(span) : policy.ask(span);
 }
@@ -130,7 +130,7 @@ function shownOf(
 }
 
 function storedLines(group: readonly KnownCertificate[], now: number, lang: Language): readonly StoredLine[] {
-  const { stored: words } = serveWords(lang);
+  const { stored: words } = serveMessages(lang);
   const ends = groupBy(
     group.filter(({ notAfter }) => notAfter !== null),
     ({ notAfter }) => Math.floor((notAfter ?? 0) / dayMs),
@@ -161,7 +161,7 @@ interface Used {
 
 /** Who presents what, and who has loaded it without presenting it; what is old is shown beside the one on disk. */
 function usesOf({ served, loaded, certificates, findings }: Known, { now, lang }: Reading): readonly Used[] {
-  const { stored: words } = serveWords(lang);
+  const { stored: words } = serveMessages(lang);
   const presented = served.map((one): Used => {
     const stale = findings.find(
       (finding) =>

@@ -2,7 +2,7 @@
 import type { AppError } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { StageOutcome } from "../core/model/stage.ts";
-import type { Upkeep } from "../core/model/upkeep.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { Language } from "../report/language.ts";
 import type { Known } from "./known.ts";
 import type { KnownPlan } from "./plan-facts.ts";
@@ -20,7 +20,7 @@ export interface ClusterFile {
   readonly path: string;
   /** What to type to act on it. */
   readonly again: readonly string[];
-  readonly upkeep: Upkeep;
+  readonly upkeep: RenewalPolicy;
   /** A fingerprint of everything in the file except `upkeep`: which cluster it addresses, and how. Null if the file is invalid. */
   readonly target: string | null;
   /** False for trees of files: nothing of them runs. */

@@ -1,7 +1,7 @@
 // The daemon as whatever stands in front of it sees it: everything behind one interface.
 import { AppError } from "../core/model/errors.ts";
 import { renderError } from "../report/error-text.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import type { Clock } from "./clock.ts";
 import { clusterViewOf } from "./cluster-view.ts";
 import type { ClusterSource, Commands } from "./commands.ts";
@@ -150,8 +150,8 @@ export async function startDaemon(options: DaemonOptions): Promise<Service> {
       const unkept = work.trouble();
       return [
         ...(trouble === null ? [] : [renderError(trouble, lang).error]),
-        ...(lost === null ? [] : [serveWords(lang).noHistory(lost)]),
-        ...(unkept === null ? [] : [serveWords(lang).notKept(unkept[lang])]),
+        ...(lost === null ? [] : [serveMessages(lang).noHistory(lost)]),
+        ...(unkept === null ? [] : [serveMessages(lang).notKept(unkept[lang])]),
       ];
     },
     follow: (follower) => {

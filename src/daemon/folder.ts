@@ -3,13 +3,13 @@ import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
 import { basename, resolve } from "node:path";
 import {
-  argumentsOf,
+  clusterFileArguments,
   isProfileFile,
   listClusterFiles,
   readClusterFile,
 } from "../app/session/cluster-files.ts";
 import { isAppError } from "../core/model/errors.ts";
-import { defaultUpkeep } from "../core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { ClusterFile, ClusterSource } from "./commands.ts";
 import { saidBy } from "./said.ts";
 
@@ -72,10 +72,18 @@ async function readOne(path: string, id: string): Promise<ClusterFile | null> {
     const target = createHash("sha256")
       .update(JSON.stringify([name, profile, params, nodes, api]))
       .digest("hex");
-    return { id, path, again: argumentsOf(cluster, path), upkeep, target, isLive, fault: null };
+    return { id, path, again: clusterFileArguments(cluster, path), upkeep, target, isLive, fault: null };
   } catch (error) {
     if (!isAppError(error)) throw error;
     const fault = saidBy(error, path);
-    return { id, path, again: ["-f", path], upkeep: defaultUpkeep, target: null, isLive: false, fault };
+    return {
+      id,
+      path,
+      again: ["-f", path],
+      upkeep: defaultRenewalPolicy,
+      target: null,
+      isLive: false,
+      fault,
+    };
   }
 }

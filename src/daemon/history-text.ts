@@ -3,7 +3,7 @@ import type { AnyFinding } from "../core/model/finding.ts";
 import { renderFindingGroups } from "../report/finding-text.ts";
 import type { Language } from "../report/language.ts";
 import { inLocalTime } from "../report/time.ts";
-import { serveWords, type StandingReason, standingText } from "../report/serve-words.ts";
+import { serveMessages, type ClusterStatusReason, statusHeadline } from "../report/cluster-status-text.ts";
 import type { Said } from "./commands.ts";
 import type { FleetChange } from "./fleet.ts";
 import { groupBy } from "./group-by.ts";
@@ -15,7 +15,7 @@ import type { HistoryEntry, RunRow } from "./views.ts";
 import type { WorkEvent } from "./work.ts";
 
 export type HistoryBody =
-  | { readonly kind: "standing"; readonly reason: StandingReason }
+  | { readonly kind: "standing"; readonly reason: ClusterStatusReason }
   /** Not by a run of the daemon. */
   | { readonly kind: "changed"; readonly names: readonly string[]; readonly nodes: readonly string[] }
   /** Findings that came or went, as they were told then. */
@@ -40,7 +40,7 @@ export type HistoryBody =
     };
 
 export function entryOf({ id, at, cluster, standing, run, body }: Kept, lang: Language): HistoryEntry {
-  const { history: words } = serveWords(lang);
+  const { history: words } = serveMessages(lang);
   const outcome =
     body.kind === "run"
       ? body.isIncomplete
@@ -54,10 +54,10 @@ export function entryOf({ id, at, cluster, standing, run, body }: Kept, lang: La
 
 /** `at`: when it happened. */
 function textOf(body: HistoryBody, at: number, lang: Language): string {
-  const { history: words } = serveWords(lang);
+  const { history: words } = serveMessages(lang);
   switch (body.kind) {
     case "standing":
-      return standingText(body.reason, at, lang);
+      return statusHeadline(body.reason, at, lang);
     case "changed":
       return words.changed(body.names, body.nodes);
     case "appeared":
@@ -165,5 +165,7 @@ function shortly(findings: readonly AnyFinding[], { at, nodes }: Known, lang: La
   const groups = inLocalTime(() => renderFindingGroups(findings, { at, nodes, root: "/" }, lang));
   const [first] = groups;
   if (first === undefined) return "";
-  return groups.length > 1 ? serveWords(lang).history.alike(first.summary, groups.length - 1) : first.summary;
+  return groups.length > 1
+    ? serveMessages(lang).history.alike(first.summary, groups.length - 1)
+    : first.summary;
 }

@@ -10,7 +10,7 @@ import type { Management } from "../core/model/inventory.ts";
 import type { FindingContext } from "../report/finding-text.ts";
 import { isEmbedded } from "../report/prometheus.ts";
 import type { StoredState } from "../core/model/check.ts";
-import type { Proof } from "../core/model/verification.ts";
+import type { VerificationResult } from "../core/model/verification.ts";
 import { decodeReasons } from "../core/model/decode-reason.ts";
 import type { NextStepJson } from "../report/next-step-text.ts";
 
@@ -121,9 +121,9 @@ interface LookDetail {
 
 interface LookProof {
   readonly node?: string;
-  readonly kind: Proof["kind"];
+  readonly kind: VerificationResult["kind"];
   readonly subject: string;
-  readonly outcome: Proof["outcome"];
+  readonly outcome: VerificationResult["outcome"];
   readonly evidence: {
     readonly code: string;
     readonly serialHex?: string;
@@ -171,7 +171,7 @@ export function readLook(document: LookDocument, pool: Pool): Known {
   const { perennial, details, findings, proofs = [] } = document;
   const { text, list } = pool;
   const capabilities = decodeCapabilities(perennial);
-  const count = (outcome: Proof["outcome"]): number =>
+  const count = (outcome: VerificationResult["outcome"]): number =>
     proofs.filter((proof) => proof.outcome === outcome).length;
   return {
     at: instantOf(perennial.at) ?? 0,

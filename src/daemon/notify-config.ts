@@ -1,11 +1,11 @@
 // The file that says whom the daemon tells of changes. Addresses have tokens in them, so they stand in files of their own.
-import { readOwnFile, readSecretFile } from "../app/session/cluster-files.ts";
-import type { ClusterFault } from "../core/model/cluster.ts";
+import { readConfigFile, readSecretFile } from "../app/session/cluster-files.ts";
+import type { ConfigProblem } from "../core/model/cluster.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { YamlNode } from "../core/kubeconfig/yaml-tree.ts";
-import { textOf } from "../core/policy/text-form.ts";
+import { decodeTextFile } from "../core/policy/text-form.ts";
 import { readRoot } from "../core/profile/cluster-file.ts";
-import { type ClusterReader, clusterReader, folderOf } from "../core/profile/cluster-reader.ts";
+import { type ClusterReader, clusterReader, directoryOfPath } from "../core/profile/cluster-reader.ts";
 import type { Language } from "../report/language.ts";
 
 const kinds = ["alertmanager", "dingtalk", "wecom", "feishu"] as const;
@@ -27,8 +27,8 @@ export interface NotifyConfig {
 
 /** @throws AppError `input-unreadable`, `settings-invalid`, `secret-open` */
 export async function readNotifyConfig(path: string): Promise<NotifyConfig> {
-  const bytes = await readOwnFile(path);
-  const config = parseNotifyConfig(textOf(bytes) ?? bytes.toString(), path);
+  const bytes = await readConfigFile(path);
+  const config = parseNotifyConfig(decodeTextFile(bytes) ?? bytes.toString(), path);
   // Said at the start, and not on the day of the first message.
   config.receivers.forEach(secretsOf);
   return config;
@@ -47,8 +47,8 @@ export function secretsOf({ urlFile, secretFile }: Receiver): {
 
 /** @throws AppError `settings-invalid` with every fault and its line */
 export function parseNotifyConfig(text: string, path: string): NotifyConfig {
-  const faults: ClusterFault[] = [];
-  const reader = clusterReader(text, folderOf(path), faults);
+  const faults: ConfigProblem[] = [];
+  const reader = clusterReader(text, directoryOfPath(path), faults);
   const root = readRoot(text, reader);
   if (root) reader.known(root, "", ["receivers", "page"]);
   const items = root ? reader.list(root, "receivers", "", { required: true }) : [];

@@ -1,5 +1,5 @@
 // Tells people when a cluster needs something, and when it is well again: once for each change, however often it is looked at.
-import { isAppError, messageOf } from "../core/model/errors.ts";
+import { isAppError, errorMessage } from "../core/model/errors.ts";
 import type { Clock } from "./clock.ts";
 import { errorFields, type Log } from "./log.ts";
 import { type NotifyConfig, type Receiver, secretsOf } from "./notify-config.ts";
@@ -99,7 +99,7 @@ function queueTo(receiver: Receiver, { service, config, clock, log }: QueueParts
         log("warn", "not-notified", {
           receiver: receiver.kind,
           cluster: id,
-          error: isAppError(error) ? saidBy(error, "").en : messageOf(error),
+          error: isAppError(error) ? saidBy(error, "").en : errorMessage(error),
           again_in_seconds: pause / 1_000,
         });
         callOff = clock.after(pause, () => void work(failed + 1));

@@ -8,8 +8,8 @@ import type { Language } from "../report/language.ts";
 import { messagesFor } from "../report/messages.ts";
 import { stagePlanLines } from "../report/stage-text.ts";
 import { describePhase } from "../report/steps.ts";
-import { nodeDirectoryOf } from "../core/model/state-places.ts";
-import { partsOf } from "../core/codec/content.ts";
+import { clusterStateDirectory } from "../core/model/state-paths.ts";
+import { listContentParts } from "../core/codec/content.ts";
 
 /** A column of the table of a run. */
 export type Column = "save" | "issue" | "stage" | "gate" | "swap" | "restart" | "prove";
@@ -103,7 +103,7 @@ export function planFacts(plan: Plan): KnownPlan {
   const leaves = issued.filter((step) => !isAuthorityStep(step));
   const text = (lang: Language): readonly string[] => {
     const context = {
-      before: `${nodeDirectoryOf(plan.cluster)}/runs/RUN/before`,
+      before: `${clusterStateDirectory(plan.cluster)}/runs/RUN/before`,
       ...planCapabilities(plan),
     };
     return plan.phases.map((phase) => describePhase(phase, messagesFor(lang), context));
@@ -162,7 +162,7 @@ function changesOf(plan: Plan): KnownPlan["changes"] {
     const stage = allSteps(plan).find(
       (step) =>
         step.kind === "stage" &&
-        partsOf(step.content).some((part) => part.slot === slot && part.kind === "certificate"),
+        listContentParts(step.content).some((part) => part.slot === slot && part.kind === "certificate"),
     );
     const path = stage?.kind === "stage" ? parseAddress(stage.object).path : name;
     const known = changes.get(`${name} ${path}`);

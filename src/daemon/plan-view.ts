@@ -2,7 +2,7 @@
 import type { PhaseId } from "../core/model/plan.ts";
 import type { Language } from "../report/language.ts";
 import { messagesFor } from "../report/messages.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import { shellQuote } from "../report/shell.ts";
 import { wishWords } from "./upkeep.ts";
 import { toolCommand } from "../report/tool-command.ts";
@@ -53,7 +53,7 @@ export function rowOfPlan(
   { now, servedUntil }: PlanReading,
   lang: Language,
 ): PlanRow {
-  const { plan: words } = serveWords(lang);
+  const { plan: words } = serveMessages(lang);
   const { order, mustAllow } = facts;
   const endsAt = earliest([facts.endsAt, servedUntil]);
   const isDead = endsAt !== null && endsAt <= now;
@@ -78,7 +78,7 @@ export function rowOfPlan(
 }
 
 function planTitle(facts: KnownPlan, lang: Language): string {
-  const { plan: words } = serveWords(lang);
+  const { plan: words } = serveMessages(lang);
   const { certificates, authorities, restarts, api } = facts;
   if (api !== undefined && isApiOnly(facts)) return words.update(api.objects, api.workloads);
   return certificates + authorities.length === 0
@@ -99,7 +99,7 @@ export interface PlanViewSource extends PlanReading {
 }
 
 export function viewOfPlan(source: PlanViewSource, lang: Language): PlanView {
-  const { plan: words } = serveWords(lang);
+  const { plan: words } = serveMessages(lang);
   const { kept, printed, windows } = source;
   const { facts, path, answer, run } = kept;
   const row = rowOfPlan(kept, source, lang);

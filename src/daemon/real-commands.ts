@@ -1,7 +1,7 @@
 // The command line at work for the daemon: looks and plans as child processes, runs as processes that outlive it.
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { jsonIn, objectOf } from "../core/model/foreign-json.ts";
+import { tryParseJsonBytes, objectOrEmpty } from "../core/model/untrusted-json.ts";
 import { decodeError, decodePlan } from "../core/model/decode-refusal.ts";
 import type { StoredError, StoredPlan } from "../core/model/encode-records.ts";
 import { AppError, attempt, codedError } from "../core/model/errors.ts";
@@ -11,7 +11,7 @@ import { hasChanges } from "../core/plan/steps.ts";
 import { renderFinding } from "../report/finding-text.ts";
 import type { Language } from "../report/language.ts";
 import { renderPlan } from "../report/plan-text.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import type { ClusterFile, Commands, LookAnswer, PlanMade, Said } from "./commands.ts";
 import { contextOf, createPool, type LookDocument, type Pool, readLook } from "./known.ts";
 import { planFacts } from "./plan-facts.ts";
@@ -81,7 +81,7 @@ function silence(ran: Ran, path: string): Said {
   const error = ran.cut === null ? reportedError(ran) : null;
   if (error !== null) return saidBy(error, path);
   const words = (lang: Language): string => {
-    const { silence: text } = serveWords(lang);
+    const { silence: text } = serveMessages(lang);
     if (ran.cut === "late") return text.late(lookMs / 60_000);
     return ran.cut === "flood" ? text.flood : crashOutput(ran);
   };
@@ -90,8 +90,8 @@ function silence(ran: Ran, path: string): Said {
 
 /** Returns the error that the command wrote to stderr as data, or null if it crashed without one. */
 function reportedError({ err }: Ran): AppError | null {
-  const lines = err.split("\n").map((line) => jsonIn(Buffer.from(line)));
-  const stored = lines.findLast((line) => objectOf(line)["type"] === "error");
+  const lines = err.split("\n").map((line) => tryParseJsonBytes(Buffer.from(line)));
+  const stored = lines.findLast((line) => objectOrEmpty(line)["type"] === "error");
   // The command is this program, so the parameters are those of the code.
   return stored === undefined ? null : decodeError(stored as StoredError);
 }

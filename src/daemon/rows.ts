@@ -1,7 +1,7 @@
 // Verdicts as people read them: the rows of the overview and its answer in one line.
 import { builtinTitle } from "../app/session/profile-registry.ts";
 import type { Language } from "../report/language.ts";
-import { standingDetail, standingText, serveWords } from "../report/serve-words.ts";
+import { statusDetailText, statusHeadline, serveMessages } from "../report/cluster-status-text.ts";
 import { shellQuote } from "../report/shell.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { type ClusterState, type Verdict, stepBeforeRenewal } from "./standing.ts";
@@ -24,8 +24,8 @@ export function rowOf({ id, state, verdict, since }: RowSource, now: number, lan
     id,
     kind: kindOf(state.known?.profile ?? ""),
     standing,
-    headline: standingText(reason, now, lang),
-    detail: standingDetail(detail, now, lang),
+    headline: statusHeadline(reason, now, lang),
+    detail: statusDetailText(detail, now, lang),
     command: command === null ? firstCommand(state, standing) : toolCommand(["-f", state.path])(command),
     action,
     marks,
@@ -68,7 +68,7 @@ export interface OverviewSource {
 
 export function overviewOf({ at, sources, folder, counts }: OverviewSource, lang: Language): Overview {
   const ordered = inOrder(sources);
-  const { overview: words } = serveWords(lang);
+  const { overview: words } = serveMessages(lang);
   const of = (standing: Standing): readonly RowSource[] =>
     ordered.filter(({ verdict }) => verdict.standing === standing);
   const [down, running, unreachable] = [of("down"), of("running"), of("unreachable")];
@@ -100,7 +100,7 @@ export function overviewOf({ at, sources, folder, counts }: OverviewSource, lang
 }
 
 function leadOf(sources: readonly RowSource[], folder: string, at: number, lang: Language): string {
-  const { overview: words } = serveWords(lang);
+  const { overview: words } = serveMessages(lang);
   if (sources.length === 0) return words.empty(folder);
   const ends = sources.flatMap(({ id, verdict }) => {
     const mark = verdict.marks.find((one) => one.at > at);

@@ -16,11 +16,11 @@ import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { decodeError } from "../core/model/decode-refusal.ts";
 import type { StoredError } from "../core/model/encode-records.ts";
-import { AppError, isAppError, messageOf } from "../core/model/errors.ts";
+import { AppError, isAppError, errorMessage } from "../core/model/errors.ts";
 import type { RunEvent } from "../core/model/event.ts";
 import type { StageOutcome } from "../core/model/stage.ts";
 import { renderError, renderClosedError } from "../report/error-text.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import type { Commands, RunLine, RunOrder, RunResultLine } from "./commands.ts";
 import type { PlanKey } from "./plan-id.ts";
 import { isAlive, type Started, startOf } from "./process-life.ts";
@@ -88,7 +88,7 @@ export function createProcesses({
         rmSync(join(folder, key), { recursive: true, force: true });
         throw isAppError(error)
           ? error
-          : new AppError("tool-failed", { command: words.join(" "), said: messageOf(error) });
+          : new AppError("tool-failed", { command: words.join(" "), said: errorMessage(error) });
       }
       const started: Started = { pid, start: startOf(pid) ?? "" };
       writeFileSync(at(key, "process.json"), JSON.stringify(started).padEnd(processBytes), { flag: "r+" });
@@ -135,7 +135,7 @@ function wordsOf(order: RunOrder, planPath: (plan: PlanKey) => string): readonly
   const instant = (at: number): string => new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
   const within = window === null ? [] : ["--window", `${instant(window.fromAt)}/${instant(window.toAt)}`];
   const own = run === null ? [] : [run];
-  const why = ["--reason", serveWords("en").reason(by), ...(ticket === "" ? [] : ["--ticket", ticket])];
+  const why = ["--reason", serveMessages("en").reason(by), ...(ticket === "" ? [] : ["--ticket", ticket])];
   switch (what) {
     case "apply":
       return [

@@ -1,10 +1,10 @@
 // The lines of a run -> nodes and phases, quorum, proofs and a log. Pure: a run is told again from its first line whenever it is asked for.
 import type { RunEvent } from "../core/model/event.ts";
-import { nodeDirectoryOf } from "../core/model/state-places.ts";
+import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { createProgress } from "../report/events-text.ts";
 import type { Language } from "../report/language.ts";
 import { inLocalTime } from "../report/time.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import type { RunLine, RunOrder } from "./commands.ts";
 import { type Column, columns, isApiOnly, type KnownPlan } from "./plan-facts.ts";
@@ -12,7 +12,7 @@ import { planId } from "./plan-id.ts";
 import { type RunRow, type RunView, type ShownAction } from "./views.ts";
 import type { StageOutcome } from "../core/model/stage.ts";
 import { adviseStages, isIncomplete } from "../report/advice/stages.ts";
-import { leftLines } from "../report/stage-text.ts";
+import { unhandledItemLines } from "../report/stage-text.ts";
 import { actionLines, wordActions } from "../report/action-text.ts";
 import { messagesFor } from "../report/messages.ts";
 
@@ -59,7 +59,7 @@ export function runOf(lines: readonly RunLine[]): string | null {
 
 export function rowOfRun(run: KnownRun, lang: Language): RunRow {
   const { order, lines, plan, after } = run;
-  const words = serveWords(lang).run;
+  const words = serveMessages(lang).run;
   const own = stateOf(run);
   const state = run.isEndedElsewhere ? "ended" : own;
   const last = lines.at(-1);
@@ -84,7 +84,7 @@ export function rowOfRun(run: KnownRun, lang: Language): RunRow {
 export function viewOfRun(run: KnownRun, lang: Language): RunView {
   const { order, lines } = run;
   const row = rowOfRun(run, lang);
-  const words = serveWords(lang).run;
+  const words = serveMessages(lang).run;
   const own = runOf(lines);
   const tool = toolCommand(["-f", order.path]);
   const isOpen = row.state === "stopped" && run.after === null;
@@ -129,7 +129,7 @@ function stageOutcomes(lines: readonly RunLine[]): readonly StageOutcome[] {
 function describeRemaining({ order, lines }: KnownRun, lang: Language): Pick<RunView, "next" | "actions"> {
   const outcomes = stageOutcomes(lines);
   const again = ["-f", order.path];
-  const left = leftLines(outcomes, { lang, again, at: order.startedAt });
+  const left = unhandledItemLines(outcomes, { lang, again, at: order.startedAt });
   const actions = adviseStages(outcomes, toolCommand(again));
   return {
     next: [...left, ...actionLines(actions, lang)],
@@ -188,7 +188,7 @@ function doneSteps(lines: readonly RunLine[]): ReadonlyMap<string, number> {
 }
 
 function cellsOf(run: KnownRun, plan: KnownPlan, lang: Language): RunView["nodes"] {
-  const words = serveWords(lang).run;
+  const words = serveMessages(lang).run;
   const done = doneSteps(withBefore(run));
   const isOver = stateOf(run) !== "running";
   const failed = new Set(
@@ -294,7 +294,7 @@ function actionsOf(
   { lines, isEndedElsewhere }: KnownRun,
   { isRefused, show, lang }: { readonly isRefused: boolean; readonly show: string; readonly lang: Language },
 ): readonly ShownAction[] {
-  const words = serveWords(lang).run;
+  const words = serveMessages(lang).run;
   if (isEndedElsewhere) return [{ text: words.elsewhere, command: show }];
   const errors = lines.flatMap((line) => {
     if (!("error" in line)) return [];
@@ -312,15 +312,15 @@ function logOf({ order, plan, lines }: KnownRun, lang: Language): RunView["log"]
     lang,
     // The tool chooses it; `runs show` names it.
     stateDirectory: "…",
-    nodeDirectory: nodeDirectoryOf(plan?.cluster ?? order.cluster),
+    nodeDirectory: clusterStateDirectory(plan?.cluster ?? order.cluster),
   });
-  const { cutOff } = serveWords(lang).run;
+  const { cutOff } = serveMessages(lang).run;
   const isEnded = lines.some((line) => "result" in line || "error" in line);
   return lines.flatMap((line) => {
     const { at } = line;
     if ("error" in line) return [{ at, phase: "failed", text: line.error.said[lang] }];
     if ("gone" in line) return isEnded ? [] : [{ at, phase: "failed", text: cutOff }];
     if ("result" in line || "stages" in line) return [];
-    return inLocalTime(() => progress.tell(line.event)).map(({ phase, text }) => ({ at, phase, text }));
+    return inLocalTime(() => progress.linesFor(line.event)).map(({ phase, text }) => ({ at, phase, text }));
   });
 }

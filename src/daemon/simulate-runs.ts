@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import type { RunEvent } from "../core/model/event.ts";
 import type { PhaseId, Step } from "../core/model/plan.ts";
 import type { Language } from "../report/language.ts";
-import { serveWords } from "../report/serve-words.ts";
+import { serveMessages } from "../report/cluster-status-text.ts";
 import type { Clock } from "./clock.ts";
 import type { Commands, RunLine, RunOrder } from "./commands.ts";
 import type { Known } from "./known.ts";
@@ -160,8 +160,8 @@ function planFor(known: Known, { at, withinMs, authorities }: Wish): KnownPlan |
     steps: phases.map((phase) => ({
       phase,
       text: {
-        en: serveWords("en").simulated[phase] ?? phase,
-        zh: serveWords("zh").simulated[phase] ?? phase,
+        en: serveMessages("en").simulated[phase] ?? phase,
+        zh: serveMessages("zh").simulated[phase] ?? phase,
       },
     })),
     changes: [...new Set([...renewed, ...due].map(({ name }) => name))].map((name) => {
@@ -263,5 +263,5 @@ function printedPlan({ changes, digest }: KnownPlan, lang: Language): string {
   const lines = changes.map(
     ({ name, nodes, path }) => `${name.padEnd(28)}${nodes.join(" ").padEnd(12)}${path}`,
   );
-  return `${serveWords(lang).simulated["printed"] ?? ""}\n\n${lines.join("\n")}\n\n${digest}\n`;
+  return `${serveMessages(lang).simulated["printed"] ?? ""}\n\n${lines.join("\n")}\n\n${digest}\n`;
 }

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileAddress } from "../core/model/address.ts";
-import { defaultUpkeep } from "../core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Clock } from "./clock.ts";
@@ -302,7 +302,7 @@ export function simulate({ count, seed, clock, lookMs, stepMs }: SimulationOptio
 }
 
 function fileOf({ id, alone }: Invented): ClusterFile {
-  const upkeep = alone ? { ...defaultUpkeep, leaves: "alone" as const } : defaultUpkeep;
+  const upkeep = alone ? { ...defaultRenewalPolicy, leaves: "alone" as const } : defaultRenewalPolicy;
   const path = `clusters/${id}.yaml`;
   return { id, path, again: ["-f", path], upkeep, target: id, isLive: true, fault: null };
 }

@@ -1,8 +1,8 @@
 // Facts, policy, runs and the time -> what a cluster needs. Pure: the same for a real cluster and an invented one.
 import type { AnyFinding, FindingCode, FindingParams } from "../core/model/finding.ts";
 import { findRemedies } from "../core/plan/copies/remedies.ts";
-import type { Upkeep } from "../core/model/upkeep.ts";
-import type { StandingDetail, StandingReason } from "../report/serve-words.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
+import type { ClusterStatusDetail, ClusterStatusReason } from "../report/cluster-status-text.ts";
 import { shellQuote } from "../report/shell.ts";
 import type { Said } from "./commands.ts";
 import type { Known, KnownCertificate } from "./known.ts";
@@ -38,15 +38,15 @@ export interface ClusterState {
   readonly startsAt: number | null;
   /** Why none could be made. */
   readonly noPlan: Said | null;
-  readonly upkeep: Upkeep;
+  readonly upkeep: RenewalPolicy;
   /** Unattended runs that failed one after the other; at 0 the daemon may begin by itself. */
   readonly failures: number;
 }
 
 export interface Verdict {
   readonly standing: Standing;
-  readonly reason: StandingReason;
-  readonly detail: StandingDetail | null;
+  readonly reason: ClusterStatusReason;
+  readonly detail: ClusterStatusDetail | null;
   /** Words of the command that does the same, without the program and `-f`. */
   readonly command: string | null;
   readonly action: Action | null;
@@ -148,7 +148,7 @@ function heldBy(known: Known): Judged | null {
 
 function down(state: ClusterState, known: Known, now: number): Judged | null {
   const open = openRun(known);
-  const needs = (reason: StandingReason, detail: StandingDetail | null = null): Judged => ({
+  const needs = (reason: ClusterStatusReason, detail: ClusterStatusDetail | null = null): Judged => ({
     standing: "down",
     reason,
     detail: open === null ? (answerTo(state) ?? detail) : { code: "run-first", run: open },
@@ -188,7 +188,7 @@ function down(state: ClusterState, known: Known, now: number): Judged | null {
 /** What a renewal cures and nothing here says, as long as the daemon may not begin by itself. */
 function due(state: ClusterState, known: Known, now: number): Judged | null {
   const { upkeep, failures } = state;
-  const needs = (reason: StandingReason, detail: StandingDetail | null = null): Judged => ({
+  const needs = (reason: ClusterStatusReason, detail: ClusterStatusDetail | null = null): Judged => ({
     standing: "due",
     reason,
     detail: answerTo(state) ?? detail,
@@ -268,7 +268,7 @@ function silentNodes(known: Known): Judged | null {
 function well({ upkeep }: ClusterState, known: Known, now: number): Judged {
   const first = soonest(counted(known).length > 0 ? counted(known) : ownAuthorities(known));
   const warnings = known.findings.filter(({ severity }) => severity === "warning").length;
-  const detail: StandingDetail | null = warnings === 0 ? null : { code: "warnings", count: warnings };
+  const detail: ClusterStatusDetail | null = warnings === 0 ? null : { code: "warnings", count: warnings };
   const base = { standing: "well", detail, command: null, action: null } as const;
   if (!first?.notAfter) return { ...base, reason: { code: "no-certificates" } };
   const at = (upkeep.leaves === "alone" ? renewalAt(first, upkeep, now) : dueAt(first, upkeep)) ?? now;
@@ -277,7 +277,7 @@ function well({ upkeep }: ClusterState, known: Known, now: number): Judged {
 }
 
 /** What became of the wish for a plan. */
-function answerTo({ plan, noPlan, startsAt, failures, upkeep }: ClusterState): StandingDetail | null {
+function answerTo({ plan, noPlan, startsAt, failures, upkeep }: ClusterState): ClusterStatusDetail | null {
   if (startsAt !== null) return { code: "starts", at: startsAt };
   if (plan === null && noPlan !== null) return { code: "no-plan", text: noPlan };
   if (failures === 0) return null;
@@ -363,7 +363,11 @@ function staleMarks(known: Known | null): readonly Mark[] {
 }
 
 /** Ends by day: what ends within one is one mark. */
-function marksOf(certificates: readonly KnownCertificate[], upkeep: Upkeep, now: number): readonly Mark[] {
+function marksOf(
+  certificates: readonly KnownCertificate[],
+  upkeep: RenewalPolicy,
+  now: number,
+): readonly Mark[] {
   const days = new Map<string, Mark>();
   for (const one of certificates) {
     const isShown = one.kind === "authority" || one.management === "renew" || one.management === "copy";
@@ -380,7 +384,7 @@ function marksOf(certificates: readonly KnownCertificate[], upkeep: Upkeep, now:
   return [...days.values()].toSorted((a, b) => a.at - b.at);
 }
 
-function renewsItselfAt(one: KnownCertificate, upkeep: Upkeep, now: number): number | null {
+function renewsItselfAt(one: KnownCertificate, upkeep: RenewalPolicy, now: number): number | null {
   const isAlone = one.kind === "leaf" ? upkeep.leaves === "alone" : upkeep.authorities.includes(one.name);
   return isAlone ? renewalAt(one, upkeep, now) : null;
 }

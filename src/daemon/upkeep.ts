@@ -1,5 +1,5 @@
 // When a certificate is due, and when the daemon may renew it without a question. Pure.
-import type { Upkeep } from "../core/model/upkeep.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { PlanWish } from "./commands.ts";
 import type { Known, KnownCertificate } from "./known.ts";
 import type { KnownPlan } from "./plan-facts.ts";
@@ -17,7 +17,7 @@ const authorityBeforeMs = 90 * dayMs;
 const mostOfLife = 1 / 3;
 
 /** When it is to be renewed; null when its end is not known. */
-export function dueAt(certificate: KnownCertificate, { before }: Upkeep): number | null {
+export function dueAt(certificate: KnownCertificate, { before }: RenewalPolicy): number | null {
   const { notBefore, notAfter, kind } = certificate;
   if (notAfter === null) return null;
   const life = notBefore === null ? Number.POSITIVE_INFINITY : notAfter - notBefore;
@@ -30,7 +30,7 @@ export function dueAt(certificate: KnownCertificate, { before }: Upkeep): number
 
 /** True when the cluster's file says yes to all of a plan; a plan that only mends what somebody changed always asks. */
 export function isUnattended(
-  { leaves, authorities }: Upkeep,
+  { leaves, authorities }: RenewalPolicy,
   plan: Pick<KnownPlan, "certificates" | "authorities" | "mustAllow">,
 ): boolean {
   if (plan.mustAllow || plan.certificates + plan.authorities.length === 0) return false;
@@ -40,13 +40,13 @@ export function isUnattended(
 }
 
 /** The window that is open or comes next; null without windows, when every time is right. */
-export function windowFrom({ windows }: Upkeep, now: number): Span | null {
+export function windowFrom({ windows }: RenewalPolicy, now: number): Span | null {
   // Two weeks: a clock change can skip a weekly window entirely.
   return spansFrom(windows, now)[0] ?? spansFrom(windows, now, 15)[0] ?? null;
 }
 
 /** When a certificate is renewed by itself: in the first window after it is due. */
-export function renewalAt(certificate: KnownCertificate, upkeep: Upkeep, now: number): number | null {
+export function renewalAt(certificate: KnownCertificate, upkeep: RenewalPolicy, now: number): number | null {
   const due = dueAt(certificate, upkeep);
   if (due === null) return null;
   const from = Math.max(due, now);
@@ -55,7 +55,7 @@ export function renewalAt(certificate: KnownCertificate, upkeep: Upkeep, now: nu
 }
 
 /** What the policy wants renewed now. */
-export function wishOf(known: Known, upkeep: Upkeep, now: number): PlanWish {
+export function wishOf(known: Known, upkeep: RenewalPolicy, now: number): PlanWish {
   const due = known.certificates.filter((one) => {
     const at = dueAt(one, upkeep);
     return at !== null && at <= now;

@@ -1,5 +1,5 @@
 // Weekly maintenance windows as instants, also where a clock change takes an hour away or gives one twice.
-import type { WeeklyWindow } from "../core/model/upkeep.ts";
+import type { WeeklyWindow } from "../core/model/renewal-policy.ts";
 
 export interface Span {
   readonly fromAt: number;

@@ -1,6 +1,6 @@
 // Plans and runs of all clusters: a plan is made ahead wherever one is needed, and what was approved begins when its time comes.
 import { AppError } from "../core/model/errors.ts";
-import type { Upkeep } from "../core/model/upkeep.ts";
+import type { RenewalPolicy } from "../core/model/renewal-policy.ts";
 import type { Language } from "../report/language.ts";
 import {
   type Approval,
@@ -648,7 +648,7 @@ function isOpen({ state }: KeptPlan): boolean {
 
 const mostOffered = 3;
 
-function offered({ windows }: Upkeep, now: number): readonly Span[] {
+function offered({ windows }: RenewalPolicy, now: number): readonly Span[] {
   return spansFrom(windows, now).slice(0, mostOffered);
 }
 

@@ -3,7 +3,7 @@ import { type Reason, makeReason } from "../core/model/reason.ts";
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { ArchiveStep, Plan } from "../core/model/plan.ts";
-import type { MakingStep } from "../core/model/making-step.ts";
+import type { CertificateStep } from "../core/model/certificate-step.ts";
 import { isIntact } from "../core/plan/digest.ts";
 import {
   allSteps,
@@ -13,7 +13,7 @@ import {
   issueSteps,
   liveSources,
   objectsOfTemplate,
-  sourcesOf,
+  listInstallSources,
   stageSteps,
   swapSteps,
   takeSteps,
@@ -22,7 +22,7 @@ import {
 } from "../core/plan/steps.ts";
 import { isKnownKind } from "./steps/handlers.ts";
 import { replacesKey, slotsOfContent, sourcesOfContent } from "../core/codec/content.ts";
-import type { BounceStep } from "../core/model/live-step.ts";
+import type { RestartStep } from "../core/model/live-step.ts";
 
 /**
  * Checks that a plan is intact and that its steps implement its decisions.
@@ -51,7 +51,7 @@ function checkDecided(plan: Plan): void {
   if (unproved) throw invalid(unproved.slot, makeReason("it is decided without a step {}", "prove"));
   const [bounces, nodes] = [bounceSteps(plan), nodesOfSteps(plan)];
   for (const { action, consumer, node } of plan.restarts ?? []) {
-    const isOwn = (step: BounceStep): boolean =>
+    const isOwn = (step: RestartStep): boolean =>
       step.consumer === consumer && (node === undefined || nodes.get(step.id) === node);
     if (action !== "keep" && !bounces.some(isOwn))
       throw invalid(
@@ -76,7 +76,7 @@ function checkGuarded(plan: Plan): void {
   const guarded = new Set(plan.guards.map(({ address }) => address));
   const used = [
     ...issueSteps(plan).flatMap((step) => [...readBy(step), step.authorityKey]),
-    ...installSteps(plan).flatMap((step) => [...readBy(step), ...sourcesOf(step)]),
+    ...installSteps(plan).flatMap((step) => [...readBy(step), ...listInstallSources(step)]),
     ...takeSteps(plan).flatMap(({ template }) => objectsOfTemplate(template)),
     ...stageSteps(plan).flatMap(({ object, content }) => [object, ...sourcesOfContent(content)]),
     ...allSteps(plan).flatMap(liveSources),
@@ -149,7 +149,7 @@ function checkPath(object: string): void {
   throw invalid(object, "the path is not absolute and plain");
 }
 
-function readBy({ authorityCertificate, template }: MakingStep): readonly string[] {
+function readBy({ authorityCertificate, template }: CertificateStep): readonly string[] {
   return [authorityCertificate, ...objectsOfTemplate(template)];
 }
 

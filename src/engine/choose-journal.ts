@@ -21,7 +21,7 @@ export interface KnownJournal<T> {
 export function chooseJournal<T>(all: readonly KnownJournal<T>[]): KnownJournal<T> | undefined {
   return all.reduce<KnownJournal<T> | undefined>((best, other) => {
     if (best === undefined) return other;
-    const at = parting(best.entries, other.entries);
+    const at = findDivergence(best.entries, other.entries);
     const [mine, theirs] = [best.entries[at], other.entries[at]];
     if (theirs === undefined) return best;
     if (mine === undefined || theirs.token > mine.token) return other;
@@ -35,14 +35,14 @@ export function chooseJournal<T>(all: readonly KnownJournal<T>[]): KnownJournal<
 }
 
 /** Returns the index of the first entry that differs. Each checksum covers all earlier entries. */
-function parting(a: readonly JournalEntry[], b: readonly JournalEntry[]): number {
+function findDivergence(a: readonly JournalEntry[], b: readonly JournalEntry[]): number {
   const shorter = Math.min(a.length, b.length);
   for (let at = 0; at < shorter; at++) if (a[at]?.sum !== b[at]?.sum) return at;
   return shorter;
 }
 
 /** Returns the text of a journal with one entry appended. */
-export function withEntry(
+export function serializeWithEntry(
   entries: readonly JournalEntry[],
   added: { readonly at: number; readonly token: number; readonly body: JournalBody },
 ): string {

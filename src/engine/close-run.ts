@@ -6,7 +6,7 @@ import { stageSteps } from "../core/plan/steps.ts";
 import { isOpen } from "./derive-run.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
-import { createContext, type RunOptions, tellerOf } from "./run-context.ts";
+import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { updateCopies } from "./update-copies.ts";
 import { withLock } from "./with-lock.ts";
 
@@ -19,7 +19,7 @@ export function closeRun(
   run: RunId,
   { nodes, ...options }: RunOptions & { readonly nodes: readonly NodeName[] },
 ): Promise<readonly NodeName[]> {
-  const tell = tellerOf(ports, options);
+  const tell = createEventReporter(ports, options);
   return withLock(
     ports,
     { what: "runs close", breakLock: options.breakLock ?? false, tell },

@@ -7,14 +7,7 @@
 // A claimant never waits while it holds a claim, so two claimants cannot deadlock.
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
-import {
-  acquireLock,
-  type Lock,
-  type LockPorts,
-  type LockRequest,
-  readLock,
-  refuseWhileHeld,
-} from "./lock.ts";
+import { acquireLock, type Lock, type LockPorts, type LockRequest, readLock, checkLockFree } from "./lock.ts";
 import type { EnginePorts, LockPlace } from "./ports/engine-ports.ts";
 
 /** Each failed attempt means that another claimant made progress. */
@@ -50,11 +43,11 @@ export async function acquireLocks(
 }
 
 /** Checks that the lock is not held in any of the places. @throws AppError `locked`, with the node */
-export async function refuseWhereHeld({
+export async function checkLocksFree({
   processes,
   locks = [],
 }: Pick<EnginePorts, "processes" | "locks">): Promise<void> {
-  for (const { node, state } of locks) await refuseWhileHeld({ processes, state }).catch(onNode(node));
+  for (const { node, state } of locks) await checkLockFree({ processes, state }).catch(onNode(node));
 }
 
 interface Held {

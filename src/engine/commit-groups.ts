@@ -1,16 +1,16 @@
 // Commits groups of staged objects, whether or not the store supports batches.
 import { parseAddress } from "../core/model/address.ts";
-import type { Staged } from "../core/model/run.ts";
+import type { StagedFile } from "../core/model/run.ts";
 import type { CommitAllOptions, CommitReport, WritableStore } from "./ports/store.ts";
 
 /** Commits the groups with `WritableStore.commitAll`, or one object at a time if the store lacks it. Never rejects. */
 export async function commitGroups(
   store: WritableStore,
-  groups: readonly (readonly Staged[])[],
+  groups: readonly (readonly StagedFile[])[],
   options: CommitAllOptions,
 ): Promise<CommitReport> {
   if (store.commitAll) return store.commitAll(groups, options);
-  const committed: Staged[] = [];
+  const committed: StagedFile[] = [];
   try {
     for (const group of groups) {
       // Check only between groups, so that an abort never separates a key from its certificate.

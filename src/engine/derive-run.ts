@@ -2,14 +2,14 @@
 import type {
   Actor,
   Archive,
-  BeforeImage,
+  ObjectBackup,
   ChangeWindow,
-  Issued,
+  IssuedCertificateInfo,
   JournalEntry,
   RunId,
   RunState,
   Snapshot,
-  Staged,
+  StagedFile,
 } from "../core/model/run.ts";
 import type { SlotId } from "../core/model/inventory.ts";
 import type { StagePlan } from "../core/model/plan.ts";
@@ -48,9 +48,9 @@ export interface RunView {
   readonly endedAt: number | null;
   readonly steps: ReadonlyMap<string, StepRecord>;
   /** The latest staged version of each object, keyed by `formatAddress`. */
-  readonly staged: ReadonlyMap<string, Staged>;
-  readonly images: ReadonlyMap<string, BeforeImage>;
-  readonly issued: ReadonlyMap<SlotId, Issued>;
+  readonly staged: ReadonlyMap<string, StagedFile>;
+  readonly images: ReadonlyMap<string, ObjectBackup>;
+  readonly issued: ReadonlyMap<SlotId, IssuedCertificateInfo>;
   readonly snapshots: readonly Snapshot[];
   /** All completed archives, oldest first. A resumed run writes the archive again. */
   readonly archives: readonly Archive[];
@@ -131,7 +131,7 @@ export function deriveRun(entries: readonly JournalEntry[]): RunView | null {
 }
 
 /** Returns an incremental `deriveRun` for one growing journal, which processes each entry only once. */
-export function growingView(): (entries: readonly JournalEntry[]) => RunView | null {
+export function createIncrementalView(): (entries: readonly JournalEntry[]) => RunView | null {
   let seen = 0;
   let view: RunView | null = null;
   return (entries) => {

@@ -6,33 +6,33 @@
 //   rollback.
 import { AppError, isAppError } from "../core/model/errors.ts";
 import { bounceSteps } from "../core/plan/steps.ts";
-import { stepOf } from "./failed-step.ts";
+import { findFailedStep } from "./failed-step.ts";
 import { openJournal } from "./journal.ts";
 import { checkWorkers } from "./roll.ts";
-import { forgetSecrets, viewOf, type RunContext } from "./run-context.ts";
+import { zeroSecrets, currentRunView, type RunContext } from "./run-context.ts";
 import { runPhases } from "./run-phases.ts";
-import { asAppError, resultOf, type RunResult, withCause } from "./run-result.ts";
+import { asAppError, buildRunResult, type RunResult, withCause } from "./run-result.ts";
 import { startStopped } from "./start-stopped.ts";
 import { runStages } from "./stages/run-stages.ts";
 import { startKeys } from "./steps/issue.ts";
 import { discardStaged } from "./steps/stage.ts";
 import type { DriveMode } from "./steps/step-handler.ts";
-import { wouldReviveExpired } from "./take-back.ts";
+import { wouldRestoreExpired } from "./roll-back-node.ts";
 import { undoRun } from "./undo-run.ts";
 import { updateCopies } from "./update-copies.ts";
 
 /** Executes a run to its end. Failures are reported in the result instead of being thrown. */
 export async function drive(context: RunContext, mode: DriveMode): Promise<RunResult> {
   try {
-    if (!viewOf(context).areNodesDone) await runNodes(context, mode);
+    if (!currentRunView(context).areNodesDone) await runNodes(context, mode);
     await runStages(context);
     await endSucceeded(context);
     await updateCopies(context);
-    return resultOf(viewOf(context), "succeeded");
+    return buildRunResult(currentRunView(context), "succeeded");
   } catch (error) {
     return await settle(context, errorOf(context, error));
   } finally {
-    forgetSecrets(context);
+    zeroSecrets(context);
   }
 }
 
@@ -57,13 +57,13 @@ function errorOf({ signal }: RunContext, error: unknown): AppError {
 }
 
 async function settle(context: RunContext, error: AppError): Promise<RunResult> {
-  const view = viewOf(context);
-  if (view.state === "succeeded") return resultOf(view, "succeeded");
+  const view = currentRunView(context);
+  if (view.state === "succeeded") return buildRunResult(view, "succeeded");
   // Another process holds the lock now, so nothing more may be written.
-  if (isAppError(error, "lock-lost")) return resultOf(view, "interrupted", { error });
-  context.tell({ type: "step-failed", step: stepOf(context.plan, view, error), code: error.code });
+  if (isAppError(error, "lock-lost")) return buildRunResult(view, "interrupted", { error });
+  context.tell({ type: "step-failed", step: findFailedStep(context.plan, view, error), code: error.code });
   if (!view.allStaged) return abandon(context, error);
-  if (isAppError(error, "interrupted")) return resultOf(view, "interrupted", { error });
+  if (isAppError(error, "interrupted")) return buildRunResult(view, "interrupted", { error });
   return endFailed(context, error);
 }
 
@@ -79,14 +79,14 @@ export async function abandon(context: RunContext, error: AppError): Promise<Run
     await journal.append(failedEntry(context, error), { type: "run-ended", outcome: "abandoned" });
     tell({ type: "run-ended", run, outcome: "abandoned" });
     await updateCopies(context);
-    return resultOf(viewOf(context), "abandoned", { error });
+    return buildRunResult(currentRunView(context), "abandoned", { error });
   } catch (second) {
-    return resultOf(viewOf(context), "interrupted", notTakenBack(error, second));
+    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
   }
 }
 
 /** Reports both the original failure and the reason why the run is still open. */
-function notTakenBack(error: AppError, second: unknown): Pick<RunResult, "error" | "notTakenBack"> {
+function describeFailedRollback(error: AppError, second: unknown): Pick<RunResult, "error" | "notTakenBack"> {
   return { error: withCause(error, second), notTakenBack: asAppError(second) };
 }
 
@@ -97,14 +97,14 @@ function notTakenBack(error: AppError, second: unknown): Pick<RunResult, "error"
 async function endFailed(context: RunContext, error: AppError): Promise<RunResult> {
   try {
     await context.journal.append(failedEntry(context, error));
-    if (!context.memory.liveTouched || staysOpen(context, error) || (await wouldReviveExpired(context))) {
+    if (!context.memory.liveTouched || staysOpen(context, error) || (await wouldRestoreExpired(context))) {
       await updateCopies(context);
-      return resultOf(viewOf(context), "interrupted", { error });
+      return buildRunResult(currentRunView(context), "interrupted", { error });
     }
     const { leftAlone } = await undoRun(context, "failure");
-    return resultOf(viewOf(context), "rolled-back", { error, leftAlone, changed: [] });
+    return buildRunResult(currentRunView(context), "rolled-back", { error, leftAlone, changed: [] });
   } catch (second) {
-    return resultOf(viewOf(context), "interrupted", notTakenBack(error, second));
+    return buildRunResult(currentRunView(context), "interrupted", describeFailedRollback(error, second));
   }
 }
 
@@ -113,12 +113,12 @@ async function endFailed(context: RunContext, error: AppError): Promise<RunResul
  * renewed. Once a multi-node run has restarted a process, rolling back is as disruptive as resuming, so the operator decides.
  */
 function staysOpen(context: RunContext, error: AppError): boolean {
-  if (viewOf(context).areNodesDone) return true;
+  if (currentRunView(context).areNodesDone) return true;
   if (context.plan.nodes === undefined) return false;
   if (isAppError(error, "node-failed"))
     return error.params.done.length > 0 || error.params.outcome !== "rolled-back";
   if (isAppError(error, "gate-refused") || isAppError(error, "workers-failed")) return true;
-  const { steps } = viewOf(context);
+  const { steps } = currentRunView(context);
   return bounceSteps(context.plan).some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
 }
 
@@ -133,7 +133,7 @@ function failedEntry(
 } {
   return {
     type: "failed",
-    step: stepOf(context.plan, viewOf(context), error),
+    step: findFailedStep(context.plan, currentRunView(context), error),
     code: error.code,
     detail: error.message,
   };

@@ -5,13 +5,13 @@ import { hasTouchedNothing } from "./derive-run.ts";
 import { abandon } from "./drive.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
-import { createContext, type RunOptions, tellerOf } from "./run-context.ts";
+import { createContext, type RunOptions, createEventReporter } from "./run-context.ts";
 import { withLock } from "./with-lock.ts";
 
 /** Abandons an untouched run. @throws AppError `locked` if it is still running; `run-unfinished` if it has progressed further */
 export async function endUntouched(ports: EnginePorts, run: RunId, options: RunOptions): Promise<void> {
   const { breakLock = false } = options;
-  const tell = tellerOf(ports, options);
+  const tell = createEventReporter(ports, options);
   await withLock(ports, { what: "renew", breakLock, tell }, async (lock) => {
     const opened = await openRun(ports, lock, { run, accepts: () => true, tell });
     if (!hasTouchedNothing(opened.view)) throw new AppError("run-unfinished", { run });

@@ -3,7 +3,7 @@
 import { parseAddress } from "../core/model/address.ts";
 import { attempt, isAppError } from "../core/model/errors.ts";
 import type { EtcdAccess } from "../core/model/live-step.ts";
-import { issueLeaf } from "../core/pki/issue-anew.ts";
+import { issueLeaf } from "../core/pki/issue-from-scratch.ts";
 import { encodePrivateKey, parseKeySpec, type PrivateKey, readPrivateKey } from "../core/pki/keys.ts";
 import { isSamePublicKey } from "../core/pki/public-keys.ts";
 import { encodePem, parsePem } from "../core/pki/pem.ts";
@@ -11,7 +11,7 @@ import { certificatesIn } from "../core/policy/observe.ts";
 import { backdateMs, newSerial, wholeSeconds } from "./issuing.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { EtcdTarget } from "./ports/live.ts";
-import { type EtcdClient, type RunContext, viewOf } from "./run-context.ts";
+import { type EtcdClient, type RunContext, currentRunView } from "./run-context.ts";
 
 const hourMs = 3_600_000;
 
@@ -24,7 +24,7 @@ export async function withEtcd<T>(
   access: EtcdAccess,
   action: (target: EtcdTarget) => Promise<T>,
 ): Promise<T> {
-  const issued = viewOf(context).issued.get(access.server);
+  const issued = currentRunView(context).issued.get(access.server);
   const serverKeys = [...access.serverKeys, ...(issued ? [issued.spkiSha256] : [])];
   const authorityPem = await read(context.ports, access.authorityCertificate);
   const identity = await identityOfRun(context, access);

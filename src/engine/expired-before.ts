@@ -1,19 +1,19 @@
 // Which certificates would be expired again after a rollback.
 import { type NodeName, parseAddress } from "../core/model/address.ts";
-import type { EndedCertificate } from "../core/model/outlook.ts";
+import type { ExpiredBackupCertificate } from "../core/model/rollback-impact.ts";
 import type { SlotId } from "../core/model/inventory.ts";
 import type { Plan, StageStep } from "../core/model/plan.ts";
 import { isExpired } from "../core/model/validity.ts";
 import { allSteps, isAuthorityStep, issueSteps, stageSteps, swapSteps } from "../core/plan/steps.ts";
 import type { RunView } from "./derive-run.ts";
-import { membersOf } from "./members.ts";
+import { plannedEtcdMembers } from "./members.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
-import { type RunContext, viewOf } from "./run-context.ts";
-import { readImage } from "./undo-swaps.ts";
+import { type RunContext, currentRunView } from "./run-context.ts";
+import { readBackupFile } from "./undo-swaps.ts";
 import { extractCertificates } from "../core/codec/content.ts";
 
 /** A stored run, which can be read with or without the lock. */
-export interface KeptRun extends Pick<RunContext, "plan" | "run"> {
+export interface StoredRun extends Pick<RunContext, "plan" | "run"> {
   readonly ports: Pick<EnginePorts, "state" | "clock">;
 }
 
@@ -21,16 +21,19 @@ export interface KeptRun extends Pick<RunContext, "plan" | "run"> {
  * Returns the names of the certificates that a rollback would restore in an expired state, on `node` or on all nodes. Names are
  * unique and in plan order, and include certificates embedded in kubeconfigs.
  */
-export async function expiredBefore(context: RunContext, node?: NodeName): Promise<readonly string[]> {
-  const ended = await endedBefore(context, viewOf(context), node);
+export async function listExpiredBackupNames(
+  context: RunContext,
+  node?: NodeName,
+): Promise<readonly string[]> {
+  const ended = await findExpiredBackups(context, currentRunView(context), node);
   return [...new Set(ended.map(({ name }) => name))];
 }
 
 /** Returns true if a rollback would restore an expired etcd server, peer or CA certificate. */
-export async function isEtcdExpiredBefore(context: RunContext): Promise<boolean> {
-  const servers = new Set(membersOf(context).map(({ access }) => access.server));
+export async function restoresExpiredEtcd(context: RunContext): Promise<boolean> {
+  const servers = new Set(plannedEtcdMembers(context).map(({ access }) => access.server));
   if (servers.size === 0) return false;
-  const ended = await endedBefore(context, viewOf(context));
+  const ended = await findExpiredBackups(context, currentRunView(context));
   return ended.some(
     ({ slot }) => servers.has(slot) || slot.endsWith("/etcd-peer") || isEtcdAuthority(context.plan, slot),
   );
@@ -38,7 +41,7 @@ export async function isEtcdExpiredBefore(context: RunContext): Promise<boolean>
 
 /** Returns true if the slot is etcd's CA and the plan renews it. Members verify each other with that certificate. */
 export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
-  const used = new Set(membersOf({ plan }).map(({ access }) => access.authorityCertificate));
+  const used = new Set(plannedEtcdMembers({ plan }).map(({ access }) => access.authorityCertificate));
   return issueSteps(plan).some(
     (step) => isAuthorityStep(step) && step.slot === slot && used.has(step.authorityCertificate),
   );
@@ -48,11 +51,11 @@ export function isEtcdAuthority(plan: Plan, slot: SlotId): boolean {
  * Returns the certificates that a rollback would restore in an expired state, each once.
  * @throws AppError `store-mismatch` for a damaged backup
  */
-export async function endedBefore(
-  kept: KeptRun,
+export async function findExpiredBackups(
+  kept: StoredRun,
   view: RunView,
   node?: NodeName,
-): Promise<readonly EndedCertificate[]> {
+): Promise<readonly ExpiredBackupCertificate[]> {
   const names = new Map(
     allSteps(kept.plan).flatMap((step) => ("slot" in step ? [[step.slot, step.name] as const] : [])),
   );
@@ -60,13 +63,16 @@ export async function endedBefore(
   const authorities = new Set(
     issueSteps(kept.plan).flatMap((step) => (isAuthorityStep(step) ? [step.slot] : [])),
   );
-  const found = new Map<string, EndedCertificate>();
+  const found = new Map<string, ExpiredBackupCertificate>();
   // These held no certificate.
   const recreated = new Set(issueSteps(kept.plan).flatMap(({ recreates }) => recreates?.object ?? []));
   for (const step of stageSteps(kept.plan).filter(({ object }) => !recreated.has(object))) {
     const { node: own } = parseAddress(step.object);
     if (node !== undefined && own !== node) continue;
-    for (const { slot, notAfter } of await endedIn(kept, view, { step, swap: swaps.get(step.object) }))
+    for (const { slot, notAfter } of await findExpiredInBackup(kept, view, {
+      step,
+      swap: swaps.get(step.object),
+    }))
       found.set(slot, {
         slot,
         node: own,
@@ -82,16 +88,16 @@ export async function endedBefore(
  * Returns the expired certificates in an object's backup, if the run began to change the object. For an adopted journal every
  * object counts, because the copy may be incomplete.
  */
-async function endedIn(
-  kept: KeptRun,
+async function findExpiredInBackup(
+  kept: StoredRun,
   view: RunView,
   { step: { object, content }, swap }: { readonly step: StageStep; readonly swap: string | undefined },
-): Promise<readonly Pick<EndedCertificate, "slot" | "notAfter">[]> {
+): Promise<readonly Pick<ExpiredBackupCertificate, "slot" | "notAfter">[]> {
   const image = view.images.get(object);
   const isBegun = swap !== undefined && (view.steps.get(swap)?.intent === true || view.adopted);
   if (!isBegun || !image || image.file === null) return [];
   const now = kept.ports.clock.now();
-  const bytes = await readImage(kept, image);
+  const bytes = await readBackupFile(kept, image);
   const old = extractCertificates(bytes, content);
   bytes.fill(0);
   return old.flatMap(({ slot, certificate }) =>

@@ -7,13 +7,14 @@ import type { RunView, StepRecord } from "./derive-run.ts";
 type Records = Pick<RunView, "steps">;
 
 /** Returns the step, slot or object that an error names, or "" if none. A process error maps to that process's restart step. */
-export function stepOf(plan: Plan, view: Records, { code, params }: AppError): string {
+export function findFailedStep(plan: Plan, view: Records, { code, params }: AppError): string {
   if ("step" in params) return params.step;
   if ("consumer" in params) {
     const { consumer } = params;
-    return openStep(plan, view, (step) => step.kind === "bounce" && step.consumer === consumer);
+    return findStepInProgress(plan, view, (step) => step.kind === "bounce" && step.consumer === consumer);
   }
-  if (code === "live-proof-failed") return openStep(plan, view, ({ kind }) => kind === "prove-live");
+  if (code === "live-proof-failed")
+    return findStepInProgress(plan, view, ({ kind }) => kind === "prove-live");
   if ("slot" in params) return params.slot;
   return "address" in params ? params.address : "";
 }
@@ -22,7 +23,7 @@ export function stepOf(plan: Plan, view: Records, { code, params }: AppError): s
  * Returns the id of the step in progress: the first matching step that is neither done nor verified. This also holds for parallel
  * nodes, because their failures are reported in plan order.
  */
-export function openStep(plan: Plan, { steps }: Records, isMeant: (step: Step) => boolean): string {
+export function findStepInProgress(plan: Plan, { steps }: Records, isMeant: (step: Step) => boolean): string {
   const meant = allSteps(plan).filter(isMeant);
   return (meant.find(({ id }) => !isFinished(steps.get(id))) ?? meant[0])?.id ?? "";
 }

@@ -1,5 +1,5 @@
 // Serial numbers and validity times for the certificates that the engine signs.
-import type { Randomness } from "./ports/world.ts";
+import type { Randomness } from "./ports/environment.ts";
 
 /**
  * How far `notBefore` is backdated, so that a new certificate is valid on nodes whose clock is behind. kubeadm and client-go

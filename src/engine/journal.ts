@@ -1,9 +1,9 @@
 // The journal of one run, open for appending: each entry is on disk before the call resolves.
 import type { JournalBody, JournalEntry, RunId } from "../core/model/run.ts";
-import { growingView, type RunView } from "./derive-run.ts";
+import { createIncrementalView, type RunView } from "./derive-run.ts";
 import type { Lock } from "./lock.ts";
 import type { StateDirectory } from "./ports/state.ts";
-import type { Clock, Failpoints } from "./ports/world.ts";
+import type { Clock, Failpoints } from "./ports/environment.ts";
 import { encodeEntry, firstSum, readJournal } from "./read-journal.ts";
 
 export interface Journal {
@@ -59,16 +59,16 @@ export async function openJournal(ports: JournalPorts, run: RunId, lock: Lock): 
     await ports.failpoints.hit("journal.after-append");
   }
 
-  const viewOf = growingView();
+  const viewOf = createIncrementalView();
   return { append, entries: () => entries, view: () => viewOf(entries) };
 }
 
-export function runFolder(run: RunId): string {
+export function runDirectory(run: RunId): string {
   return `runs/${run}`;
 }
 
 export function journalFile(run: RunId): string {
-  return `${runFolder(run)}/journal.jsonl`;
+  return `${runDirectory(run)}/journal.jsonl`;
 }
 
 function encodeAll(

@@ -4,7 +4,7 @@ import type { RunView } from "./derive-run.ts";
 import { listRuns, type ReadableState } from "./runs.ts";
 
 /** Returns the successful runs after `run` that changed any of `objects`, newest first. */
-export async function laterRuns(
+export async function findLaterRuns(
   state: ReadableState,
   { run, startedAt }: Pick<RunView, "run" | "startedAt">,
   objects: readonly string[],

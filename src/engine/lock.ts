@@ -18,8 +18,8 @@ import type { NodeName } from "../core/model/address.ts";
 import type { Actor } from "../core/model/run.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { Processes, StateDirectory } from "./ports/state.ts";
-import type { Clock, Failpoints } from "./ports/world.ts";
-import { jsonIn } from "../core/model/foreign-json.ts";
+import type { Clock, Failpoints } from "./ports/environment.ts";
+import { tryParseJsonBytes } from "../core/model/untrusted-json.ts";
 
 export interface LockPorts {
   readonly state: StateDirectory;
@@ -57,7 +57,7 @@ export interface Lock {
 }
 
 /** The directory of the lock's claims, relative to the state directory. */
-export const lockFolder = "lock";
+export const lockDirectory = "lock";
 
 /** Each failed attempt means that another claimant made progress. */
 const maxAttempts = 50;
@@ -84,7 +84,7 @@ export async function readLock(state: Pick<StateDirectory, "read" | "list">): Pr
 }
 
 /** Checks the lock without taking it. @throws AppError `locked` unless it is free or its holder is known to be dead */
-export async function refuseWhileHeld(ports: Pick<LockPorts, "state" | "processes">): Promise<void> {
+export async function checkLockFree(ports: Pick<LockPorts, "state" | "processes">): Promise<void> {
   const record = await readLock(ports.state);
   if (record?.state === "held") await refuseIfHeld(ports, record, false);
 }
@@ -106,7 +106,7 @@ function lockedBy(
   const { holder, sinceAt, what } = record;
   const { pid, host } = holder;
   return new AppError("locked", {
-    path: `${state.path}/${lockFolder}`,
+    path: `${state.path}/${lockDirectory}`,
     holder: whoIs(holder),
     sinceAt,
     what,
@@ -141,7 +141,7 @@ async function holdLock(ports: LockPorts, record: LockRecord): Promise<Lock> {
   const fence = async (): Promise<void> => {
     const found = await newestToken(state);
     if (found !== record.token) {
-      throw new AppError("lock-lost", { path: `${state.path}/${lockFolder}`, token: record.token, found });
+      throw new AppError("lock-lost", { path: `${state.path}/${lockDirectory}`, token: record.token, found });
     }
   };
   return { token: record.token, fence, release: () => release(ports, record) };
@@ -159,14 +159,14 @@ async function release({ state, failpoints }: LockPorts, record: LockRecord): Pr
 }
 
 async function removeSuperseded(state: StateDirectory, token: number): Promise<void> {
-  for (const name of await state.list(lockFolder)) {
+  for (const name of await state.list(lockDirectory)) {
     const old = tokenOf(name);
-    if (old !== null && old <= token - keptClaims) await state.remove(`${lockFolder}/${name}`);
+    if (old !== null && old <= token - keptClaims) await state.remove(`${lockDirectory}/${name}`);
   }
 }
 
 async function newestToken(state: Pick<StateDirectory, "list">): Promise<number> {
-  const names = await state.list(lockFolder);
+  const names = await state.list(lockDirectory);
   return names.reduce((newest, name) => Math.max(newest, claimToken(name) ?? 0), 0);
 }
 
@@ -174,7 +174,7 @@ async function newestToken(state: Pick<StateDirectory, "list">): Promise<number>
 async function readRecord(state: Pick<StateDirectory, "read">, token: number): Promise<LockRecord | null> {
   if (token === 0) return null;
   const bytes = await state.read(fileOf(token));
-  const value = bytes === null ? null : jsonIn(bytes);
+  const value = bytes === null ? null : tryParseJsonBytes(bytes);
   return isRecord(value) && value.token === token ? value : null;
 }
 
@@ -190,7 +190,7 @@ function isRecord(value: unknown): value is LockRecord {
 }
 
 function fileOf(token: number): string {
-  return `${lockFolder}/${String(token).padStart(8, "0")}`;
+  return `${lockDirectory}/${String(token).padStart(8, "0")}`;
 }
 
 function claimToken(name: string): number | null {

@@ -2,26 +2,26 @@
 import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { GateMember } from "../core/model/live-step.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
-import { wordsOf } from "../core/model/error-reason.ts";
+import { toFailureReason } from "../core/model/error-reason.ts";
 import { etcdClient } from "../core/plan/etcd-access.ts";
-import { containerOf } from "./process-errors.ts";
+import { findConsumerContainer } from "./process-errors.ts";
 import { withEtcd } from "./etcd-target.ts";
-import { liveOn, type RunContext } from "./run-context.ts";
+import { livePortsForNode, type RunContext } from "./run-context.ts";
 
 /** Queries all members in parallel and returns their readings in plan order. An unreachable member has a reading too. */
 export async function readMembers(context: RunContext): Promise<readonly MemberReading[]> {
   return Promise.all(
-    membersOf(context).map(async ({ node, access }) => ({
+    plannedEtcdMembers(context).map(async ({ node, access }) => ({
       node,
       answer: await orUnreachable(() => {
-        const { etcd } = liveOn(context, node);
-        return withEtcd(context, access, (target) => etcd.reading(target, context.signal));
+        const { etcd } = livePortsForNode(context, node);
+        return withEtcd(context, access, (target) => etcd.readStatus(target, context.signal));
       }),
     })),
   );
 }
 
-export function membersOf({ plan }: Pick<RunContext, "plan">): readonly GateMember[] {
+export function plannedEtcdMembers({ plan }: Pick<RunContext, "plan">): readonly GateMember[] {
   return plan.nodes?.members ?? [];
 }
 
@@ -32,20 +32,25 @@ export async function orUnreachable(
   try {
     return await ask();
   } catch (error) {
-    if (isAppError(error)) return { unreachable: wordsOf(error) };
+    if (isAppError(error)) return { unreachable: toFailureReason(error) };
     throw error;
   }
 }
 
 /** Builds a `gate-refused` error with the connection details of a member that responded, for use in the advised commands. */
-export async function gateRefused(
+export async function createGateError(
   context: RunContext,
   readings: readonly MemberReading[],
   refusal: ErrorParams["gate-refused"],
 ): Promise<AppError> {
   const answered = readings.find(({ answer }) => !("unreachable" in answer));
-  const member = membersOf(context).find(({ node }) => node === answered?.node);
+  const member = plannedEtcdMembers(context).find(({ node }) => node === answered?.node);
   const client =
-    member && etcdClient(member.node, member.access, await containerOf(liveOn(context, member.node), "etcd"));
+    member &&
+    etcdClient(
+      member.node,
+      member.access,
+      await findConsumerContainer(livePortsForNode(context, member.node), "etcd"),
+    );
   return new AppError("gate-refused", { ...refusal, ...client });
 }

@@ -2,11 +2,11 @@
 import type { NodeName } from "../core/model/address.ts";
 import type { Phase } from "../core/model/plan.ts";
 import { allSteps, planOfNode } from "../core/plan/steps.ts";
-import { type RunContext, viewOf } from "./run-context.ts";
+import { type RunContext, currentRunView } from "./run-context.ts";
 
 /** Returns true if this run began a change on the node and has not rolled it back. */
 export function isTouched(context: RunContext, node: NodeName): boolean {
-  const { steps } = viewOf(context);
+  const { steps } = currentRunView(context);
   return allSteps(planOfNode(context.plan, node)).some(({ id, kind }) => {
     const record = steps.get(id);
     if (record === undefined || record.undone) return false;
@@ -16,7 +16,7 @@ export function isTouched(context: RunContext, node: NodeName): boolean {
 
 /** Returns true if all of a node's steps in a phase, except gates, are done or verified. */
 export function isNodeDone(context: RunContext, { steps: own }: Phase["nodes"][number]): boolean {
-  const { steps, staged } = viewOf(context);
+  const { steps, staged } = currentRunView(context);
   return own.every((step) => {
     if (step.kind === "gate") return true;
     if (step.kind === "swap" && staged.get(step.object)?.unchanged === true) return true;

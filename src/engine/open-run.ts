@@ -8,7 +8,7 @@ import { openJournal } from "./journal.ts";
 import type { Journal } from "./journal.ts";
 import type { Lock } from "./lock.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
-import { showRun } from "./runs.ts";
+import { readRunDetails } from "./runs.ts";
 import { checkSteps } from "./check-plan.ts";
 
 export interface OpenedRun {
@@ -40,7 +40,7 @@ export async function openRun(
     const { from, begunBy, hasSnapshot } = adopted;
     tell({ type: "run-adopted", run, from, host: begunBy.host, hasSnapshot });
   }
-  const { view, plan } = await showRun(ports.state, run);
+  const { view, plan } = await readRunDetails(ports.state, run);
   if (!accepts(view)) throw new AppError("run-not-open", { run, state: view.state });
   checkSteps(plan);
   return { run, plan, view, journal: await openJournal(ports, run, lock) };

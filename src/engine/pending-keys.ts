@@ -7,10 +7,10 @@ import { type Address, parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { PendingRequest } from "../core/model/pending.ts";
 import { parsePending, type ParsedPending } from "../core/plan/parse-pending.ts";
-import { readPublicHalf } from "../core/pki/public-half.ts";
+import { derivePublicKey } from "../core/pki/derive-public-key.ts";
 import { sha256Hex } from "../core/pki/fingerprints.ts";
 import type { StateDirectory } from "./ports/state.ts";
-import type { Failpoints } from "./ports/world.ts";
+import type { Failpoints } from "./ports/environment.ts";
 
 export interface PendingPorts {
   readonly state: StateDirectory;
@@ -25,12 +25,12 @@ export interface PendingKey extends ParsedPending {
 }
 
 /** Encodes a name as a single file name: `admin.conf`, `root%2F.kube%2Fconfig`. */
-export function plainName(name: string): string {
+export function encodeFileName(name: string): string {
   return encodeURIComponent(name).replace(/^\.+/, (dots) => dots.replaceAll(".", "%2e"));
 }
 
 function fileOf({ node, name }: Pick<PendingRequest, "node" | "name">, kind: "key" | "json"): string {
-  return `pending/${plainName(node)}/${plainName(name)}.${kind}`;
+  return `pending/${encodeFileName(node)}/${encodeFileName(name)}.${kind}`;
 }
 
 /**
@@ -56,7 +56,7 @@ async function readOne(state: PendingState, file: string): Promise<PendingKey | 
   const keyFile = fileOf(record, "key");
   const key = await state.read(keyFile);
   if (key === null) return null;
-  const { spkiDer } = readPublicHalf(key);
+  const { spkiDer } = derivePublicKey(key);
   key.fill(0);
   if (sha256Hex(spkiDer) !== record.spkiSha256) return null;
   return { ...parsed, address: { kind: "file", store: "pending", node: record.node, path: `/${keyFile}` } };

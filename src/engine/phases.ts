@@ -9,14 +9,14 @@ export interface StepGroup<S extends AnyStep = Step> {
 
 /** Returns the step groups of all phases, in execution order. */
 export function stepsByKind({ phases }: Plan): readonly StepGroup[] {
-  return phases.flatMap(groupsOf);
+  return phases.flatMap(groupSteps);
 }
 
 /**
  * Groups the steps of a phase by kind. In a node-by-node phase, kinds alternate and order matters, so a group is a sequence of
  * consecutive steps of one kind on one node.
  */
-export function groupsOf<S extends AnyStep>(phase: Phase<S>): readonly StepGroup<S>[] {
+export function groupSteps<S extends AnyStep>(phase: Phase<S>): readonly StepGroup<S>[] {
   if (isByNode(phase))
     return phase.nodes.flatMap(({ steps }) => runsOfKind(steps).map((run) => ({ phase: phase.id, ...run })));
   const steps = stepsOf(phase);

@@ -1,8 +1,8 @@
 // Classifies and describes errors that affect a single process, so that the other processes can still be handled.
 import { type AppError, type ErrorCode, isAppError } from "../core/model/errors.ts";
-import type { Container, Supervised } from "../core/model/live.ts";
-import type { BounceStep } from "../core/model/live-step.ts";
-import type { Live } from "./ports/live.ts";
+import type { Container, SupervisorRef } from "../core/model/live.ts";
+import type { RestartStep } from "../core/model/live-step.ts";
+import type { LiveNodePorts } from "./ports/live.ts";
 
 const codes: ReadonlySet<ErrorCode> = new Set([
   "bounce-failed",
@@ -14,23 +14,26 @@ const codes: ReadonlySet<ErrorCode> = new Set([
   "command-failed",
 ]);
 
-export function isOfProcess(error: unknown): error is AppError {
+export function isProcessError(error: unknown): error is AppError {
   return isAppError(error) && codes.has(error.code);
 }
 
 /** Returns the workload, unit or container that runs a step's process, so that an error can explain how to read its log. */
-export async function supervisorOf(
-  live: Live,
-  { consumer, unit, workload }: Pick<BounceStep, "consumer" | "unit" | "workload">,
-): Promise<Supervised> {
+export async function findSupervisor(
+  live: LiveNodePorts,
+  { consumer, unit, workload }: Pick<RestartStep, "consumer" | "unit" | "workload">,
+): Promise<SupervisorRef> {
   if (workload !== undefined) return { workload };
   if (unit !== undefined) return { unit };
-  const container = await containerOf(live, consumer);
+  const container = await findConsumerContainer(live, consumer);
   return container ? { container } : {};
 }
 
 /** Returns the consumer's container, if any. Ignores runtime errors, so that they do not hide the failure being reported. */
-export async function containerOf(live: Live, consumer: string): Promise<Container | undefined> {
+export async function findConsumerContainer(
+  live: LiveNodePorts,
+  consumer: string,
+): Promise<Container | undefined> {
   try {
     return (await live.processes.look(consumer)).container;
   } catch (error) {

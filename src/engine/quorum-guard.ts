@@ -3,16 +3,16 @@ import type { NodeName } from "../core/model/address.ts";
 import { isAppError } from "../core/model/errors.ts";
 import type { MemberReading } from "../core/model/quorum.ts";
 import {
-  hasNothingToLose,
+  lacksEtcdQuorum,
   leaderNode,
   othersInstability,
   stopObjections,
-  successorOf,
+  chooseNextLeader,
 } from "../core/policy/quorum.ts";
 import { isEtcdDenial } from "./etcd-denial.ts";
 import { withEtcd } from "./etcd-target.ts";
-import { gateRefused, membersOf, readMembers } from "./members.ts";
-import { checkSignal, liveOn, type RunContext, viewOf } from "./run-context.ts";
+import { createGateError, plannedEtcdMembers, readMembers } from "./members.ts";
+import { checkSignal, livePortsForNode, type RunContext, currentRunView } from "./run-context.ts";
 
 /** A member that has just started needs time to catch up with the others. */
 const patienceMs = 30_000;
@@ -29,7 +29,7 @@ export async function guardQuorum(
   step: { readonly id: string },
   node: NodeName,
 ): Promise<void> {
-  if (membersOf(context).length === 0 || context.memory.revivesExpired) return;
+  if (plannedEtcdMembers(context).length === 0 || context.memory.revivesExpired) return;
   const readings = await until(context, { step, node, objectionsTo: stopObjections });
   if (leaderNode(readings) === node) await handOver(context, readings, node);
 }
@@ -40,8 +40,8 @@ export async function guardQuorum(
  * @throws AppError `gate-refused`
  */
 export async function guardUndo(context: RunContext, node: NodeName): Promise<void> {
-  if (membersOf(context).length === 0 || context.memory.revivesExpired) return;
-  const { instances } = await liveOn(context, node).processes.look("etcd");
+  if (plannedEtcdMembers(context).length === 0 || context.memory.revivesExpired) return;
+  const { instances } = await livePortsForNode(context, node).processes.look("etcd");
   if (!instances.some(({ state }) => state === "running")) return;
   await until(context, { step: { id: `${node}/rollback` }, node, objectionsTo: othersInstability });
 }
@@ -56,16 +56,16 @@ async function until(
   context: RunContext,
   { step, node, objectionsTo }: Question,
 ): Promise<readonly MemberReading[]> {
-  const { timer } = liveOn(context, node);
+  const { timer } = livePortsForNode(context, node);
   const end = timer.elapsedMs() + patienceMs;
   for (;;) {
     const readings = await readMembers(context);
     const objections = objectionsTo(readings, node);
-    if (objections.length === 0 || hasNothingToLose(readings)) return readings;
+    if (objections.length === 0 || lacksEtcdQuorum(readings)) return readings;
     if (context.plan.nodes?.acceptOutage === true) return readings;
     checkSignal(context);
     if (timer.elapsedMs() >= end)
-      throw await gateRefused(context, readings, { step: step.id, node, objections });
+      throw await createGateError(context, readings, { step: step.id, node, objections });
     await timer.sleep(pollMs, context.signal);
   }
 }
@@ -79,10 +79,10 @@ async function handOver(
   readings: readonly MemberReading[],
   node: NodeName,
 ): Promise<void> {
-  const heir = successorOf(readings, node, (each) => isDone(context, each));
-  const member = membersOf(context).find((each) => each.node === node);
+  const heir = chooseNextLeader(readings, node, (each) => isDone(context, each));
+  const member = plannedEtcdMembers(context).find((each) => each.node === node);
   if (!heir || !member) return;
-  const live = liveOn(context, node);
+  const live = livePortsForNode(context, node);
   try {
     await withEtcd(context, member.access, (target) =>
       live.etcd.moveLeader(target, heir.memberId, context.signal),
@@ -99,7 +99,7 @@ async function handOver(
 
 /** Returns true if this run has already restarted the node's member, so it will not be stopped again. */
 function isDone({ plan, ...context }: RunContext, node: NodeName): boolean {
-  const { steps } = viewOf(context);
+  const { steps } = currentRunView(context);
   return plan.phases.some(({ nodes }) =>
     nodes.some(
       (each) =>

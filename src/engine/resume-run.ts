@@ -7,7 +7,7 @@
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
 import { hasLiveSteps } from "../core/plan/steps.ts";
-import { downAfter } from "./aftermath.ts";
+import { findDownProcesses } from "./processes-down.ts";
 import { isOpen } from "./derive-run.ts";
 import { abandon, drive } from "./drive.ts";
 import { openRun, type OpenedRun } from "./open-run.ts";
@@ -17,14 +17,14 @@ import {
   type ChangeWindow,
   checkWindow,
   createContext,
-  forgetSecrets,
-  keptOptions,
-  tellerOf,
-  viewOf,
+  zeroSecrets,
+  journalledOptions,
+  createEventReporter,
+  currentRunView,
   type RunContext,
   type RunOptions,
 } from "./run-context.ts";
-import { asAppError, resultOf, type RunResult } from "./run-result.ts";
+import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
 import { readGuards } from "./guards.ts";
 import { unfinishedRun } from "./runs.ts";
 import { sweepOlder } from "./sweep.ts";
@@ -43,14 +43,18 @@ export async function resumeRun(
   options: RunOptions = {},
 ): Promise<RunResult> {
   const { breakLock = false } = options;
-  return withLock(ports, { what: "resume", breakLock, tell: tellerOf(ports, options) }, async (lock) => {
-    const opened = await openRun(ports, lock, {
-      run: run ?? (await soleUnfinished(ports)),
-      accepts: isOpen,
-      tell: tellerOf(ports, options),
-    });
-    return goOn(ports, lock, { opened, options });
-  });
+  return withLock(
+    ports,
+    { what: "resume", breakLock, tell: createEventReporter(ports, options) },
+    async (lock) => {
+      const opened = await openRun(ports, lock, {
+        run: run ?? (await soleUnfinished(ports)),
+        accepts: isOpen,
+        tell: createEventReporter(ports, options),
+      });
+      return resumeOpenedRun(ports, lock, { opened, options });
+    },
+  );
 }
 
 async function soleUnfinished({ state }: EnginePorts): Promise<RunId> {
@@ -64,7 +68,11 @@ interface Resumption {
   readonly options: RunOptions;
 }
 
-async function goOn(ports: EnginePorts, lock: Lock, { opened, options }: Resumption): Promise<RunResult> {
+async function resumeOpenedRun(
+  ports: EnginePorts,
+  lock: Lock,
+  { opened, options }: Resumption,
+): Promise<RunResult> {
   const { view, journal, run } = opened;
   const window = windowOf(opened, options);
   // Finishing a rollback is allowed outside the change window. Anything else changes or loads live files.
@@ -72,7 +80,7 @@ async function goOn(ports: EnginePorts, lock: Lock, { opened, options }: Resumpt
   // A rollback can restore files alone. Resuming would fail at the first restart, with an error that blames the process.
   if (view.state !== "rolling-back" && needsProbe(ports, opened)) throw new AppError("probe-needed", { run });
   const context = createContext(ports, { ...options, ...(window ? { window } : {}) }, { ...opened, lock });
-  await journal.append({ type: "resumed", actor: ports.processes.self(), ...keptOptions(options) });
+  await journal.append({ type: "resumed", actor: ports.processes.self(), ...journalledOptions(options) });
   context.tell({ type: "run-resumed", run });
   if (view.state === "rolling-back") return finishRollback(context);
   return view.allStaged ? drive(context, "recover") : startAgain(ports, context, options);
@@ -91,12 +99,17 @@ async function finishRollback(context: RunContext): Promise<RunResult> {
   try {
     await sweepOlder(context);
     const { restored, leftAlone, restarted } = await undoRun(context, "operator");
-    const down = await downAfter(context);
-    return resultOf(viewOf(context), "rolled-back", { changed: restored, leftAlone, restarted, down });
+    const down = await findDownProcesses(context);
+    return buildRunResult(currentRunView(context), "rolled-back", {
+      changed: restored,
+      leftAlone,
+      restarted,
+      down,
+    });
   } catch (error) {
-    return resultOf(viewOf(context), "interrupted", { error: asAppError(error) });
+    return buildRunResult(currentRunView(context), "interrupted", { error: asAppError(error) });
   } finally {
-    forgetSecrets(context);
+    zeroSecrets(context);
   }
 }
 
@@ -107,8 +120,8 @@ async function startAgain(ports: EnginePorts, context: RunContext, options: RunO
     if (differences.length > 0) {
       const error = new AppError("plan-stale", { differences });
       // An adopted journal may be outdated, so the differences may be this run's own changes. Abandoning would hide them.
-      return viewOf(context).adopted
-        ? resultOf(viewOf(context), "interrupted", { error })
+      return currentRunView(context).adopted
+        ? buildRunResult(currentRunView(context), "interrupted", { error })
         : await abandon(context, error);
     }
     await ports.failpoints.hit("run.after-guards");
@@ -118,6 +131,6 @@ async function startAgain(ports: EnginePorts, context: RunContext, options: RunO
       "apply",
     );
   } catch (error) {
-    return resultOf(viewOf(context), "interrupted", { error: asAppError(error) });
+    return buildRunResult(currentRunView(context), "interrupted", { error: asAppError(error) });
   }
 }

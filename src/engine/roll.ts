@@ -8,18 +8,18 @@
 import type { NodeName } from "../core/model/address.ts";
 import { AppError, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
-import { wordsOf } from "../core/model/error-reason.ts";
+import { toFailureReason } from "../core/model/error-reason.ts";
 import { planOfNode } from "../core/plan/steps.ts";
 import { leaderNode } from "../core/policy/quorum.ts";
 import type { DriveMode } from "./steps/step-handler.ts";
-import { openStep, stepOf } from "./failed-step.ts";
-import { membersOf, readMembers } from "./members.ts";
+import { findStepInProgress, findFailedStep } from "./failed-step.ts";
+import { plannedEtcdMembers, readMembers } from "./members.ts";
 import { isNodeDone, isTouched } from "./node-progress.ts";
-import { groupsOf } from "./phases.ts";
+import { groupSteps } from "./phases.ts";
 import { asAppError, withCause } from "./run-result.ts";
-import { checkSignal, type RunContext, viewOf } from "./run-context.ts";
-import { handlerOf } from "./steps/handlers.ts";
-import { isStop, takeBack } from "./take-back.ts";
+import { checkSignal, type RunContext, currentRunView } from "./run-context.ts";
+import { getStepHandler } from "./steps/handlers.ts";
+import { isRunStopError, rollBackNode } from "./roll-back-node.ts";
 import { updateCopies } from "./update-copies.ts";
 
 type RollNode = Phase["nodes"][number];
@@ -45,7 +45,7 @@ export async function roll(context: RunContext, phase: Phase, mode: DriveMode): 
  */
 async function inOrder(context: RunContext, all: readonly RollNode[]): Promise<readonly RollNode[]> {
   const nodes = all.filter((each) => !isNodeDone(context, each));
-  const leader = membersOf(context).length < 2 ? null : leaderNode(await readMembers(context));
+  const leader = plannedEtcdMembers(context).length < 2 ? null : leaderNode(await readMembers(context));
   const rank = ({ node }: RollNode): number => (isTouched(context, node) ? 0 : node === leader ? 2 : 1);
   return nodes.toSorted((a, b) => rank(a) - rank(b));
 }
@@ -58,9 +58,9 @@ interface Turn {
 
 async function rollOne(context: RunContext, { phase, each, mode }: Turn): Promise<void> {
   try {
-    for (const { kind, steps, phase: id } of groupsOf({ ...phase, nodes: [each] })) {
+    for (const { kind, steps, phase: id } of groupSteps({ ...phase, nodes: [each] })) {
       context.tell({ type: "phase-started", phase: id, steps: steps.length });
-      await handlerOf(kind)[mode](context, steps);
+      await getStepHandler(kind)[mode](context, steps);
     }
   } catch (error) {
     throw await failedNode(context, phase, { node: each.node, error: asAppError(error) });
@@ -77,15 +77,21 @@ interface Failure {
  * cause is the original failure, and that failure's cause is the rollback's error, if any.
  */
 async function failedNode(context: RunContext, phase: Phase, { node, error }: Failure): Promise<AppError> {
-  if (isStop(error) || context.signal?.aborted === true || isOfOthers(context, { node, error })) return error;
-  const view = viewOf(context);
+  if (
+    isRunStopError(error) ||
+    context.signal?.aborted === true ||
+    isCausedByOtherNodes(context, { node, error })
+  )
+    return error;
+  const view = currentRunView(context);
   const part = planOfNode(context.plan, node);
   const done = phase.nodes
     .filter((each) => each.node !== node && isNodeDone(context, each))
     .map((each) => each.node);
   const inRoll = new Set(phase.nodes.flatMap(({ steps }) => steps.map(({ id }) => id)));
-  const step = stepOf(part, view, error) || openStep(part, view, ({ id }) => inRoll.has(id));
-  const { outcome, failure } = await takeBack(context, node);
+  const step =
+    findFailedStep(part, view, error) || findStepInProgress(part, view, ({ id }) => inRoll.has(id));
+  const { outcome, failure } = await rollBackNode(context, node);
   return new AppError(
     "node-failed",
     { node, step, outcome, done },
@@ -94,7 +100,7 @@ async function failedNode(context: RunContext, phase: Phase, { node, error }: Fa
 }
 
 /** Returns true if a gate failed because of other nodes, or before this node was changed. */
-function isOfOthers(context: RunContext, { node, error }: Failure): boolean {
+function isCausedByOtherNodes(context: RunContext, { node, error }: Failure): boolean {
   if (!isAppError(error, "gate-refused")) return false;
   if (!isTouched(context, node)) return true;
   const { step, objections } = error.params;
@@ -106,7 +112,7 @@ function isOfOthers(context: RunContext, { node, error }: Failure): boolean {
  * Processes one batch of workers in parallel.
  * @throws AppError `workers-failed` if more fail than the plan tolerates; `interrupted`, `lock-lost`
  */
-export async function workBatch(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
+export async function runWorkerBatch(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   checkSignal(context);
   const busy = phase.nodes.filter((each) => !isNodeDone(context, each));
   const ends = await Promise.allSettled(busy.map((each) => workOne(context, { phase, each, mode })));
@@ -130,7 +136,7 @@ function workersFailed(context: RunContext): AppError<"workers-failed"> {
     failures,
     of: nodes.length,
     left: left.filter((node) => !failures.some((failure) => failure.node === node)),
-    ...(viewOf(context).resumes > 0 && { resumedRun: context.run }),
+    ...(currentRunView(context).resumes > 0 && { resumedRun: context.run }),
   });
 }
 
@@ -138,8 +144,8 @@ async function workOne(context: RunContext, { phase, each, mode }: Turn): Promis
   const { node } = each;
   context.tell({ type: "node-started", node });
   try {
-    for (const { kind, steps } of groupsOf({ ...phase, nodes: [each] }))
-      await handlerOf(kind)[mode](context, steps);
+    for (const { kind, steps } of groupSteps({ ...phase, nodes: [each] }))
+      await getStepHandler(kind)[mode](context, steps);
   } catch (error) {
     return failedWorker(context, { node, error: asAppError(error) });
   }
@@ -150,10 +156,10 @@ async function failedWorker(
   context: RunContext,
   { node, error }: { readonly node: NodeName; readonly error: AppError },
 ): Promise<void> {
-  if (isStop(error) || context.signal?.aborted === true) throw error;
+  if (isRunStopError(error) || context.signal?.aborted === true) throw error;
   const { code } = error;
   await context.journal.append({ type: "failed", step: `${node}/`, code, detail: error.message });
-  const { outcome } = await takeBack(context, node);
-  context.memory.failedWorkers.push({ node, code, reason: wordsOf(error), outcome });
+  const { outcome } = await rollBackNode(context, node);
+  context.memory.failedWorkers.push({ node, code, reason: toFailureReason(error), outcome });
   context.tell({ type: "worker-failed", node, code, outcome });
 }

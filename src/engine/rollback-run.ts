@@ -1,23 +1,23 @@
 // Rolls back a run: restores the bytes, mode, owner, time, link and labels of every object that it wrote.
 import { AppError } from "../core/model/errors.ts";
 import type { RunId } from "../core/model/run.ts";
-import { downAfter } from "./aftermath.ts";
-import { expiredBefore } from "./expired-before.ts";
+import { findDownProcesses } from "./processes-down.ts";
+import { listExpiredBackupNames } from "./expired-before.ts";
 import { canBeUndone, type RunView } from "./derive-run.ts";
 import type { Lock } from "./lock.ts";
 import { openRun } from "./open-run.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import {
   createContext,
-  forgetSecrets,
-  tellerOf,
-  viewOf,
+  zeroSecrets,
+  createEventReporter,
+  currentRunView,
   type RunContext,
   type RunOptions,
 } from "./run-context.ts";
-import { asAppError, resultOf, type RunResult } from "./run-result.ts";
-import { lastUndoable, unfinishedRun } from "./runs.ts";
-import { refuseIfOpenElsewhere } from "./runs-elsewhere.ts";
+import { asAppError, buildRunResult, type RunResult } from "./run-result.ts";
+import { findLastUndoableRun, unfinishedRun } from "./runs.ts";
+import { checkNoForeignOpenRun } from "./foreign-runs.ts";
 import { sweepOlder } from "./sweep.ts";
 import { checkUndo, undoRun } from "./undo-run.ts";
 import { withLock } from "./with-lock.ts";
@@ -40,19 +40,23 @@ export async function rollbackRun(
   options: RollbackOptions,
 ): Promise<RunResult> {
   const { breakLock = false } = options;
-  return withLock(ports, { what: "rollback", breakLock, tell: tellerOf(ports, options) }, async (lock) => {
-    const id = run === "last" ? await lastUndoable(ports.state) : run;
-    const opened = await openRun(ports, lock, {
-      run: id,
-      accepts: canBeUndone,
-      tell: tellerOf(ports, options),
-    });
-    await refuseIfOtherOpen(ports, id);
-    await refuseIfOpenElsewhere(ports);
-    const context = createContext(ports, options, { ...opened, lock });
-    if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
-    return undo(context, lock, opened.view);
-  });
+  return withLock(
+    ports,
+    { what: "rollback", breakLock, tell: createEventReporter(ports, options) },
+    async (lock) => {
+      const id = run === "last" ? await findLastUndoableRun(ports.state) : run;
+      const opened = await openRun(ports, lock, {
+        run: id,
+        accepts: canBeUndone,
+        tell: createEventReporter(ports, options),
+      });
+      await refuseIfOtherOpen(ports, id);
+      await checkNoForeignOpenRun(ports);
+      const context = createContext(ports, options, { ...opened, lock });
+      if (!options.acceptExpired && opened.view.state !== "rolling-back") await refuseExpired(context);
+      return undo(context, lock, opened.view);
+    },
+  );
 }
 
 async function undo(context: RunContext, lock: Lock, view: RunView): Promise<RunResult> {
@@ -62,14 +66,19 @@ async function undo(context: RunContext, lock: Lock, view: RunView): Promise<Run
   await sweepOlder(context);
   try {
     const { restored, leftAlone, restarted } = await undoRun(context, "operator");
-    const down = await downAfter(context);
-    return resultOf(viewOf(context), "rolled-back", { changed: restored, leftAlone, restarted, down });
+    const down = await findDownProcesses(context);
+    return buildRunResult(currentRunView(context), "rolled-back", {
+      changed: restored,
+      leftAlone,
+      restarted,
+      down,
+    });
   } catch (error) {
     // If this call started the rollback, the run is now open. Otherwise its state is unchanged, and the error is thrown.
-    if (viewOf(context).state !== "rolling-back" || view.state === "rolling-back") throw error;
-    return resultOf(viewOf(context), "interrupted", { error: asAppError(error) });
+    if (currentRunView(context).state !== "rolling-back" || view.state === "rolling-back") throw error;
+    return buildRunResult(currentRunView(context), "interrupted", { error: asAppError(error) });
   } finally {
-    forgetSecrets(context);
+    zeroSecrets(context);
   }
 }
 
@@ -79,6 +88,6 @@ async function refuseIfOtherOpen({ state }: EnginePorts, run: RunId): Promise<vo
 }
 
 async function refuseExpired(context: RunContext): Promise<void> {
-  const names = await expiredBefore(context);
+  const names = await listExpiredBackupNames(context);
   if (names.length > 0) throw new AppError("rollback-expired", { run: context.run, names });
 }

@@ -5,9 +5,9 @@ import { AppError, type ErrorParams } from "../core/model/errors.ts";
 import type { Refusal } from "../core/model/refusal.ts";
 import type { SlotId } from "../core/model/inventory.ts";
 import type { MinReady } from "../core/model/readiness.ts";
-import type { Outlook } from "../core/model/outlook.ts";
+import type { RollbackImpact } from "../core/model/rollback-impact.ts";
 import type { Plan } from "../core/model/plan.ts";
-import type { ChangeWindow, RunId, Staged } from "../core/model/run.ts";
+import type { ChangeWindow, RunId, StagedFile } from "../core/model/run.ts";
 import { nodesOfSteps } from "../core/plan/steps.ts";
 import type { PrivateKey } from "../core/pki/keys.ts";
 import type { RunView } from "./derive-run.ts";
@@ -17,7 +17,7 @@ import type { Lock } from "./lock.ts";
 import type { Stage, StaleCopy } from "../core/model/stage.ts";
 import type { ClusterApi } from "./ports/cluster-api.ts";
 import type { Archives } from "./ports/archives.ts";
-import type { EtcdTarget, Live } from "./ports/live.ts";
+import type { EtcdTarget, LiveNodePorts } from "./ports/live.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { Observation } from "./ports/store.ts";
 import type { IssuedMaterial } from "../core/codec/codec.ts";
@@ -82,7 +82,7 @@ export interface RunMemory {
   /** The new content of each object, keyed by `formatAddress`. Kept until it has been verified. */
   readonly composed: Map<string, Uint8Array>;
   /** The staged objects, including those that could not be recorded in the journal. */
-  readonly staged: Map<string, Staged>;
+  readonly staged: Map<string, StagedFile>;
   /** True from just before the first live byte that this process changes. */
   liveTouched: boolean;
   /** The workers that failed in this process. */
@@ -100,7 +100,7 @@ export interface RunMemory {
   /** True while a rollback restores expired etcd certificates. No quorum check could pass then, so they are skipped. */
   revivesExpired: boolean;
   /** The predicted effect of the rollback; null until one is prepared. */
-  outlook: Outlook | null;
+  outlook: RollbackImpact | null;
 }
 
 /** Temporary etcd client credentials, created for one run. */
@@ -140,7 +140,7 @@ export function createContext(
   const { signal, window, minReady, approveCopies = async (_, isApproved) => isApproved } = options;
   const { clock } = ports;
   const begunAt = { wallMs: clock.now(), elapsedMs: clock.elapsedMs() };
-  const tell = tellerOf(ports, options);
+  const tell = createEventReporter(ports, options);
   const nodes = nodesOfSteps(parts.plan);
   return {
     found: new Map(),
@@ -157,22 +157,25 @@ export function createContext(
   };
 }
 
-export function tellerOf(ports: EnginePorts, options: RunOptions): (event: RunEvent) => void {
+export function createEventReporter(ports: EnginePorts, options: RunOptions): (event: RunEvent) => void {
   return (event) => {
     ports.audience.tell(event);
     options.onEvent?.(event);
   };
 }
 
-export function viewOf({ journal, run }: Pick<RunContext, "journal" | "run">): RunView {
+export function currentRunView({ journal, run }: Pick<RunContext, "journal" | "run">): RunView {
   const view = journal.view();
   if (view === null) throw new AppError("run-unknown", { run });
   return view;
 }
 
 /** Returns the ports of the running node that a step belongs to. @throws AppError `step-failed` in a files-only run */
-export function liveOf(context: Pick<RunContext, "ports" | "nodes">, { id }: { readonly id: string }): Live {
-  if (context.ports.live) return liveOn(context, nodeOf(context, id));
+export function livePortsForStep(
+  context: Pick<RunContext, "ports" | "nodes">,
+  { id }: { readonly id: string },
+): LiveNodePorts {
+  if (context.ports.live) return livePortsForNode(context, nodeOf(context, id));
   throw new AppError("step-failed", {
     step: id,
     reason: "it needs the running node, and only files are worked on",
@@ -180,7 +183,7 @@ export function liveOf(context: Pick<RunContext, "ports" | "nodes">, { id }: { r
 }
 
 /** Returns the ports of a running node. @throws TypeError in a files-only run */
-export function liveOn({ ports }: Pick<RunContext, "ports">, node: NodeName): Live {
+export function livePortsForNode({ ports }: Pick<RunContext, "ports">, node: NodeName): LiveNodePorts {
   if (ports.live) return ports.live(node);
   throw new TypeError("only files are worked on");
 }
@@ -198,7 +201,10 @@ export function eventNode(context: RunContext, step: string): { readonly node?: 
 }
 
 /** Returns the port that writes archives. @throws AppError `step-failed` if there is none */
-export function archivesOf({ ports }: Pick<RunContext, "ports">, { id }: { readonly id: string }): Archives {
+export function requireArchives(
+  { ports }: Pick<RunContext, "ports">,
+  { id }: { readonly id: string },
+): Archives {
   if (ports.archives) return ports.archives;
   throw new AppError("step-failed", { step: id, reason: "nothing here can encrypt" });
 }
@@ -222,7 +228,7 @@ export function checkClock({ ports: { clock }, begunAt }: Pick<RunContext, "port
 }
 
 /** Returns the command options that are recorded in the journal. */
-export function keptOptions({ overruled = [], window, minReady }: RunOptions): {
+export function journalledOptions({ overruled = [], window, minReady }: RunOptions): {
   readonly clock?: readonly StoredRefusal[];
   readonly window?: ChangeWindow;
   readonly minReady?: MinReady | null;
@@ -244,7 +250,7 @@ function nameOf(reason: unknown): string {
 }
 
 /** Zeroes the buffers that may hold private keys. Key objects of the crypto library are left to the garbage collector. */
-export function forgetSecrets({ memory, found }: RunContext): void {
+export function zeroSecrets({ memory, found }: RunContext): void {
   for (const observation of found.values()) if (observation.state === "present") observation.bytes.fill(0);
   for (const { keyPem } of [...memory.material.values(), ...memory.identities.values()]) keyPem.fill(0);
   for (const bytes of memory.composed.values()) bytes.fill(0);

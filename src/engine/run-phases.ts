@@ -1,18 +1,18 @@
 // The step runner: executes the phases of a plan, or of one of its stages.
 import type { AnyStep, Phase } from "../core/model/plan.ts";
 import { verifySet } from "../core/plan/verify-set.ts";
-import { groupsOf, isByNode, type StepGroup } from "./phases.ts";
-import { roll, workBatch } from "./roll.ts";
+import { groupSteps, isByNode, type StepGroup } from "./phases.ts";
+import { roll, runWorkerBatch } from "./roll.ts";
 import {
   checkClock,
   checkSignal,
   checkWindow,
-  forgetSecrets,
-  viewOf,
+  zeroSecrets,
+  currentRunView,
   type RunContext,
 } from "./run-context.ts";
-import { handlerOf } from "./steps/handlers.ts";
-import { foundBytes } from "./steps/issued-facts.ts";
+import { getStepHandler } from "./steps/handlers.ts";
+import { guardedBytes } from "./steps/issued-facts.ts";
 import type { DriveMode } from "./steps/step-handler.ts";
 import { updateCopies } from "./update-copies.ts";
 
@@ -22,13 +22,13 @@ export async function runPhases(context: RunContext, mode: DriveMode): Promise<v
 
 async function doPhase(context: RunContext, phase: Phase, mode: DriveMode): Promise<void> {
   if (!isByNode(phase)) return runGroups(context, phase, mode);
-  if (!viewOf(context).allStaged) await seal(context);
-  await (phase.id === "roll" ? roll : workBatch)(context, phase, mode);
+  if (!currentRunView(context).allStaged) await seal(context);
+  await (phase.id === "roll" ? roll : runWorkerBatch)(context, phase, mode);
 }
 
 /** Executes a phase whose steps are handed to their handlers kind by kind. */
 export async function runGroups(context: RunContext, phase: Phase<AnyStep>, mode: DriveMode): Promise<void> {
-  for (const group of groupsOf(phase)) await doGroup(context, group, mode);
+  for (const group of groupSteps(phase)) await doGroup(context, group, mode);
   await updateCopies(context);
 }
 
@@ -37,8 +37,8 @@ async function doGroup(
   { phase, kind, steps }: StepGroup<AnyStep>,
   mode: DriveMode,
 ): Promise<void> {
-  const handler = handlerOf(kind);
-  if (handler.changesLive && !viewOf(context).allStaged) await seal(context);
+  const handler = getStepHandler(kind);
+  if (handler.changesLive && !currentRunView(context).allStaged) await seal(context);
   context.tell({ type: "phase-started", phase, steps: steps.length });
   await handler[mode](context, steps);
 }
@@ -54,14 +54,14 @@ export async function seal(context: RunContext): Promise<void> {
   if (context.window && context.stage === undefined) checkWindow(context.window, ports.clock.now());
   checkClock(context);
   await ports.failpoints.hit("run.before-verify-staged");
-  const before = foundBytes(context);
+  const before = guardedBytes(context);
   verifySet({
     plan,
     before,
     objects: new Map([...before, ...memory.composed]),
-    issued: viewOf(context).issued,
+    issued: currentRunView(context).issued,
   });
-  forgetSecrets(context);
+  zeroSecrets(context);
   await journal.append({ type: "all-staged" });
   // Without this entry, a node's copy would tell another operator that nothing live was changed.
   await updateCopies(context);

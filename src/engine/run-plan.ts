@@ -14,13 +14,13 @@ import { allSteps } from "../core/plan/steps.ts";
 import { checkPlan } from "./check-plan.ts";
 import { drive } from "./drive.ts";
 import { readGuards } from "./guards.ts";
-import { openJournal, runFolder, type Journal } from "./journal.ts";
+import { openJournal, runDirectory, type Journal } from "./journal.ts";
 import type { Lock } from "./lock.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
-import { createContext, keptOptions, tellerOf, type RunOptions } from "./run-context.ts";
+import { createContext, journalledOptions, createEventReporter, type RunOptions } from "./run-context.ts";
 import type { RunResult } from "./run-result.ts";
-import { listRuns, removeRun, removeUnbegun, unfinishedRun } from "./runs.ts";
-import { refuseIfOpenElsewhere } from "./runs-elsewhere.ts";
+import { listRuns, removeRun, removeUnstartedRuns, unfinishedRun } from "./runs.ts";
+import { checkNoForeignOpenRun } from "./foreign-runs.ts";
 import { startKeys } from "./steps/issue.ts";
 import { sweepOlder } from "./sweep.ts";
 import { withLock } from "./with-lock.ts";
@@ -34,7 +34,7 @@ import { withLock } from "./with-lock.ts";
 export async function runPlan(ports: EnginePorts, plan: Plan, options: RunOptions = {}): Promise<RunResult> {
   checkPlan(plan);
   const { breakLock = false } = options;
-  const tell = tellerOf(ports, options);
+  const tell = createEventReporter(ports, options);
   return withLock(ports, { what: "renew", breakLock, tell }, async (lock) => {
     await refuseIfUnfinished(ports);
     const keys = startKeys(ports, plan, options.keys);
@@ -68,10 +68,10 @@ async function staleError(
  * @throws AppError `run-unfinished`, `run-unfinished-elsewhere`, `journal-damaged`
  */
 export async function refuseIfUnfinished(ports: EnginePorts): Promise<void> {
-  await removeUnbegun(ports.state);
+  await removeUnstartedRuns(ports.state);
   const open = await unfinishedRun(ports.state);
   if (open !== null) throw new AppError("run-unfinished", { run: open.run });
-  await refuseIfOpenElsewhere(ports);
+  await checkNoForeignOpenRun(ports);
 }
 
 function newRunId({ clock, randomness }: EnginePorts): RunId {
@@ -95,7 +95,7 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning
   const { state, failpoints, processes } = ports;
   try {
     const text = `${JSON.stringify(encodePlan(plan), null, 2)}\n`;
-    const isNew = await state.create(`${runFolder(run)}/plan.json`, new TextEncoder().encode(text));
+    const isNew = await state.create(`${runDirectory(run)}/plan.json`, new TextEncoder().encode(text));
     if (!isNew)
       throw new AppError("step-failed", {
         step: "run-started",
@@ -111,7 +111,7 @@ async function begin(ports: EnginePorts, { plan, run, lock, options }: Beginning
       actor: processes.self(),
       ticket,
       reason,
-      ...keptOptions(options),
+      ...journalledOptions(options),
       ...(options.isYes === true &&
         plan.stages?.some(({ rule }) => rule.others === "ask") && { approvesCopies: true }),
     });

@@ -1,7 +1,7 @@
 // The result of a run, resume or rollback, from which the command line derives its message and exit code.
 import { AppError } from "../core/model/errors.ts";
-import type { DownProcess } from "../core/model/outlook.ts";
-import type { Issued, RunId, RunOutcome } from "../core/model/run.ts";
+import type { DownProcess } from "../core/model/rollback-impact.ts";
+import type { IssuedCertificateInfo, RunId, RunOutcome } from "../core/model/run.ts";
 import type { StageOutcome } from "../core/model/stage.ts";
 import type { RunView } from "./derive-run.ts";
 import { stageOutcomes } from "./stages/outcomes.ts";
@@ -18,7 +18,7 @@ import { stageOutcomes } from "./stages/outcomes.ts";
 export interface RunResult {
   readonly run: RunId;
   readonly outcome: Exclude<RunOutcome, "closed"> | "interrupted";
-  readonly issued: readonly Issued[];
+  readonly issued: readonly IssuedCertificateInfo[];
   /** Addresses (`formatAddress`) of the objects that the run or the rollback changed. */
   readonly changed: readonly string[];
   /** The failure; null if the requested operation succeeded. */
@@ -36,7 +36,7 @@ export interface RunResult {
   readonly notTakenBack?: AppError;
 }
 
-export function resultOf(
+export function buildRunResult(
   view: RunView,
   outcome: RunResult["outcome"],
   details: Partial<

@@ -6,18 +6,18 @@ import type { Plan } from "../core/model/plan.ts";
 import type { JournalEntry, RunId } from "../core/model/run.ts";
 import { isIntact } from "../core/plan/digest.ts";
 import { deriveRun, isOpen, type RunView } from "./derive-run.ts";
-import { journalFile, runFolder } from "./journal.ts";
+import { journalFile, runDirectory } from "./journal.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { StateDirectory } from "./ports/state.ts";
 import { readJournal } from "./read-journal.ts";
 import { withLock } from "./with-lock.ts";
-import { isObject, jsonIn, objectOf } from "../core/model/foreign-json.ts";
+import { isObject, tryParseJsonBytes, objectOrEmpty } from "../core/model/untrusted-json.ts";
 
 /** The read-only part of a state directory, which is enough to inspect runs. */
 export type ReadableState = Pick<StateDirectory, "path" | "read" | "list">;
 
 /** Returns a read-only view of a subdirectory that has its own runs. */
-export function below(state: ReadableState, folder: string): ReadableState {
+export function stateSubdirectory(state: ReadableState, folder: string): ReadableState {
   return {
     path: `${state.path}/${folder}`,
     read: (file) => state.read(`${folder}/${file}`),
@@ -50,13 +50,13 @@ export async function listRuns(state: ReadableState): Promise<readonly RunListin
 
 /** Compares by the timestamp in the id, then by the journal's start time: a script can start two runs within one second. */
 function newestFirst(a: RunListing, b: RunListing): number {
-  const [left, right] = [secondOf(a.run), secondOf(b.run)];
+  const [left, right] = [runTimestamp(a.run), runTimestamp(b.run)];
   if (left !== right) return left < right ? 1 : -1;
   return (b.view?.startedAt ?? 0) - (a.view?.startedAt ?? 0);
 }
 
 /** Returns the timestamp part of a run id, which has a resolution of one second. */
-export function secondOf(run: RunId): string {
+export function runTimestamp(run: RunId): string {
   return run.slice(0, run.indexOf("-"));
 }
 
@@ -64,7 +64,7 @@ export function secondOf(run: RunId): string {
  * Returns the newest run that was not abandoned: the target of `rollback last`.
  * @throws AppError `run-unknown` if there are no runs; `run-not-open` if all were abandoned
  */
-export async function lastUndoable(state: StateDirectory): Promise<RunId> {
+export async function findLastUndoableRun(state: StateDirectory): Promise<RunId> {
   const runs = await listRuns(state);
   const last = runs.find(({ view }) => view === null || view.state !== "abandoned");
   if (last) return last.run;
@@ -98,7 +98,7 @@ export async function unfinishedRun(state: ReadableState): Promise<RunView | nul
 }
 
 /** Reads a run's state, plan and journal entries. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid` */
-export async function showRun(state: ReadableState, run: RunId): Promise<RunDetails> {
+export async function readRunDetails(state: ReadableState, run: RunId): Promise<RunDetails> {
   const entries = await readEntries(state, run);
   const view = deriveRun(entries);
   if (view === null) throw new AppError("run-unknown", { run });
@@ -121,7 +121,7 @@ const dayMs = 86_400_000;
  * Returns the runs that {@link pruneRuns} would remove: those older than `olderThanMs` and not among the newest `keep`. Open runs
  * and runs with a damaged journal are never included.
  */
-export async function prunable(
+export async function findPrunableRuns(
   state: ReadableState,
   { keep = 5, olderThanMs = 90 * dayMs, only }: PruneOptions,
   now: number,
@@ -135,12 +135,12 @@ export async function prunable(
   );
 }
 
-/** Removes the {@link prunable} runs with their backups, and returns their ids. */
+/** Removes the {@link findPrunableRuns} runs with their backups, and returns their ids. */
 export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}): Promise<readonly RunId[]> {
   const { breakLock = false } = options;
   const tell = ports.audience.tell.bind(ports.audience);
   return withLock(ports, { what: "runs prune", breakLock, tell }, async (lock) => {
-    const old = await prunable(ports.state, options, ports.clock.now());
+    const old = await findPrunableRuns(ports.state, options, ports.clock.now());
     for (const { run } of old) {
       await lock.fence();
       await removeRun(ports.state, run);
@@ -150,7 +150,7 @@ export async function pruneRuns(ports: EnginePorts, options: PruneOptions = {}):
 }
 
 /** Removes the directories of runs that crashed before their first journal entry. Call it only under the lock. */
-export async function removeUnbegun(state: StateDirectory): Promise<void> {
+export async function removeUnstartedRuns(state: StateDirectory): Promise<void> {
   for (const run of await state.list("runs")) {
     if (!runIdPattern.test(run)) continue;
     if ((await readEntries(state, run)).length === 0) await removeRun(state, run);
@@ -162,7 +162,7 @@ const runIdPattern = /^\d{8}T\d{6}Z-[0-9a-f]{6}$/;
 /** Removes a run, journal first, so that a partly removed directory is never mistaken for a run with its backups. */
 export async function removeRun(state: StateDirectory, run: RunId): Promise<void> {
   await state.remove(journalFile(run));
-  await state.remove(runFolder(run));
+  await state.remove(runDirectory(run));
 }
 
 async function listRun(state: ReadableState, run: RunId): Promise<RunListing | null> {
@@ -185,8 +185,8 @@ async function readEntries(state: ReadableState, run: RunId): Promise<readonly J
 }
 
 async function readPlan(state: ReadableState, view: RunView): Promise<Plan> {
-  const file = `${runFolder(view.run)}/plan.json`;
-  const plan = jsonIn((await state.read(file)) ?? new Uint8Array());
+  const file = `${runDirectory(view.run)}/plan.json`;
+  const plan = tryParseJsonBytes((await state.read(file)) ?? new Uint8Array());
   if (!isPlan(plan) || plan.digest !== view.planDigest || !isIntact(plan)) {
     throw new AppError("plan-invalid", {
       path: `${state.path}/${file}`,
@@ -198,7 +198,7 @@ async function readPlan(state: ReadableState, view: RunView): Promise<Plan> {
 
 /** Checks only the basic shape. The caller verifies the digest. */
 function isPlan(value: unknown): value is StoredPlan {
-  const { format, digest, phases, profile } = objectOf(value);
+  const { format, digest, phases, profile } = objectOrEmpty(value);
   return (
     format === "perennial/plan/v1" && typeof digest === "string" && Array.isArray(phases) && isObject(profile)
   );

@@ -1,10 +1,10 @@
 // Starts the processes that an interrupted run left stopped. This is the first action of a resume, even if it then fails.
 import { isAppError } from "../core/model/errors.ts";
-import type { BounceStep } from "../core/model/live-step.ts";
+import type { RestartStep } from "../core/model/live-step.ts";
 import { bounceSteps } from "../core/plan/steps.ts";
-import { isOfProcess } from "./process-errors.ts";
-import { liveOf, type RunContext, viewOf } from "./run-context.ts";
-import { handlerOf } from "./steps/handlers.ts";
+import { isProcessError } from "./process-errors.ts";
+import { livePortsForStep, type RunContext, currentRunView } from "./run-context.ts";
+import { getStepHandler } from "./steps/handlers.ts";
 
 /**
  * Starts the processes whose restart was interrupted. No gate is checked, because starting a stopped process cannot cause an
@@ -12,13 +12,15 @@ import { handlerOf } from "./steps/handlers.ts";
  */
 export async function startStopped(context: RunContext): Promise<void> {
   const stopped = (await Promise.all(begun(context).map((step) => ifStopped(context, step)))).flat();
-  const ends = await Promise.allSettled(stopped.map((step) => handlerOf("bounce").recover(context, [step])));
-  for (const end of ends) if (end.status === "rejected" && !isOfProcess(end.reason)) throw end.reason;
+  const ends = await Promise.allSettled(
+    stopped.map((step) => getStepHandler("bounce").recover(context, [step])),
+  );
+  for (const end of ends) if (end.status === "rejected" && !isProcessError(end.reason)) throw end.reason;
 }
 
 /** Returns the restart steps that have started but are neither done nor rolled back. */
-function begun(context: RunContext): readonly BounceStep[] {
-  const { steps } = viewOf(context);
+function begun(context: RunContext): readonly RestartStep[] {
+  const { steps } = currentRunView(context);
   return bounceSteps(context.plan).filter(({ id }) => {
     const record = steps.get(id);
     return record !== undefined && record.instances !== null && record.effect === null && !record.undone;
@@ -26,9 +28,9 @@ function begun(context: RunContext): readonly BounceStep[] {
 }
 
 /** Returns the step if its process is not running. An unreachable node is skipped until its own step. */
-async function ifStopped(context: RunContext, step: BounceStep): Promise<readonly BounceStep[]> {
+async function ifStopped(context: RunContext, step: RestartStep): Promise<readonly RestartStep[]> {
   try {
-    const { processes } = liveOf(context, step);
+    const { processes } = livePortsForStep(context, step);
     await processes.restore();
     const { instances } = await processes.look(step.consumer);
     return instances.some(({ state }) => state === "running") ? [] : [step];

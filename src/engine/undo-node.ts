@@ -4,8 +4,8 @@ import type { Plan, StageStep, SwapStep } from "../core/model/plan.ts";
 import { planOfNode, stageSteps, swapSteps } from "../core/plan/steps.ts";
 import { stepsByKind } from "./phases.ts";
 import { revisionOf } from "./revision.ts";
-import { viewOf, type RunContext } from "./run-context.ts";
-import { handlerOf } from "./steps/handlers.ts";
+import { currentRunView, type RunContext } from "./run-context.ts";
+import { getStepHandler } from "./steps/handlers.ts";
 import type { PreparedUndo } from "./steps/step-handler.ts";
 import { plannedAttributes } from "../core/model/file-record.ts";
 
@@ -20,7 +20,7 @@ export async function undoNode(context: RunContext, node: NodeName): Promise<voi
   try {
     for (const { kind, steps } of stepsByKind(part))
       if (kind === "swap" || kind === "bounce")
-        undos.push(await handlerOf(kind).prepareUndo(context, steps, "failure"));
+        undos.push(await getStepHandler(kind).prepareUndo(context, steps, "failure"));
     for (const undo of undos.toReversed()) await undo.run();
     // Stage before restarting processes, so that a resume finds its files even if a restart fails.
     await stageAgain(context, renewed);
@@ -40,7 +40,7 @@ interface Renewed {
 
 /** Reads the files that this run made live on the node. They include keys, and stay in memory until they are staged again. */
 async function newBytes({ ports, ...context }: RunContext, part: Plan): Promise<readonly Renewed[]> {
-  const { staged } = viewOf(context);
+  const { staged } = currentRunView(context);
   const stages = new Map(stageSteps(part).map((step) => [step.object, step]));
   const found = await Promise.all(
     swapSteps(part).map(async ({ object }: SwapStep): Promise<readonly Renewed[]> => {
@@ -56,7 +56,7 @@ async function newBytes({ ports, ...context }: RunContext, part: Plan): Promise<
 
 async function stageAgain(context: RunContext, renewed: readonly Renewed[]): Promise<void> {
   const { ports, journal, run, lock } = context;
-  const { images } = viewOf(context);
+  const { images } = currentRunView(context);
   for (const { step, bytes } of renewed) {
     const attributes = plannedAttributes(step, ports.clock.now());
     const expect = images.get(step.object)?.sha256 ?? "absent";

@@ -11,15 +11,15 @@ import type { NodeName } from "../core/model/address.ts";
 import { AppError, type ErrorParams, isAppError } from "../core/model/errors.ts";
 import type { Phase } from "../core/model/plan.ts";
 import { allSteps, bounceSteps } from "../core/plan/steps.ts";
-import { isEtcdExpiredBefore } from "./expired-before.ts";
+import { restoresExpiredEtcd } from "./expired-before.ts";
 import { isTouched } from "./node-progress.ts";
-import { groupsOf, isByNode, type StepGroup } from "./phases.ts";
+import { groupSteps, isByNode, type StepGroup } from "./phases.ts";
 import { guardUndo } from "./quorum-guard.ts";
-import { outlookOf } from "./outlook.ts";
-import { checkSignal, nodeOf, viewOf, type RunContext } from "./run-context.ts";
+import { forecastRollback } from "./rollback-forecast.ts";
+import { checkSignal, nodeOf, currentRunView, type RunContext } from "./run-context.ts";
 import { checkStageUndo, type UndoneStages, undoStages } from "./stages/undo-stages.ts";
 import { updateCopies } from "./update-copies.ts";
-import { handlerOf } from "./steps/handlers.ts";
+import { getStepHandler } from "./steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "./steps/step-handler.ts";
 
 export interface UndoReport {
@@ -48,8 +48,8 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
   const undos: Prepared[] = [];
   const stages: UndoneStages[] = [];
   try {
-    await prepareAll(context, viewOf(context).rollback ?? cause, undos);
-    if (viewOf(context).state !== "rolling-back") {
+    await prepareAll(context, currentRunView(context).rollback ?? cause, undos);
+    if (currentRunView(context).state !== "rolling-back") {
       await journal.append({ type: "rollback-started", actor: ports.processes.self(), cause });
     }
     // The run can no longer go forward, and other operators must see that in the nodes' copies.
@@ -83,7 +83,7 @@ export async function undoRun(context: RunContext, cause: UndoCause): Promise<Un
 /** Returns the processes that the rollback restarted, including those of an earlier, interrupted attempt. */
 function restartedIn(context: RunContext): readonly string[] | null {
   if (!context.ports.live) return allSteps(context.plan).length === 0 ? [] : null;
-  const { steps } = viewOf(context);
+  const { steps } = currentRunView(context);
   const several = new Set(context.nodes.values()).size > 1;
   return bounceSteps(context.plan)
     .filter(({ id }) => steps.get(id)?.undone === true && steps.get(id)?.isLost === false)
@@ -103,14 +103,14 @@ export async function checkUndo(context: RunContext, cause: UndoCause): Promise<
 
 /** Prepares all undo actions. Appends to `undos` as it goes, so that the caller can discard them after a failure. */
 async function prepareAll(context: RunContext, cause: UndoCause, undos: Prepared[]): Promise<void> {
-  context.memory.revivesExpired = await isEtcdExpiredBefore(context);
-  context.memory.outlook = await outlookOf(context, viewOf(context));
+  context.memory.revivesExpired = await restoresExpiredEtcd(context);
+  context.memory.outlook = await forecastRollback(context, currentRunView(context));
   for (const phase of context.plan.phases) {
-    for (const group of groupsOf(phase))
+    for (const group of groupSteps(phase))
       undos.push({
         phase,
         group,
-        undo: await handlerOf(group.kind).prepareUndo(context, group.steps, cause),
+        undo: await getStepHandler(group.kind).prepareUndo(context, group.steps, cause),
       });
   }
 }

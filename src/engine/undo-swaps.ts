@@ -9,23 +9,23 @@
 import { parseAddress } from "../core/model/address.ts";
 import { AppError } from "../core/model/errors.ts";
 import type { SwapStep } from "../core/model/plan.ts";
-import type { BeforeImage, Staged } from "../core/model/run.ts";
+import type { ObjectBackup, StagedFile } from "../core/model/run.ts";
 import { sha256Hex } from "../core/pki/fingerprints.ts";
 import { swapGroups } from "../core/plan/steps.ts";
 import { isOpen, type RunView } from "./derive-run.ts";
-import { runFolder } from "./journal.ts";
+import { runDirectory } from "./journal.ts";
 import { isOwnLink, linkSwapped } from "./linked-name.ts";
-import { laterRuns } from "./later-runs.ts";
+import { findLaterRuns } from "./later-runs.ts";
 import type { EnginePorts } from "./ports/engine-ports.ts";
 import type { Observation } from "./ports/store.ts";
 import { revisionOf } from "./revision.ts";
-import { viewOf, type RunContext } from "./run-context.ts";
+import { currentRunView, type RunContext } from "./run-context.ts";
 import type { PreparedUndo, UndoCause } from "./steps/step-handler.ts";
-import { isAsKept, keptAttributes } from "../core/model/file-record.ts";
+import { matchesBackupMetadata, fromBackupMetadata } from "../core/model/file-record.ts";
 
 interface Undo {
   readonly step: SwapStep;
-  readonly image: BeforeImage;
+  readonly image: ObjectBackup;
   /** Revision of the live bytes that are replaced. */
   readonly live: string;
   /** True if the object is a symlink that the run created. */
@@ -48,10 +48,10 @@ async function planUndo(
   steps: readonly SwapStep[],
   cause: UndoCause,
 ): Promise<UndoPlan> {
-  const view = viewOf(context);
+  const view = currentRunView(context);
   const looks = await Promise.all(
     swapGroups(context.plan, steps).map((group) =>
-      Promise.all(group.map((step) => lookAt(context, view, step))),
+      Promise.all(group.map((step) => assessUndo(context, view, step))),
     ),
   );
   // If the run wrote one half of a pair, treat the other as started too: restoring only one would leave a mismatched pair.
@@ -62,7 +62,7 @@ async function planUndo(
   const mustRefuse = foreign.filter(({ step }) => cause === "operator" || hasEffect(view, step));
   if (mustRefuse.length > 0) {
     const changed = mustRefuse.map(({ step }) => step.object);
-    const later = await laterRuns(context.ports.state, view, changed);
+    const later = await findLaterRuns(context.ports.state, view, changed);
     throw new AppError("rollback-refused", {
       run: context.run,
       changed,
@@ -77,14 +77,18 @@ async function planUndo(
   };
 }
 
-interface Look {
+interface UndoAssessment {
   readonly step: SwapStep;
   /** `changed` means that another writer changed the object, and the adopted journal does not show whether the run reached it. */
   readonly verdict: "as-before" | "ours" | "foreign" | "changed";
   readonly undo: Undo | null;
 }
 
-async function lookAt({ ports, run }: RunContext, view: RunView, step: SwapStep): Promise<Look> {
+async function assessUndo(
+  { ports, run }: RunContext,
+  view: RunView,
+  step: SwapStep,
+): Promise<UndoAssessment> {
   const record = view.steps.get(step.id);
   const image = view.images.get(step.object);
   const staged = view.staged.get(step.object);
@@ -126,8 +130,8 @@ export async function prepareUndoSwaps(
 async function stageUndo(
   context: RunContext,
   groups: UndoPlan["groups"],
-): Promise<ReadonlyMap<string, Staged>> {
-  const staged = new Map<string, Staged>();
+): Promise<ReadonlyMap<string, StagedFile>> {
+  const staged = new Map<string, StagedFile>();
   try {
     for (const { step, image, live } of groups.flat()) {
       const restored = image.file === null ? null : await stageImage(context, image, live);
@@ -140,25 +144,25 @@ async function stageUndo(
   }
 }
 
-async function discardStaged({ ports }: RunContext, staged: ReadonlyMap<string, Staged>): Promise<void> {
+async function discardStaged({ ports }: RunContext, staged: ReadonlyMap<string, StagedFile>): Promise<void> {
   for (const each of staged.values()) if (!each.unchanged) await ports.store.discard(each);
 }
 
-async function stageImage(context: RunContext, image: BeforeImage, expect: string): Promise<Staged> {
+async function stageImage(context: RunContext, image: ObjectBackup, expect: string): Promise<StagedFile> {
   const { ports, run, lock } = context;
-  const bytes = await readImage(context, image);
-  const options = { expect, attributes: keptAttributes(image), run, token: lock.token };
+  const bytes = await readBackupFile(context, image);
+  const options = { expect, attributes: fromBackupMetadata(image), run, token: lock.token };
   const staged = await ports.store.stage(parseAddress(image.object), bytes, options);
   bytes.fill(0);
   return staged;
 }
 
 /** Reads and verifies a backup. @throws AppError `store-mismatch` if it is missing or its hash is wrong */
-export async function readImage(
+export async function readBackupFile(
   { ports, run }: Pick<RunContext, "run"> & { readonly ports: Pick<EnginePorts, "state"> },
-  image: BeforeImage,
+  image: ObjectBackup,
 ): Promise<Uint8Array> {
-  const file = `${runFolder(run)}/${image.file ?? ""}`;
+  const file = `${runDirectory(run)}/${image.file ?? ""}`;
   const bytes = await ports.state.read(file);
   const found = bytes === null ? "absent" : sha256Hex(bytes);
   if (bytes !== null && found === image.sha256) return bytes;
@@ -172,7 +176,7 @@ export async function readImage(
 async function undoGroup(
   context: RunContext,
   group: readonly Undo[],
-  staged: ReadonlyMap<string, Staged>,
+  staged: ReadonlyMap<string, StagedFile>,
 ): Promise<void> {
   const { journal, ports, tell } = context;
   await journal.append(...group.map(({ step }) => ({ type: "undo-intent", step: step.id }) as const));
@@ -190,7 +194,7 @@ async function undoGroup(
 async function restore(
   context: RunContext,
   { step, live, isLinked }: Undo,
-  staged: Staged | undefined,
+  staged: StagedFile | undefined,
 ): Promise<void> {
   const { ports, lock } = context;
   if (isLinked) await linkSwapped(context, step, true);
@@ -204,15 +208,15 @@ function hasEffect(view: RunView, step: SwapStep): boolean {
   return (view.steps.get(step.id)?.effect ?? null) !== null;
 }
 
-function isAsBefore(observation: Observation, image: BeforeImage): boolean {
+function isAsBefore(observation: Observation, image: ObjectBackup): boolean {
   if (observation.state === "absent") return image.file === null;
   return (
     observation.sha256 === image.sha256 &&
     sameLink(observation, image) &&
-    isAsKept(observation.attributes, image)
+    matchesBackupMetadata(observation.attributes, image)
   );
 }
 
-function sameLink(observation: Observation, image: BeforeImage): boolean {
+function sameLink(observation: Observation, image: ObjectBackup): boolean {
   return observation.state === "absent" || image.file === null || observation.link === image.link;
 }

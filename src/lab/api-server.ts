@@ -8,13 +8,13 @@ import { type Server, createServer } from "node:https";
 import { isIPv6 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { TLSSocket, createSecureContext } from "node:tls";
-import { isAppError, messageOf } from "../core/model/errors.ts";
+import { isAppError, errorMessage } from "../core/model/errors.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
 import { type EtcdStore, openStore } from "./etcd-store.ts";
-import { type Flags, needed, readFlags } from "./flags.ts";
+import { type Flags, requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
-import { listening } from "./listening.ts";
-import type { Lab } from "./places.ts";
+import { startListening } from "./listening.ts";
+import type { Lab } from "./lab-file.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 
 /** The timeout of the first connection to etcd (storagebackend). */
@@ -44,8 +44,12 @@ export async function runApiServer(lab: Lab, words: readonly string[]): Promise<
   server.on("tlsClientError", (error) =>
     klog("I", "log.go:181", `http: TLS handshake error: ${error.message}`),
   );
-  await listening(server, flags.get("bind-address") ?? everywhere(flags), needed(flags, "secure-port"));
-  klog("I", "secure_serving.go:197", `Serving securely on port ${needed(flags, "secure-port")}`);
+  await startListening(
+    server,
+    flags.get("bind-address") ?? everywhere(flags),
+    requireFlag(flags, "secure-port"),
+  );
+  klog("I", "secure_serving.go:197", `Serving securely on port ${requireFlag(flags, "secure-port")}`);
   await reloadForever(server, flags, { serving, pace: lab.pace });
 }
 
@@ -60,7 +64,7 @@ interface Serving {
 }
 
 function readServing(flags: Flags): Serving {
-  const read = (name: string): string => readFileSync(needed(flags, name), "utf8");
+  const read = (name: string): string => readFileSync(requireFlag(flags, name), "utf8");
   return { cert: read("tls-cert-file"), key: read("tls-private-key-file"), ca: read("client-ca-file") };
 }
 
@@ -72,7 +76,7 @@ async function untilEtcd(store: EtcdStore, flags: Flags, pace: number): Promise<
       return await store.ping();
     } catch (error) {
       if (!isAppError(error)) throw error;
-      klog("W", "clientconn.go:1223", complaintOf(error, needed(flags, "etcd-servers")));
+      klog("W", "clientconn.go:1223", complaintOf(error, requireFlag(flags, "etcd-servers")));
     }
     if (performance.now() >= end) {
       process.stderr.write("Error: context deadline exceeded\n");
@@ -122,7 +126,7 @@ async function reloadForever(
       current = next;
       klog("I", "tlsconfig.go:178", "loaded serving cert");
     } catch (error) {
-      klog("E", "dynamic_serving_content.go:119", messageOf(error));
+      klog("E", "dynamic_serving_content.go:119", errorMessage(error));
     }
   }
 }
@@ -148,7 +152,8 @@ async function answer(store: EtcdStore, request: IncomingMessage): Promise<Reply
   try {
     if (/^\/(livez|readyz|healthz)$/.test(pathname)) return await health(store);
     const { socket } = request;
-    if (!(socket instanceof TLSSocket) || !socket.authorized || hasEnded(socket)) return unauthorized(socket);
+    if (!(socket instanceof TLSSocket) || !socket.authorized || isClientCertificateExpired(socket))
+      return unauthorized(socket);
     if (pathname in discovery) return { status: 200, body: JSON.stringify(discovery[pathname]) };
     return await onObject(store, request, pathname);
   } catch (error) {
@@ -168,7 +173,7 @@ async function health(store: EtcdStore): Promise<Reply> {
 }
 
 /** Checks whether the client certificate has expired. The real server does so on every request (authentication/request/x509). */
-function hasEnded(socket: TLSSocket): boolean {
+function isClientCertificateExpired(socket: TLSSocket): boolean {
   const shown = socket.getPeerX509Certificate();
   return shown !== undefined && Date.parse(shown.validTo) <= Date.now();
 }

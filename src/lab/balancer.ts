@@ -1,8 +1,8 @@
 // The lab's load balancer for the API servers. Like HAProxy in TCP mode, it forwards to the next server that accepts a
 // connection.
 import { type Socket, connect, createServer } from "node:net";
-import { listening } from "./listening.ts";
-import type { Lab, LabHost } from "./places.ts";
+import { startListening } from "./listening.ts";
+import type { Lab, LabHost } from "./lab-file.ts";
 
 const patienceMs = 2000;
 
@@ -17,13 +17,13 @@ export async function runBalancer({ hosts, network }: Lab): Promise<void> {
     socket.on("error", () => socket.destroy());
     forward(socket, [...targets.slice(turn), ...targets.slice(0, turn)]);
   });
-  await listening(server, network.endpoint, String(network.port));
+  await startListening(server, network.endpoint, String(network.port));
   const others = (network.fronts ?? []).filter(
     ({ address, port }) => address !== network.endpoint || port !== network.port,
   );
   for (const { address, port } of others) {
     const more = createServer((socket) => void server.emit("connection", socket));
-    await listening(more, address, String(port));
+    await startListening(more, address, String(port));
   }
 }
 

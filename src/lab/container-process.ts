@@ -8,8 +8,8 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { withKnownFlags } from "./known-flags.ts";
 import { readsOnce, withFrozenFiles } from "./frozen-files.ts";
-import { type Lab, type LabHost, rootOf } from "./places.ts";
-import { environmentOf, wordsFor } from "./processes.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
+import { labEnvironment, componentArgs } from "./processes.ts";
 
 export interface ContainerStart {
   readonly command: readonly string[];
@@ -19,7 +19,7 @@ export interface ContainerStart {
 }
 
 /** The programs that the lab simulates if the real binary is unavailable. */
-const standIns: ReadonlySet<string> = new Set([
+const simulatedPrograms: ReadonlySet<string> = new Set([
   "kube-apiserver",
   "kube-controller-manager",
   "kube-scheduler",
@@ -33,27 +33,27 @@ export function startContainer(
   const [path = "", ...words] = command;
   // An image may have its program at any path. The lab finds it in PATH.
   const program = basename(path);
-  const below = words.map((word) => translated(word, rootOf(lab, host)));
+  const below = words.map((word) => translated(word, hostRootDirectory(lab, host)));
   const real = realProgram(lab, program);
   const known = program === "etcd" || real !== null ? withKnownFlags(real ?? program, below) : below;
-  const onHost = readsOnce(image) ? withFrozenFiles(known, rootOf(lab, host)) : known;
+  const onHost = readsOnce(image) ? withFrozenFiles(known, hostRootDirectory(lab, host)) : known;
   const options = {
     argv0: program,
-    cwd: rootOf(lab, host),
-    env: { ...environmentOf(lab, host), ...(program === "etcd" && thrifty(words)) },
+    cwd: hostRootDirectory(lab, host),
+    env: { ...labEnvironment(lab, host), ...(program === "etcd" && lowCpuEtcdEnvironment(words)) },
     stdio: "pipe",
   } as const;
   const child =
-    standIns.has(program) && real === null
-      ? spawn(process.execPath, [...wordsFor(lab, host, program), "--", ...onHost], options)
+    simulatedPrograms.has(program) && real === null
+      ? spawn(process.execPath, [...componentArgs(lab, host, program), "--", ...onHost], options)
       : spawn(real ?? program, onHost, options);
   child.stdin.end();
-  keepOutput(child, join(rootOf(lab, host), log));
+  keepOutput(child, join(hostRootDirectory(lab, host), log));
   return child;
 }
 
 /** Returns variables that reduce an idle etcd's CPU use. etcd rejects a variable if the matching flag is also set. */
-function thrifty(words: readonly string[]): Readonly<Record<string, string>> {
+function lowCpuEtcdEnvironment(words: readonly string[]): Readonly<Record<string, string>> {
   const hasOwnPace = words.some((word) => /^--(?:heartbeat-interval|election-timeout)/.test(word));
   return { GOMAXPROCS: "1", GOGC: "400", ...(!hasOwnPace && { ETCD_HEARTBEAT_INTERVAL: "200" }) };
 }

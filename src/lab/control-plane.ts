@@ -15,15 +15,15 @@ import {
 } from "./lab-issuer.ts";
 import type { SanInput } from "../core/pki/extensions.ts";
 import {
-  inUrl,
+  formatUrlHost,
   type LabMember,
   type LabNode,
   type LabPorts,
   type LabRuntime,
-  usualPorts,
+  kubeadmDefaultPorts,
 } from "./lab-node.ts";
 import { kubeconfigText } from "./kubeconfig-text.ts";
-import { kubeletConfigText, kubeletFlagsText, manifestTexts } from "./lab-texts.ts";
+import { kubeletConfigText, kubeletFlagsText, manifestTexts } from "./manifest-templates.ts";
 import { type TreeWriter, treeWriter } from "./tree-writer.ts";
 
 /** The CAs and the service-account key that all nodes of one cluster share. */
@@ -135,7 +135,11 @@ function validityOf(notBefore: number, seconds: number): Validity {
 
 function labNode(options: ControlPlaneOptions): LabNode {
   const { node = "m1", address = "192.0.2.11", endpoint = "lb.example.internal" } = options;
-  const { kubernetesVersion = "1.20.2", pkiDir = "/etc/kubernetes/pki", ports = usualPorts } = options;
+  const {
+    kubernetesVersion = "1.20.2",
+    pkiDir = "/etc/kubernetes/pki",
+    ports = kubeadmDefaultPorts,
+  } = options;
   const { etcdVersion = "3.4.13-0", members = [{ node, address, peerPort: ports.etcdPeer }] } = options;
   return { node, address, endpoint, kubernetesVersion, pkiDir, ports, etcdVersion, members };
 }
@@ -251,7 +255,7 @@ async function writeKubeconfig(tree: TreeWriter, options: ControlPlaneOptions, l
 function serverOf(options: ControlPlaneOptions, path: string): string {
   const { address, endpoint, ports } = labNode(options);
   const isLocal = /controller-manager|scheduler/.test(path);
-  return `https://${inUrl(isLocal ? address : endpoint)}:${ports.apiServer}`;
+  return `https://${formatUrlHost(isLocal ? address : endpoint)}:${ports.apiServer}`;
 }
 
 async function writeKubelet(

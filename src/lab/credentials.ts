@@ -14,7 +14,7 @@ export interface Credentials {
   readonly agent: Agent;
 }
 
-export interface ApiAnswer {
+export interface LabApiResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -42,7 +42,7 @@ export function readCredentials(root: string, path: string): Credentials {
 /**
  * Returns a function that checks whether the certificate is valid at the time of the call. The certificate is parsed only once.
  */
-export function validityOf(cert: string): () => boolean {
+export function createValidityCheck(cert: string): () => boolean {
   const { validFrom, validTo } = new X509Certificate(cert);
   return () => Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
 }
@@ -54,7 +54,7 @@ interface Question {
 }
 
 /** Sends a request to the API server. It rejects like client-go, with Go's error messages where they are known. */
-export function askApi(credentials: Credentials, question: Question): Promise<ApiAnswer> {
+export function sendLabApiRequest(credentials: Credentials, question: Question): Promise<LabApiResponse> {
   const { server, ca, cert, key, agent } = credentials;
   return new Promise((resolve, reject) => {
     const ask = request(
@@ -82,14 +82,14 @@ export function askApi(credentials: Credentials, question: Question): Promise<Ap
     ask.once("timeout", () => ask.destroy(new Error("net/http: TLS handshake timeout")));
     ask.once("error", (error: NodeJS.ErrnoException) => {
       // The server closed a kept connection at the moment in which it was used again.
-      if (ask.reusedSocket && error.code === "ECONNRESET") resolve(askApi(credentials, question));
-      else reject(inWordsOfGo(error, server));
+      if (ask.reusedSocket && error.code === "ECONNRESET") resolve(sendLabApiRequest(credentials, question));
+      else reject(toGoError(error, server));
     });
     ask.end(question.body && JSON.stringify(question.body));
   });
 }
 
-function inWordsOfGo(error: NodeJS.ErrnoException, server: URL): Error {
+function toGoError(error: NodeJS.ErrnoException, server: URL): Error {
   switch (error.code) {
     case "ECONNREFUSED":
       return new Error(`dial tcp ${server.host}: connect: connection refused`);

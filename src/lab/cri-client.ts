@@ -10,19 +10,19 @@ import {
   readContainers,
   readFinishedAt,
   readSandboxes,
-  readStarted,
+  readContainerStartInfo,
   sandboxMetadata,
-  type Started,
+  type ContainerStartInfo,
 } from "./cri-messages.ts";
 
-export interface PodWish {
+export interface SandboxSpec {
   readonly name: string;
   readonly namespace: string;
   readonly uid: string;
   readonly attempt: number;
 }
 
-export interface ContainerWish {
+export interface LabContainerSpec {
   readonly name: string;
   readonly image: string;
   readonly command: readonly string[];
@@ -33,9 +33,9 @@ export interface CriClient {
   sandboxes(): Promise<ReturnType<typeof readSandboxes>>;
   containers(): Promise<ReturnType<typeof readContainers>>;
   finishedAt(container: string): Promise<number>;
-  status(container: string): Promise<Started>;
-  runSandbox(pod: PodWish): Promise<string>;
-  startContainer(sandbox: string, pod: PodWish, container: ContainerWish): Promise<void>;
+  status(container: string): Promise<ContainerStartInfo>;
+  runSandbox(pod: SandboxSpec): Promise<string>;
+  startContainer(sandbox: string, pod: SandboxSpec, container: LabContainerSpec): Promise<void>;
   stopContainer(id: string, graceSeconds: number): Promise<void>;
   removeContainer(id: string): Promise<void>;
   stopSandbox(id: string): Promise<void>;
@@ -70,7 +70,7 @@ export function openCri(socket: string): CriClient {
     },
     containers: async () => readContainers(await list("ListContainers")),
     finishedAt: async (id) => readFinishedAt(await call("ContainerStatus", [[1, "bytes", id]])),
-    status: async (id) => readStarted(await call("ContainerStatus", [[1, "bytes", id]])),
+    status: async (id) => readContainerStartInfo(await call("ContainerStatus", [[1, "bytes", id]])),
     runSandbox: async (pod) =>
       decodeMessage(await call("RunPodSandbox", [[1, "bytes", sandboxConfig(pod)]])).text(1),
     startContainer: async (sandbox, pod, container) => {
@@ -97,11 +97,11 @@ export function openCri(socket: string): CriClient {
   };
 }
 
-function labelsOf({ name, namespace, uid }: PodWish): Readonly<Record<string, string>> {
+function labelsOf({ name, namespace, uid }: SandboxSpec): Readonly<Record<string, string>> {
   return { [labelNames.pod]: name, [labelNames.namespace]: namespace, [labelNames.uid]: uid };
 }
 
-function sandboxConfig(pod: PodWish): Uint8Array {
+function sandboxConfig(pod: SandboxSpec): Uint8Array {
   const logs = join("/var/log/pods", `${pod.namespace}_${pod.name}_${pod.uid}`);
   return encodeMessage([
     [1, "bytes", sandboxMetadata(pod)],
@@ -111,7 +111,7 @@ function sandboxConfig(pod: PodWish): Uint8Array {
   ]);
 }
 
-function containerConfig(pod: PodWish, container: ContainerWish): Uint8Array {
+function containerConfig(pod: SandboxSpec, container: LabContainerSpec): Uint8Array {
   return encodeMessage([
     [1, "bytes", containerMetadata(container)],
     [2, "bytes", encodeMessage([[1, "bytes", container.image]])],

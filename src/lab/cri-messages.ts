@@ -199,7 +199,7 @@ export function readFinishedAt(bytes: Uint8Array): number {
   return Number(finished / 1_000_000n);
 }
 
-export interface Started {
+export interface ContainerStartInfo {
   /** ms since the epoch, 0 for one that never started. */
   readonly startedAt: number;
   /** 0 if the container is not running. */
@@ -208,7 +208,7 @@ export interface Started {
 }
 
 /** Decodes the start time, PID and log path from a ContainerStatusResponse. */
-export function readStarted(bytes: Uint8Array): Started {
+export function readContainerStartInfo(bytes: Uint8Array): ContainerStartInfo {
   const reply = decodeMessage(bytes);
   const { pid } = JSON.parse(entriesIn(reply, 2)["info"] ?? "{}") as { readonly pid?: number };
   const status = reply.message(1);

@@ -3,13 +3,13 @@ import { rmSync } from "node:fs";
 import { createServer, type ServerHttp2Stream } from "node:http2";
 import { encodeFrame } from "../drivers/shared/network/grpc-frames.ts";
 import { grpcStatus } from "../drivers/shared/network/grpc-status.ts";
-import { messageOf } from "../core/model/errors.ts";
+import { errorMessage } from "../core/model/errors.ts";
 
 /** Handles one call. Returns undefined for an unknown method. The message of a rejection is sent to the client. */
-export type Answer = (method: string, request: Uint8Array) => Promise<Uint8Array> | undefined;
+export type GrpcHandler = (method: string, request: Uint8Array) => Promise<Uint8Array> | undefined;
 
 /** Starts the server, and resolves when it is listening. */
-export async function serveGrpc(socket: string, answer: Answer): Promise<void> {
+export async function serveGrpc(socket: string, answer: GrpcHandler): Promise<void> {
   rmSync(socket, { force: true });
   const server = createServer();
   server.on("session", (session) => session.on("error", () => {}));
@@ -37,7 +37,7 @@ async function respond(stream: ServerHttp2Stream, answer: Promise<Uint8Array> | 
     stream.once("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.end(encodeFrame(message));
   } catch (error) {
-    fail(stream, grpcStatus.internal, messageOf(error));
+    fail(stream, grpcStatus.internal, errorMessage(error));
   }
 }
 

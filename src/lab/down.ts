@@ -1,17 +1,17 @@
 // `lab down`: stops a lab's processes and removes its files.
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { type Lab, binOf, labFile, rootOf } from "./places.ts";
-import { endProcesses } from "./processes.ts";
+import { type Lab, labBinDirectory, labFile, hostRootDirectory } from "./lab-file.ts";
+import { stopLabProcesses } from "./processes.ts";
 
 /** Stops and removes a lab, and returns the number of processes stopped. Unrelated files in its directory are kept. */
 export async function labDown(lab: Lab): Promise<number> {
-  const count = await endProcesses(lab, () => true);
+  const count = await stopLabProcesses(lab, () => true);
   for (const host of lab.hosts) {
     // Symlinks into the machine's /proc are removed, not followed.
-    rmSync(join(rootOf(lab, host)), { recursive: true, force: true });
+    rmSync(join(hostRootDirectory(lab, host)), { recursive: true, force: true });
   }
-  rmSync(binOf(lab), { recursive: true, force: true });
+  rmSync(labBinDirectory(lab), { recursive: true, force: true });
   rmSync(labFile(lab.directory), { force: true });
   return count;
 }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { isAppError } from "../core/model/errors.ts";
 import { decodeMessage, encodeMessage, type ProtoField } from "../drivers/shared/network/protobuf.ts";
 import { type GrpcConnection, openGrpc } from "../drivers/shared/network/grpc.ts";
-import { type Flags, needed } from "./flags.ts";
+import { type Flags, requireFlag } from "./flags.ts";
 
 export interface EtcdStore {
   get(key: string): Promise<string | null>;
@@ -21,9 +21,9 @@ const deadlineMs = 5000;
 
 /** Opens an etcd client that verifies the server's chain, name and dates, as Go does. */
 export function openStore(flags: Flags): EtcdStore {
-  const { hostname, port } = new URL(needed(flags, "etcd-servers").split(",")[0] ?? "");
+  const { hostname, port } = new URL(requireFlag(flags, "etcd-servers").split(",")[0] ?? "");
   const host = hostname.replace(/^\[|\]$/g, "");
-  const caPem = readFileSync(needed(flags, "etcd-cafile"));
+  const caPem = readFileSync(requireFlag(flags, "etcd-cafile"));
   const held: { connection: GrpcConnection | null } = { connection: null };
 
   function connect(): GrpcConnection {
@@ -33,8 +33,8 @@ export function openStore(flags: Flags): EtcdStore {
         host,
         port: Number(port),
         caPem,
-        certificatePem: readFileSync(needed(flags, "etcd-certfile")),
-        keyPem: readFileSync(needed(flags, "etcd-keyfile")),
+        certificatePem: readFileSync(requireFlag(flags, "etcd-certfile")),
+        keyPem: readFileSync(requireFlag(flags, "etcd-keyfile")),
       },
       { deadlineMs },
     );

@@ -14,9 +14,9 @@ import { commonName, parseName } from "../core/pki/names.ts";
 import { encodePem, parsePem } from "../core/pki/pem.ts";
 import { openCri } from "./cri-client.ts";
 import { newSerial } from "./lab-issuer.ts";
-import { type Lab, type LabHost, rootOf, socketOf } from "./places.ts";
-import { endProcesses, startPart } from "./processes.ts";
-import { statusOf } from "./status.ts";
+import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
+import { stopLabProcesses, startLabComponent } from "./processes.ts";
+import { readLabHostStatus } from "./status.ts";
 
 export interface ExpireOptions {
   /** The new expiry date, in ms since the epoch. */
@@ -32,10 +32,10 @@ const restartMs = 30_000;
 /** Expires a lab's certificates, and resolves when its processes have restarted, or failed, with the new files. */
 export async function labExpire(lab: Lab, options: ExpireOptions): Promise<void> {
   for (const host of lab.hosts) {
-    expireFiles([rootOf(lab, host)], options);
+    expireFiles([hostRootDirectory(lab, host)], options);
     await restartPods(lab, host, { isAlone: true });
-    await endProcesses(lab, (one) => one.host === host.name && one.name === "kubelet");
-    await startPart(lab, host, "kubelet");
+    await stopLabProcesses(lab, (one) => one.host === host.name && one.name === "kubelet");
+    await startLabComponent(lab, host, "kubelet");
   }
 }
 
@@ -174,7 +174,7 @@ export async function restartPods(
   host: LabHost,
   { isAlone }: { readonly isAlone: boolean },
 ): Promise<void> {
-  const cri = openCri(socketOf(lab, host));
+  const cri = openCri(runtimeSocketPath(lab, host));
   const [containers, sandboxes] = [await cri.containers(), await cri.sandboxes()];
   await Promise.all(
     sandboxes.map(async (sandbox) => {
@@ -195,6 +195,6 @@ export async function restartPods(
 }
 
 async function isEtcdWell(lab: Lab, host: LabHost): Promise<boolean> {
-  const { parts } = await statusOf(lab, host);
+  const { parts } = await readLabHostStatus(lab, host);
   return parts.some(({ name, ailment }) => name === "etcd" && ailment === null);
 }

@@ -12,7 +12,7 @@ export function readFlags(words: readonly string[]): Flags {
 }
 
 /** Returns a required flag's value. @throws Error with the real program's message if it is missing */
-export function needed(flags: Flags, name: string): string {
+export function requireFlag(flags: Flags, name: string): string {
   const value = flags.get(name);
   if (value === undefined) throw new Error(`--${name} must be specified`);
   return value;

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../core/model/errors.ts";
 import { makeReason } from "../core/model/reason.ts";
-import { type Lab, type LabNetwork, labFile, rootOf } from "./places.ts";
-import { type LabProcess, processesOf, send } from "./processes.ts";
+import { type Lab, type LabNetwork, labFile, hostRootDirectory } from "./lab-file.ts";
+import { type LabProcess, findLabProcesses, signalLabProcess } from "./processes.ts";
 
 const patienceMs = 10_000;
 
@@ -19,7 +19,7 @@ export async function hostsDown(lab: Lab, { link }: LabNetwork): Promise<number>
   const count = await killAll(lab);
   if (link !== null) await removeLink(link);
   refuseMounts(lab.directory);
-  for (const host of lab.hosts) rmSync(rootOf(lab, host), { recursive: true, force: true });
+  for (const host of lab.hosts) rmSync(hostRootDirectory(lab, host), { recursive: true, force: true });
   for (const name of ["ssh", "cluster.yaml", "balancer.log"]) {
     rmSync(join(lab.directory, name), { recursive: true, force: true });
   }
@@ -33,11 +33,11 @@ async function killAll(lab: Lab): Promise<number> {
   const end = performance.now() + patienceMs;
   // Require two empty scans, because a just-forked child does not have the lab's id yet.
   for (let empty = 0; empty < 2 && performance.now() < end;) {
-    const found = processesOf(lab);
+    const found = findLabProcesses(lab);
     empty = found.length === 0 ? empty + 1 : 0;
     for (const one of found) {
       ended.add(keyOf(one));
-      send(one, "SIGKILL");
+      signalLabProcess(one, "SIGKILL");
     }
     await sleep(50);
   }

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ExpireOptions, expireFiles, restartPods } from "./expire.ts";
 import { hostsStatus } from "./hosts-status.ts";
-import { type Lab, type LabHost, type LabNetwork, rootOf } from "./places.ts";
-import { type LabProcess, processesOf, send, startPart } from "./processes.ts";
+import { type Lab, type LabHost, type LabNetwork, hostRootDirectory } from "./lab-file.ts";
+import { type LabProcess, findLabProcesses, signalLabProcess, startLabComponent } from "./processes.ts";
 
 /** An API server waits for etcd for twenty seconds. */
 const giveUpMs = 25_000;
@@ -14,7 +14,7 @@ const slackMs = 10_000;
 export async function hostsExpire(lab: Lab, network: LabNetwork, options: ExpireOptions): Promise<void> {
   const masters = lab.hosts.filter(({ role }) => role !== "worker");
   expireFiles(
-    lab.hosts.map((host) => rootOf(lab, host)),
+    lab.hosts.map((host) => hostRootDirectory(lab, host)),
     options,
   );
   if (network.kind === "files") return;
@@ -28,7 +28,7 @@ export async function hostsExpire(lab: Lab, network: LabNetwork, options: Expire
 async function untilApiServersEnd(lab: Lab, network: LabNetwork): Promise<void> {
   const end = performance.now() + slackMs + giveUpMs * lab.pace;
   while (performance.now() < end) {
-    const isRunning = processesOf(lab).some(({ name }) => name === "kube-apiserver");
+    const isRunning = findLabProcesses(lab).some(({ name }) => name === "kube-apiserver");
     if (!isRunning && (await hostsStatus(lab, network)).apiServers.healthy === 0) return;
     await sleep(200);
   }
@@ -37,16 +37,16 @@ async function untilApiServersEnd(lab: Lab, network: LabNetwork): Promise<void> 
 /** Restarts a host's kubelet. On a host with namespaces, PID 1 starts it again. */
 export async function restartKubelet(lab: Lab, host: LabHost): Promise<void> {
   const old = kubeletsOf(lab, host);
-  for (const one of old) send(one, "SIGTERM");
+  for (const one of old) signalLabProcess(one, "SIGTERM");
   const isSame = (one: LabProcess): boolean =>
     old.some(({ pid, start }) => pid === one.pid && start === one.start);
   while (kubeletsOf(lab, host).some(isSame)) await sleep(50);
   if (lab.network?.kind === "rooms") {
     const end = performance.now() + slackMs;
     while (kubeletsOf(lab, host).length === 0 && performance.now() < end) await sleep(50);
-  } else await startPart(lab, host, "kubelet");
+  } else await startLabComponent(lab, host, "kubelet");
 }
 
 function kubeletsOf(lab: Lab, host: LabHost): readonly LabProcess[] {
-  return processesOf(lab).filter((one) => one.host === host.name && one.name === "kubelet");
+  return findLabProcesses(lab).filter((one) => one.host === host.name && one.name === "kubelet");
 }

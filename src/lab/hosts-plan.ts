@@ -2,10 +2,10 @@
 import { createHash, randomUUID } from "node:crypto";
 import { networkInterfaces } from "node:os";
 import { freePorts } from "./free-ports.ts";
-import { usualPorts } from "./lab-node.ts";
-import type { Lab, LabHost, LabNetwork } from "./places.ts";
+import { kubeadmDefaultPorts } from "./lab-node.ts";
+import type { Lab, LabHost, LabNetwork } from "./lab-file.ts";
 
-export interface HostsWish {
+export interface HostsPlanOptions {
   /** Absolute. */
   readonly directory: string;
   readonly pace: number;
@@ -21,17 +21,17 @@ const endpointNumber = 10;
 const firstMaster = 11;
 const firstWorker = 101;
 
-export async function planHosts(wish: HostsWish): Promise<Lab> {
+export async function planHosts(wish: HostsPlanOptions): Promise<Lab> {
   const digest = createHash("sha256").update(wish.directory).digest();
   const at = labAddresses(wish, digest);
   const isRoom = wish.kind === "rooms";
   // The balancer and the API servers have one port; what listens on 127.0.0.1 needs one for each host.
-  const shared = isRoom ? usualPorts : await freePorts();
+  const shared = isRoom ? kubeadmDefaultPorts : await freePorts();
   const host = async (name: string, number: number, role: "control-plane" | "worker"): Promise<LabHost> => ({
     name,
     role,
     address: at(number),
-    ports: isRoom ? usualPorts : { ...(await freePorts()), apiServer: shared.apiServer },
+    ports: isRoom ? kubeadmDefaultPorts : { ...(await freePorts()), apiServer: shared.apiServer },
   });
   const masters = Array.from({ length: wish.hosts }, (_, index) =>
     host(`m${index + 1}`, firstMaster + index, "control-plane"),
@@ -64,7 +64,7 @@ export async function planHosts(wish: HostsWish): Promise<Lab> {
  * not use, from 198.18.0.0/15 (benchmarking, RFC 2544) or fd00::/8 (unique local, RFC 4193).
  */
 export function labAddresses(
-  { kind, family }: Pick<HostsWish, "kind" | "family">,
+  { kind, family }: Pick<HostsPlanOptions, "kind" | "family">,
   digest: Buffer,
 ): (number: number) => string {
   const [first = 0, second = 0] = digest;

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { loadYaml } from "../core/kubeconfig/yaml-package.cjs";
-import { type Lab, type LabHost, rootOf } from "./places.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 
 /** OpenSSH's default key exchange takes a tenth of a second of a core for each connection. */
 const daemonText = `HostKey /etc/ssh/ssh_host_ed25519_key
@@ -22,25 +22,25 @@ MaxSessions 100
 Subsystem sftp internal-sftp
 `;
 
-function sshFolder({ directory }: Lab): string {
+function sshDirectory({ directory }: Lab): string {
   return join(directory, "ssh");
 }
 
 /** Writes the SSH keys and configuration of a lab and its hosts. @throws a system error if ssh-keygen is missing */
 export function writeSsh(lab: Lab): void {
-  const folder = sshFolder(lab);
+  const folder = sshDirectory(lab);
   mkdirSync(folder, { mode: 0o700 });
   makeKey(join(folder, "id_ed25519"), "operator");
   for (const host of lab.hosts) {
-    const etc = join(rootOf(lab, host), "etc/ssh");
+    const etc = join(hostRootDirectory(lab, host), "etc/ssh");
     mkdirSync(etc, { recursive: true });
     makeKey(join(etc, "ssh_host_ed25519_key"), host.name);
     copyFileSync(join(folder, "id_ed25519.pub"), join(etc, "authorized_keys"));
     writeFileSync(join(etc, "sshd_config"), daemonText);
   }
   const known = lab.hosts.map((host) => {
-    const key = readFileSync(join(rootOf(lab, host), "etc/ssh/ssh_host_ed25519_key.pub"), "utf8");
-    return `${host.name},${wayTo(host)} ${key.split(" ").slice(0, 2).join(" ")}\n`;
+    const key = readFileSync(join(hostRootDirectory(lab, host), "etc/ssh/ssh_host_ed25519_key.pub"), "utf8");
+    return `${host.name},${sshAddress(host)} ${key.split(" ").slice(0, 2).join(" ")}\n`;
   });
   writeFileSync(join(folder, "known_hosts"), known.join(""));
   writeFileSync(join(folder, "config"), configText(lab, folder));
@@ -53,14 +53,14 @@ function makeKey(path: string, comment: string): void {
 }
 
 /** Returns a host's SSH address. A collected address is never used, because from this machine it leads to the real node. */
-function wayTo({ address = "", rehearsed }: LabHost): string {
+function sshAddress({ address = "", rehearsed }: LabHost): string {
   return rehearsed?.way ?? address;
 }
 
 function configText({ hosts }: Lab, folder: string): string {
   const entries = hosts.map(
-    (host) => `Host ${host.name} ${wayTo(host)}
-  HostName ${wayTo(host)}
+    (host) => `Host ${host.name} ${sshAddress(host)}
+  HostName ${sshAddress(host)}
   HostKeyAlias ${host.name}
 `,
   );
@@ -79,7 +79,7 @@ function quoted(path: string): string {
 }
 
 function writeOwnSsh(lab: Lab, host: LabHost, folder: string): void {
-  const own = join(rootOf(lab, host), "root/.ssh");
+  const own = join(hostRootDirectory(lab, host), "root/.ssh");
   mkdirSync(own, { recursive: true, mode: 0o700 });
   for (const name of ["id_ed25519", "known_hosts"]) copyFileSync(join(folder, name), join(own, name));
   writeFileSync(join(own, "config"), configText(lab, "/root/.ssh"), { mode: 0o600 });
@@ -95,20 +95,20 @@ function clusterName(directory: string): string {
 export function writeClusterFile(lab: Lab): void {
   const { network, directory } = lab;
   const isRoom = network?.kind === "rooms";
-  const identityFile = join(sshFolder(lab), "id_ed25519");
+  const identityFile = join(sshDirectory(lab), "id_ed25519");
   const cluster = {
     apiVersion: "perennial/v1",
     kind: "Cluster",
     name: clusterName(directory),
     profile: "kubeadm",
-    ...(isRoom && { ssh: { config: join(sshFolder(lab), "config") } }),
+    ...(isRoom && { ssh: { config: join(sshDirectory(lab), "config") } }),
     nodes: lab.hosts.map((host) => ({
       name: host.name,
       address: host.address,
       roles: host.role === "worker" ? ["worker"] : ["control-plane", "etcd"],
       ...(isRoom
         ? { ssh: { host: host.name, port: 22, user: "root", identityFile } }
-        : { root: rootOf(lab, host) }),
+        : { root: hostRootDirectory(lab, host) }),
     })),
   };
   writeFileSync(join(directory, "cluster.yaml"), loadYaml().stringify(cluster));

@@ -1,7 +1,7 @@
 // `lab status` for a multi-host lab: queries each host and summarises the cluster.
-import { roomStatus, askRoom, type RoomStatus } from "./room-status.ts";
-import { type Lab, type LabHost, type LabNetwork, rootOf } from "./places.ts";
-import type { PartStatus } from "./status.ts";
+import { readHostStatusWithNodes, requestHostStatus, type HostStatusWithNodes } from "./namespace-status.ts";
+import { type Lab, type LabHost, type LabNetwork, hostRootDirectory } from "./lab-file.ts";
+import type { LabComponentStatus } from "./status.ts";
 
 export interface HostView {
   readonly name: string;
@@ -9,7 +9,7 @@ export interface HostView {
   readonly address: string;
   readonly root: string;
   /** Empty for a host that does not answer. */
-  readonly parts: readonly PartStatus[];
+  readonly parts: readonly LabComponentStatus[];
   /** The Ready condition of its Node; null if no API server reports it. */
   readonly ready: string | null;
 }
@@ -26,19 +26,19 @@ export interface HostsStatus {
 }
 
 export async function hostsStatus(lab: Lab, network: LabNetwork): Promise<HostsStatus> {
-  const seen = await Promise.all(lab.hosts.map((host) => look(lab, host)));
+  const seen = await Promise.all(lab.hosts.map((host) => queryHostStatus(lab, host)));
   const nodes = seen.find((one) => one !== null && one.nodes !== null)?.nodes ?? null;
   const hosts = lab.hosts.map((host, index): HostView => ({
     name: host.name,
     role: host.role ?? "control-plane",
     address: host.address ?? "",
-    root: rootOf(lab, host),
+    root: hostRootDirectory(lab, host),
     parts: seen[index]?.parts ?? [],
     ready: nodes?.find(({ name }) => name === host.name)?.ready ?? null,
   }));
   const masters = hosts.filter(({ role }) => role === "control-plane");
   const workers = hosts.filter(({ role }) => role === "worker");
-  const etcd = masters.filter((host) => isWell(host, "etcd")).length;
+  const etcd = masters.filter((host) => isComponentHealthy(host, "etcd")).length;
   return {
     kind: network.kind,
     endpoint: network.endpoint,
@@ -46,7 +46,7 @@ export async function hostsStatus(lab: Lab, network: LabNetwork): Promise<HostsS
     etcd: { members: masters.length, healthy: etcd, hasQuorum: etcd > 0 },
     apiServers: {
       count: masters.length,
-      healthy: masters.filter((host) => isWell(host, "kube-apiserver")).length,
+      healthy: masters.filter((host) => isComponentHealthy(host, "kube-apiserver")).length,
     },
     workers: {
       count: workers.length,
@@ -56,25 +56,25 @@ export async function hostsStatus(lab: Lab, network: LabNetwork): Promise<HostsS
   };
 }
 
-function look(lab: Lab, host: LabHost): Promise<RoomStatus | null> {
+function queryHostStatus(lab: Lab, host: LabHost): Promise<HostStatusWithNodes | null> {
   switch (lab.network?.kind) {
     case "rooms":
-      return askRoom(lab, host);
+      return requestHostStatus(lab, host);
     case "files":
       // Do not connect: from this machine, these addresses lead to the real nodes.
       return Promise.resolve(null);
     case "loopback":
     case undefined:
-      return roomStatus(lab, host);
+      return readHostStatusWithNodes(lab, host);
   }
 }
 
-function isWell({ parts }: HostView, name: string): boolean {
+function isComponentHealthy({ parts }: HostView, name: string): boolean {
   return parts.some((part) => part.name === name && part.ailment === null);
 }
 
 /** Checks whether all components are healthy and every node is Ready. */
-export function isAllWell({ hosts }: HostsStatus): boolean {
+export function areAllHostsHealthy({ hosts }: HostsStatus): boolean {
   return hosts.every(
     ({ parts, ready }) =>
       ready === "True" && parts.length > 0 && parts.every(({ ailment }) => ailment === null),

@@ -12,9 +12,9 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { type ControlPlaneOptions, makeAuthorities, makeControlPlane, makeWorker } from "./control-plane.ts";
-import { type Lab, type LabHost, type LabNetwork, rootOf, writeLab } from "./places.ts";
+import { type Lab, type LabHost, type LabNetwork, hostRootDirectory, writeLab } from "./lab-file.ts";
 import { ownScript } from "./processes.ts";
-import { initScript, sharedFolders, systemctlText } from "./room-scripts.ts";
+import { initScript, sharedDirectories, systemctlText } from "./namespace-scripts.ts";
 
 export interface TreeOptions {
   readonly keySpec: string;
@@ -41,7 +41,7 @@ export async function makeHosts(lab: Lab, network: LabNetwork, options: TreeOpti
   for (const host of lab.hosts) {
     const made: ControlPlaneOptions & { readonly authorities: typeof authorities } = {
       ...dates,
-      directory: rootOf(lab, host),
+      directory: hostRootDirectory(lab, host),
       node: host.name,
       address: host.address ?? "",
       endpoint: network.endpoint,
@@ -51,8 +51,8 @@ export async function makeHosts(lab: Lab, network: LabNetwork, options: TreeOpti
       ...(etcdVersion !== null && { etcdVersion }),
     };
     await (host.role === "worker" ? makeWorker(made) : makeControlPlane(made));
-    if (network.kind === "rooms") furnish(lab, host);
-    else furnishLoopback(rootOf(lab, host), host);
+    if (network.kind === "rooms") prepareRootFileSystem(lab, host);
+    else furnishLoopback(hostRootDirectory(lab, host), host);
   }
 }
 
@@ -74,8 +74,8 @@ function furnishLoopback(root: string, { role }: LabHost): void {
 const sharedFiles = ["ld.so.cache", "ld.so.conf", "alternatives", "ssl/openssl.cnf", "protocols", "services"];
 
 /** Makes a host's directory usable as a root file system for ordinary programs, sshd and the lab's components. */
-export function furnish(lab: Lab, host: LabHost): void {
-  const root = rootOf(lab, host);
+export function prepareRootFileSystem(lab: Lab, host: LabHost): void {
+  const root = hostRootDirectory(lab, host);
   const { role } = host;
   folders(root, {
     "": 0o755,
@@ -100,7 +100,7 @@ export function furnish(lab: Lab, host: LabHost): void {
     "lab/old": 0o700,
     ...(role !== "worker" && { "var/lib/etcd": 0o700 }),
   });
-  for (const name of sharedFolders) linkOrFolder(root, name);
+  for (const name of sharedDirectories) linkOrFolder(root, name);
   for (const name of sharedFiles.filter((one) => existsSync(join("/etc", one)))) {
     cpSync(join("/etc", name), join(root, "etc", name), { recursive: true, verbatimSymlinks: true });
   }

@@ -5,12 +5,12 @@ import { AppError } from "../core/model/errors.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
 import { planHosts } from "./hosts-plan.ts";
 import { writeClusterFile, writeSsh } from "./hosts-ssh.ts";
-import { type HostView, type HostsStatus, hostsStatus, isAllWell } from "./hosts-status.ts";
+import { type HostView, type HostsStatus, hostsStatus, areAllHostsHealthy } from "./hosts-status.ts";
 import { makeHosts } from "./hosts-tree.ts";
-import { type Lab, type LabNetwork, writeLab } from "./places.ts";
-import { startPart } from "./processes.ts";
-import { canHaveRooms, startRoom, startSwitch } from "./rooms.ts";
-import { makeEmpty } from "./up.ts";
+import { type Lab, type LabNetwork, writeLab } from "./lab-file.ts";
+import { startLabComponent } from "./processes.ts";
+import { canUseNamespaces, startNamespacedHost, startSwitch } from "./namespaces.ts";
+import { createLabDirectory } from "./up.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 export interface HostsUpOptions {
@@ -37,7 +37,7 @@ const pollMs = 700;
  * @throws AppError `value-invalid` if the directory is not empty or its path is too long, `bounce-failed`
  */
 export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
-  const kind = !options.isLoopback && canHaveRooms() ? "rooms" : "loopback";
+  const kind = !options.isLoopback && canUseNamespaces() ? "rooms" : "loopback";
   if (kind === "loopback" && options.family === "ipv6") {
     throw new AppError("value-invalid", {
       what: "--ipv6",
@@ -49,13 +49,13 @@ export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
   const { hosts, network } = lab;
   const [longest] = hosts.toSorted((a, b) => b.name.length - a.name.length);
   if (!network || !longest) throw new TypeError("a lab has hosts");
-  makeEmpty(lab, longest);
+  createLabDirectory(lab, longest);
   writeLab(lab);
   const etcdVersion = options.hasOldEtcd ? "3.1.18" : null;
   await makeHosts(lab, network, { keySpec: options.keySpec, etcdVersion });
   if (kind === "rooms") writeSsh(lab);
   writeClusterFile(lab);
-  await (kind === "rooms" ? startRooms(lab, network) : startOnLoopback(lab));
+  await (kind === "rooms" ? startNamespacedHosts(lab, network) : startOnLoopback(lab));
   await untilAllWell(lab, network);
   return lab;
 }
@@ -63,17 +63,17 @@ export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
 /**
  * Starts the lab's network and every host in its namespaces. @throws AppError `bounce-failed` if the network cannot be created
  */
-export async function startRooms(lab: Lab, network: LabNetwork): Promise<void> {
+export async function startNamespacedHosts(lab: Lab, network: LabNetwork): Promise<void> {
   const switchPid = await startSwitch(lab, network);
-  await Promise.all(lab.hosts.map((host) => startRoom(lab, host, { network, switchPid })));
+  await Promise.all(lab.hosts.map((host) => startNamespacedHost(lab, host, { network, switchPid })));
 }
 
 async function startOnLoopback(lab: Lab): Promise<void> {
   const [first] = lab.hosts;
-  if (first) await startPart(lab, first, "balancer");
+  if (first) await startLabComponent(lab, first, "balancer");
   for (const host of lab.hosts) {
-    await startPart(lab, host, "runtime");
-    await startPart(lab, host, "kubelet");
+    await startLabComponent(lab, host, "runtime");
+    await startLabComponent(lab, host, "kubelet");
   }
 }
 
@@ -81,7 +81,7 @@ async function untilAllWell(lab: Lab, network: LabNetwork): Promise<void> {
   const end = performance.now() + startMs;
   for (;;) {
     const status = await hostsStatus(lab, network);
-    if (isAllWell(status)) return;
+    if (areAllHostsHealthy(status)) return;
     if (performance.now() >= end) throw failure(status);
     await sleep(pollMs);
   }
@@ -89,11 +89,14 @@ async function untilAllWell(lab: Lab, network: LabNetwork): Promise<void> {
 
 function failure({ hosts }: HostsStatus): AppError<"bounce-failed"> {
   const sick = hosts.find(({ parts }) => parts.some(({ ailment }) => ailment !== null) || parts.length === 0);
-  const { where, reason } = ailmentOf(sick ?? hosts.find(({ ready }) => ready !== "True"));
+  const { where, reason } = describeHostProblem(sick ?? hosts.find(({ ready }) => ready !== "True"));
   return new AppError("bounce-failed", { consumer: where, stage: "health", where, reason });
 }
 
-function ailmentOf(host: HostView | undefined): { readonly where: string; readonly reason: ReasonOrText } {
+function describeHostProblem(host: HostView | undefined): {
+  readonly where: string;
+  readonly reason: ReasonOrText;
+} {
   const part = host?.parts.find(({ ailment }) => ailment !== null);
   const where = [host?.name, part?.name].filter((word) => word !== undefined).join(" ");
   return { where, reason: part?.ailment ?? (host?.parts.length === 0 ? "does not run" : "not Ready") };

@@ -15,16 +15,16 @@ import {
   parseKubeletConfig,
   parseKubeletFlags,
 } from "../core/kubeconfig/kubelet-config.ts";
-import { type Credentials, validityOf, readCredentials } from "./credentials.ts";
+import { type Credentials, createValidityCheck, readCredentials } from "./credentials.ts";
 import { openCri } from "./cri-client.ts";
 import { type Log, systemLog } from "./klog.ts";
-import { runtimeSockets, usualPorts } from "./lab-node.ts";
-import { listening } from "./listening.ts";
-import { tellApi } from "./node-objects.ts";
-import { type Lab, type LabHost, rootOf } from "./places.ts";
+import { runtimeSockets, kubeadmDefaultPorts } from "./lab-node.ts";
+import { startListening } from "./listening.ts";
+import { sendHeartbeat } from "./node-objects.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { makeSelfSigned } from "./self-signed.ts";
 import { openPods } from "./static-pods.ts";
-import { messageOf } from "../core/model/errors.ts";
+import { errorMessage } from "../core/model/errors.ts";
 
 /** RestartSec of kubeadm's unit. */
 const restartMs = 10_000;
@@ -41,17 +41,17 @@ const syncMs = 1000;
 /** The minimum at any pace. Syncing five times a second would slow a small machine more than it saves. */
 const shortestSyncMs = 400;
 /** The marker file, below the host's root, that lets a rehearsed kubelet start once without a valid certificate. */
-export const firstLifeMark = "lab/first-life";
+export const firstStartMarker = "lab/first-life";
 
 export async function runKubelet(lab: Lab, host: LabHost): Promise<void> {
-  const root = rootOf(lab, host);
+  const root = hostRootDirectory(lab, host);
   const log = systemLog(join(root, "var/log/messages"), host.name, "kubelet");
   showInProc(root);
   for (;;) {
     try {
       return await live(lab, host, log);
     } catch (error) {
-      log("F", "server.go:269", `failed to run Kubelet: ${messageOf(error)}`);
+      log("F", "server.go:269", `failed to run Kubelet: ${errorMessage(error)}`);
       // A host with namespaces has a PID 1, which restarts the kubelet as systemd would.
       if (root === "/") process.exit(1);
       await sleep(restartMs * lab.pace);
@@ -74,9 +74,9 @@ function showInProc(root: string): void {
 
 /** Starts the kubelet, or rejects if it cannot start. Once started, it runs until the process exits. */
 async function live(lab: Lab, host: LabHost, log: Log): Promise<void> {
-  const root = rootOf(lab, host);
+  const root = hostRootDirectory(lab, host);
   const { config, socket } = readSettings(root, host);
-  const credentials = isFirstLife(root, host) ? null : clientCredentials(root);
+  const credentials = isFirstStart(root, host) ? null : clientCredentials(root);
   await listen(root, host, config);
   const sync = openPods({
     folder: join(root, config.staticPodPath ?? "/etc/kubernetes/manifests"),
@@ -113,8 +113,8 @@ function readSettings(root: string, { rehearsed }: LabHost): Settings {
  * Checks whether a rehearsed kubelet may start without a valid certificate. The real one started its pods while its certificate
  * was valid, so this one does too, once. `lab up` then removes the marker and restarts it.
  */
-function isFirstLife(root: string, { rehearsed }: LabHost): boolean {
-  return rehearsed !== undefined && existsSync(join(root, firstLifeMark));
+function isFirstStart(root: string, { rehearsed }: LabHost): boolean {
+  return rehearsed !== undefined && existsSync(join(root, firstStartMarker));
 }
 
 async function report(
@@ -126,12 +126,12 @@ async function report(
   let leases = 0;
   for (;;) {
     try {
-      await tellApi(host, credentials(), leases % leasesPerStatus === 0);
+      await sendHeartbeat(host, credentials(), leases % leasesPerStatus === 0);
       leases += 1;
       retry = retryMs;
       await sleep(heartbeatMs * pace);
     } catch (error) {
-      log("E", "controller.go:144", `failed to ensure lease exists, error: ${messageOf(error)}`);
+      log("E", "controller.go:144", `failed to ensure lease exists, error: ${errorMessage(error)}`);
       leases = 0;
       await sleep(retry * pace);
       retry = Math.min(retry * 2, longestRetryMs);
@@ -158,7 +158,7 @@ async function forever(
 function clientCredentials(root: string): () => Credentials {
   const path = join(root, "etc/kubernetes/kubelet.conf");
   const embedded = readCredentials(root, path);
-  if (!validityOf(embedded.cert)()) {
+  if (!createValidityCheck(embedded.cert)()) {
     const bootstrap = "/etc/kubernetes/bootstrap-kubelet.conf";
     throw new Error(`unable to load bootstrap kubeconfig: stat ${bootstrap}: no such file or directory`);
   }
@@ -166,7 +166,7 @@ function clientCredentials(root: string): () => Credentials {
   return () => {
     const text = readOrNull(join(root, "var/lib/kubelet/pki/kubelet-client-current.pem"));
     if (text === null) return embedded;
-    if (known?.text !== text) known = { text, isValid: validityOf(text) };
+    if (known?.text !== text) known = { text, isValid: createValidityCheck(text) };
     return known.isValid() ? { ...embedded, cert: text, key: text } : embedded;
   };
 }
@@ -193,8 +193,12 @@ async function listen(root: string, host: LabHost, config: KubeletConfig): Promi
   const health = createPlain((request, response) => {
     response.writeHead(request.url === "/healthz" ? 200 : 404).end("ok");
   });
-  await listening(own, config.address ?? "0.0.0.0", config.port ?? String(usualPorts.kubelet));
-  await listening(health, config.healthzBindAddress, config.healthzPort ?? String(usualPorts.kubeletHealth));
+  await startListening(own, config.address ?? "0.0.0.0", config.port ?? String(kubeadmDefaultPorts.kubelet));
+  await startListening(
+    health,
+    config.healthzBindAddress,
+    config.healthzPort ?? String(kubeadmDefaultPorts.kubeletHealth),
+  );
 }
 
 /** Returns the serving certificate and key. They are generated only if the files are missing, even if they have expired. */

@@ -12,7 +12,7 @@ import {
   type SanInput,
   subjectKeyId,
 } from "../core/pki/extensions.ts";
-import { keyIdOfSpki } from "../core/pki/fingerprints.ts";
+import { computeKeyId } from "../core/pki/fingerprints.ts";
 import { issueCertificate } from "../core/pki/issue.ts";
 import {
   asPrivateKey,
@@ -88,7 +88,7 @@ export function selfSigned(commonName: string, key: PrivateKey, validity: Validi
     extensionsDer: [
       encodeKeyUsage(["digitalSignature", "keyEncipherment", "keyCertSign"]),
       encodeBasicConstraints({ isCa: true }),
-      encodeSubjectKeyId(keyIdOfSpki(key.spkiDer)),
+      encodeSubjectKeyId(computeKeyId(key.spkiDer)),
     ],
   });
   return { certificateDer, key };
@@ -118,7 +118,7 @@ export function signLeaf(authority: LabPair, key: PrivateKey, request: LeafReque
     extensionsDer: [
       encodeKeyUsage(["digitalSignature", "keyEncipherment"]),
       encodeExtendedKeyUsages(usages),
-      encodeAuthorityKeyId({ keyId: subjectKeyId(issuer) ?? keyIdOfSpki(issuer.spkiDer) }),
+      encodeAuthorityKeyId({ keyId: subjectKeyId(issuer) ?? computeKeyId(issuer.spkiDer) }),
       ...(sans.length > 0 ? [encodeSubjectAltNames(sans)] : []),
       ...moreExtensions,
     ],

@@ -37,7 +37,7 @@ export interface LabPorts {
 }
 
 /** kubeadm's default ports (cmd/kubeadm/app/constants). */
-export const usualPorts: LabPorts = {
+export const kubeadmDefaultPorts: LabPorts = {
   etcd: 2379,
   etcdPeer: 2380,
   etcdMetrics: 2381,
@@ -49,12 +49,12 @@ export const usualPorts: LabPorts = {
 };
 
 /** Formats an address as a URL host, with brackets for IPv6. */
-export function inUrl(address: string): string {
+export function formatUrlHost(address: string): string {
   return isIPv6(address) ? `[${address}]` : address;
 }
 
 /** Returns the loopback address of the same IP family, which kubeadm uses for etcd and the kubelet. */
-export function nearOf(address: string): string {
+export function loopbackFor(address: string): string {
   return isIPv6(address) ? "::1" : "127.0.0.1";
 }
 

@@ -3,14 +3,14 @@
 import { X509Certificate } from "node:crypto";
 import { createServer } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Credentials, askApi, readCredentials } from "./credentials.ts";
-import { needed, readFlags } from "./flags.ts";
+import { type Credentials, sendLabApiRequest, readCredentials } from "./credentials.ts";
+import { requireFlag, readFlags } from "./flags.ts";
 import { klog } from "./klog.ts";
-import { listening } from "./listening.ts";
+import { startListening } from "./listening.ts";
 import { openNodeMonitor } from "./node-objects.ts";
-import { type Lab, type LabHost, rootOf } from "./places.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
 import { makeSelfSigned } from "./self-signed.ts";
-import { messageOf } from "../core/model/errors.ts";
+import { errorMessage } from "../core/model/errors.ts";
 
 export interface LeaderOptions {
   readonly name: string;
@@ -28,14 +28,14 @@ const shortestRetryMs = 1000;
 export async function runLeader(lab: Lab, host: LabHost, { name, words }: LeaderOptions): Promise<void> {
   const flags = readFlags(words);
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => process.exit(0));
-  const credentials = readCredentials(rootOf(lab, host), needed(flags, "kubeconfig"));
+  const credentials = readCredentials(hostRootDirectory(lab, host), requireFlag(flags, "kubeconfig"));
   const pair = await makeSelfSigned("localhost", ["localhost", "127.0.0.1"]);
   const server = createServer({ ...pair }, (request, response) => {
     const isHealth = request.url === "/healthz";
     response.writeHead(isHealth ? 200 : 403).end(isHealth ? "ok" : "Forbidden");
   });
   const port = flags.get("secure-port") ?? (name === "kube-scheduler" ? "10259" : "10257");
-  await listening(server, flags.get("bind-address"), port);
+  await startListening(server, flags.get("bind-address"), port);
   klog("I", "leaderelection.go:243", `attempting to acquire leader lease kube-system/${name}...`);
   await lead(name, host, { credentials, pace: lab.pace });
 }
@@ -84,7 +84,7 @@ async function lead(
 }
 
 function complain(error: unknown): void {
-  klog("E", "node_lifecycle_controller.go:1014", messageOf(error));
+  klog("E", "node_lifecycle_controller.go:1014", errorMessage(error));
 }
 
 /** Renews the lease. Returns null on success, or else the error message. */
@@ -97,10 +97,10 @@ async function renew(name: string, holder: object, credentials: Credentials): Pr
     spec: { ...holder, renewTime: new Date().toISOString() },
   };
   try {
-    const { status } = await askApi(credentials, { method: "PUT", path, body });
+    const { status } = await sendLabApiRequest(credentials, { method: "PUT", path, body });
     if (status < 300) return null;
     return status === 401 ? "Unauthorized" : `the server answered with ${status}`;
   } catch (error) {
-    return `Get "${credentials.server.origin}${path}": ${messageOf(error)}`;
+    return `Get "${credentials.server.origin}${path}": ${errorMessage(error)}`;
   }
 }

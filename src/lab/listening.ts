@@ -1,7 +1,7 @@
 // Starts a server listening, as a promise that rejects if it cannot.
 import type { Server } from "node:net";
 
-export function listening(server: Server, address = "127.0.0.1", port = "0"): Promise<void> {
+export function startListening(server: Server, address = "127.0.0.1", port = "0"): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);
     server.listen(Number(port), address, resolve);

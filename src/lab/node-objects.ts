@@ -1,7 +1,7 @@
 // Node heartbeats in the lab: the kubelet renews a Lease and a Node, and a node that stops doing so is marked as not Ready.
 // Source: kubernetes/pkg/kubelet (tryUpdateNodeStatus), pkg/controller/nodelifecycle (monitorNodeHealth).
-import { type Credentials, askApi } from "./credentials.ts";
-import type { LabHost } from "./places.ts";
+import { type Credentials, sendLabApiRequest } from "./credentials.ts";
+import type { LabHost } from "./lab-file.ts";
 
 export interface NodeReadiness {
   readonly name: string;
@@ -25,7 +25,11 @@ const nodesPath = "/api/v1/nodes";
 const leasesPath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 
 /** Renews a kubelet's Lease, and also updates its Node if `withNode` is set. @throws Error with client-go's message */
-export async function tellApi(host: LabHost, credentials: Credentials, withNode: boolean): Promise<void> {
+export async function sendHeartbeat(
+  host: LabHost,
+  credentials: Credentials,
+  withNode: boolean,
+): Promise<void> {
   const { name } = host;
   await put(credentials, `${leasesPath}/${name}`, {
     apiVersion: "coordination.k8s.io/v1",
@@ -112,13 +116,13 @@ export async function readNodes(credentials: Credentials): Promise<readonly Node
 }
 
 async function list<T>(credentials: Credentials, path: string): Promise<readonly T[]> {
-  const { status, body } = await askApi(credentials, { method: "GET", path });
+  const { status, body } = await sendLabApiRequest(credentials, { method: "GET", path });
   if (status !== 200) throw refusal(status);
   return (JSON.parse(body) as { readonly items: readonly T[] }).items;
 }
 
 async function put(credentials: Credentials, path: string, body: object): Promise<void> {
-  const { status } = await askApi(credentials, { method: "PUT", path, body });
+  const { status } = await sendLabApiRequest(credentials, { method: "PUT", path, body });
   if (status >= 300) throw refusal(status);
 }
 

@@ -4,8 +4,8 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseStat, readOrEmpty, send as sendTo } from "../drivers/shared/processes.ts";
-import { type Lab, type LabHost, labVariable, rootOf } from "./places.ts";
+import { parseStat, readOrEmpty, sendSignal as sendTo } from "../drivers/shared/processes.ts";
+import { type Lab, type LabHost, labVariable, hostRootDirectory } from "./lab-file.ts";
 
 export interface LabProcess {
   readonly pid: number;
@@ -19,7 +19,7 @@ export interface LabProcess {
 
 const hostVariable = "PERENNIAL_LAB_HOST";
 
-export function environmentOf(lab: Lab, host: LabHost): Readonly<Record<string, string>> {
+export function labEnvironment(lab: Lab, host: LabHost): Readonly<Record<string, string>> {
   return {
     PATH: process.env["PATH"] ?? "/usr/local/bin:/usr/bin:/bin",
     LANG: "C",
@@ -34,21 +34,21 @@ export function ownScript(): string {
 }
 
 /** Returns the Node.js arguments that run a lab component. They start this same program, so nothing else has to be installed. */
-export function wordsFor(lab: Lab, host: LabHost, role: string): readonly string[] {
+export function componentArgs(lab: Lab, host: LabHost, role: string): readonly string[] {
   const [, script = ""] = process.argv;
   return [script, "lab", "run", role, "--dir", lab.directory, "--host", host.name];
 }
 
 /** Starts a lab component as a detached process. Its output goes to a file below the host's root. */
-export async function startPart(lab: Lab, host: LabHost, role: string): Promise<void> {
-  const log = join(rootOf(lab, host), `var/log/${role}.out`);
+export async function startLabComponent(lab: Lab, host: LabHost, role: string): Promise<void> {
+  const log = join(hostRootDirectory(lab, host), `var/log/${role}.out`);
   mkdirSync(dirname(log), { recursive: true });
   const output = openSync(log, "a", 0o600);
   try {
-    const child = spawn(process.execPath, [...wordsFor(lab, host, role), ...ownFiles(lab, host, role)], {
+    const child = spawn(process.execPath, [...componentArgs(lab, host, role), ...ownFiles(lab, host, role)], {
       argv0: role,
       cwd: "/",
-      env: environmentOf(lab, host),
+      env: labEnvironment(lab, host),
       detached: true,
       stdio: ["ignore", output, output],
     });
@@ -61,7 +61,9 @@ export async function startPart(lab: Lab, host: LabHost, role: string): Promise<
 
 /** Returns the kubelet's `--kubeconfig` argument, which distinguishes the kubelets of several nodes on one machine. */
 function ownFiles(lab: Lab, host: LabHost, role: string): readonly string[] {
-  return role === "kubelet" ? ["--", `--kubeconfig=${rootOf(lab, host)}/etc/kubernetes/kubelet.conf`] : [];
+  return role === "kubelet"
+    ? ["--", `--kubeconfig=${hostRootDirectory(lab, host)}/etc/kubernetes/kubelet.conf`]
+    : [];
 }
 
 export function spawned(child: ChildProcess): Promise<void> {
@@ -72,7 +74,7 @@ export function spawned(child: ChildProcess): Promise<void> {
 }
 
 /** Returns every process of this lab except the calling one, including orphans. */
-export function processesOf(lab: Lab): readonly LabProcess[] {
+export function findLabProcesses(lab: Lab): readonly LabProcess[] {
   return readdirSync("/proc")
     .filter((entry) => /^\d+$/.test(entry))
     .flatMap((entry) => {
@@ -91,13 +93,13 @@ export function processesOf(lab: Lab): readonly LabProcess[] {
 }
 
 /** Stops the matching processes with SIGTERM, then SIGKILL twice to catch newly forked children. Returns their number. */
-export async function endProcesses(lab: Lab, isMeant: (one: LabProcess) => boolean): Promise<number> {
+export async function stopLabProcesses(lab: Lab, isMeant: (one: LabProcess) => boolean): Promise<number> {
   const ended = new Set<number>();
   for (const { signal, patienceMs } of rounds) {
-    const found = processesOf(lab).filter(isMeant);
+    const found = findLabProcesses(lab).filter(isMeant);
     for (const one of found) {
       ended.add(one.pid);
-      send(one, signal);
+      signalLabProcess(one, signal);
     }
     await untilGone(lab, isMeant, patienceMs);
   }
@@ -112,11 +114,11 @@ const rounds = [
 
 async function untilGone(lab: Lab, isMeant: (one: LabProcess) => boolean, patienceMs: number): Promise<void> {
   const end = performance.now() + patienceMs;
-  while (processesOf(lab).some(isMeant) && performance.now() < end) await sleep(50);
+  while (findLabProcesses(lab).some(isMeant) && performance.now() < end) await sleep(50);
 }
 
 /** Sends a signal to a process, unless it has exited or its PID has been reused. */
-export function send({ pid, start }: LabProcess, signal: NodeJS.Signals): void {
+export function signalLabProcess({ pid, start }: LabProcess, signal: NodeJS.Signals): void {
   if (parseStat(readOrEmpty(`/proc/${pid}/stat`))?.start !== start) return;
   sendTo(pid, signal);
 }

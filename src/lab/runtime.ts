@@ -8,7 +8,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeMessage, encodeMessage, type ProtoMessage } from "../drivers/shared/network/protobuf.ts";
 import { startContainer } from "./container-process.ts";
-import { serveStatus } from "./room-status.ts";
+import { serveStatus } from "./namespace-status.ts";
 import {
   type Container,
   type Labels,
@@ -20,8 +20,8 @@ import {
 } from "./cri-messages.ts";
 import { serveGrpc } from "./cri-server.ts";
 import { dockerSocket } from "./lab-node.ts";
-import { type Lab, type LabHost, rootOf, socketOf } from "./places.ts";
-import { endProcesses } from "./processes.ts";
+import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath } from "./lab-file.ts";
+import { stopLabProcesses } from "./processes.ts";
 
 interface State {
   readonly sandboxes: Map<string, Sandbox>;
@@ -37,7 +37,7 @@ const nothing = new Uint8Array();
 
 /** Starts the runtime, and resolves when it is listening. Its server keeps the process alive. */
 export async function runRuntime(lab: Lab, host: LabHost): Promise<void> {
-  const socket = socketOf(lab, host);
+  const socket = runtimeSocketPath(lab, host);
   const state: State = {
     sandboxes: new Map(),
     containers: new Map(),
@@ -52,7 +52,10 @@ export async function runRuntime(lab: Lab, host: LabHost): Promise<void> {
     return /^(?:Run|Create|Start|Stop|Remove)/.test(name) ? reply?.finally(state.changed) : reply;
   };
   // The fake `docker` command also uses the CRI on Docker's socket. Docker's own API is not served.
-  const sockets = [socket, ...(lab.runtime === "docker" ? [join(rootOf(lab, host), dockerSocket)] : [])];
+  const sockets = [
+    socket,
+    ...(lab.runtime === "docker" ? [join(hostRootDirectory(lab, host), dockerSocket)] : []),
+  ];
   for (const path of sockets) {
     mkdirSync(dirname(path), { recursive: true });
     await serveGrpc(path, answer);
@@ -70,7 +73,7 @@ function counterOn(socket: string): () => void {
 
 /** Stops the containers of a killed runtime, which would hold the ports of new ones, and starts the status server. */
 async function startRoom(lab: Lab, host: LabHost): Promise<void> {
-  await endProcesses(lab, ({ name }) => /^(etcd|kube-.*)$/.test(name));
+  await stopLabProcesses(lab, ({ name }) => /^(etcd|kube-.*)$/.test(name));
   await serveStatus(lab, host);
 }
 

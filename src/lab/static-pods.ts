@@ -6,8 +6,8 @@
 import { createHash } from "node:crypto";
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { type StaticPod, hostPathOf, parseManifest } from "../core/kubeconfig/manifest.ts";
-import type { CriClient, PodWish } from "./cri-client.ts";
+import { type StaticPod, resolveHostPath, parseManifest } from "../core/kubeconfig/manifest.ts";
+import type { CriClient, SandboxSpec } from "./cri-client.ts";
 import type { Log } from "./klog.ts";
 
 export interface PodsOptions {
@@ -117,7 +117,7 @@ async function sync(options: PodsOptions, memory: Memory, look: Look): Promise<v
   const sandboxes = look.sandboxes.filter((one) => one.uid === uid);
   const ready = sandboxes.find(({ isReady }) => isReady);
   const attempt = ready?.attempt ?? Math.max(-1, ...sandboxes.map((one) => one.attempt)) + 1;
-  const wish: PodWish = { name, namespace, uid, attempt };
+  const wish: SandboxSpec = { name, namespace, uid, attempt };
   for (const { id, isReady } of sandboxes) if (!isReady) await cri.removeSandbox(id);
   const sandbox = ready?.id ?? (await cri.runSandbox(wish));
   for (const container of pod.containers.map((one) => onHost(pod, one))) {
@@ -129,14 +129,14 @@ async function sync(options: PodsOptions, memory: Memory, look: Look): Promise<v
 function onHost(pod: StaticPod, container: Container): Container {
   const command = container.command.map((word) =>
     word.replace(/^(--[\w-]+=)?(\/.*)$/, (_, flag: string | undefined, path: string) => {
-      return `${flag ?? ""}${hostPathOf(pod, path, container.name)}`;
+      return `${flag ?? ""}${resolveHostPath(pod, path, container.name)}`;
     }),
   );
   return { ...container, command };
 }
 
 interface Place {
-  readonly pod: PodWish;
+  readonly pod: SandboxSpec;
   readonly sandbox: string;
   readonly container: Container;
   readonly containers: Look["containers"];

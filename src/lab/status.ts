@@ -2,12 +2,12 @@
 // INPUTS: /proc, the listeners of the lab
 import { get as getPlain } from "node:http";
 import { get as getTls } from "node:https";
-import { inUrl, nearOf } from "./lab-node.ts";
-import { type Lab, type LabHost, rootOf } from "./places.ts";
-import { type LabProcess, processesOf } from "./processes.ts";
+import { formatUrlHost, loopbackFor } from "./lab-node.ts";
+import { type Lab, type LabHost, hostRootDirectory } from "./lab-file.ts";
+import { type LabProcess, findLabProcesses } from "./processes.ts";
 import type { ReasonOrText } from "../core/model/reason.ts";
 
-export interface PartStatus {
+export interface LabComponentStatus {
   readonly name: string;
   /** The URL of its health endpoint. */
   readonly url: string;
@@ -20,39 +20,40 @@ export interface PartStatus {
 export interface HostStatus {
   readonly name: string;
   readonly root: string;
-  readonly parts: readonly PartStatus[];
+  readonly parts: readonly LabComponentStatus[];
 }
 
 export async function labStatus(lab: Lab): Promise<readonly HostStatus[]> {
-  return Promise.all(lab.hosts.map((host) => statusOf(lab, host)));
+  return Promise.all(lab.hosts.map((host) => readLabHostStatus(lab, host)));
 }
 
-export async function statusOf(lab: Lab, host: LabHost): Promise<HostStatus> {
-  const running = processesOf(lab).filter((one) => one.host === host.name);
+export async function readLabHostStatus(lab: Lab, host: LabHost): Promise<HostStatus> {
+  const running = findLabProcesses(lab).filter((one) => one.host === host.name);
   const { ports, address = "127.0.0.1" } = host;
-  const near = inUrl(nearOf(address));
+  const near = formatUrlHost(loopbackFor(address));
   const kubelet = part(running, "kubelet", `http://${near}:${ports.kubeletHealth}/healthz`);
-  if (host.role === "worker") return { name: host.name, root: rootOf(lab, host), parts: [await kubelet] };
-  const isThere = ({ name }: PartStatus): boolean =>
+  if (host.role === "worker")
+    return { name: host.name, root: hostRootDirectory(lab, host), parts: [await kubelet] };
+  const isThere = ({ name }: LabComponentStatus): boolean =>
     name === "kubelet" || (host.rehearsed?.programs.includes(name) ?? true);
   const parts = await Promise.all([
     kubelet,
     part(running, "etcd", `http://${near}:${ports.etcdMetrics}/health`),
-    part(running, "kube-apiserver", `https://${inUrl(address)}:${ports.apiServer}/readyz`),
+    part(running, "kube-apiserver", `https://${formatUrlHost(address)}:${ports.apiServer}/readyz`),
     part(running, "kube-controller-manager", `https://127.0.0.1:${ports.controllerManager}/healthz`),
     part(running, "kube-scheduler", `https://127.0.0.1:${ports.scheduler}/healthz`),
   ]);
-  return { name: host.name, root: rootOf(lab, host), parts: parts.filter(isThere) };
+  return { name: host.name, root: hostRootDirectory(lab, host), parts: parts.filter(isThere) };
 }
 
 /** Returns a component's status. Port 0 means that it has no unauthenticated health endpoint, so running counts as healthy. */
-async function part(running: readonly LabProcess[], name: string, url: string): Promise<PartStatus> {
+async function part(running: readonly LabProcess[], name: string, url: string): Promise<LabComponentStatus> {
   const pid = running.find((one) => one.name === name)?.pid ?? null;
   if (pid !== null && new URL(url).port === "0") return { name, url, pid, ailment: null };
-  return { name, url, pid, ailment: pid === null ? "does not run" : await ailmentOf(url) };
+  return { name, url, pid, ailment: pid === null ? "does not run" : await checkHealthUrl(url) };
 }
 
-function ailmentOf(url: string): Promise<string | null> {
+function checkHealthUrl(url: string): Promise<string | null> {
   return new Promise((resolve) => {
     const options = { agent: false, timeout: 3000 };
     const answered = (answer: { readonly statusCode?: number | undefined; resume(): unknown }): void => {

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../core/model/errors.ts";
 import { makeControlPlane } from "./control-plane.ts";
 import { freePorts } from "./free-ports.ts";
-import { writeConsoles } from "./consoles.ts";
+import { writeRuntimeClis } from "./runtime-clis.ts";
 import type { LabRuntime } from "./lab-node.ts";
-import { type HostStatus, statusOf } from "./status.ts";
-import { type Lab, type LabHost, rootOf, socketOf, writeLab } from "./places.ts";
-import { startPart } from "./processes.ts";
+import { type HostStatus, readLabHostStatus } from "./status.ts";
+import { type Lab, type LabHost, hostRootDirectory, runtimeSocketPath, writeLab } from "./lab-file.ts";
+import { startLabComponent } from "./processes.ts";
 
 export interface UpOptions {
   /** Absolute. */
@@ -46,9 +46,9 @@ export async function labUp({
 }: UpOptions): Promise<Lab> {
   const host: LabHost = { name: "m1", ports: await freePorts() };
   const lab: Lab = { directory, id: randomUUID(), pace, runtime, assets, hosts: [host] };
-  makeEmpty(lab, host);
+  createLabDirectory(lab, host);
   writeLab(lab);
-  writeConsoles(lab, host);
+  writeRuntimeClis(lab, host);
   await makeHost(lab, host, keySpec);
   await startHost(lab, host);
   return lab;
@@ -58,19 +58,19 @@ export async function labUp({
  * Creates the lab's directory, which must be empty. `host` is the one with the longest socket path. @throws AppError
  * `value-invalid`
  */
-export function makeEmpty(lab: Lab, host: LabHost): void {
+export function createLabDirectory(lab: Lab, host: LabHost): void {
   const { directory } = lab;
   const refuse = (expected: "a new or empty directory" | typeof tooDeep): never => {
     throw new AppError("value-invalid", { what: "directory", value: directory, expected });
   };
-  if (Buffer.byteLength(socketOf(lab, host)) > longestSocket) refuse(tooDeep);
+  if (Buffer.byteLength(runtimeSocketPath(lab, host)) > longestSocket) refuse(tooDeep);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (readdirSync(directory).length > 0) refuse("a new or empty directory");
 }
 
 /** Writes the host's files. Leaf certificates are issued now; CAs are backdated so that `lab expire` can backdate leaves. */
 async function makeHost(lab: Lab, host: LabHost, keySpec: string): Promise<void> {
-  const root = rootOf(lab, host);
+  const root = hostRootDirectory(lab, host);
   const now = Math.floor(Date.now() / 1000) * 1000;
   await makeControlPlane({
     directory: root,
@@ -91,13 +91,13 @@ async function makeHost(lab: Lab, host: LabHost, keySpec: string): Promise<void>
 }
 
 async function startHost(lab: Lab, host: LabHost): Promise<void> {
-  await startPart(lab, host, "runtime");
-  await startPart(lab, host, "kubelet");
-  await untilWell(() => statusOf(lab, host));
+  await startLabComponent(lab, host, "runtime");
+  await startLabComponent(lab, host, "kubelet");
+  await waitUntilLabHealthy(() => readLabHostStatus(lab, host));
 }
 
 /** Waits until all components are healthy. @throws AppError `bounce-failed` after `startMs` */
-async function untilWell(look: () => Promise<HostStatus>): Promise<void> {
+async function waitUntilLabHealthy(look: () => Promise<HostStatus>): Promise<void> {
   const end = performance.now() + startMs;
   for (;;) {
     const status = await look();

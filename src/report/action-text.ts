@@ -1,6 +1,6 @@
 // Actions as lines of text and as JSON.
 import { type Action, isFollowUp, type RunOn } from "./advice/action.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { type Messages, messagesFor } from "./messages.ts";
@@ -16,7 +16,7 @@ export function wordAction({ code, params, command, runOn }: Action, lang: Langu
   const wording: string | ((params: never) => string) = messages.actions[code];
   // The constructors of actions tie the parameters to the code.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const label = typeof wording === "string" ? wording : wording(shownData(params, lang) as never);
+  const label = typeof wording === "string" ? wording : wording(prepareForDisplay(params, lang) as never);
   const text = [placeText(runOn, messages), label].filter((part) => part !== "").join(messages.check.colon);
   return { code, params, ...(command === undefined ? {} : { command }), runOn, text };
 }

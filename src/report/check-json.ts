@@ -3,9 +3,9 @@ import { encodeCapabilities } from "../core/model/capabilities.ts";
 import { encodeAddress } from "../core/model/address.ts";
 import { encodeRefusal } from "../core/model/encode-refusal.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../core/model/check.ts";
-import { originalOf } from "./check-tables.ts";
+import { findOriginalRow } from "./check-tables.ts";
 import { renderFinding } from "./finding-text.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { wordActions } from "./action-text.ts";
 import { nextStepToJson } from "./next-step-text.ts";
 
@@ -42,7 +42,7 @@ export function checkToJson(result: CheckResult, { version, exitCode, again }: C
       .map((row) => toKubeadm(row, at)),
     perennial: {
       version,
-      at: formatInstant(at),
+      at: formatTimestamp(at),
       cluster,
       profile,
       ...encodeCapabilities(result),
@@ -98,7 +98,7 @@ function toKubeadm(row: CertificateRow | AuthorityRow, at: number): KubeadmCerti
 function expiry(row: { readonly state: StoredState; readonly notAfter: number | null }, at: number) {
   if (row.state !== "ok" || row.notAfter === null) return { expirationDate: null, residualTime: 0 };
   return {
-    expirationDate: formatInstant(row.notAfter),
+    expirationDate: formatTimestamp(row.notAfter),
     residualTime: Math.floor((row.notAfter - at) / 1000),
   };
 }
@@ -112,7 +112,7 @@ function otherToJson(row: CertificateRow, result: CheckResult) {
     state,
     management,
     ...expiry(row, result.at),
-    follows: originalOf(row, result)?.slot ?? null,
+    follows: findOriginalRow(row, result)?.slot ?? null,
   };
 }
 
@@ -160,7 +160,7 @@ function authorityDetails(row: AuthorityRow, at: number) {
 }
 
 function times(row: CertificateRow | AuthorityRow, at: number) {
-  const notBefore = row.notBefore === null ? null : formatInstant(row.notBefore);
-  const notAfter = row.notAfter === null ? null : formatInstant(row.notAfter);
+  const notBefore = row.notBefore === null ? null : formatTimestamp(row.notBefore);
+  const notAfter = row.notAfter === null ? null : formatTimestamp(row.notAfter);
   return { notBefore, notAfter, residualTime: expiry(row, at).residualTime };
 }

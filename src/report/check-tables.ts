@@ -5,7 +5,7 @@ import type { Origin } from "../core/model/inventory.ts";
 import type { Paint } from "./color.ts";
 import { safeText } from "./escape.ts";
 import type { Messages } from "./messages.ts";
-import { fits, fittingRows, formatTable } from "./table.ts";
+import { fits, dropColumnsToFit, formatTable } from "./table.ts";
 import { formatResidual } from "./time.ts";
 
 export interface TableContext {
@@ -66,7 +66,7 @@ export function otherTable(context: TableContext): string {
  * Returns the certificate that a copy must match: the one named by a finding, else one with the same bytes, else one with the
  * same subject. Returns null if there is none or the row is not a copy.
  */
-export function originalOf(row: CertificateRow, result: CheckResult): CertificateRow | null {
+export function findOriginalRow(row: CertificateRow, result: CheckResult): CertificateRow | null {
   if (row.management !== "copy") return null;
   const originals = result.certificates.filter(
     (other) => other.management !== "copy" && other.node === row.node,
@@ -92,7 +92,7 @@ function followsCell(row: CertificateRow, { result, messages }: TableContext): s
     return has("kubelet-embedded") ? messages.check.kubeletEmbedded : messages.check.kubeletRotates;
   }
   if (row.management === "renew") return messages.check.outsideKubeadm;
-  const original = originalOf(row, result);
+  const original = findOriginalRow(row, result);
   return original === null ? messages.check.unmanaged : safeText(original.name);
 }
 
@@ -154,14 +154,14 @@ function table(
   const paintRows = (shown: readonly (Row | undefined)[]) => (line: string, index: number) => {
     if (index === 0) return paint("bold", line);
     const row = shown[index - 1];
-    return row === undefined || isWell(row, result.at) ? line : paint("red", line);
+    return row === undefined || isValidRow(row, result.at) ? line : paint("red", line);
   };
   if (wide || width === undefined || fits(cells, { width }))
     return formatTable(cells, { paint: paintRows(rows) });
   const [header = [], ...others] = cells.map((row) => row.map((cell) => cell.trimEnd()));
   const merged = result.nodes.length > 1 ? mergeNodes(others, messages.check.comma) : others;
   const narrow = { minWidth: 0, padding: 2 };
-  return formatTable(fittingRows([header, ...merged], spare, { width, ...narrow }), {
+  return formatTable(dropColumnsToFit([header, ...merged], spare, { width, ...narrow }), {
     ...narrow,
     // Merged rows have the same state and expiry date, so any of them determines the colour.
     paint: paintRows(merged.map((row) => rows[others.findIndex((one) => isAlike(one, row))])),
@@ -181,6 +181,6 @@ function isAlike(one: readonly string[], other: readonly string[]): boolean {
   return one.slice(0, -1).every((cell, column) => cell === other[column]);
 }
 
-function isWell(row: CertificateRow | AuthorityRow, at: number): boolean {
+function isValidRow(row: CertificateRow | AuthorityRow, at: number): boolean {
   return row.state === "ok" && row.notAfter !== null && !isExpired({ notAfter: row.notAfter }, at);
 }

@@ -58,7 +58,7 @@ export function summaryLine(
   const { lang } = options;
   const { check } = messagesFor(lang);
   const node = check.nodes(result.nodes.map(safeText));
-  if (result.findings.length === 0) return wellLine(result, lang);
+  if (result.findings.length === 0) return healthySummaryLine(result, lang);
   const count = (severity: Severity): number =>
     result.findings.filter((finding) => finding.severity === severity).length;
   const counts = { critical: count("critical"), warning: count("warning"), info: count("info") };
@@ -81,7 +81,7 @@ export function renderNextStep(
     .join("");
 }
 
-function wellLine(result: CheckResult, lang: Language): string {
+function healthySummaryLine(result: CheckResult, lang: Language): string {
   const { check } = messagesFor(lang);
   const node = check.nodes(result.nodes.map(safeText));
   const [first] = result.certificates

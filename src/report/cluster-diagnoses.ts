@@ -6,7 +6,7 @@ import { type DiagnoseJsonOptions, diagnosesToJson } from "./diagnose-json.ts";
 import { type DiagnoseTextOptions, renderDiagnoses } from "./diagnose-text.ts";
 import { renderFinding, renderFindingGroups } from "./finding-text.ts";
 import { messagesFor } from "./messages.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { wordActions } from "./action-text.ts";
 
 interface ClusterDiagnoses {
@@ -47,7 +47,7 @@ export function clusterDiagnosesToJson(found: ClusterDiagnoses, options: Diagnos
   const context = contextOf(found, again);
   return {
     kind: "ClusterDiagnoses",
-    perennial: { version, at: formatInstant(found.at), cluster: found.cluster, exitCode },
+    perennial: { version, at: formatTimestamp(found.at), cluster: found.cluster, exitCode },
     nodes: found.nodes.map((node) => diagnosesToJson(node, options)),
     unreachable: found.failed.map((finding) => {
       const { code, severity, node, params } = finding;

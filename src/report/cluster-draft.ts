@@ -1,7 +1,7 @@
 // Renders the draft of a cluster file as YAML, with the source of each value in a comment.
-import type { ClusterDraft, ClusterSign, ClusterSource, DraftNode } from "../core/model/cluster-draft.ts";
+import type { ClusterDraft, SourcedValue, ClusterSource, DraftNode } from "../core/model/cluster-draft.ts";
 import { cliMessages } from "./cli-messages.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 
@@ -22,7 +22,7 @@ export function renderClusterDraft(draft: ClusterDraft, lang: Language): string 
     ...words.ssh.map((text) => `# ${text}`),
     "nodes:",
     ...nodes.flatMap((node) => nodeLines(node, lang)),
-    ...(noMemberList === null ? [] : [`# ${words.noMemberList(shownData(noMemberList, lang))}`]),
+    ...(noMemberList === null ? [] : [`# ${words.noMemberList(prepareForDisplay(noMemberList, lang))}`]),
     ...(draft.hasNodeList ? [] : [`# ${words.noNodeList}`]),
     "",
   ].join("\n");
@@ -41,7 +41,7 @@ function nodeLines(node: DraftNode, lang: Language): readonly string[] {
   ];
 }
 
-function signLine(key: string, { value, source }: ClusterSign, lang: Language): string {
+function signLine(key: string, { value, source }: SourcedValue, lang: Language): string {
   return line("  ", key, value, sourceText(source, lang));
 }
 

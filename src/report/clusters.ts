@@ -6,7 +6,7 @@ import { painter } from "./color.ts";
 import { renderError, formatError } from "./error-text.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { wordActions } from "./action-text.ts";
 
 export interface ClusterPart {
@@ -56,7 +56,7 @@ export function clustersToJson(parts: readonly ClusterPart[], options: ClustersJ
   if (!isFolder) return first && "data" in first.shown ? first.shown.data : null;
   return {
     kind,
-    perennial: { version, at: formatInstant(at), exitCode },
+    perennial: { version, at: formatTimestamp(at), exitCode },
     clusters: parts.map(({ path, exitCode: own, shown }) => ({
       file: path,
       ...("error" in shown

@@ -5,7 +5,7 @@ import { reasonText } from "./reason-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { formatTable } from "./table.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 
 /** Renders the table of copies, followed by the places that could not be searched. Ends with a newline. */
 export function renderCopies(result: CopiesResult, lang: Language): string {
@@ -34,10 +34,10 @@ export function copiesToJson({ at, holdings, unread, apiSkipped }: CopiesResult)
   return {
     kind: "Copies",
     apiVersion: "perennial/v1",
-    at: formatInstant(at),
+    at: formatTimestamp(at),
     holdings: holdings.map((each) => ({
       ...each,
-      notAfter: each.notAfter === null ? null : formatInstant(each.notAfter),
+      notAfter: each.notAfter === null ? null : formatTimestamp(each.notAfter),
     })),
     unread,
     isApiSearched: apiSkipped === undefined,

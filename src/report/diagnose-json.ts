@@ -2,10 +2,10 @@
 import type { DiagnoseResult, Diagnosis, Evidence } from "../core/model/diagnosis.ts";
 import { diagnoseMessages } from "./diagnose-messages.ts";
 import { locateStep } from "./diagnose-place.ts";
-import { evidenceText, fixOf, noteOf, titleOf } from "./diagnose-text.ts";
+import { evidenceText, suggestedFix, describeNextStep, diagnosisTitle } from "./diagnose-text.ts";
 import { safeData } from "./escape.ts";
 import { stepCommand, type StepContext } from "./advice/diagnose-steps.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { rootArguments, toolCommand } from "./tool-command.ts";
 
 export interface DiagnoseJsonOptions {
@@ -22,12 +22,12 @@ export function diagnosesToJson(result: DiagnoseResult, options: DiagnoseJsonOpt
   const command = stepCommand(next, contextOf(result, options));
   const messages = diagnoseMessages("en");
   const first = result.diagnoses.find(({ certainty }) => certainty !== "rejected");
-  const fix = command === null && first !== undefined ? fixOf(safeData(first), messages) : null;
-  const text = fix ?? noteOf(next, messages);
+  const fix = command === null && first !== undefined ? suggestedFix(safeData(first), messages) : null;
+  const text = fix ?? describeNextStep(next, messages);
   const runOn = locateStep(next, result, options.again);
   return {
     kind: "Diagnoses",
-    perennial: { version, at: formatInstant(at), node, root, exitCode },
+    perennial: { version, at: formatTimestamp(at), node, root, exitCode },
     logs: { sources, unread, lines },
     diagnoses: result.diagnoses.map((one) => diagnosisToJson(one, result, options)),
     next: { code, command, message: text },
@@ -69,7 +69,7 @@ function diagnosisToJson(
     }),
     harms: diagnosis.harms,
     spares: diagnosis.spares,
-    message: titleOf(safe, messages),
+    message: diagnosisTitle(safe, messages),
     next: command === null ? [] : [command],
     ...(refusal === undefined ? {} : { refusal }),
     ...(service === undefined ? {} : { service }),
@@ -81,7 +81,7 @@ function diagnosisToJson(
         holder: explanation.holder,
         address: explanation.address,
         name: explanation.name,
-        fix: fixOf(safe, messages),
+        fix: suggestedFix(safe, messages),
       },
     }),
   };
@@ -102,11 +102,11 @@ function evidenceToJson(evidence: Evidence): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
     Object.entries(evidence).map(([key, value]: readonly [string, unknown]) => [
       key,
-      instants.has(key) && typeof value === "number" ? formatInstant(value) : value,
+      instants.has(key) && typeof value === "number" ? formatTimestamp(value) : value,
     ]),
   );
 }
 
 function instantOrNull(at: number | null): string | null {
-  return at === null ? null : formatInstant(at);
+  return at === null ? null : formatTimestamp(at);
 }

@@ -1,10 +1,10 @@
 // Determines on which machine the command recommended by `diagnose` has to run.
-import type { DiagnoseResult, Step } from "../core/model/diagnosis.ts";
+import type { DiagnoseResult, DiagnosisStep } from "../core/model/diagnosis.ts";
 import type { RunOn } from "./advice/action.ts";
 import { flags } from "./flags.ts";
 
 /** These run this tool with the options of the call, so they reach the nodes of a cluster file from here. */
-const toolSteps: ReadonlySet<Step["code"]> = new Set([
+const toolSteps: ReadonlySet<DiagnosisStep["code"]> = new Set([
   "check",
   "diagnose",
   "as-root",
@@ -22,14 +22,14 @@ const toolSteps: ReadonlySet<Step["code"]> = new Set([
 ] as const);
 
 /** Only `check` and `diagnose` accept collected facts. */
-function readsCollectedFacts(step: Step): boolean {
+function readsCollectedFacts(step: DiagnosisStep): boolean {
   if (step.code === "authority") return step.authorities.length === 0;
   return step.code === "check" || step.code === "diagnose" || step.code === "as-root";
 }
 
 /** Returns the machine on which a step's command runs. `again` are the arguments of this call that select the node. */
 export function locateStep(
-  step: Step,
+  step: DiagnosisStep,
   { node, reach }: Pick<DiagnoseResult, "node" | "reach">,
   again: readonly string[],
 ): RunOn {

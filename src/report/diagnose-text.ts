@@ -1,17 +1,23 @@
 // Renders `diagnose` as one screen of text: the causes by certainty, their files, evidence and impact, and the next command.
-import type { Diagnosis, DiagnoseResult, Evidence, Certainty, Step } from "../core/model/diagnosis.ts";
+import type {
+  Diagnosis,
+  DiagnoseResult,
+  Evidence,
+  Certainty,
+  DiagnosisStep,
+} from "../core/model/diagnosis.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { type Paint, type Style, painter } from "./color.ts";
 import { type DiagnoseMessages, diagnoseMessages } from "./diagnose-messages.ts";
 import { locateStep } from "./diagnose-place.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import { flags } from "./flags.ts";
 import type { Language } from "./language.ts";
 import { stepCommand } from "./advice/diagnose-steps.ts";
 import { shellQuote } from "./shell.ts";
 import { plainTool, rootArguments, toolCommand } from "./tool-command.ts";
 import { displayWidth } from "../core/model/display-width.ts";
-import type { Worded } from "./details.ts";
+import type { Worded } from "./display-data.ts";
 import { wrapText } from "./wrap.ts";
 
 export interface DiagnoseTextOptions {
@@ -29,13 +35,13 @@ interface Context {
   readonly width: number;
 }
 
-const mostLines = 40;
+const maxLines = 40;
 /** The lines reserved at the end: a blank line, the "nothing was changed" line, and up to three lines for the next step. */
 const closingLines = 5;
-const mostFiles = 4;
-const mostWhy = 3;
-const mostHarms = 6;
-const mostUnread = 3;
+const maxFiles = 4;
+const maxEvidence = 3;
+const maxHarms = 6;
+const maxUnread = 3;
 /** The maximum length of a quoted log line on a terminal. Piped output is not truncated. */
 const longestExcerpt = 160;
 
@@ -52,7 +58,7 @@ const styles: Readonly<Record<Certainty, readonly Style[]>> = {
  */
 export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOptions): string {
   const messages = diagnoseMessages(options.lang);
-  const safe = shownData(result, options.lang);
+  const safe = prepareForDisplay(result, options.lang);
   const context: Context = {
     messages,
     at: result.at,
@@ -64,7 +70,7 @@ export function renderDiagnoses(result: DiagnoseResult, options: DiagnoseTextOpt
     ...(safe.reach === undefined ? [] : [messages.logsThere(sshCommand(safe.reach))]),
     ...unreadLines(safe, messages),
   ];
-  const room = mostLines - head.length - closingLines;
+  const room = maxLines - head.length - closingLines;
   return [
     ...head,
     ...(safe.diagnoses.length === 0 ? ["", messages.nothing] : fitted(safe.diagnoses, room, context)),
@@ -92,11 +98,11 @@ function nextLines(
   const isCalm = diagnoses.every(({ certainty }) => certainty === "rejected");
   if (command === null) {
     const first = diagnoses.find(({ certainty }) => certainty !== "rejected");
-    const fix = first === undefined ? null : fixOf(first, messages);
+    const fix = first === undefined ? null : suggestedFix(first, messages);
     return [fix === null ? messages.steps.none(noStep) : wrapText(messages.next(fix), width, "  ")];
   }
   const calm = isCalm && next.code === "verify" ? [messages.steps.none(noStep)] : [];
-  const note = noteOf(next, messages);
+  const note = describeNextStep(next, messages);
   const runOn = locateStep(next, { node, ...(reach && { reach }) }, again);
   // The note of a step on another host names that host itself.
   const line =
@@ -107,11 +113,11 @@ function nextLines(
 const noStep = { code: "none" } as const;
 
 /** Returns the description of a step's command. `step` must already be escaped. */
-export function noteOf(step: Step, { steps }: Pick<DiagnoseMessages, "steps">): string {
+export function describeNextStep(step: DiagnosisStep, { steps }: Pick<DiagnoseMessages, "steps">): string {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const say = steps[code] as (step: Step) => string;
+  const say = steps[code] as (step: DiagnosisStep) => string;
   return say(step);
 }
 
@@ -161,9 +167,9 @@ function physical(line: string): readonly string[] {
 function unreadLines({ unread }: Worded<DiagnoseResult>, messages: DiagnoseMessages): readonly string[] {
   if (unread.length === 0) return [];
   const shown = unread
-    .slice(0, mostUnread)
+    .slice(0, maxUnread)
     .map(({ source, reason }) => `${source}${messages.bracket(reason)}`);
-  const rest = unread.length > mostUnread ? [messages.others(unread.length - mostUnread)] : [];
+  const rest = unread.length > maxUnread ? [messages.others(unread.length - maxUnread)] : [];
   return [messages.unread([...shown, ...rest].join(messages.comma))];
 }
 
@@ -172,9 +178,9 @@ function wholeLines(diagnosis: Diagnosis, context: Context): readonly string[] {
   const { labels } = messages;
   const { certainty, harms, spares } = diagnosis;
   // Without a command, the remedy is the last line.
-  const fix = diagnosis.step.code === "none" ? null : fixOf(diagnosis, messages);
+  const fix = diagnosis.step.code === "none" ? null : suggestedFix(diagnosis, messages);
   const list = (words: readonly string[]): string => words.join(messages.separator);
-  const head = `${paint(styles[certainty], messages.certainties[certainty])} ${titleOf(diagnosis, messages)}`;
+  const head = `${paint(styles[certainty], messages.certainties[certainty])} ${diagnosisTitle(diagnosis, messages)}`;
   return [
     wrapText(head, context.width, "    "),
     ...fileLines(diagnosis, context),
@@ -188,8 +194,8 @@ function wholeLines(diagnosis: Diagnosis, context: Context): readonly string[] {
 }
 
 function harmsShown(harms: Diagnosis["harms"], messages: DiagnoseMessages): readonly string[] {
-  const rest = harms.length > mostHarms ? [messages.others(harms.length - mostHarms)] : [];
-  return [...harms.slice(0, mostHarms).map((harm) => messages.harms[harm]), ...rest];
+  const rest = harms.length > maxHarms ? [messages.others(harms.length - maxHarms)] : [];
+  return [...harms.slice(0, maxHarms).map((harm) => messages.harms[harm]), ...rest];
 }
 
 /** Returns the short form of a diagnosis: its title and its strongest evidence. */
@@ -204,10 +210,10 @@ function headOf(diagnosis: Diagnosis, { messages, paint, width }: Context): stri
   const files =
     names.length === 0 || certainty === "rejected" ? "" : messages.bracket(messages.shortList(names));
   const word = paint(styles[certainty], messages.certainties[certainty]);
-  return wrapText(`${word} ${titleOf(diagnosis, messages)}${files}`, width, "    ");
+  return wrapText(`${word} ${diagnosisTitle(diagnosis, messages)}${files}`, width, "    ");
 }
 
-export function titleOf(diagnosis: Diagnosis, messages: DiagnoseMessages): string {
+export function diagnosisTitle(diagnosis: Diagnosis, messages: DiagnoseMessages): string {
   const { cause, certainty, subject, attribution, refusal = "refused", service, isPast } = diagnosis;
   const ruledOut = certainty === "rejected" && isPast !== true ? messages.ruledOut[cause] : undefined;
   if (ruledOut !== undefined) return ruledOut;
@@ -227,19 +233,19 @@ export function titleOf(diagnosis: Diagnosis, messages: DiagnoseMessages): strin
 }
 
 /** Returns the remedy that the log line suggests, or null. `diagnosis` must already be escaped. */
-export function fixOf({ explanation }: Diagnosis, messages: DiagnoseMessages): string | null {
+export function suggestedFix({ explanation }: Diagnosis, messages: DiagnoseMessages): string | null {
   return explanation === undefined ? null : messages.explanations[explanation.code](explanation).fix;
 }
 
 function fileLines({ certificates }: Diagnosis, context: Context): readonly string[] {
   const { messages, at } = context;
   const lines = certificates
-    .slice(0, mostFiles)
+    .slice(0, maxFiles)
     .map(
       ({ name, path, notAfter }) =>
         `${name === path ? "" : `${name}${messages.colon}`}${path}${notAfter === null ? "" : messages.bracket(messages.ended(notAfter, at))}`,
     );
-  const rest = certificates.slice(mostFiles).map(({ name }) => name);
+  const rest = certificates.slice(maxFiles).map(({ name }) => name);
   const more =
     rest.length === 0 ? [] : [`${messages.others(rest.length)}${messages.colon}${rest.join(messages.comma)}`];
   return labelled(messages.labels.certificate, [...lines, ...more], context);
@@ -250,8 +256,12 @@ function whyOf({ evidence, certificates }: Diagnosis, { messages, at, width }: C
   const dated = new Set(certificates.filter(({ notAfter }) => notAfter !== null).map(({ name }) => name));
   const told = evidence.filter((one) => !(one.code === "ended" && dated.has(one.name)));
   const logs = told.filter(({ code }) => code === "log");
-  const rest = told.filter(({ code }) => code !== "log").slice(0, logs.length > 0 ? mostWhy - 1 : mostWhy);
-  return [...rest, ...logs].slice(0, mostWhy).map((one) => evidenceText(shortened(one, width), messages, at));
+  const rest = told
+    .filter(({ code }) => code !== "log")
+    .slice(0, logs.length > 0 ? maxEvidence - 1 : maxEvidence);
+  return [...rest, ...logs]
+    .slice(0, maxEvidence)
+    .map((one) => evidenceText(shortened(one, width), messages, at));
 }
 
 function shortened(evidence: Evidence, width: number): Evidence {

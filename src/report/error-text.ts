@@ -11,7 +11,7 @@ import { hintLines } from "./action-text.ts";
 import { type Action, distinctActions } from "./advice/action.ts";
 import { adviseError, causesOfFailedNode, withoutRollback } from "./advice/errors.ts";
 import { adviseRefusal } from "./advice/refusals.ts";
-import { type Worded, shownData } from "./details.ts";
+import { type Worded, prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import { withoutStores } from "./file-address.ts";
 import type { Language } from "./language.ts";
@@ -32,7 +32,9 @@ export interface ErrorText {
  * error.
  */
 export function renderError(error: unknown, lang: Language, again: readonly string[] = []): ErrorText {
-  const known = isAppError(error) ? error : new AppError("internal", { reason: reasonOf(error) });
+  const known = isAppError(error)
+    ? error
+    : new AppError("internal", { reason: describeUnexpectedError(error) });
   const refusals = isAppError(known, "refused")
     ? mergedRefusals(known.params.refusals).map((refusal, _, all) => renderRefusal(refusal, lang, again, all))
     : [];
@@ -63,7 +65,7 @@ function shownParams(error: AppError, lang: Language): Worded<ErrorParams[ErrorC
       said: renderError(new AppError(cause.code, cause.params), lang).error,
     };
   }
-  return withoutStores(shownData(counted(error), lang));
+  return withoutStores(prepareForDisplay(counted(error), lang));
 }
 
 /** Returns why planning failed: the refusals without the line that counts them, or the sentence of any other error. */
@@ -99,7 +101,7 @@ export function renderRefusal(
   all: readonly Refusal[] = [],
 ): ErrorText {
   const { refusals, check } = messagesFor(lang);
-  const shown = withoutStores(shownData(refusal, lang));
+  const shown = withoutStores(prepareForDisplay(refusal, lang));
   const subject = namesItsSubject.has(refusal.code)
     ? ""
     : `${refusedNames(shown).join(check.comma)}${check.colon}`;
@@ -125,6 +127,6 @@ function describe<C extends ErrorCode>(code: C, params: Worded<ErrorParams[C]>, 
 }
 
 /** Describes an error that is not an AppError. */
-export function reasonOf(error: unknown): string {
+export function describeUnexpectedError(error: unknown): string {
   return safeText(error instanceof Error ? `${error.name}: ${error.message}` : String(error));
 }

@@ -18,7 +18,7 @@ export interface ProgressLine {
 
 export interface Progress {
   /** Returns the lines of an event. Events that are counted have none until their phase ends. */
-  tell(event: RunEvent): readonly ProgressLine[];
+  linesFor(event: RunEvent): readonly ProgressLine[];
 }
 
 /** Returns the line as a terminal shows it. */
@@ -60,7 +60,7 @@ export function createProgress({ lang, stateDirectory, nodeDirectory }: Progress
   const before = safeText(nodeDirectory ?? stateDirectory);
   let state: State = { run: "", phase: null, undone: 0, silent: [] };
   return {
-    tell(original) {
+    linesFor(original) {
       const event = safeData(original);
       const lines = linesOf(event, state, { ...words, folder, before, lang });
       state = after(state, event);
@@ -152,7 +152,7 @@ function linesOf(
     case "step-failed":
       if (event.staysDown !== undefined) return labelled("restart", live.process.lost(event.staysDown));
       return [
-        ...cutOff(state, text),
+        ...incompletePhaseLines(state, text),
         ...labelled("failed", text.failed(withoutStore(event.step), event.code)),
       ];
     case "rollback-started":
@@ -284,7 +284,7 @@ function phaseLine({ phase, run }: State, text: EventMessages, folder: string): 
 }
 
 /** Returns a line that reports how many steps of the failed phase were completed. */
-function cutOff({ phase }: State, text: EventMessages): readonly ProgressLine[] {
+function incompletePhaseLines({ phase }: State, text: EventMessages): readonly ProgressLine[] {
   return phase === null || phase.done === 0
     ? []
     : labelled(phase.phase, text.cutOff(phase.done, phase.steps));

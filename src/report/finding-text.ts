@@ -1,15 +1,15 @@
 // Renders findings as escaped text in one language, individually or grouped by code.
 import type { CheckResult } from "../core/model/check.ts";
 import type { AnyFinding, FindingCode, Severity } from "../core/model/finding.ts";
-import { isUnreadableForUs } from "../core/policy/unreadable.ts";
+import { isPermissionFinding } from "../core/policy/unreadable.ts";
 import { actionLines } from "./action-text.ts";
 import type { Action } from "./advice/action.ts";
 import { adviseFinding, adviseGroup, isRenewable, type Scope } from "./advice/findings.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import type { FindingView, ManyMessage } from "./messages/types.ts";
-import { labelOf, namesOnNodes } from "./names-on-nodes.ts";
+import { qualifiedFindingName, namesOnNodes } from "./names-on-nodes.ts";
 import { rootArguments, type Tool, toolCommand } from "./tool-command.ts";
 
 export interface FindingText {
@@ -38,7 +38,7 @@ export interface FindingGroup extends FindingText {
 const worstFirst: readonly Severity[] = ["critical", "warning", "info"];
 
 export function renderFinding(finding: AnyFinding, context: FindingContext, lang: Language): FindingText {
-  const actions = adviseFinding(finding, scopeOf(context));
+  const actions = adviseFinding(finding, toAdviceScope(context));
   return {
     sentence: describe(finding.code, viewOf(finding, context, lang), lang),
     actions,
@@ -77,17 +77,17 @@ function unreadFirst(a: FindingCode, b: FindingCode): number {
   return Number(b === "object-unreadable") - Number(a === "object-unreadable");
 }
 
-export function toolOf({ root, again }: FindingContext): Tool {
+export function toolForContext({ root, again }: FindingContext): Tool {
   return toolCommand(again ?? rootArguments(root));
 }
 
-export function scopeOf(context: FindingContext): Scope {
+export function toAdviceScope(context: FindingContext): Scope {
   const { next } = context;
   return {
     nodes: context.nodes,
     root: context.root,
     runsWorkloads: context.runsWorkloads === true,
-    tool: toolOf(context),
+    tool: toolForContext(context),
     ...(next?.code === "renew" && next.peers !== undefined && { clusterRenewal: next }),
   };
 }
@@ -101,11 +101,11 @@ function groupsOf(
   const [first, ...others] = findings;
   if (first === undefined) return [];
   const { severity, code } = first;
-  const actions = others.length > 0 ? adviseGroup([first, ...others], scopeOf(context)) : null;
+  const actions = others.length > 0 ? adviseGroup([first, ...others], toAdviceScope(context)) : null;
   if (actions === null)
     return findings.map((finding) => {
       const text = renderFinding(finding, context, lang);
-      const sentence = `${labelOf(finding, context.nodes)}${check.colon}${text.sentence}`;
+      const sentence = `${qualifiedFindingName(finding, context.nodes)}${check.colon}${text.sentence}`;
       return { ...text, severity, count: 1, sentence, summary: sentence, names: "" };
     });
   const view = (finding: AnyFinding): FindingView<FindingCode> => viewOf(finding, context, lang);
@@ -134,7 +134,7 @@ function describeGroup<C extends FindingCode>(
 }
 
 function viewOf(finding: AnyFinding, { at }: FindingContext, lang: Language): FindingView<FindingCode> {
-  const { address, name, node, params } = shownData(finding, lang);
+  const { address, name, node, params } = prepareForDisplay(finding, lang);
   const { path, entry = "" } = address;
-  return { params, name, node, path, entry, at, needsRoot: isUnreadableForUs(finding) };
+  return { params, name, node, path, entry, at, needsRoot: isPermissionFinding(finding) };
 }

@@ -6,9 +6,9 @@ import { reasonText } from "./reason-text.ts";
 import { safeData } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { messagesFor, type Messages } from "./messages.ts";
-import { openingCommand } from "./advice/commands/unpack.ts";
+import { convertFileCommand } from "./advice/commands/unpack.ts";
 import { formatTable } from "./table.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { plainTool } from "./tool-command.ts";
 
 type InspectMessages = Messages["inspect"] & {
@@ -46,13 +46,13 @@ export function inspectToJson({ at, path, form, isBase64, items, faults }: Inspe
   return {
     kind: "Inspection",
     apiVersion: "perennial/v1",
-    at: formatInstant(at),
+    at: formatTimestamp(at),
     path,
     form,
     ...(isBase64 ? { isBase64 } : {}),
     items: items.map((item) =>
       item.kind === "certificate"
-        ? { ...item, notBefore: formatInstant(item.notBefore), notAfter: formatInstant(item.notAfter) }
+        ? { ...item, notBefore: formatTimestamp(item.notBefore), notAfter: formatTimestamp(item.notAfter) }
         : item,
     ),
     faults,
@@ -99,7 +99,7 @@ function rowsOf(item: InspectedItem, at: number, text: InspectMessages): Rows {
 
 /** Returns the rows for an unsupported format: its name, and the command that converts it. */
 function closedRows(form: string, { labels, closed, path }: InspectMessages): Rows {
-  const command = openingCommand(path, form);
+  const command = convertFileCommand(path, form);
   return [
     [labels.format, closed[form] ?? form],
     ...(command === null ? [] : [[labels.open, `${command} | ${plainTool("inspect -")}`] as const]),

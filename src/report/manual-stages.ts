@@ -2,7 +2,7 @@
 import { formatObjectName } from "../core/model/api-object.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { planCapabilities } from "../core/model/profile-ref.ts";
-import { manualStageCommands, runningTool, stageCommand, stageOptions } from "./advice/after-nodes.ts";
+import { manualStageCommands, runningTool, stageCommand, stageOptions } from "./advice/stage-commands.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { manualStagesEn, manualStagesZh } from "./messages/manual-stages.ts";

@@ -1,12 +1,12 @@
 // Formats lists of certificate names. A name that occurs on several nodes appears once, followed by those nodes.
 import type { AnyFinding } from "../core/model/finding.ts";
-import { alikeOn } from "./alike-nodes.ts";
+import { groupAcrossNodes } from "./group-across-nodes.ts";
 import { safeText } from "./escape.ts";
 
 type Named = Pick<AnyFinding, "name" | "node">;
 
 /** Returns a finding's name, qualified by its node if there are several: `m1/apiserver`, or `m1:/etc/x` for a path. */
-export function labelOf({ node, name }: Named, nodes: readonly string[]): string {
+export function qualifiedFindingName({ node, name }: Named, nodes: readonly string[]): string {
   const isPlain = nodes.length < 2 || node === "" || name === node;
   return `${isPlain ? "" : `${safeText(node)}${name.startsWith("/") ? ":" : "/"}`}${safeText(name)}`;
 }
@@ -17,7 +17,7 @@ export function namesOnNodes(
   nodes: readonly string[],
   { list, on }: { readonly list: string; readonly on: (names: string, nodes: string) => string },
 ): string {
-  const byName = alikeOn(
+  const byName = groupAcrossNodes(
     findings.map((one) => ({ node: one.node, value: one })),
     ({ value }) => value.name,
   ).map(({ nodes: all, value }) => ({ nodes: [...new Set(all)], value }));
@@ -36,6 +36,6 @@ export function namesOnNodes(
         same,
       ),
     ),
-    ...byName.filter(isApart).map(({ value }) => labelOf(value, nodes)),
+    ...byName.filter(isApart).map(({ value }) => qualifiedFindingName(value, nodes)),
   ].join(list);
 }

@@ -2,7 +2,7 @@
 import type { NextStep } from "../core/model/next-step.ts";
 import { actionLines, printedCommands, type WordedAction, wordActions } from "./action-text.ts";
 import { adviseNextStep, isPlainSequence } from "./advice/next-step.ts";
-import { type FindingContext, scopeOf } from "./finding-text.ts";
+import { type FindingContext, toAdviceScope } from "./finding-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 
@@ -12,7 +12,7 @@ import { messagesFor } from "./messages.ts";
  */
 export function nextStepLines(step: NextStep, context: FindingContext, lang: Language): readonly string[] {
   const { nextStep: words } = messagesFor(lang);
-  const actions = adviseNextStep(step, scopeOf(context));
+  const actions = adviseNextStep(step, toAdviceScope(context));
   if (actions.length === 0) return [];
   if (!isPlainSequence(actions))
     return [words.heading, ...actionLines(actions, lang).map((line) => `  -> ${line}`)];
@@ -27,5 +27,5 @@ export interface NextStepJson {
 }
 
 export function nextStepToJson(step: NextStep, context: FindingContext): NextStepJson {
-  return { code: step.code, actions: wordActions(adviseNextStep(step, scopeOf(context)), "en") };
+  return { code: step.code, actions: wordActions(adviseNextStep(step, toAdviceScope(context)), "en") };
 }

@@ -1,6 +1,6 @@
 // Builds the counts in the first line of the overview. Certificate problems are counted separately from other findings.
 import type { AnyFinding, Severity } from "../core/model/finding.ts";
-import { isUnreadableForUs } from "../core/policy/unreadable.ts";
+import { isPermissionFinding } from "../core/policy/unreadable.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { painter, severityStyles } from "./color.ts";
 import type { Language } from "./language.ts";
@@ -28,15 +28,18 @@ interface Shown {
 }
 
 /** Returns the phrases that count the problems, or none if there are none. A name on several nodes counts once per node. */
-export function countsOf(findings: readonly AnyFinding[], { lang, hasColor }: Shown): readonly string[] {
+export function formatProblemCounts(
+  findings: readonly AnyFinding[],
+  { lang, hasColor }: Shown,
+): readonly string[] {
   const paint = painter(hasColor);
   const { bare } = cliMessages(lang);
   const urgent = findings.filter(({ severity }) => severity !== "info");
   const unread = distinct(
-    urgent.filter(isUnreadableForUs).map(({ address, node }) => `${node}${address.path}`),
+    urgent.filter(isPermissionFinding).map(({ address, node }) => `${node}${address.path}`),
   );
   const others = urgent.filter(({ code }) => noCertificate.has(code)).length;
-  const own = urgent.filter((finding) => !noCertificate.has(finding.code) && !isUnreadableForUs(finding));
+  const own = urgent.filter((finding) => !noCertificate.has(finding.code) && !isPermissionFinding(finding));
   const subjects = (severity: Severity): ReadonlySet<string> =>
     distinct(own.filter((finding) => finding.severity === severity).map(subjectOf));
   // An expired certificate is only a warning if nothing verifies it, but it counts as expired.

@@ -1,14 +1,14 @@
 // The sentences of the first screen that explain the recovery.
 import type { Diagnosis } from "../core/model/diagnosis.ts";
 import type { AnyFinding } from "../core/model/finding.ts";
-import { isMendedByRenewal, isNeverMade, obstacleOf } from "../core/policy/mended-by-renewal.ts";
-import { isUnreadableForUs } from "../core/policy/unreadable.ts";
+import { isFixedByRenewal, isNeverRecreated, getObstacleCode } from "../core/policy/fixed-by-renewal.ts";
+import { isPermissionFinding } from "../core/policy/unreadable.ts";
 import { safeText } from "./escape.ts";
 import type { DiagnoseMessages } from "./diagnose-messages.ts";
 import type { NextStep, Peers } from "../core/model/next-step.ts";
 
 /** The findings, diagnoses and next step from which the recovery is explained. */
-export interface Situation {
+export interface RecoveryInput {
   readonly findings: readonly AnyFinding[];
   readonly diagnoses: readonly Diagnosis[];
   readonly next: NextStep;
@@ -25,12 +25,12 @@ function renewals(findings: readonly AnyFinding[]): {
   readonly here: readonly AnyFinding[];
   readonly elsewhere: readonly AnyFinding[];
 } {
-  const wanted = findings.filter(isMendedByRenewal);
+  const wanted = findings.filter(isFixedByRenewal);
   return {
     here: wanted.filter(
-      (finding) => obstacleOf(finding) === null || obstacleOf(finding) === "authority-recreatable",
+      (finding) => getObstacleCode(finding) === null || getObstacleCode(finding) === "authority-recreatable",
     ),
-    elsewhere: wanted.filter((finding) => obstacleOf(finding) === "authority-elsewhere"),
+    elsewhere: wanted.filter((finding) => getObstacleCode(finding) === "authority-elsewhere"),
   };
 }
 
@@ -43,8 +43,8 @@ interface Recovery {
 }
 
 /** Returns the sentences that explain the first step of the recovery, or null if there is no recovery to describe. */
-export function recoveryOf(
-  { findings, diagnoses, next, isWorker, isCluster, controlPlaneSlots }: Situation,
+export function describeRecovery(
+  { findings, diagnoses, next, isWorker, isCluster, controlPlaneSlots }: RecoveryInput,
   { recovery }: DiagnoseMessages,
 ): Recovery | null {
   const has = (cause: Diagnosis["cause"]): boolean => diagnoses.some((one) => one.cause === cause);
@@ -54,14 +54,14 @@ export function recoveryOf(
   const scope =
     next.code === "renew" && next.peers !== undefined ? [describePeers(next.peers, recovery)] : [];
   if (has("authority-expired")) return { sentences: [...scope, recovery.authority], restarts: false };
-  if (findings.some(isUnreadableForUs) || findings.some(isRenamed)) return null;
+  if (findings.some(isPermissionFinding) || findings.some(isRenamed)) return null;
   const { here, elsewhere } = renewals(findings);
   const mended = new Set([...here, ...elsewhere].map(({ slot }) => slot));
   const isLacking = diagnoses
     .filter(({ cause }) => cause === "file-missing")
     .some(({ certificates }) =>
       certificates.some(
-        ({ slot, name }) => isNeverMade(name) || (name !== "front-proxy-ca" && !mended.has(slot)),
+        ({ slot, name }) => isNeverRecreated(name) || (name !== "front-proxy-ca" && !mended.has(slot)),
       ),
     );
   const renewed = countOf(here);

@@ -1,23 +1,23 @@
 // Renders the one-screen overview that `perennial` prints without a command.
 import type { CheckResult } from "../core/model/check.ts";
 import type { Diagnosis } from "../core/model/diagnosis.ts";
-import { harmsWorstFirst } from "../core/policy/diagnose/harms.ts";
+import { sortImpacts } from "../core/policy/diagnose/impact.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { painter, severityStyles } from "./color.ts";
 import { type DiagnoseMessages, diagnoseMessages } from "./diagnose-messages.ts";
 import { evidenceText } from "./diagnose-text.ts";
 import { safeData, safeText } from "./escape.ts";
-import { renderFindingGroups, toolOf } from "./finding-text.ts";
+import { renderFindingGroups, toolForContext } from "./finding-text.ts";
 import type { Language } from "./language.ts";
 import { outageMessages } from "./messages/outage.ts";
-import { countsOf } from "./overview-counts.ts";
+import { formatProblemCounts } from "./overview-counts.ts";
 import { nextStepLines } from "./next-step-text.ts";
-import { recoveryOf, type Situation } from "./overview-recovery.ts";
+import { describeRecovery, type RecoveryInput } from "./overview-recovery.ts";
 import { notVerifiedLine, otherNodesLine } from "./unchecked-text.ts";
 import { wrapText } from "./wrap.ts";
 
-const mostLines = 8;
-const mostHarms = 6;
+const maxLines = 8;
+const maxHarms = 6;
 
 export interface OverviewOptions {
   readonly lang: Language;
@@ -26,11 +26,11 @@ export interface OverviewOptions {
   readonly width: number | null;
   /** The arguments of this call that select the nodes. Advised commands repeat them. */
   readonly again?: readonly string[];
-  /** See {@link Situation}. */
+  /** See {@link RecoveryInput}. */
   readonly isWorker?: boolean;
   /** True if one control-plane node was read, and the cluster may have other nodes. */
   readonly hasPeers?: boolean;
-  /** See {@link Situation}. */
+  /** See {@link RecoveryInput}. */
   readonly controlPlaneSlots?: ReadonlySet<string>;
 }
 
@@ -44,7 +44,7 @@ export function renderOverview(
   const paint = painter(options.hasColor);
   const { at } = result;
   const context = { ...result, ...(options.again === undefined ? {} : { again: options.again }) };
-  const tool = toolOf(context);
+  const tool = toolForContext(context);
   const meaning = diagnoseMessages(options.lang);
   const clock = safeData(diagnoses).filter(({ cause }) => cause === "clock-wrong");
   const { outage } = result;
@@ -52,7 +52,7 @@ export function renderOverview(
     ...(outage === undefined
       ? []
       : [paint(severityStyles.critical, outageMessages[options.lang](safeData(outage)))]),
-    ...countsOf(result.findings, options),
+    ...formatProblemCounts(result.findings, options),
     ...clock.map(({ subject }) => paint(severityStyles.critical, meaning.causes["clock-wrong"](subject))),
   ];
   // A healthy result also lists what was not checked.
@@ -65,7 +65,7 @@ export function renderOverview(
     wrapText(`  ${sentence}`, width, "    "),
   );
   const shown =
-    lines.length > mostLines ? [...lines.slice(0, mostLines), `  ... +${lines.length - mostLines}`] : lines;
+    lines.length > maxLines ? [...lines.slice(0, maxLines), `  ... +${lines.length - maxLines}`] : lines;
   const situation = {
     findings: result.findings,
     diagnoses,
@@ -85,7 +85,7 @@ export function renderOverview(
       (isAsked ? [] : evidence).map((one) => wrapText(`  ${evidenceText(one, meaning, at)}`, width, "    ")),
     ),
     ...shown,
-    ...meaningOf(situation, meaning, result.runsWorkloads === true).map((line) =>
+    ...impactLines(situation, meaning, result.runsWorkloads === true).map((line) =>
       wrapText(line, width, "  "),
     ),
     "",
@@ -102,21 +102,25 @@ export function renderOverview(
 }
 
 /** Returns the lines about affected and unaffected functions and about the recovery. Empty if there are no diagnoses. */
-function meaningOf(situation: Situation, messages: DiagnoseMessages, isInPods: boolean): readonly string[] {
+function impactLines(
+  situation: RecoveryInput,
+  messages: DiagnoseMessages,
+  isInPods: boolean,
+): readonly string[] {
   const { diagnoses } = situation;
   const acute = diagnoses.filter(({ cause }) => cause !== "clock-wrong");
   if (diagnoses.length === 0) return [];
-  const harms = harmsWorstFirst(acute.flatMap((one) => one.harms)).filter((harm) => harm !== "unknown");
+  const harms = sortImpacts(acute.flatMap((one) => one.harms)).filter((harm) => harm !== "unknown");
   const spares = [...new Set(acute.flatMap((one) => one.spares))].filter(
     (one) => one !== "now" || harms.length === 1,
   );
-  const more = harms.length > mostHarms ? [messages.others(harms.length - mostHarms)] : [];
+  const more = harms.length > maxHarms ? [messages.others(harms.length - maxHarms)] : [];
   const list = (words: readonly string[]): string => words.join(messages.separator);
-  const recovery = recoveryOf(situation, messages);
+  const recovery = describeRecovery(situation, messages);
   return [
     "",
     ...(harms.length > 0
-      ? [messages.harmed(list([...harms.slice(0, mostHarms).map((harm) => messages.harms[harm]), ...more]))]
+      ? [messages.harmed(list([...harms.slice(0, maxHarms).map((harm) => messages.harms[harm]), ...more]))]
       : []),
     ...(spares.length > 0 ? [messages.unharmed(list(spares.map((one) => messages.spares[one])))] : []),
     ...(recovery === null

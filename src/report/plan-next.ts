@@ -6,12 +6,12 @@ import type { Plan } from "../core/model/plan.ts";
 import { hasChanges } from "../core/plan/steps.ts";
 import { actionLines } from "./action-text.ts";
 import { adviseNextStep, isPlainSequence } from "./advice/next-step.ts";
-import { scopeOf } from "./finding-text.ts";
+import { toAdviceScope } from "./finding-text.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { nextStepLines } from "./next-step-text.ts";
-import { isOneOfSeveral } from "./plan-head.ts";
-import { nodesOf } from "./plan-table.ts";
+import { coversOneOfSeveralMembers } from "./plan-summary.ts";
+import { listPlanNodeNames } from "./plan-table.ts";
 import { withoutRun } from "./advice/stages.ts";
 import { remainingNextLines } from "./stage-text.ts";
 import { toolCommand } from "./tool-command.ts";
@@ -31,7 +31,7 @@ export function planNextLines(plan: Plan, { lang, again, next, step }: Options):
     if (!hasChanges(plan)) return remainingNextLines((plan.preview ?? []).map(withoutRun), { lang, again });
     return [
       words.head.next(
-        isOneOfSeveral(plan)
+        coversOneOfSeveralMembers(plan)
           ? (initCommands(toolCommand(again))[0] ?? toolCommand(["-f", defaultClusterFile])("plan"))
           : next,
       ),
@@ -39,12 +39,12 @@ export function planNextLines(plan: Plan, { lang, again, next, step }: Options):
   }
   const context = {
     at: Date.parse(plan.createdAt),
-    nodes: nodesOf(plan),
+    nodes: listPlanNodeNames(plan),
     root: plan.root,
     ...planCapabilities(plan),
     again,
   };
-  const actions = adviseNextStep(step, scopeOf(context));
+  const actions = adviseNextStep(step, toAdviceScope(context));
   const isPlain = isPlainSequence(actions) && actions.every(({ runOn }) => runOn.place === "here");
   return isPlain
     ? [words.head.next(actionLines(actions, lang).join(nextStep.joiner))]

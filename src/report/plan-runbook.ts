@@ -9,9 +9,9 @@ import { describeManualStages } from "./manual-stages.ts";
 import { manualMarkdown } from "./manual-text.ts";
 import { messagesFor, type Messages } from "./messages.ts";
 import { reasonsText } from "./plan-text.ts";
-import { say } from "./say.ts";
+import { messageForCode } from "./message-for-code.ts";
 import { preamble } from "./runbook-helpers.ts";
-import { phaseLabel, rowOf } from "./steps.ts";
+import { phaseLabel, stepRenderers } from "./steps.ts";
 import { rootArguments, toolCommand } from "./tool-command.ts";
 import { actionLines } from "./action-text.ts";
 import { adviseNotice } from "./advice/notices.ts";
@@ -57,7 +57,7 @@ function opening({ plan, messages, again, lang }: Context): readonly string[] {
       : [
           plan.notices
             .flatMap((notice) => [
-              `- ${safeMarkdown(say(withoutStores(notice), text.notices))}`,
+              `- ${safeMarkdown(messageForCode(withoutStores(notice), text.notices))}`,
               ...actionLines(adviseNotice(notice, plan.root, toolCommand(again)), lang).map(
                 (line) => `  - ${safeMarkdown(line)}`,
               ),
@@ -145,7 +145,7 @@ function apiSections({ plan, lang, again }: Context): readonly string[] {
 
 function stepSections(step: Step, context: Context): readonly string[] {
   const { runbook, plan: text } = context.messages;
-  const row = rowOf(step);
+  const row = stepRenderers(step);
   const { run, undo } = row.byHand(step, context.plan);
   const words = context.messages.steps[step.kind];
   const isKubeconfig = step.kind === "stage" && step.content.form.startsWith("kubeconfig");

@@ -1,14 +1,14 @@
 // Renders the table of replaced certificates, with one row each, in the order in which the engine replaces the files.
 import { localPart, parseAddress } from "../core/model/address.ts";
 import type { Decision, RenewReason } from "../core/model/decision.ts";
-import type { MakingStep } from "../core/model/making-step.ts";
+import type { CertificateStep } from "../core/model/certificate-step.ts";
 import type { Plan, StageStep, Step } from "../core/model/plan.ts";
 import { allSteps, isAuthorityStep } from "../core/plan/steps.ts";
-import { alikeOn, type OfNode, withoutNode } from "./alike-nodes.ts";
+import { groupAcrossNodes, type NodeValue, withoutNode } from "./group-across-nodes.ts";
 import { withoutStore } from "./file-address.ts";
 import type { Messages } from "./messages.ts";
-import { say } from "./say.ts";
-import { fittingRows, formatTable } from "./table.ts";
+import { messageForCode } from "./message-for-code.ts";
+import { dropColumnsToFit, formatTable } from "./table.ts";
 import { slotsOfContent } from "../core/codec/content.ts";
 
 export interface PlanTable {
@@ -22,7 +22,7 @@ export interface PlanTable {
 export function planTable(plan: Plan, text: Messages["plan"], width?: number): PlanTable {
   const rows = rowsOf(plan);
   if (rows.length === 0) return { table: "", hasRowOfAllNodes: false };
-  const base = commonFolder(rows.flatMap(({ paths }) => paths));
+  const base = commonDirectory(rows.flatMap(({ paths }) => paths));
   const { name, expires, key, reason, files } = text.columns;
   const header = [name, expires, key, reason, base === "/" ? files : text.filesBelow(files, base)];
   const merged = alikeRows(
@@ -42,7 +42,7 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
   const [whole, form] = [[header, ...merged.map(({ cells }) => cells)], { minWidth: 0, padding: 2 }];
   // A narrow terminal drops the key column first, then the expiry column.
   const table = formatTable(
-    width === undefined ? whole : fittingRows(whole, [2, 1], { width, ...form }),
+    width === undefined ? whole : dropColumnsToFit(whole, [2, 1], { width, ...form }),
     form,
   );
   return { table, hasRowOfAllNodes: merged.some(({ isOfAllNodes }) => isOfAllNodes) };
@@ -51,14 +51,14 @@ export function planTable(plan: Plan, text: Messages["plan"], width?: number): P
 /** Merges rows that are equal on several nodes. A name without a node means all nodes, as it does for `renew`. */
 function alikeRows(
   plan: Plan,
-  rows: readonly OfNode<readonly string[]>[],
+  rows: readonly NodeValue<readonly string[]>[],
   comma: string,
 ): readonly { readonly cells: readonly string[]; readonly isOfAllNodes: boolean }[] {
-  const all = nodesOf(plan);
+  const all = listPlanNodeNames(plan);
   if (all.length < 2) return rows.map(({ value }) => ({ cells: value, isOfAllNodes: false }));
-  const bare = ({ node, value }: OfNode<readonly string[]>): readonly string[] =>
+  const bare = ({ node, value }: NodeValue<readonly string[]>): readonly string[] =>
     value.map((cell) => withoutNode(cell, node));
-  return alikeOn(rows, (row) => JSON.stringify(bare(row))).map(({ nodes, value }) => {
+  return groupAcrossNodes(rows, (row) => JSON.stringify(bare(row))).map(({ nodes, value }) => {
     if (nodes.length < 2) return { cells: value, isOfAllNodes: false };
     const [name = "", ...others] = bare({ node: nodes[0] ?? "", value });
     const isOfAllNodes = nodes.length === all.length;
@@ -67,7 +67,7 @@ function alikeRows(
 }
 
 /** Returns the names of the nodes that occur in a plan. */
-export function nodesOf(plan: Plan): readonly string[] {
+export function listPlanNodeNames(plan: Plan): readonly string[] {
   const ofSteps = plan.phases.flatMap((phase) => phase.nodes.map(({ node }) => node));
   const ofSlots = plan.decisions.map(({ slot }) => slot.slice(0, slot.indexOf("/")));
   return [...new Set([...ofSteps, ...ofSlots])].filter((node) => node !== "");
@@ -75,7 +75,7 @@ export function nodesOf(plan: Plan): readonly string[] {
 
 /** Returns a slot ID without its node if the plan has only one node. */
 export function shortSlot(slot: string, plan: Plan): string {
-  const [node, ...others] = nodesOf(plan);
+  const [node, ...others] = listPlanNodeNames(plan);
   return others.length === 0 && node !== undefined && slot.startsWith(`${node}/`)
     ? slot.slice(node.length + 1)
     : slot;
@@ -83,18 +83,18 @@ export function shortSlot(slot: string, plan: Plan): string {
 
 /** Formats an address for display, without its node if the plan has only one node. */
 export function shortAddress(address: string, plan: Plan): string {
-  return nodesOf(plan).length === 1 ? localPart(address) : withoutStore(address);
+  return listPlanNodeNames(plan).length === 1 ? localPart(address) : withoutStore(address);
 }
 
 interface Row {
   readonly node: string;
   readonly decisions: readonly Decision[];
-  readonly issue: MakingStep | undefined;
+  readonly issue: CertificateStep | undefined;
   /** The files, in the order in which they are replaced. */
   readonly paths: readonly string[];
 }
 
-function isMaking(step: Step): step is MakingStep {
+function isMaking(step: Step): step is CertificateStep {
   return step.kind === "issue" || step.kind === "install";
 }
 
@@ -113,7 +113,7 @@ function rowsOf(plan: Plan): readonly Row[] {
     const row = rows.get(id) ?? {
       node: parseAddress(swap.object).node,
       decisions: [...decisions],
-      issue: steps.find((step): step is MakingStep => isMaking(step) && step.slot === id),
+      issue: steps.find((step): step is CertificateStep => isMaking(step) && step.slot === id),
       paths: [],
     };
     row.paths.push(parseAddress(swap.object).path);
@@ -142,10 +142,10 @@ function decisionsOf(plan: Plan, object: string, stage: StageStep | undefined): 
 }
 
 function isInside(plan: Plan, slot: string, object: string): boolean {
-  return allSteps(plan).some((step) => isMaking(step) && step.slot === slot && placeOf(step) === object);
+  return allSteps(plan).some((step) => isMaking(step) && step.slot === slot && targetObject(step) === object);
 }
 
-function placeOf(step: MakingStep): string | null {
+function targetObject(step: CertificateStep): string | null {
   const made = step.kind === "issue" ? step.recreates?.object : undefined;
   return made ?? (step.template.form === "kubeconfig" ? step.template.file : null);
 }
@@ -202,12 +202,12 @@ function shortReason(reason: RenewReason, text: Messages["plan"]): string {
   if (code === "missing") return text.short.missing;
   return code === "expired" || code === "expiring" || code === "follows" || code === "signed"
     ? text.short[code]
-    : say(reason, text.renewReasons);
+    : messageForCode(reason, text.renewReasons);
 }
 
 /** Returns the deepest directory that contains all paths. If that is `/`, it tries one that contains most of them. */
-function commonFolder(paths: readonly string[]): string {
-  const candidates = foldersOf(paths[0] ?? "/");
+function commonDirectory(paths: readonly string[]): string {
+  const candidates = ancestorDirectories(paths[0] ?? "/");
   const isMost = (folder: string): boolean =>
     paths.filter((path) => path.startsWith(folder)).length * 2 > paths.length;
   const best = candidates.findLast((folder) => paths.every((path) => path.startsWith(folder)));
@@ -217,7 +217,7 @@ function commonFolder(paths: readonly string[]): string {
 }
 
 /** Returns the ancestors of a path: `/`, `/etc/`, `/etc/kubernetes/`. */
-function foldersOf(path: string): readonly string[] {
+function ancestorDirectories(path: string): readonly string[] {
   const names = path.split("/").slice(1, -1);
   return ["/", ...names.map((_, index) => `/${names.slice(0, index + 1).join("/")}/`)];
 }

@@ -1,26 +1,26 @@
 // Renders a plan as text: the changes and their reasons, the order of steps, the preconditions, and the rollback command.
 import { planCapabilities } from "../core/model/profile-ref.ts";
-import { say } from "./say.ts";
+import { messageForCode } from "./message-for-code.ts";
 import type { Decision } from "../core/model/decision.ts";
-import type { IssueStep } from "../core/model/making-step.ts";
+import type { IssueStep } from "../core/model/certificate-step.ts";
 import type { Plan } from "../core/model/plan.ts";
-import { leftOutOf } from "../core/plan/left-out.ts";
+import { findSkippedCertificates } from "../core/plan/skipped-certificates.ts";
 import { allSteps, commandsInPlan, hasChanges } from "../core/plan/steps.ts";
 import { painter, type Paint } from "./color.ts";
 import { renderRefusal } from "./error-text.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { manualLines } from "./manual-text.ts";
-import { headLines } from "./plan-head.ts";
+import { planSummaryLines } from "./plan-summary.ts";
 import { phaseLine } from "./steps.ts";
 import { messagesFor, type Messages } from "./messages.ts";
-import { nodesOf, planTable, shortSlot, shortAddress } from "./plan-table.ts";
+import { listPlanNodeNames, planTable, shortSlot, shortAddress } from "./plan-table.ts";
 import { rootArguments, toolCommand } from "./tool-command.ts";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "./wrap.ts";
 import type { ProcessCommands, RestartDecision } from "../core/model/live.ts";
-import { alikeOn, withoutNode } from "./alike-nodes.ts";
+import { groupAcrossNodes, withoutNode } from "./group-across-nodes.ts";
 import { withoutStores } from "./file-address.ts";
 import type { Notice } from "../core/model/notice.ts";
 import { actionLines, printedCommands } from "./action-text.ts";
@@ -67,7 +67,7 @@ interface Context {
 
 /** Renders the complete plan as text, with a trailing newline. */
 export function renderPlan(original: Plan, options: PlanTextOptions): string {
-  const plan = shownData(original, options.lang);
+  const plan = prepareForDisplay(original, options.lang);
   const messages = messagesFor(options.lang);
   const { stateDirectory = `${plan.root.replace(/\/$/, "")}/var/lib/perennial` } = options;
   const context: Context = {
@@ -80,13 +80,15 @@ export function renderPlan(original: Plan, options: PlanTextOptions): string {
     width: options.width,
     lang: options.lang,
   };
-  const nodes = messages.check.nodes(nodesOf(plan));
+  const nodes = messages.check.nodes(listPlanNodeNames(plan));
   const next = planNextLines(original, { ...options, again: context.again }).map((line) =>
     context.paint("bold", line),
   );
   const layout = { width: options.width, commands: commandsIn(original, context.again) };
   const wrapped = (lines: readonly string[]): readonly string[] => lines.map((line) => fitted(line, layout));
-  const head = headLines(plan, options.lang, context.again).map((line) => fitted(line, layout, /^\S+ +/));
+  const head = planSummaryLines(plan, options.lang, context.again).map((line) =>
+    fitted(line, layout, /^\S+ +/),
+  );
   const parts = [
     [context.paint("bold", messages.plan.title(plan.cluster, nodes, plan.profile.id))],
     [...head, ...next],
@@ -136,14 +138,14 @@ function fitted(line: string, { width, commands }: Layout, head = /^ *(?:- |-> |
 export function reasonsText(decision: Decision, text: Messages["plan"]): string {
   const sentences =
     decision.action === "keep"
-      ? decision.reasons.map((reason) => say(reason, text.keepReasons))
-      : decision.reasons.map((reason) => say(reason, text.renewReasons));
+      ? decision.reasons.map((reason) => messageForCode(reason, text.keepReasons))
+      : decision.reasons.map((reason) => messageForCode(reason, text.renewReasons));
   return sentences.join(text.joiner);
 }
 
 /** Escapes a decision and returns its reasons as one line in the given language. */
 export function renderReasons(decision: Decision, lang: Language): string {
-  return reasonsText(shownData(decision, lang), messagesFor(lang).plan);
+  return reasonsText(prepareForDisplay(decision, lang), messagesFor(lang).plan);
 }
 
 /** Formats SANs as `dns:lb.example, ip:192.0.2.10`. */
@@ -156,7 +158,7 @@ function tableLines({ plan, text, paint, width }: Context): readonly string[] {
   const { table, hasRowOfAllNodes } = planTable(plan, text, width);
   const [header = "", ...rows] = table.trimEnd().split("\n");
   if (rows.length === 0) return [];
-  const nodes = nodesOf(plan);
+  const nodes = listPlanNodeNames(plan);
   const selfSigned = issues.filter(({ isSelfSigned }) => isSelfSigned);
   const signed = issues.filter((step) => !selfSigned.includes(step));
   const list = (words: readonly string[]): string => [...new Set(words)].join(text.comma);
@@ -200,14 +202,14 @@ function nameLines(
 
 /** Lists the certificates that are kept or cannot be renewed, with one line per reason. */
 function keptLines({ plan, text, paint }: Context): readonly string[] {
-  const missed = new Set(leftOutOf(plan).map(({ decision }) => decision.slot));
+  const missed = new Set(findSkippedCertificates(plan).map(({ decision }) => decision.slot));
   const kept = keptOf(plan);
   const reasons = [...new Set(kept.map((decision) => reasonsText(decision, text)))];
   return reasons.flatMap((reason) => {
     const alike = kept.filter((decision) => reasonsText(decision, text) === reason);
     const slots = alike.map(({ slot }) => slot);
     // An operator who names one certificate of a cluster knows that there are others.
-    if (slots.length > mostNamed && alike.every(isNotAskedFor))
+    if (slots.length > maxNamed && alike.every(isNotAskedFor))
       return [paint("dim", text.kept(text.others(slots.length), reason))];
     const named = (isMissed: boolean): string =>
       slots
@@ -229,7 +231,7 @@ function keptOf({ decisions, guards }: Plan): readonly Decision[] {
   );
 }
 
-const mostNamed = 12;
+const maxNamed = 12;
 
 function isNotAskedFor({ reasons }: Decision): boolean {
   return reasons.every(({ code }) => code === "not-selected");
@@ -249,7 +251,7 @@ function stepLines(context: Context): readonly string[] {
 /** Renders the notices. The same notice about several certificates or files is merged into one line. */
 function noticePart({ plan, text, paint, again, lang }: Context): readonly string[] {
   const lines = mergedNotices(plan, text.comma).flatMap((notice) => [
-    `  - ${say(withoutStores(withShortSlots(notice, plan)), text.notices)}`,
+    `  - ${messageForCode(withoutStores(withShortSlots(notice, plan)), text.notices)}`,
     ...actionLines(adviseNotice(notice, plan.root, toolCommand(again)), lang).map(
       (line) => `    ${text.wayOn} ${line}`,
     ),
@@ -290,19 +292,22 @@ function conditionLines({ plan, text, again }: Context): readonly string[] {
 function closingLines({ plan, text, paint, lang }: Context): readonly string[] {
   const count = (action: Decision["action"]): number =>
     plan.decisions.filter((decision) => decision.action === action).length;
-  const missed = leftOutOf(plan).length;
+  const missed = findSkippedCertificates(plan).length;
   const kept = keptOf(plan).length - missed;
   const summary = paint("bold", text.summary(count("renew"), count("follow"), kept, missed));
   if (plan.refusals.length > 0) return [text.refused(plan.refusals.length), summary];
   const leftOut = missed === 0 ? [] : [paint("red", text.leftOut(missed))];
   const nothing = plan.preview?.some(hasDueCertificates) === true ? text.nothingOnNodes : text.nothing;
   if (!hasChanges(plan))
-    return [...(missed === 0 ? [isOfAnswers(plan) ? text.nothingSigned : nothing] : leftOut), summary];
+    return [
+      ...(missed === 0 ? [installsSignedCertificates(plan) ? text.nothingSigned : nothing] : leftOut),
+      summary,
+    ];
   return [...leftOut, summary, ...stageSummary(plan, lang).map((line) => paint("bold", line))];
 }
 
 /** Checks whether the plan installs externally signed certificates. Such a plan ignores other certificates that are due. */
-function isOfAnswers({ notices }: Plan): boolean {
+function installsSignedCertificates({ notices }: Plan): boolean {
   return notices.some(({ code }) => code.startsWith("answer-"));
 }
 
@@ -313,7 +318,7 @@ function processLines(plan: Plan, { plan: text, live }: Pick<Messages, "plan" | 
   const commands = commandsInPlan(plan);
   return [
     live.heading,
-    ...alikeOn(
+    ...groupAcrossNodes(
       restarts.map((value) => ({ node: value.node ?? "", value })),
       ({ node, value }) => restartText({ ...withBareSlots(value, node), node: "" }, live, text.joiner),
     ).flatMap(({ nodes, value }) => [
@@ -353,10 +358,10 @@ function restartText(decision: RestartDecision, live: Messages["live"], joiner: 
   const { action } = decision;
   const consumer = decision.node ? `${decision.node} ${decision.consumer}` : decision.consumer;
   if (action === "bounce") {
-    const why = decision.reasons.map((reason) => say(reason, live.restartReasons));
+    const why = decision.reasons.map((reason) => messageForCode(reason, live.restartReasons));
     return live.bounce(consumer, why.join(joiner));
   }
-  const why = decision.reasons.map((reason) => say(reason, live.keepRunning));
+  const why = decision.reasons.map((reason) => messageForCode(reason, live.keepRunning));
   return live[action](consumer, why.join(joiner));
 }
 

@@ -123,7 +123,7 @@ export function findingSamples({
 }
 
 /** The certificate fields from which metric labels are built. */
-export interface Labelled extends Pick<
+export interface CertificateLabelFields extends Pick<
   CertificateRow,
   "node" | "path" | "serialHex" | "subject" | "issuer" | "name"
 > {
@@ -131,7 +131,7 @@ export interface Labelled extends Pick<
   readonly isEmbedded: boolean;
 }
 
-function labelled(row: CertificateRow | AuthorityRow): Labelled {
+function labelled(row: CertificateRow | AuthorityRow): CertificateLabelFields {
   // A control-plane CA is assumed to be self-signed.
   if (!("issuer" in row)) return { ...row, issuer: row.subject, isEmbedded: false };
   return { ...row, isEmbedded: isEmbedded(row) };
@@ -143,7 +143,7 @@ export function isEmbedded({ path, keyPath }: Pick<CertificateRow, "path" | "key
 }
 
 export function certificateLabels(
-  { node, path, serialHex, subject, issuer, name, isEmbedded: inKubeconfig }: Labelled,
+  { node, path, serialHex, subject, issuer, name, isEmbedded: inKubeconfig }: CertificateLabelFields,
   place: Pick<CheckResult, "cluster" | "storesObjects">,
 ): Labels {
   return {

@@ -1,13 +1,13 @@
 // Lists the ways in which a rehearsal lab differs from the cluster whose facts were collected.
-import type { MadeUp, MadeUpWhat } from "../core/model/made-up.ts";
+import type { SubstitutedFile, SubstitutionKind } from "../core/model/substituted-file.ts";
 import { cliMessages } from "./cli-messages.ts";
 import { safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 
 /** The maximum number of paths listed per kind. Kinds that occur in every cluster are only counted. */
-const mostPaths = 8;
-const counted: ReadonlySet<MadeUpWhat> = new Set(["key"]);
-const order: readonly MadeUpWhat[] = [
+const maxPaths = 8;
+const counted: ReadonlySet<SubstitutionKind> = new Set(["key"]);
+const order: readonly SubstitutionKind[] = [
   "key",
   "key-unread",
   "key-faulty",
@@ -19,12 +19,12 @@ const order: readonly MadeUpWhat[] = [
 ];
 
 /** Renders the substitutions that the lab made, grouped by kind, with a trailing newline. */
-export function madeUpText(madeUp: readonly MadeUp[], lang: Language): string {
+export function renderSubstitutions(madeUp: readonly SubstitutedFile[], lang: Language): string {
   const { madeUp: words } = cliMessages(lang).lab;
   const lines = order.flatMap((what) => {
     const all = madeUp.filter((one) => one.what === what);
     if (all.length === 0) return [];
-    const listed = counted.has(what) ? [] : all.slice(0, mostPaths);
+    const listed = counted.has(what) ? [] : all.slice(0, maxPaths);
     const left = counted.has(what) ? 0 : all.length - listed.length;
     return [
       `  ${words[what](all.length)}`,

@@ -2,9 +2,9 @@
 // manual commands.
 import type { StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
-import type { Actor, Issued, JournalEntry, RunStepSummary } from "../core/model/run.ts";
+import type { Actor, IssuedCertificateInfo, JournalEntry, RunStepSummary } from "../core/model/run.ts";
 import type { RunRecord } from "../core/model/run-record.ts";
-import { nodeDirectoryOf } from "../core/model/state-places.ts";
+import { clusterStateDirectory } from "../core/model/state-paths.ts";
 import { remainingManualSteps } from "../core/plan/manual.ts";
 import { allSteps, installSteps, issueSteps } from "../core/plan/steps.ts";
 import { type Block, toHtml, toMarkdown } from "./document.ts";
@@ -15,7 +15,7 @@ import { runReportZh } from "./messages/run-report-zh.ts";
 import { manualBlocks } from "./manual-text.ts";
 import { messagesFor } from "./messages.ts";
 import { preamble } from "./runbook-helpers.ts";
-import { rowOf } from "./steps.ts";
+import { stepRenderers } from "./steps.ts";
 
 export interface RunReportOptions {
   readonly lang: Language;
@@ -99,7 +99,11 @@ function certificates(context: Context): readonly Block[] {
   ];
 }
 
-function certificateRow({ slot, serialHex, notAfter }: Issued, plan: Plan, { date, none }: Words) {
+function certificateRow(
+  { slot, serialHex, notAfter }: IssuedCertificateInfo,
+  plan: Plan,
+  { date, none }: Words,
+) {
   const making = [...issueSteps(plan), ...installSteps(plan)].find((step) => step.slot === slot);
   const old = making?.old ?? null;
   return [slot, old?.serialHex ?? none, old ? date(old.notAfter) : none, serialHex, date(notAfter)];
@@ -144,7 +148,7 @@ function folderOnNode({ plan, summary }: Context, step: string): string | null {
   if (plan.nodes === undefined) return null;
   const holders = plan.phases.flatMap(({ nodes }) => nodes);
   const { node } = holders.find(({ steps }) => steps.some(({ id }) => id === step)) ?? { node: "" };
-  return `${node}:${nodeDirectoryOf(plan.cluster)}/runs/${summary.run}`;
+  return `${node}:${clusterStateDirectory(plan.cluster)}/runs/${summary.run}`;
 }
 
 /** Returns one row per archive. If a resumed run wrote an archive again, the latest entry is used. */
@@ -250,7 +254,7 @@ function commands({ plan, words, stateDirectory }: Context): readonly Block[] {
     ...steps.flatMap((step) => [
       "",
       `# ${step.id.replaceAll("\n", " ")}`,
-      ...rowOf(step).byHand(step, plan).run,
+      ...stepRenderers(step).byHand(step, plan).run,
     ]),
     "",
     "rm -f ./*.key ./*.both; release_lock",

@@ -3,7 +3,7 @@ import { allSteps, issueSteps, nodesOfSteps } from "../core/plan/steps.ts";
 import { decodeAddress, parseAddress } from "../core/model/address.ts";
 import type { ArchiveStep, BackUpStep, Content, Plan, StageStep, SwapStep } from "../core/model/plan.ts";
 import { archiveFile } from "../core/plan/archive-file.ts";
-import { type StepCommands, realPath, guardOf, at, work } from "./runbook-paths.ts";
+import { type StepCommands, realPath, findGuard, quotedPath, workFileName } from "./runbook-paths.ts";
 import { datedName } from "../core/policy/kubeconfig-checks.ts";
 import { linkCommand } from "./advice/commands/kubelet-link.ts";
 import { shellQuote } from "./shell.ts";
@@ -11,11 +11,11 @@ import type { ContentOf } from "../core/codec/codec.ts";
 import { anchorsOf, codecOf } from "../core/codec/content.ts";
 
 /** Returns the path of an object's backup, relative to the working directory. */
-function keptAt(object: string): string {
+function backupPath(object: string): string {
   return shellQuote(`before${parseAddress(object).path}`);
 }
 
-function folderOf(object: string): string {
+function backupDirectory(object: string): string {
   return shellQuote(`before${parseAddress(object).path}`.replace(/\/[^/]*$/, ""));
 }
 
@@ -32,11 +32,11 @@ function inDatabase(object: string): StepCommands | null {
 export function backUpCommands({ object }: BackUpStep, plan: Plan): StepCommands {
   const elsewhere = inDatabase(object);
   if (elsewhere !== null) return elsewhere;
-  const [path, kept, guard] = [at(object, plan), keptAt(object), guardOf(object, plan)];
+  const [path, kept, guard] = [quotedPath(object, plan), backupPath(object), findGuard(object, plan)];
   if (guard?.presence === "absent") return { run: [`[ ! -e ${path} ] || stop "it exists"`], undo: [":"] };
   return {
     run: [
-      `mkdir -p ${folderOf(object)} && cp -p ${path} ${kept}`,
+      `mkdir -p ${backupDirectory(object)} && cp -p ${path} ${kept}`,
       ...(guard === undefined ? [] : [`same ${guard.sha256} ${kept}`]),
     ],
     undo: [`rm -f ${kept}`],
@@ -88,10 +88,10 @@ export function stageCommands({ object, content, mode, owner }: StageStep, plan:
   const elsewhere = inDatabase(object);
   if (elsewhere !== null) return elsewhere;
   const staged = stagedAt(object, plan);
-  const old = guardOf(object, plan)?.presence === "absent" ? null : at(object, plan);
+  const old = findGuard(object, plan)?.presence === "absent" ? null : quotedPath(object, plan);
   // A truncated file passes on its owner, but none of its content.
   const isRecreated = issueSteps(plan).some(({ recreates }) => recreates?.object === object);
-  const way: Way<Content> | undefined = ways[content.form];
+  const way: ContentWriter<Content> | undefined = contentWriters[content.form];
   const owned = old === null ? `chown ${owner?.uid ?? 0}:${owner?.gid ?? 0} ${staged} && ` : "";
   return {
     run: [
@@ -100,7 +100,7 @@ export function stageCommands({ object, content, mode, owner }: StageStep, plan:
         'stop "only perennial renew writes such a file"',
       ]),
       ...anchorsOf(content).map(
-        ({ slot }) => `renew_anchor ${codecOf(content).name} ${staged} ${work(slot)}.crt`,
+        ({ slot }) => `renew_anchor ${codecOf(content).name} ${staged} ${workFileName(slot)}.crt`,
       ),
       `${owned}chmod ${mode ?? "0600"} ${staged} && ls -l ${staged}`,
     ],
@@ -108,7 +108,7 @@ export function stageCommands({ object, content, mode, owner }: StageStep, plan:
   };
 }
 
-interface Way<C extends Content> {
+interface ContentWriter<C extends Content> {
   /**
    * Returns the commands that write the staged file. `old` is null for a new file, which umask 077 protects until its mode is
    * set.
@@ -120,23 +120,23 @@ interface Way<C extends Content> {
 }
 
 /** The manual commands for each form of content. For any other form, the runbook stops before anything is changed. */
-const ways: { readonly [Form in Content["form"]]?: Way<ContentOf<Form>> } = {
+const contentWriters: { readonly [Form in Content["form"]]?: ContentWriter<ContentOf<Form>> } = {
   anchors: { commands: () => [] },
   "pem-certificate": {
     commands({ slot, index }, { old, staged, plan }) {
       const isWhole =
         old === null || issueSteps(plan).some((step) => step.slot === slot && step.isSelfSigned);
-      return [`${isWhole ? "cat" : `put_certificate ${old} ${index}`} ${work(slot)}.crt > ${staged}`];
+      return [`${isWhole ? "cat" : `put_certificate ${old} ${index}`} ${workFileName(slot)}.crt > ${staged}`];
     },
   },
   "pem-key": {
     commands: ({ slot }, { old, staged }) => [
-      `${old === null ? "cat" : `put_key ${old}`} ${work(slot)}.key > ${staged}`,
+      `${old === null ? "cat" : `put_key ${old}`} ${workFileName(slot)}.key > ${staged}`,
     ],
   },
   "pem-combined": {
     commands({ slot, index }, { old, staged }) {
-      const name = work(slot);
+      const name = workFileName(slot);
       if (old === null) return [`cat ${name}.crt ${name}.key > ${staged}`];
       return [
         `put_certificate ${old} ${index} ${name}.crt > ${name}.both && put_key ${name}.both ${name}.key > ${staged}`,
@@ -145,11 +145,11 @@ const ways: { readonly [Form in Content["form"]]?: Way<ContentOf<Form>> } = {
   },
   kubeconfig: {
     commands: ({ from, users, clusters = [] }, { staged, plan }) => [
-      ...(from === undefined ? [] : [`cat ${at(from, plan)} > ${staged}`]),
+      ...(from === undefined ? [] : [`cat ${quotedPath(from, plan)} > ${staged}`]),
       ...users.map((user) => setUser(user, staged)),
       ...clusters.map(
         ({ cluster, authority }) =>
-          `kubectl config set-cluster ${shellQuote(cluster)} --kubeconfig ${staged} --embed-certs=true --certificate-authority=${at(authority, plan)}`,
+          `kubectl config set-cluster ${shellQuote(cluster)} --kubeconfig ${staged} --embed-certs=true --certificate-authority=${quotedPath(authority, plan)}`,
       ),
     ],
   },
@@ -157,7 +157,7 @@ const ways: { readonly [Form in Content["form"]]?: Way<ContentOf<Form>> } = {
     commands({ slot, user, cluster, server, authority }, { staged, plan }) {
       const [context, file] = [shellQuote(`${user}@${cluster}`), `--kubeconfig ${staged}`];
       return [
-        `kubectl config set-cluster ${shellQuote(cluster)} ${file} --server=${shellQuote(server)} --embed-certs=true --certificate-authority=${at(authority, plan)}`,
+        `kubectl config set-cluster ${shellQuote(cluster)} ${file} --server=${shellQuote(server)} --embed-certs=true --certificate-authority=${quotedPath(authority, plan)}`,
         setUser({ user, slot }, staged),
         `kubectl config set-context ${context} ${file} --cluster=${shellQuote(cluster)} --user=${shellQuote(user)}`,
         `kubectl config use-context ${context} ${file}`,
@@ -172,11 +172,11 @@ const ways: { readonly [Form in Content["form"]]?: Way<ContentOf<Form>> } = {
       return [old === null ? 'stop "there is no old file"' : `sed ${edits.join(" ")} ${old} > ${staged}`];
     },
   },
-  copy: { commands: ({ from }, { staged, plan }) => [`cat ${at(from, plan)} > ${staged}`] },
+  copy: { commands: ({ from }, { staged, plan }) => [`cat ${quotedPath(from, plan)} > ${staged}`] },
 };
 
 function setUser({ user, slot }: { readonly user: string; readonly slot: string }, staged: string): string {
-  const name = work(slot);
+  const name = workFileName(slot);
   return `kubectl config set-credentials ${shellQuote(user)} --kubeconfig ${staged} --embed-certs=true --client-certificate=${name}.crt --client-key=${name}.key`;
 }
 
@@ -184,10 +184,10 @@ export function swapCommands({ object, becomesLink, isKept }: SwapStep, plan: Pl
   const elsewhere = inDatabase(object);
   if (elsewhere !== null) return elsewhere;
   const [path, staged, kept, guard] = [
-    at(object, plan),
+    quotedPath(object, plan),
     stagedAt(object, plan),
-    keptAt(object),
-    guardOf(object, plan),
+    backupPath(object),
+    findGuard(object, plan),
   ];
   const link = becomesLink ? [linkCommand(realPath(object, plan), datedAt(object, plan))] : [];
   const unlink = becomesLink ? [`rm -f ${shellQuote(datedAt(object, plan))}`] : [];

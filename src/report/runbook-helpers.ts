@@ -9,7 +9,7 @@ import {
   runbookBase,
   runbookRestarts,
 } from "../core/shell/shell.gen.ts";
-import { stateOnNode } from "../core/model/state-places.ts";
+import { nodeStateDirectory } from "../core/model/state-paths.ts";
 import { isAuthorityStep, issueSteps } from "../core/plan/steps.ts";
 import { shellQuote } from "./shell.ts";
 
@@ -28,7 +28,7 @@ export function preamble(plan: Plan, stateDirectory: string): readonly string[] 
   return [
     "set -u; umask 077",
     // With several nodes, the runbook is run on each node, where its own lock and pending keys are stored.
-    `S=${shellQuote(plan.nodes === undefined ? stateDirectory : `/${stateOnNode}`)}`,
+    `S=${shellQuote(plan.nodes === undefined ? stateDirectory : `/${nodeStateDirectory}`)}`,
     `W="$S/by-hand-${shortDigest(plan)}"`,
     'mkdir -p -m 0700 "$W/before" && cd "$W"',
     runbookBase,

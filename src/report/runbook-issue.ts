@@ -2,17 +2,17 @@
 import { parseAddress } from "../core/model/address.ts";
 import type {
   Correction,
-  ForgetStep,
+  RemovePendingKeyStep,
   InstallStep,
   IssueStep,
   IssueTemplate,
   RenewedAuthority,
-  TakeStep,
+  ReuseCertificateStep,
   Template,
-} from "../core/model/making-step.ts";
+} from "../core/model/certificate-step.ts";
 import type { Plan } from "../core/model/plan.ts";
 import { authoritySlotOf, issuedHere } from "../core/plan/authority.ts";
-import { type StepCommands, at, work } from "./runbook-paths.ts";
+import { type StepCommands, quotedPath, workFileName } from "./runbook-paths.ts";
 import { shellQuote } from "./shell.ts";
 
 export function issueCommands(step: IssueStep, plan: Plan): StepCommands {
@@ -20,7 +20,7 @@ export function issueCommands(step: IssueStep, plan: Plan): StepCommands {
   if (template.form === "authority") return authorityCommands(step, template.commonName);
   if (template.form === "renewed-authority") return successorCommands(step, template, plan);
   if (step.isSelfSigned && template.form === "pem") return selfSignedCommands(step, template, plan);
-  const name = work(step.slot);
+  const name = workFileName(step.slot);
   const [file, key] = issuerFiles(step, plan);
   // openssl signs with the first certificate of a file.
   const isAmongOthers =
@@ -64,7 +64,7 @@ function addedNames({ addSans }: IssueStep): string {
 }
 
 function selfSignedCommands(step: IssueStep, template: Template, plan: Plan): StepCommands {
-  const name = work(step.slot);
+  const name = workFileName(step.slot);
   const days = Math.floor(step.validitySeconds / 86_400);
   const add = addedNames(step);
   return {
@@ -123,8 +123,8 @@ function correctExtensions(
 /** Returns the CA's certificate and key files. For a CA that an earlier step issued, these are the working files. */
 function issuerFiles(step: IssueStep, plan: Plan): readonly [string, string] {
   if (step.authoritySha256 !== issuedHere)
-    return [at(step.authorityCertificate, plan), at(step.authorityKey, plan)];
-  const authority = work(authoritySlotOf(step));
+    return [quotedPath(step.authorityCertificate, plan), quotedPath(step.authorityKey, plan)];
+  const authority = workFileName(authoritySlotOf(step));
   return [`${authority}.crt`, `${authority}.key`];
 }
 
@@ -161,7 +161,7 @@ function escapeRdn(value: string): string {
 
 /** Returns the commands that create a self-signed CA. They write an openssl configuration, because the default varies by host. */
 function authorityCommands(step: IssueStep, commonName: string): StepCommands {
-  const name = work(step.slot);
+  const name = workFileName(step.slot);
   const lines = [
     "[req]",
     "distinguished_name=dn",
@@ -197,13 +197,13 @@ function successorCommands(
   { certificate, index, sameAs, keepsSerial }: RenewedAuthority,
   plan: Plan,
 ): StepCommands {
-  const name = work(step.slot);
-  const old = `certificate_of ${at(certificate, plan)} ${index} > ${name}.old.crt`;
+  const name = workFileName(step.slot);
+  const old = `certificate_of ${quotedPath(certificate, plan)} ${index} > ${name}.old.crt`;
   const undo = [`rm -f ${name}.*`];
-  const key = `key_of ${at(step.authorityKey, plan)} > ${name}.key`;
+  const key = `key_of ${quotedPath(step.authorityKey, plan)} > ${name}.key`;
   const compared = `openssl x509 -in ${name}.old.crt -noout -subject; openssl x509 -in ${name}.crt -noout -subject -serial -enddate`;
   if (sameAs !== undefined) {
-    const made = `${work(sameAs)}.crt`;
+    const made = `${workFileName(sameAs)}.crt`;
     const [node = "", own = ""] = [sameAs, step.slot].map((slot) => slot.slice(0, slot.indexOf("/")));
     const fetched =
       node === own ? `cp ${made} ${name}.crt` : `ssh ${shellQuote(node)} "cat '$W'/${made}" > ${name}.crt`;
@@ -225,8 +225,11 @@ function successorCommands(
 }
 
 export function installCommands(step: InstallStep, plan: Plan): StepCommands {
-  const name = work(step.slot);
-  const [certificate, answer] = [at(step.authorityCertificate, plan), at(step.answer.file, plan)];
+  const name = workFileName(step.slot);
+  const [certificate, answer] = [
+    quotedPath(step.authorityCertificate, plan),
+    quotedPath(step.answer.file, plan),
+  ];
   const key =
     step.key.mode === "pending"
       ? `cp ${pendingAt(step.key.file)} ${name}.key && chmod 0600 ${name}.key`
@@ -239,7 +242,9 @@ export function installCommands(step: InstallStep, plan: Plan): StepCommands {
       `openssl x509 -in ${name}.old.crt -noout -subject; openssl x509 -in ${name}.crt -noout -subject`,
       key,
       `pair ${name}.crt ${name}.key`,
-      ...step.chain.map(({ file, index }) => `certificate_of ${at(file, plan)} ${index} >> ${name}.crt`),
+      ...step.chain.map(
+        ({ file, index }) => `certificate_of ${quotedPath(file, plan)} ${index} >> ${name}.crt`,
+      ),
       `openssl verify -CAfile ${certificate} -untrusted ${name}.crt ${name}.crt`,
     ],
     undo: [`rm -f ${name}.*`],
@@ -251,13 +256,13 @@ function pendingAt(file: string): string {
   return `"$S"${shellQuote(parseAddress(file).path)}`;
 }
 
-export function forgetCommands({ file }: ForgetStep): readonly string[] {
+export function forgetCommands({ file }: RemovePendingKeyStep): readonly string[] {
   const record = file.replace(/\.key$/, ".json");
   return [`rm -f ${pendingAt(record)} && rm -f ${pendingAt(file)}`];
 }
 
-export function takeCommands(step: TakeStep, plan: Plan): StepCommands {
-  const name = work(step.slot);
+export function takeCommands(step: ReuseCertificateStep, plan: Plan): StepCommands {
+  const name = workFileName(step.slot);
   const { template } = step;
   return {
     run: [
@@ -276,10 +281,10 @@ export function takeCommands(step: TakeStep, plan: Plan): StepCommands {
 function takeOld(template: Template, name: string, plan: Plan): readonly string[] {
   if (template.form === "kubeconfig") {
     return [
-      `user_field ${at(template.file, plan)} ${shellQuote(template.user)} client-certificate-data > ${name}.old.crt`,
+      `user_field ${quotedPath(template.file, plan)} ${shellQuote(template.user)} client-certificate-data > ${name}.old.crt`,
     ];
   }
-  return [`certificate_of ${at(template.certificate, plan)} ${template.index} > ${name}.old.crt`];
+  return [`certificate_of ${quotedPath(template.certificate, plan)} ${template.index} > ${name}.old.crt`];
 }
 
 function keyCommands(
@@ -315,16 +320,16 @@ export function newKey(algorithm: string, name: string): readonly string[] {
 /** Returns the commands that convert the new key to the PEM type of the old one: PKCS#1, SEC 1 or PKCS#8. */
 function likeOldKey(template: Template, name: string, plan: Plan): readonly string[] {
   if (template.form === "pem")
-    return [`key_like ${at(template.key ?? template.certificate, plan)} ${name}.key`];
+    return [`key_like ${quotedPath(template.key ?? template.certificate, plan)} ${name}.key`];
   return [
-    `user_field ${at(template.file, plan)} ${shellQuote(template.user)} client-key-data > ${name}.old.key`,
+    `user_field ${quotedPath(template.file, plan)} ${shellQuote(template.user)} client-key-data > ${name}.old.key`,
     `key_like ${name}.old.key ${name}.key; rm -f ${name}.old.key`,
   ];
 }
 
 export function oldKey(template: Template, name: string, plan: Plan): string {
   if (template.form === "kubeconfig") {
-    return `user_field ${at(template.file, plan)} ${shellQuote(template.user)} client-key-data > ${name}.key`;
+    return `user_field ${quotedPath(template.file, plan)} ${shellQuote(template.user)} client-key-data > ${name}.key`;
   }
-  return `key_of ${at(template.key ?? template.certificate, plan)} > ${name}.key`;
+  return `key_of ${quotedPath(template.key ?? template.certificate, plan)} > ${name}.key`;
 }

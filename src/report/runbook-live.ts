@@ -1,11 +1,11 @@
 // Builds the runbook commands for a running node: the etcd snapshot, restarts, health checks and verification of listeners.
 import { parseAddress } from "../core/model/address.ts";
-import { urlOf } from "../core/model/live.ts";
+import { formatEndpointUrl } from "../core/model/live.ts";
 import type {
-  BounceStep,
-  ProveLiveStep,
+  RestartStep,
+  VerifyLiveStep,
   ReadyStep,
-  ServedDemand,
+  ServedExpectation,
   SnapshotStep,
 } from "../core/model/live-step.ts";
 import type { Plan } from "../core/model/plan.ts";
@@ -24,29 +24,29 @@ export function snapshotCommands({ access, dataDirectory }: SnapshotStep): StepC
   return {
     run: [
       "# with a client certificate that has expired this fails: sign one with etcd's CA first, or copy the files of the stopped member",
-      `ETCDCTL_API=3 etcdctl --endpoints ${shellQuote(first ? urlOf(first) : "")} --cacert ${path(access.authorityCertificate)}${identity} snapshot save etcd-snapshot.db && echo "snapshot ok" || ${copy}`,
+      `ETCDCTL_API=3 etcdctl --endpoints ${shellQuote(first ? formatEndpointUrl(first) : "")} --cacert ${path(access.authorityCertificate)}${identity} snapshot save etcd-snapshot.db && echo "snapshot ok" || ${copy}`,
     ],
     undo: ["# nothing to undo"],
   };
 }
 
-export function bounceCommands(step: BounceStep): StepCommands {
+export function restartStepCommands(step: RestartStep): StepCommands {
   const restart = restartCommands(step);
   const only =
     step.when === "if-needed"
       ? [`# only when the serial below is still the old one after ${step.reloadSeconds} s`]
       : [];
-  return { run: [...only, ...restart, ...wellCommands(step)], undo: restart };
+  return { run: [...only, ...restart, ...healthCheckCommands(step)], undo: restart };
 }
 
 /** Returns the argument by which the shell function `containers` finds the process. */
-export function containerSelector({ consumer, pod }: BounceStep): string {
+export function containerSelector({ consumer, pod }: RestartStep): string {
   if (pod?.namespace !== undefined) return `@${pod.namespace}_${pod.name}_${pod.container}`;
   return pod === undefined ? consumer : `@${pod.name}`;
 }
 
 /** Returns the restart commands. If the operator has customized only the stop or the start, the other uses the default. */
-function restartCommands(step: BounceStep): readonly string[] {
+function restartCommands(step: RestartStep): readonly string[] {
   const { consumer, unit, graceSeconds, commands } = step;
   const name = shellQuote(containerSelector(step));
   const service = unit === undefined ? null : shellQuote(unit);
@@ -65,11 +65,11 @@ function restartCommands(step: BounceStep): readonly string[] {
   ];
 }
 
-function wellCommands({ health, demands }: BounceStep): readonly string[] {
+function healthCheckCommands({ health, demands }: RestartStep): readonly string[] {
   if (health.form !== "http") return demands.map(servedCommand);
   const { endpoint, path } = health;
   return [
-    `curl -sfk --max-time 5 ${shellQuote(`${urlOf(endpoint)}${path}`)} >/dev/null && echo well || stop "not well yet"`,
+    `curl -sfk --max-time 5 ${shellQuote(`${formatEndpointUrl(endpoint)}${path}`)} >/dev/null && echo well || stop "not well yet"`,
   ];
 }
 
@@ -78,7 +78,9 @@ export function gateCommands({ nodes }: Plan): StepCommands {
   const [first] = nodes?.members ?? [];
   if (!first) return { run: ["# etcd is elsewhere"], undo: ["# nothing to undo"] };
   const { access } = first;
-  const endpoints = (nodes?.members ?? []).flatMap((member) => member.access.endpoints.slice(-1)).map(urlOf);
+  const endpoints = (nodes?.members ?? [])
+    .flatMap((member) => member.access.endpoints.slice(-1))
+    .map(formatEndpointUrl);
   const path = (address: string): string => shellQuote(parseAddress(address).path);
   const identity = access.client
     ? ` --cert ${path(access.client.certificate)} --key ${path(access.client.key)}`
@@ -108,7 +110,7 @@ export function readyCommands({ id, of, apis }: ReadyStep): StepCommands {
   };
 }
 
-export function proveLiveCommands({ demands, api }: ProveLiveStep): StepCommands {
+export function verifyLiveCommands({ demands, api }: VerifyLiveStep): StepCommands {
   const kubeconfig = api === null ? null : shellQuote(parseAddress(api.kubeconfig).path);
   return {
     run: [
@@ -120,7 +122,7 @@ export function proveLiveCommands({ demands, api }: ProveLiveStep): StepCommands
 }
 
 /** Returns the command that shows the served certificate, to compare with the serial numbers from the previous phase. */
-function servedCommand({ endpoint, id }: ServedDemand): string {
+function servedCommand({ endpoint, id }: ServedExpectation): string {
   const name = endpoint.serverName === null ? "" : ` ${shellQuote(endpoint.serverName)}`;
   return `served ${shellQuote(endpoint.host)} ${endpoint.port}${name} # ${id.replace(/[^\w./:@-]/g, "_")}`;
 }

@@ -11,7 +11,7 @@ export interface StepCommands {
 
 /** Returns the path of an object on this machine, below the plan's root and with symlinks resolved. */
 export function realPath(address: string, plan: Plan): string {
-  const guard = guardOf(address, plan);
+  const guard = findGuard(address, plan);
   const { store, path: own } = parseAddress(address);
   const path = guard?.link ?? own;
   // Externally signed certificates are at a path that the operator chose, not below the root.
@@ -19,15 +19,15 @@ export function realPath(address: string, plan: Plan): string {
   return plan.root === "/" ? path : `${plan.root.replace(/\/$/, "")}${path}`;
 }
 
-export function guardOf(address: string, plan: Plan): Guard | undefined {
+export function findGuard(address: string, plan: Plan): Guard | undefined {
   return plan.guards.find((guard) => guard.address === address);
 }
 
-export function at(address: string, plan: Plan): string {
+export function quotedPath(address: string, plan: Plan): string {
   return shellQuote(realPath(address, plan));
 }
 
 /** Returns the base name of a slot's working files. Characters other than letters, digits, dots and dashes become `_`. */
-export function work(slot: string): string {
+export function workFileName(slot: string): string {
   return slot.replace(/[^A-Za-z0-9.-]+/g, "_");
 }

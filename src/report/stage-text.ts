@@ -17,7 +17,7 @@ import { clusterCaName } from "../core/plan/copies/select.ts";
 import { splitKeyless } from "../core/policy/verify/api-copies.ts";
 import { actionLines } from "./action-text.ts";
 import { adviseStages, withoutRun } from "./advice/stages.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import { safeData, safeText } from "./escape.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
@@ -95,7 +95,7 @@ function ruleLines(
 
 /** Returns what a search has found, or why it could not run. */
 export function surveyLines(survey: Survey, options: StageTextOptions): readonly string[] {
-  return survey.isReached ? previewLines(survey, options) : leftLines([withoutRun(survey)], options);
+  return survey.isReached ? previewLines(survey, options) : unhandledItemLines([withoutRun(survey)], options);
 }
 
 function previewLines(survey: Survey, options: StageTextOptions): readonly string[] {
@@ -115,7 +115,7 @@ function previewLines(survey: Survey, options: StageTextOptions): readonly strin
       words.workloads.restart,
       restarts.map((one) => workloadLine({ ...one, failsAt: null }, options)),
     ),
-    ...leftLines([withoutRun(rest)], options),
+    ...unhandledItemLines([withoutRun(rest)], options),
   ];
   return lines.length === 0 ? [words.rule.nothing] : lines;
 }
@@ -126,7 +126,10 @@ export function remainingLines(
   options: StageTextOptions,
 ): readonly string[] {
   const actions = adviseStages(outcomes, toolCommand(options.again)).filter(({ code }) => code !== "next");
-  return [...leftLines(outcomes, options), ...actionLines(actions, options.lang).map((line) => `-> ${line}`)];
+  return [
+    ...unhandledItemLines(outcomes, options),
+    ...actionLines(actions, options.lang).map((line) => `-> ${line}`),
+  ];
 }
 
 /** Returns the `Next` line for work that the stages did not do, if there is one. */
@@ -139,7 +142,10 @@ export function remainingNextLines(
 }
 
 /** Lists the objects and workloads that the stages did not check, update or restart. */
-export function leftLines(outcomes: readonly StageOutcome[], options: StageTextOptions): readonly string[] {
+export function unhandledItemLines(
+  outcomes: readonly StageOutcome[],
+  options: StageTextOptions,
+): readonly string[] {
   const { lang } = options;
   const { stages: words, check } = messagesFor(lang);
   const surveys = outcomes.map(({ survey }) => survey);
@@ -262,7 +268,7 @@ function workloadLine(stale: StaleWorkload, { lang, at }: StageTextOptions): str
 }
 
 function wordReason(reason: ReasonOrText, lang: Language): string {
-  return shownData({ reason }, lang).reason;
+  return prepareForDisplay({ reason }, lang).reason;
 }
 
 export type StageEvent = Extract<

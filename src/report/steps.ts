@@ -1,33 +1,53 @@
 // Defines, for each kind of step, its description, its runbook commands and its call in the script. Add new kinds here.
 import type { Capabilities } from "../core/model/capabilities.ts";
 import { parseAddress } from "../core/model/address.ts";
-import type { ArchiveStep, Content, Phase, PhaseId, Plan, ProveStep, Step } from "../core/model/plan.ts";
+import type {
+  ArchiveStep,
+  Content,
+  Phase,
+  PhaseId,
+  Plan,
+  VerifyStoredStep,
+  Step,
+} from "../core/model/plan.ts";
 import { archiveFile } from "../core/plan/archive-file.ts";
 import { allSteps } from "../core/plan/steps.ts";
 import type { Messages } from "./messages.ts";
 import type { ArchiveWords } from "./messages/types.ts";
-import { bouncesOf, restartedIn } from "./plan-head.ts";
+import { filterRestartSteps, restartedProcessNames } from "./plan-summary.ts";
 import { archiveCommands, backUpCommands, stageCommands, swapCommands } from "./runbook-files.ts";
 import { forgetCommands, installCommands, issueCommands, takeCommands } from "./runbook-issue.ts";
 import {
-  bounceCommands,
+  restartStepCommands,
   gateCommands,
-  proveLiveCommands,
+  verifyLiveCommands,
   readyCommands,
   snapshotCommands,
 } from "./runbook-live.ts";
 import type { StepCommands } from "./runbook-paths.ts";
-import { proveCommands } from "./runbook-prove.ts";
-import { checksOf, type Numbers, objectNumber, placeOf, slotNumber } from "./script/tables.ts";
+import { verifyFileCommands } from "./runbook-verify.ts";
+import {
+  contentCheckCommands,
+  type ScriptNumbering,
+  objectNumber,
+  resolvedNodePath,
+  slotNumber,
+} from "./script/tables.ts";
 import { shellQuote } from "./shell.ts";
-import { anchorsOf, codecOf, getsCertificate, partsOf, sourcesOfContent } from "../core/codec/content.ts";
+import {
+  anchorsOf,
+  codecOf,
+  getsCertificate,
+  listContentParts,
+  sourcesOfContent,
+} from "../core/codec/content.ts";
 
 type Words = Pick<Messages, "plan" | "steps" | "phases">;
 
 /** The context of a step in the script. `number` is its position in the phase, starting at 1. */
-export interface ScriptPlace {
+export interface ScriptStepContext {
   readonly plan: Plan;
-  readonly numbers: Numbers;
+  readonly numbers: ScriptNumbering;
   readonly number: number;
 }
 
@@ -36,7 +56,7 @@ interface Row<S extends Step> {
   line(step: S, words: Words): string;
   byHand(step: S, plan: Plan): StepCommands;
   /** Returns calls of the functions in core/shell/script-*.sh, or null if the script does not support the step. */
-  script(step: S, place: ScriptPlace): readonly string[] | null;
+  script(step: S, place: ScriptStepContext): readonly string[] | null;
 }
 
 const notInScript = (): null => null;
@@ -91,7 +111,7 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
     byHand: swapCommands,
     script: ({ object }, place) => ofObject("swap", object, place),
   },
-  prove: { line: ({ name }) => name, byHand: proveCommands, script: proofCalls },
+  prove: { line: ({ name }) => name, byHand: verifyFileCommands, script: proofCalls },
   snapshot: {
     line: ({ access }, { plan, steps }) =>
       steps.snapshot.line(access.endpoints.map(({ host, port }) => `${host}:${port}`).join(plan.comma)),
@@ -103,7 +123,7 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
       when === "always"
         ? steps.bounce.line(consumer, timeoutSeconds)
         : steps.bounce.ifNeeded(consumer, reloadSeconds),
-    byHand: bounceCommands,
+    byHand: restartStepCommands,
     // The script does not support systemd units or custom commands. The runbook does.
     script: ({ commands, unit }, { number }) =>
       commands === undefined && unit === undefined ? [`bounce ${number}`] : null,
@@ -116,36 +136,47 @@ const rows: { readonly [K in Step["kind"]]: Row<Extract<Step, { readonly kind: K
   ready: { line: (step, { steps }) => steps.ready.line(step), byHand: readyCommands, script: notInScript },
   "prove-live": {
     line: ({ demands, api }, { steps }) => steps["prove-live"].line(demands.length, api !== null),
-    byHand: proveLiveCommands,
+    byHand: verifyLiveCommands,
     script: (_, { number }) => [`prove_live ${number}`],
   },
 };
 
 /** Returns the renderers for a step's kind. The type is wider than the row, so pass them only the same step. */
-export function rowOf({ kind }: Step): Row<Step> {
+export function stepRenderers({ kind }: Step): Row<Step> {
   return rows[kind];
 }
 
 /** Returns the script's call for an object. Returns null for a new file, whose mode and owner the script does not know. */
-function ofObject(call: string, object: string, { plan, numbers }: ScriptPlace): readonly string[] | null {
+function ofObject(
+  call: string,
+  object: string,
+  { plan, numbers }: ScriptStepContext,
+): readonly string[] | null {
   const guard = plan.guards.find(({ address }) => address === object);
   return guard?.presence === "absent" ? null : [`${call} ${objectNumber(numbers, object)}`];
 }
 
 function isKnown(content: Content): boolean {
   const isPlain = sourcesOfContent(content).length === 0 && anchorsOf(content).length === 0;
-  return ["pem", "kubeconfig"].includes(codecOf(content).name) && partsOf(content).length > 0 && isPlain;
+  return (
+    ["pem", "kubeconfig"].includes(codecOf(content).name) && listContentParts(content).length > 0 && isPlain
+  );
 }
 
 /** Returns the calls that verify every certificate in the file of a slot or a copy. */
-function proofCalls({ name, slot }: ProveStep, { plan, numbers }: ScriptPlace): readonly string[] {
+function proofCalls(
+  { name, slot }: VerifyStoredStep,
+  { plan, numbers }: ScriptStepContext,
+): readonly string[] {
   const path = `/${name.replace(/#.*$/, "")}`;
   const stage = numbers.objects.find(
     ({ object, content }) => getsCertificate(content, slot) || parseAddress(object).path === path,
   );
   if (!stage || !isKnown(stage.content)) return [];
-  const file = `"$ROOT"${shellQuote(placeOf(stage.object, plan))}`;
-  return checksOf(stage.content, numbers, file).map((check) => check.replace(/^has_certificate/, "prove"));
+  const file = `"$ROOT"${shellQuote(resolvedNodePath(stage.object, plan))}`;
+  return contentCheckCommands(stage.content, numbers, file).map((check) =>
+    check.replace(/^has_certificate/, "prove"),
+  );
 }
 
 function archiveWords(step: ArchiveStep, { comma }: Messages["plan"]): ArchiveWords {
@@ -195,7 +226,7 @@ export function describePhase(
     count,
     writesObjects: storesObjects === true,
     folder: before,
-    processes: restartedIn(bouncesOf(steps), text).join(text.comma),
+    processes: restartedProcessNames(filterRestartSteps(steps), text).join(text.comma),
     needed: steps.flatMap((step) => (step.kind === "ready" && step.need !== null ? [step.need] : []))[0],
     readsEtcd: steps.some((step) => step.kind === "prove-live" && step.access !== null),
     writesApi: steps.some((step) => step.kind === "prove-live" && step.api !== null),
@@ -205,9 +236,9 @@ export function describePhase(
 }
 
 /** Returns the IDs of the steps that the script does not support, in order. */
-export function unsupportedSteps(plan: Plan, numbers: Numbers): readonly string[] {
+export function unsupportedSteps(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const steps = allSteps(plan).filter(
-    (step) => rowOf(step).script(step, { plan, numbers, number: 1 }) === null,
+    (step) => stepRenderers(step).script(step, { plan, numbers, number: 1 }) === null,
   );
   return steps.map(({ id }) => id);
 }

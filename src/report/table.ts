@@ -23,26 +23,29 @@ export function formatTable(rows: readonly (readonly string[])[], options: Table
   return rows.map((row, index) => `${paint(formatRow(row, widths), index)}\n`).join("");
 }
 
-export interface Narrow extends TableOptions {
+export interface TerminalTableOptions extends TableOptions {
   /** The terminal width in columns. */
   readonly width: number;
 }
 
-export function fits(rows: readonly (readonly string[])[], { width, ...options }: Narrow): boolean {
+export function fits(
+  rows: readonly (readonly string[])[],
+  { width, ...options }: TerminalTableOptions,
+): boolean {
   const lines = formatTable(rows, options).split("\n");
   return lines.every((line) => displayWidth(line.trimEnd()) <= width);
 }
 
 /** Drops the columns listed in `spare`, in that order, until the rows fit the terminal. */
-export function fittingRows(
+export function dropColumnsToFit(
   rows: readonly (readonly string[])[],
   spare: readonly number[],
-  narrow: Narrow,
+  narrow: TerminalTableOptions,
 ): readonly (readonly string[])[] {
   const [next, ...others] = spare;
   if (next === undefined || fits(rows, narrow)) return rows;
   const fewer = rows.map((row) => row.filter((_, column) => column !== next));
-  return fittingRows(
+  return dropColumnsToFit(
     fewer,
     others.map((column) => (column > next ? column - 1 : column)),
     narrow,

@@ -64,7 +64,7 @@ export function dateParts(at: number) {
 }
 
 /** Formats a timestamp as RFC 3339 with whole seconds, like kubeadm's JSON: `2027-11-22T14:21:27Z`. */
-export function formatInstant(at: number): string {
+export function formatTimestamp(at: number): string {
   return new Date(at).toISOString().replace(/\.\d+Z$/, "Z");
 }
 

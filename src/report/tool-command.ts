@@ -33,7 +33,7 @@ export function toolCommand(again: readonly string[], program = programName()): 
     kubectlOptions: options.filter(([word]) => word === flags.kubeconfig || word === flags.context).flat(),
   };
   const build = (args: string): string =>
-    [program, ...(args === "" ? [] : [args]), ...fitting(again, args).map(shellQuote)].join(" ");
+    [program, ...(args === "" ? [] : [args]), ...acceptedOptions(again, args).map(shellQuote)].join(" ");
   return Object.assign(build, invocation);
 }
 
@@ -58,7 +58,7 @@ export function rootArguments(root: string): readonly string[] {
 }
 
 /** Returns this call's root, quoted for the shell, as a prefix for paths on the node. Empty for the live node. */
-export function rootWord(tool: Tool): string {
+export function quotedRootPrefix(tool: Tool): string {
   return tool.root === "/" ? "" : shellQuote(tool.root);
 }
 
@@ -67,7 +67,7 @@ const fileWords = [flags.root, flags.profile, "--set", flags.kubeconfig, flags.c
 const liveWords = ["--probe", flags.noProbe, flags.runtime];
 const withValue: ReadonlySet<string> = new Set(["-f", ...fileWords, flags.runtime, flags.facts]);
 /** The options that each command accepts (see test/cli/hints.test.ts). Other commands accept `clusterWords` and `fileWords`. */
-const taken: Readonly<Record<string, readonly string[]>> = {
+const optionsByCommand: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     ["verify", "plan", "renew", "apply", "resume", "rollback"].map((command) => [
       command,
@@ -87,10 +87,10 @@ const taken: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Returns the options in `again` that the command in `args` accepts and does not already specify. */
-function fitting(again: readonly string[], args: string): readonly string[] {
+function acceptedOptions(again: readonly string[], args: string): readonly string[] {
   const own = args.split(" ");
   const command = own[0]?.startsWith("-") === true ? "" : (own[0] ?? "");
-  const takes = taken[command] ?? [...clusterWords, ...fileWords];
+  const takes = optionsByCommand[command] ?? [...clusterWords, ...fileWords];
   const profile = own.find((_, at) => own[at - 1] === flags.profile);
   // `--set` parameters apply to one profile only.
   const isOtherProfile = profile !== undefined && !again.includes(profile);

@@ -1,28 +1,28 @@
 // Renders the result of `verify` as text and as JSON: the output of `check`, plus the results of the live checks.
 import type { CheckResult } from "../core/model/check.ts";
 import { assertNever } from "../core/model/errors.ts";
-import type { Proof } from "../core/model/verification.ts";
-import type { Worded } from "./details.ts";
+import type { VerificationResult } from "../core/model/verification.ts";
+import type { Worded } from "./display-data.ts";
 import { checkToJson, type CheckJsonOptions } from "./check-json.ts";
 import { authorityTable, certificateTable, otherTable } from "./check-tables.ts";
 import { type CheckTextOptions, renderFindings, summaryLine, renderNextStep } from "./check-text.ts";
 import { painter } from "./color.ts";
-import { shownData } from "./details.ts";
+import { prepareForDisplay } from "./display-data.ts";
 import type { Language } from "./language.ts";
 import { messagesFor } from "./messages.ts";
 import { verifyEn } from "./messages/verify-en.ts";
 import { verifyZh } from "./messages/verify-zh.ts";
 import { formatTable } from "./table.ts";
-import { formatInstant } from "./time.ts";
+import { formatTimestamp } from "./time.ts";
 import { wrapText } from "./wrap.ts";
 
-export interface Verified {
+export interface VerifyReport {
   readonly check: CheckResult;
-  readonly proofs: readonly Proof[];
+  readonly proofs: readonly VerificationResult[];
 }
 
 /** Renders the complete output of `verify`, with a trailing newline. */
-export function renderVerify({ check, proofs }: Verified, options: CheckTextOptions): string {
+export function renderVerify({ check, proofs }: VerifyReport, options: CheckTextOptions): string {
   const { lang, wide, color, width = Number.POSITIVE_INFINITY } = options;
   const context = { result: check, messages: messagesFor(lang), wide, paint: painter(color) };
   const parts = [
@@ -37,20 +37,22 @@ export function renderVerify({ check, proofs }: Verified, options: CheckTextOpti
 }
 
 /** Checks whether `verify` created and deleted a test object, in which case it must not claim to have changed nothing. */
-function hasWritten(proofs: readonly Proof[]): boolean {
+function hasWritten(proofs: readonly VerificationResult[]): boolean {
   return proofs.some(({ kind, outcome }) => kind === "write" && outcome === "proved");
 }
 
 /** Returns the object of `check -o json` with an additional `proofs[]`. It is documented in docs/reference/json.md. */
-export function verifyToJson({ check, proofs }: Verified, options: CheckJsonOptions): object {
+export function verifyToJson({ check, proofs }: VerifyReport, options: CheckJsonOptions): object {
   return { ...checkToJson(check, options), proofs: proofs.map(proofToJson) };
 }
 
-function proofToJson({ node, kind, subject, outcome, evidence }: Proof): object {
+function proofToJson({ node, kind, subject, outcome, evidence }: VerificationResult): object {
   const instants = Object.fromEntries(
     Object.entries(evidence).map(([key, value]: readonly [string, unknown]) => [
       key,
-      (key === "notAfter" || key === "startedAt") && typeof value === "number" ? formatInstant(value) : value,
+      (key === "notAfter" || key === "startedAt") && typeof value === "number"
+        ? formatTimestamp(value)
+        : value,
     ]),
   );
   return { ...(node === undefined ? {} : { node }), kind, subject, outcome, evidence: instants };
@@ -60,11 +62,11 @@ function wordsOf(lang: Language): typeof verifyEn {
   return lang === "zh" ? verifyZh : verifyEn;
 }
 
-function proofTable(proofs: readonly Proof[], { lang, color }: CheckTextOptions): string {
+function proofTable(proofs: readonly VerificationResult[], { lang, color }: CheckTextOptions): string {
   const words = wordsOf(lang);
   const paint = painter(color);
   const isOfMany = proofs.some(({ node }) => node !== undefined);
-  const rows = shownData(proofs, lang).map((proof) => [
+  const rows = prepareForDisplay(proofs, lang).map((proof) => [
     subjectOf(proof, words),
     words.outcomes[proof.outcome],
     evidenceOf(proof, words),
@@ -79,12 +81,12 @@ function proofTable(proofs: readonly Proof[], { lang, color }: CheckTextOptions)
   });
 }
 
-function subjectOf({ kind, subject }: Proof, { subjects }: typeof verifyEn): string {
+function subjectOf({ kind, subject }: VerificationResult, { subjects }: typeof verifyEn): string {
   if (subject === "platform-copies") return subjects.platformCopies;
   return kind === "served" || kind === "process" ? subject : subjects[kind];
 }
 
-function evidenceOf({ evidence }: Worded<Proof>, words: typeof verifyEn): string {
+function evidenceOf({ evidence }: Worded<VerificationResult>, words: typeof verifyEn): string {
   switch (evidence.code) {
     case "serves": {
       const { isStored, serialHex, notAfter } = evidence;
@@ -114,8 +116,8 @@ function evidenceOf({ evidence }: Worded<Proof>, words: typeof verifyEn): string
   }
 }
 
-function proofLine(proofs: readonly Proof[], lang: Language): string {
-  const count = (outcome: Proof["outcome"]): number =>
+function proofLine(proofs: readonly VerificationResult[], lang: Language): string {
+  const count = (outcome: VerificationResult["outcome"]): number =>
     proofs.filter((proof) => proof.outcome === outcome).length;
   return wordsOf(lang).summary(count("proved"), count("failed"), count("skipped"));
 }

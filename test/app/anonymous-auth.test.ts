@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { gatherLiveInventory } from "../../src/app/read/gather.ts";
-import { placeHere } from "../../src/app/session/place.ts";
+import { openLocalPlace } from "../../src/app/session/place.ts";
 import { nodeRuntime, scriptKubeconfig, scriptServed } from "../../src/core/shell/shell.gen.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { openProbes } from "../../src/drivers/health/probes.ts";
@@ -19,9 +19,15 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   const endpoint = () => ({ scheme: "https", host: "127.0.0.1", port: made.port, serverName: null }) as const;
 
   async function checkHealth(root = made.root): Promise<ReasonOrText | null | undefined> {
-    const place = placeHere({ root, node: null, allowLinksTo: [], environment: {}, live: { runtime: null } });
+    const place = openLocalPlace({
+      root,
+      node: null,
+      allowLinksTo: [],
+      environment: {},
+      live: { runtime: null },
+    });
     const live = await place.live(await gatherLiveInventory(place, choice, discoverLive), {});
-    return live?.probes.ailment(endpoint(), "/readyz");
+    return live?.probes.checkHealth(endpoint(), "/readyz");
   }
 
   function isHealthyForScript(user = "/etc/kubernetes/admin.conf kubernetes-admin"): boolean {
@@ -62,7 +68,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
   it("is healthy for a client certificate of the node, and never for an anonymous request", async () => {
     await expect.poll(checkHealth, { timeout: 180_000, interval: 500 }).toBeNull();
     expect(isHealthyForScript()).toBe(true);
-    expect(String(await openProbes().ailment(endpoint(), "/readyz"))).toMatch(/^\/readyz returns 401/);
+    expect(String(await openProbes().checkHealth(endpoint(), "/readyz"))).toMatch(/^\/readyz returns 401/);
     expect(isHealthyForScript("")).toBe(false);
   });
 
@@ -84,7 +90,7 @@ describe("an API server with --anonymous-auth=false", needs("api-server", "opens
       .poll(async () => String(await checkHealth()), { interval: 500 })
       .toMatch(/500: \[-\]etcd|no answer in time/);
     await expect
-      .poll(async () => String(await openProbes().ailment(endpoint(), "/readyz")))
+      .poll(async () => String(await openProbes().checkHealth(endpoint(), "/readyz")))
       .toMatch(/^\/readyz returns 401/);
     expect(isHealthyForScript()).toBe(false);
   });

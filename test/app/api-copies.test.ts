@@ -3,10 +3,10 @@ import { copyFileSync, existsSync, readdirSync, readFileSync, rmSync, writeFileS
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { applyPlan } from "../../src/app/run/apply.ts";
-import { resume, rollback, rollbackOutlook, show } from "../../src/app/run/runs.ts";
+import { resume, rollback, rollbackOutlook, readRunSummary } from "../../src/app/run/runs.ts";
 import { formatObjectName, tryParseObjectName } from "../../src/core/model/api-object.ts";
 import { encodePlan } from "../../src/core/model/encode-records.ts";
-import { type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { Survey } from "../../src/core/model/stage.ts";
 import { parsePlan } from "../../src/core/plan/parse-plan.ts";
 import { copyFindings } from "../../src/core/policy/verify/api-copies.ts";
@@ -33,12 +33,15 @@ const named = (...names: readonly string[]) => ({
 });
 
 async function create(collection: string, name: string, content: Json): Promise<void> {
-  await made.kube.create(collection, { ...content, metadata: { name, ...objectOf(content["metadata"]) } });
+  await made.kube.create(collection, {
+    ...content,
+    metadata: { name, ...objectOrEmpty(content["metadata"]) },
+  });
   created.push(`${collection}/${name}`);
 }
 
 async function dataOf(name: string): Promise<Json> {
-  return objectOf((await made.kube.get(`${secrets}/${name}`))?.["data"]);
+  return objectOrEmpty((await made.kube.get(`${secrets}/${name}`))?.["data"]);
 }
 
 function verdicts(survey: Survey | undefined): Readonly<Record<string, string>> {
@@ -103,10 +106,10 @@ describe("a run with a stage in the API", needs("api-server"), () => {
     expect(await dataOf("first")).not.toEqual(old);
     expect(await dataOf("second")).toEqual(old);
     expect(verdicts(stages[0]?.survey)).toEqual({ first: "update", second: "not-named" });
-    expect((await show(stagedSession(root), run)).objects.at(-1)?.object).toBe(
+    expect((await readRunSummary(stagedSession(root), run)).objects.at(-1)?.object).toBe(
       "api:global:/secrets/default/first",
     );
-    const keys = [old, await dataOf("first")].map((data) => textOf(data["tls.key"]).slice(60, 160));
+    const keys = [old, await dataOf("first")].map((data) => stringOrEmpty(data["tls.key"]).slice(60, 160));
     const leaks = filesIn(join(root, "var/lib/perennial")).filter((file) =>
       keys.some((key) => readFileSync(file, "utf8").includes(key)),
     );
@@ -361,7 +364,7 @@ describe("a run with a stage in the API", needs("api-server"), () => {
 
     const renewed = { ...old, ...storedPair(root, client) };
     expect(renewed).not.toEqual(old);
-    expect(await show(stagedSession(root), "last")).toMatchObject({ state });
+    expect(await readRunSummary(stagedSession(root), "last")).toMatchObject({ state });
     expect(await dataOf("first")).toEqual(state === "closed" ? old : renewed);
   });
 

@@ -8,7 +8,7 @@ import type { Session } from "../../src/app/session/session.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { acquireLock } from "../../src/engine/lock.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
-import { systemClock } from "../../src/drivers/shared/world.ts";
+import { systemClock } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession } from "../support/sessions.ts";

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { withDatabases } from "../../src/app/session/with-databases.ts";
 import { addressAt } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import { localHost } from "../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../src/drivers/exec/local-host.ts";
 import { type Dial, dialThrough } from "../../src/drivers/shared/network/dial.ts";
 import type { DatabaseProduct } from "../../src/drivers/shared/sql/database.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";
@@ -33,14 +33,14 @@ function openStore(url: string, { files = {}, environment = {} }: Setup = {}) {
   for (const [name, content] of Object.entries({ ...files, "db.properties": login }))
     writeFileSync(join(root, name), content);
   const sent: Buffer[] = [];
-  const local = dialThrough(localHost({ name: "manager" }));
+  const local = dialThrough(openLocalHost({ name: "manager" }));
   const dial: Dial = async (target, signal) => {
     const socket = await local(target.kind === "tcp" ? { ...target, host: "127.0.0.1" } : target, signal);
     const writable = new PassThrough().on("data", (chunk: Buffer) => void sent.push(chunk));
     writable.once("close", () => socket.destroy()).pipe(socket);
     return Duplex.from({ readable: socket, writable });
   };
-  const options = { node: "manager", environment, dial, isDialled: true, isOneOfMany: false };
+  const options = { node: "manager", environment, dial, canConnect: true, isOneOfMany: false };
   return { store: withDatabases(openFileStore({ root, node: "manager" }), options), sent };
 }
 

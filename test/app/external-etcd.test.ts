@@ -9,14 +9,14 @@ import { planFor } from "../../src/app/plan/plan.ts";
 import { rollback } from "../../src/app/run/runs.ts";
 import type { Session } from "../../src/app/session/session.ts";
 import type { CheckResult } from "../../src/core/model/check.ts";
-import type { IssueStep } from "../../src/core/model/making-step.ts";
+import type { IssueStep } from "../../src/core/model/certificate-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { allSteps } from "../../src/core/plan/steps.ts";
 import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
 import { choice, nodeAt } from "../support/control-plane.ts";
 import { etcdHost, etcdServers, etcdUnitHost, masterWithout } from "../support/external-etcd.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { needs } from "../support/prerequisites.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { clusterSession } from "../support/sessions.ts";
@@ -191,7 +191,7 @@ describe("a plan for systemd-managed etcd hosts and control-plane nodes", () => 
 
 /** A plan for nodes whose processes were probed and found healthy. */
 async function runningPlan({ roots }: Scene): Promise<Plan> {
-  const all = await Promise.all([...roots].map(([name, root]) => seen(root, before, name)));
+  const all = await Promise.all([...roots].map(([name, root]) => fakeLiveScan(root, before, name)));
   const facts = mergeFacts(
     "prod",
     all.map((each) => each.facts),

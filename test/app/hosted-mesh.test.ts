@@ -5,7 +5,7 @@ import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { applyPlan } from "../../src/app/run/apply.ts";
 import { planFor } from "../../src/app/plan/plan.ts";
 import { openPlace, type Session } from "../../src/app/session/session.ts";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { adminKubeconfig, copiedKubeconfig, hostedMesh, kubeCerts } from "../support/hosted-mesh.ts";
 import type { MemoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
@@ -23,7 +23,7 @@ async function renew(cluster: MemoryCluster): Promise<string> {
 }
 
 function valueIn({ objects }: MemoryCluster, path: string, key: string): string {
-  return String(objectOf(objects.get(path)?.["data"])[key]);
+  return String(objectOrEmpty(objects.get(path)?.["data"])[key]);
 }
 
 function clusterOf(cluster: MemoryCluster): string {
@@ -42,7 +42,7 @@ it("recreates a deleted Secret from a copy of its kubeconfig, without claiming o
   const [key] = /client-key-data: .+/.exec(again) ?? [];
   expect(key).toBeDefined();
   expect(valueIn(cluster, copiedKubeconfig, "toy")).toContain(key);
-  expect(objectOf(cluster.objects.get(adminKubeconfig)?.["metadata"])["labels"]).toEqual({});
+  expect(objectOrEmpty(cluster.objects.get(adminKubeconfig)?.["metadata"])["labels"]).toEqual({});
 });
 
 it("recreates a missing server certificate with the names that its clients connect to", async () => {

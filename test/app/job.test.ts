@@ -1,13 +1,18 @@
 // The manifests of the Job that renews a hosted mesh, generated and applied to an in-memory cluster.
 import { describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { openApiPlace, type ReachedApi } from "../../src/app/session/api-place.ts";
+import { openApiPlace, type HostedSession } from "../../src/app/session/api-place.ts";
 import { applyPlan } from "../../src/app/run/apply.ts";
-import { applyObjects, collectionFor, nameIn, planJob } from "../../src/app/job/job.ts";
+import { applyObjects, collectionFor, metadataName, planJob } from "../../src/app/job/job.ts";
 import type { JobManifests } from "../../src/app/job/job-manifests.ts";
 import { planFor } from "../../src/app/plan/plan.ts";
 import { openPlace } from "../../src/app/session/session.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  type Json,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../src/core/model/untrusted-json.ts";
 import { renderYaml } from "../../src/report/data-text.ts";
 import { type MemoryCluster, refusal } from "../support/memory-cluster.ts";
 import { hostedMesh, podMounting } from "../support/hosted-mesh.ts";
@@ -16,7 +21,7 @@ import { renewRequest } from "../support/renew-request.ts";
 const at = Date.now();
 const mesh = { namespace: "istio-system", name: "toy" };
 
-function reach({ client }: MemoryCluster, isLive: boolean): ReachedApi {
+function reach({ client }: MemoryCluster, isLive: boolean): HostedSession {
   const params = { mesh: mesh.name };
   const place = openApiPlace({ client, ...mesh, live: isLive ? { runtime: null } : null });
   const choice = { id: "hosted-mesh", params };
@@ -48,7 +53,7 @@ interface Rule {
 }
 
 function rulesOf({ rights }: JobManifests): readonly Rule[] {
-  return arrayOf(rights.find(({ kind }) => kind === "Role")?.["rules"]) as readonly Rule[];
+  return arrayOrEmpty(rights.find(({ kind }) => kind === "Role")?.["rules"]) as readonly Rule[];
 }
 
 /** The writable objects, as `RESOURCE/NAME`. */
@@ -129,7 +134,7 @@ describe("the manifests of a Job", () => {
       await manifestsOf(cluster, { at: at + 1000 }),
     ];
     expect(same).toEqual(first);
-    expect(nameIn(later.job)).not.toBe(nameIn(first.job));
+    expect(metadataName(later.job)).not.toBe(metadataName(first.job));
     expect({ ...later, job: null }).toEqual({ ...first, job: null });
     expect(later.job["spec"]).toEqual(first.job["spec"]);
   });
@@ -152,7 +157,7 @@ describe("the manifests of a Job", () => {
     const objects = all(await manifestsOf(hostedMesh(["istiod"])));
     const documents = parseAllDocuments(objects.map(renderYaml).join("---\n"));
     expect(documents.map((document) => document.toJS() as unknown)).toEqual(objects);
-    const paths = objects.map((object) => `${collectionFor(object)}/${nameIn(object)}`);
+    const paths = objects.map((object) => `${collectionFor(object)}/${metadataName(object)}`);
     expect(new Set(paths).size).toBe(objects.length);
   });
 
@@ -162,7 +167,7 @@ describe("the manifests of a Job", () => {
     expect(rights[1]?.["subjects"]).toEqual([
       { kind: "ServiceAccount", name: "mspider-mcpc", namespace: "istio-system" },
     ]);
-    const pod = objectOf(objectOf(objectOf(job["spec"])["template"])["spec"]);
-    expect(textOf(pod["serviceAccountName"])).toBe("mspider-mcpc");
+    const pod = objectOrEmpty(objectOrEmpty(objectOrEmpty(job["spec"])["template"])["spec"]);
+    expect(stringOrEmpty(pod["serviceAccountName"])).toBe("mspider-mcpc");
   });
 });

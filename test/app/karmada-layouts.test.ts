@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { openApiPlace } from "../../src/app/session/api-place.ts";
 import { planFor, readForPlan } from "../../src/app/plan/plan.ts";
 import { openPlace } from "../../src/app/session/session.ts";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { keyRefusals } from "../../src/core/plan/refusals.ts";
-import { wantedRequests } from "../../src/core/plan/requests.ts";
+import { planCsrs } from "../../src/core/plan/requests.ts";
 import { allSteps, bounceSteps, swapSteps } from "../../src/core/plan/steps.ts";
 import { expiringIn } from "../support/hosted-objects.ts";
 import { type Installer, makeKarmada } from "../support/karmada.ts";
@@ -60,7 +60,7 @@ describe.each(["karmadactl", "helm", "operator"] as const)(
       expect(plan.refusals).toEqual([]);
       const written = swapSteps(plan).map(({ object }) => object.replace(/.*\/secrets\//, ""));
       const leaves = karmada.secrets(expiringIn(-1)).flatMap(({ metadata, data }) =>
-        Object.keys(objectOf(data))
+        Object.keys(objectOrEmpty(data))
           .filter(
             (key) => !/ca\.|\.key$/.test(key) && !(installer === "helm" && key.startsWith("front-proxy")),
           )
@@ -106,9 +106,9 @@ describe("Karmada's token-signing key", () => {
     const { cluster, readFacts } = await install("karmadactl");
     await cluster.client.patch(`${secrets}/karmada-cert`, { data: { "ca.key": null } });
     const facts = await readFacts();
-    expect(wantedRequests(facts, renewRequest).refusals).toMatchObject([
+    expect(planCsrs(facts, renewRequest).refusals).toMatchObject([
       { code: "key-not-usable", slots: ["karmada/karmada"] },
     ]);
-    expect(wantedRequests(facts, { ...renewRequest, keepKey: true }).refusals).toEqual([]);
+    expect(planCsrs(facts, { ...renewRequest, keepKey: true }).refusals).toEqual([]);
   });
 });

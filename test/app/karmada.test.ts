@@ -6,7 +6,7 @@ import { applyPlan } from "../../src/app/run/apply.ts";
 import { planFor } from "../../src/app/plan/plan.ts";
 import { openPlace, type Session } from "../../src/app/session/session.ts";
 import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { encodePem, parsePem } from "../../src/core/pki/pem.ts";
 import { type MemoryCluster, memoryCluster } from "../support/memory-cluster.ts";
 import { renewRequest } from "../support/renew-request.ts";
@@ -85,7 +85,7 @@ function open({ client }: MemoryCluster): Session {
 }
 
 function valueIn({ objects }: MemoryCluster, name: string, key: string): Buffer {
-  return Buffer.from(String(objectOf(objects.get(`${secrets}/${name}`)?.["data"])[key]), "base64");
+  return Buffer.from(String(objectOrEmpty(objects.get(`${secrets}/${name}`)?.["data"])[key]), "base64");
 }
 
 describe("the karmada profile", () => {

@@ -1,11 +1,11 @@
 // Keys generated ahead of the plan: each is used by one step, and only requested keys are generated.
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, it, vi } from "vitest";
-import { keysAhead } from "../../src/app/plan/keys-ahead.ts";
+import { createKeyPregenerator } from "../../src/app/plan/key-pregenerator.ts";
 import { readForPlan } from "../../src/app/plan/plan.ts";
 import type { RenewRequest } from "../../src/core/model/plan.ts";
 import { type KeySpec, parseKeySpec } from "../../src/core/pki/keys.ts";
-import { threadPoolKeyGenerator } from "../../src/drivers/shared/world.ts";
+import { threadPoolKeyGenerator } from "../../src/drivers/shared/system-ports.ts";
 import { fixture } from "../support/fixtures.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { nodeSession } from "../support/sessions.ts";
@@ -16,7 +16,7 @@ async function begun(request: Partial<RenewRequest> = {}) {
     commands: null,
   });
   const generate = vi.fn((spec: KeySpec) => threadPoolKeyGenerator().generate(spec));
-  const keys = keysAhead({ generate });
+  const keys = createKeyPregenerator({ generate });
   keys.expect(facts, { ...renewRequest, ...request });
   return { keys, generate };
 }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
-import { usualPorts } from "../../src/lab/lab-node.ts";
+import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { runCli } from "../support/cli.ts";
 import { closeServers, silent } from "../support/tls-server.ts";
 
@@ -21,7 +21,7 @@ async function planning(validitySeconds: number): Promise<number> {
   const { port } = await silent();
   // Nothing listens on this port.
   const ports = {
-    ...usualPorts,
+    ...kubeadmDefaultPorts,
     etcd: 9,
     etcdMetrics: 9,
     kubelet: 9,

@@ -3,17 +3,17 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { readStored } from "../../src/app/check/check-places.ts";
-import { factsOf } from "../../src/app/read/read-places.ts";
+import { mergePlaceFacts } from "../../src/app/read/read-places.ts";
 import type { Session } from "../../src/app/session/session.ts";
 import { gather } from "../../src/app/read/gather.ts";
-import { nodesAtOnce } from "../../src/app/in-parallel.ts";
+import { maxConcurrentNodes } from "../../src/app/in-parallel.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { openFileStore } from "../../src/drivers/store/files.ts";
 import { openRemoteFileStore } from "../../src/drivers/store/remote-files.ts";
 import { choice, today } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
 import { openLocalShell } from "../support/local-shell.ts";
-import { clusterSession, farPlace } from "../support/sessions.ts";
+import { clusterSession, fakeRemotePlace } from "../support/sessions.ts";
 
 const count = 40;
 
@@ -38,7 +38,7 @@ class Watch {
 
   session(isBroken: (name: string) => boolean = () => false): Session {
     const places = names.map((name) =>
-      farPlace(name, tree, (place) => ({
+      fakeRemotePlace(name, tree, (place) => ({
         openStore: (node) => {
           if (isBroken(name)) throw new AppError("host-lost", { host: name, reason: "test" });
           this.open.add(name);
@@ -73,11 +73,11 @@ describe("forty hosts", () => {
     const session = watch.session();
     const places = await readStored(session, today);
     expect(places.read.map(({ name }) => name)).toEqual(names);
-    const facts = factsOf(session, places);
+    const facts = mergePlaceFacts(session, places);
     expect(facts?.inventory.nodes).toHaveLength(count);
-    expect([watch.mostOpen, nodesAtOnce]).toEqual([32, 32]);
+    expect([watch.mostOpen, maxConcurrentNodes]).toEqual([32, 32]);
     expect(watch.open.size).toBe(0);
-    expect(watch.mostHeld).toBeLessThanOrEqual(nodesAtOnce);
+    expect(watch.mostHeld).toBeLessThanOrEqual(maxConcurrentNodes);
     expect(watch.handed.size).toBe(count);
     expect(watch.holders()).toBe(0);
   });
@@ -105,7 +105,7 @@ describe("a host accessed through a shell", () => {
         close: () => {},
       }),
     };
-    const far = await gather({ ...node, isFar: true }, choice, today);
+    const far = await gather({ ...node, isRemote: true }, choice, today);
     expect(host.scripts).toHaveLength(2);
     const local = { ...node, openStore: (name: string) => openFileStore({ root: tree, node: name }) };
     expect(far).toEqual(await gather(local, choice, today));

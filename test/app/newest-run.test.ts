@@ -1,7 +1,7 @@
 // Ordering of runs whose IDs have the same timestamp.
 import { expect, it } from "vitest";
 import { findRuns } from "../../src/app/run/run-copies.ts";
-import { withEntry } from "../../src/engine/choose-journal.ts";
+import { serializeWithEntry } from "../../src/engine/choose-journal.ts";
 import type { ReadableState } from "../../src/engine/runs.ts";
 
 function journal(run: string, at: number): string {
@@ -15,7 +15,7 @@ function journal(run: string, at: number): string {
     bootId: "boot",
   };
   const body = { type: "run-started", run, planDigest: "", actor, ticket: null, reason: null } as const;
-  return withEntry([], { at, token: 1, body });
+  return serializeWithEntry([], { at, token: 1, body });
 }
 
 it("picks the later of two runs that started in the same second", async () => {

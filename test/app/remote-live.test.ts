@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { openRemoteLive } from "../../src/app/session/remote-live.ts";
-import { openSshPlace, placeThrough } from "../../src/app/session/ssh-place.ts";
+import { openSshPlace, openHostPlace } from "../../src/app/session/ssh-place.ts";
 import type { ClusterNode } from "../../src/core/model/cluster.ts";
 import type { Endpoint, LiveInventory } from "../../src/core/model/live.ts";
 import { isReasonOrText } from "../../src/core/model/reason.ts";
@@ -15,7 +15,7 @@ import { dialThrough } from "../../src/drivers/shared/network/dial.ts";
 import type { Host, StreamTarget } from "../../src/drivers/shared/ssh/host.ts";
 import { openProcesses } from "../../src/drivers/process/open-processes.ts";
 import { systemProcesses } from "../../src/drivers/shared/processes.ts";
-import type { EtcdTarget, Live } from "../../src/engine/ports/live.ts";
+import type { EtcdTarget, LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { serveGrpc } from "../../src/lab/cri-server.ts";
 import { type Container, containerList, containerStatus, sandboxList } from "../../src/lab/cri-messages.ts";
 import { encodeMessage, decodeMessage } from "../../src/drivers/shared/network/protobuf.ts";
@@ -61,7 +61,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
   /** Sockets need a short path. */
   const runtimeFolder = mkdtempSync(join(tmpdir(), "r-"));
   const state = join(runtimeFolder, "state");
-  const made = {} as { sshd: Sshd; host: Host; live: Live };
+  const made = {} as { sshd: Sshd; host: Host; live: LiveNodePorts };
   /** Every stream that was opened through the tunnel. */
   const dialled: StreamTarget[] = [];
 
@@ -107,13 +107,13 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
 
     it("serves reads, including linearizable ones, only to a client that pins its key", async () => {
       dialled.length = 0;
-      expect(await made.live.etcd.ailment(target())).toBeNull();
+      expect(await made.live.etcd.checkHealth(target())).toBeNull();
       expect(dialled).toEqual([{ kind: "tcp", host: "127.0.0.1", port: etcd.process.port }]);
-      expect(await made.live.etcd.reading(target())).toMatchObject({ members: [{ name: "m1" }] });
+      expect(await made.live.etcd.readStatus(target())).toMatchObject({ members: [{ name: "m1" }] });
       const wrong = target({ serverKeys: ["00".repeat(32)] });
       const direct = openEtcdMember("/");
-      expect(await made.live.etcd.ailment(wrong)).toEqual(await direct.ailment(wrong));
-      expect(await made.live.etcd.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
+      expect(await made.live.etcd.checkHealth(wrong)).toEqual(await direct.checkHealth(wrong));
+      expect(await made.live.etcd.checkHealth(target({ identity: null }))).toSatisfy(isReasonOrText);
     });
 
     it("reports a refused connection like a direct probe, and falls back to the next endpoint", async () => {
@@ -124,7 +124,9 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
         code: "endpoint-unreachable",
         params: { endpoint: `https://127.0.0.1:${port}`, reason: "refused" },
       });
-      expect(await made.live.etcd.ailment(target({ endpoints: [nobody, ...target().endpoints] }))).toBeNull();
+      expect(
+        await made.live.etcd.checkHealth(target({ endpoints: [nobody, ...target().endpoints] })),
+      ).toBeNull();
     });
 
     it("streams a snapshot into a local file that etcd accepts", async () => {
@@ -202,7 +204,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
 
     it("transfer leadership", async () => {
       const read = async (index: number) => {
-        const answer = await made.live.etcd.reading(target(index));
+        const answer = await made.live.etcd.readStatus(target(index));
         if ("unreachable" in answer) throw new Error(String(answer.unreachable));
         return answer;
       };
@@ -259,8 +261,8 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
         "/readyz is not answered: ECONNREFUSED",
       ];
       for (const [index, endpoint] of endpoints.entries()) {
-        expect(await made.live.probes.ailment(endpoint, "/readyz")).toEqual(ends[index]);
-        expect(await direct.ailment(endpoint, "/readyz")).toEqual(ends[index]);
+        expect(await made.live.probes.checkHealth(endpoint, "/readyz")).toEqual(ends[index]);
+        expect(await direct.checkHealth(endpoint, "/readyz")).toEqual(ends[index]);
       }
     });
 
@@ -270,7 +272,7 @@ describe("a running node behind SSH", needs("ssh-server"), () => {
         state: "unreachable",
         reason: "no answer in time",
       });
-      expect(await quick.ailment(await silent(), "/x")).toEqual("/x is not answered: no answer in time");
+      expect(await quick.checkHealth(await silent(), "/x")).toEqual("/x is not answered: no answer in time");
       const aborted = AbortSignal.abort("SIGTERM");
       expect(await made.live.probes.served(await silent(), aborted)).toEqual({
         state: "unreachable",
@@ -352,7 +354,7 @@ describe("the holder of a lock on a node", () => {
   it("is looked up among the processes of that node", async () => {
     // A local shell that reports a different hostname.
     const host = openLocalShell({ tamper: (script, input) => [script.replace("$(uname -n)", "m9"), input] });
-    const place = placeThrough(host, node, { environment: {}, allowLinksTo: [], live: null });
+    const place = openHostPlace(host, node, { environment: {}, allowLinksTo: [], live: null });
     const self = systemProcesses({}).self();
     expect(await place.lifeOf?.({ ...self, host: "m9" })).toBe("alive");
     expect(await place.lifeOf?.({ ...self, host: "m9", processStart: "1" })).toBe("dead");

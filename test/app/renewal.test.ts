@@ -14,7 +14,7 @@ import { verifySet } from "../../src/core/plan/verify-set.ts";
 import type { Certificate } from "../../src/core/pki/certificate.ts";
 import { encodeExtension, extensionOids, subjectAltNames } from "../../src/core/pki/extensions.ts";
 import { publicKeyFingerprint } from "../../src/core/pki/fingerprints.ts";
-import { formatKeySpec, keySpecOfSpki, readPrivateKey } from "../../src/core/pki/keys.ts";
+import { formatKeySpec, readKeySpec, readPrivateKey } from "../../src/core/pki/keys.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
 import { certificatePem, makeAuthority, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import {
@@ -97,7 +97,7 @@ function expectSameIdentity(path: string, old: Certificate): void {
   const renewed = certificateIn(path);
   expect(identityOf(renewed)).toEqual(identityOf(old));
   expect(renewed.serialHex).not.toBe(old.serialHex);
-  expect(formatKeySpec(keySpecOfSpki(renewed.spkiDer))).toBe(formatKeySpec(keySpecOfSpki(old.spkiDer)));
+  expect(formatKeySpec(readKeySpec(renewed.spkiDer))).toBe(formatKeySpec(readKeySpec(old.spkiDer)));
   const spki = publicKeyFingerprint(renewed.spkiDer);
   expect(spki).not.toBe(publicKeyFingerprint(old.spkiDer));
   expect(publicKeyFingerprint(readPrivateKey(keyIn(keyPathOf(path))).spkiDer)).toBe(spki);

@@ -3,22 +3,22 @@
 import { mkdirSync, readFileSync, readdirSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { readAnswers } from "../../src/app/plan/answers.ts";
-import { readersHere } from "../../src/app/session/routed-store.ts";
+import { readSignedCertificates } from "../../src/app/plan/signed-certificates.ts";
+import { localReaders } from "../../src/app/session/routed-store.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { gatherLive } from "../../src/app/read/gather.ts";
-import { portsOf, withStores } from "../../src/app/session/session-ports.ts";
+import { buildEnginePorts, withStores } from "../../src/app/session/session-ports.ts";
 import { requestCertificates } from "../../src/app/plan/signing-requests.ts";
 import { toolVersion } from "../../src/app/version.ts";
 import type { LiveFacts, LiveInventory, ServedFacts } from "../../src/core/model/live.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
-import { pairAnswers } from "../../src/core/plan/pair-answers.ts";
+import { matchSignedCertificates } from "../../src/core/plan/match-signed-certificates.ts";
 import { allSteps } from "../../src/core/plan/steps.ts";
 import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { discoverRemains } from "../../src/drivers/discovery/remains.ts";
 import { checkPlan } from "../../src/engine/check-plan.ts";
-import type { Live } from "../../src/engine/ports/live.ts";
+import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import type { RunResult } from "../../src/engine/run-result.ts";
 import { caTeamOf, signAll } from "../support/ca-team.ts";
@@ -63,9 +63,14 @@ async function planned({
     remains: discoverRemains,
   });
   const state = join(root, "var/lib/perennial");
-  const places = [{ state: openStateDirectory(state), read: readersHere(state).pending }];
-  const answers = await readAnswers({ directory: team.answers, answersNode: "m1", nodes: ["m1"], places });
-  const pairing = pairAnswers(facts, answers, renewRequest);
+  const places = [{ state: openStateDirectory(state), read: localReaders(state).pending }];
+  const answers = await readSignedCertificates({
+    directory: team.answers,
+    answersNode: "m1",
+    nodes: ["m1"],
+    places,
+  });
+  const pairing = matchSignedCertificates(facts, answers, renewRequest);
   const frame = { toolVersion, root, live: { facts: running(live), takesSnapshot: true } };
   return { root, plan: buildPlan(facts, renewRequest, frame, pairing) };
 }
@@ -87,7 +92,7 @@ function serves(path: string): ServedFacts {
  * Fake processes that load their files at startup. `apiserver` selects what the API server presents after its
  * restart.
  */
-function liveOver(root: string, apiserver: () => ServedFacts): Live {
+function liveOver(root: string, apiserver: () => ServedFacts): LiveNodePorts {
   const lives = new Map<string, number>();
   const saved = { sha256: "00", bytes: 1, hasV2Data: false };
   let elapsed = 0;
@@ -117,13 +122,13 @@ function liveOver(root: string, apiserver: () => ServedFacts): Live {
     },
     probes: {
       served: async ({ port }) => (port === 6443 ? apiserver() : serves(pki(root, servedAt(port)))),
-      ailment: async () => null,
+      checkHealth: async () => null,
     },
     etcd: {
-      ailment: async () => null,
+      checkHealth: async () => null,
       snapshot: async () => saved,
       coldCopy: async () => saved,
-      reading: async () => ({ unreachable: "not asked" }),
+      readStatus: async () => ({ unreachable: "not asked" }),
       moveLeader: async () => {},
     },
     api: { writeFailure: async () => null, nodeReports: async () => ({ nodes: [] }) },
@@ -140,11 +145,11 @@ function servedAt(port: number): string {
   return port === 2380 ? "etcd/peer.crt" : "etcd/server.crt";
 }
 
-async function run({ root, plan }: Planned, live: Live): Promise<RunResult> {
+async function run({ root, plan }: Planned, live: LiveNodePorts): Promise<RunResult> {
   const session = nodeSession(root);
   const nodes = [{ place: nodeAt(root), name: "m1" }];
   return withStores(nodes, (stores) =>
-    runPlan(portsOf(session, { nodes, stores, live: new Map([["m1", live]]) }), plan),
+    runPlan(buildEnginePorts(session, { nodes, stores, live: new Map([["m1", live]]) }), plan),
   );
 }
 

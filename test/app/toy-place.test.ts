@@ -8,7 +8,7 @@ import { planFor } from "../../src/app/plan/plan.ts";
 import { resume, rollback } from "../../src/app/run/runs.ts";
 import { openPlace, type Session } from "../../src/app/session/session.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../src/core/pki/fingerprints.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
@@ -26,7 +26,7 @@ interface Toy {
 }
 
 function servedIn({ objects }: MemoryCluster): ServedFacts {
-  const value = String(objectOf(objects.get(kubeCerts)?.["data"])["apiserver.crt"]);
+  const value = String(objectOrEmpty(objects.get(kubeCerts)?.["data"])["apiserver.crt"]);
   const [block] = parsePem(Buffer.from(value, "base64")).blocks;
   const { der, serialHex, notAfter, spkiDer } = parseCertificate(block!.der);
   const hashes = { certificateSha256: sha256Hex(der), spkiSha256: sha256Hex(spkiDer) };
@@ -42,7 +42,7 @@ function toyPlace(toy: Toy): Place {
   };
   return {
     ...place,
-    isDialled: true,
+    canConnect: true,
     processes: {
       self: () => ({ ...place.processes!.self(), pid: life }),
       isAlive: ({ pid }) => (pid === toy.life ? "alive" : "dead"),
@@ -67,8 +67,8 @@ function toyPlace(toy: Toy): Place {
         },
         restore: async () => [],
       },
-      probes: { served: async () => toy.loaded, ailment: async () => null },
-      etcd: { ailment: none, snapshot: none, reading: none, moveLeader: none, coldCopy: none },
+      probes: { served: async () => toy.loaded, checkHealth: async () => null },
+      etcd: { checkHealth: none, snapshot: none, readStatus: none, moveLeader: none, coldCopy: none },
       api: { writeFailure: async () => null, nodeReports: async () => ({ nodes: [] }) },
       timer: { elapsedMs: () => performance.now(), sleep: async () => {} },
     }),

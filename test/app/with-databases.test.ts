@@ -22,7 +22,7 @@ it("fails to read a value if the database is down, without reporting the node as
     "db.url=jdbc:mysql://localhost/shop\ndb.user=a\ndb.password=b\n",
   );
   writeFileSync(join(root, "etc/my.cnf"), `[client]\nsocket=${root}/none\n`);
-  const options = { node: "manager", environment: {}, dial: undefined, isDialled: true, isOneOfMany: true };
+  const options = { node: "manager", environment: {}, dial: undefined, canConnect: true, isOneOfMany: true };
   const store = withDatabases(openFileStore({ root, node: "manager" }), options);
   expect((await failure(store.read(at("a")))).code).toBe("store-unreadable");
   expect((await failure(store.stage(at("a"), bytesOf("new"), staging("absent")))).code).toBe(
@@ -40,7 +40,7 @@ describe("a node with a database", needs("mariadbd"), () => {
       node: "manager",
       environment: {},
       dial: undefined,
-      isDialled: true,
+      canConnect: true,
       isOneOfMany: true,
       ...more,
     });
@@ -78,7 +78,7 @@ describe("a node with a database", needs("mariadbd"), () => {
   });
 
   it("reports values as absent if the file is missing, and as unreadable if connections are disabled", async () => {
-    const store = open({ isDialled: false });
+    const store = open({ canConnect: false });
     const other = addressAt({ node: "manager" }, "/etc/none!/shop/info/key=a/value");
     expect((await store.read(other)).state).toBe("absent");
     expect(await failure(store.read(at("a")))).toMatchObject({ code: "store-unreadable" });

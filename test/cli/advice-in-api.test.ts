@@ -2,7 +2,7 @@
 // TKEStack's copies, and a kubelet's CSR.
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import type { Told } from "../support/advice.ts";
+import type { ReportedFinding } from "../support/advice.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
@@ -97,7 +97,7 @@ describe("advice about API objects", needs("api-server", "kubectl"), () => {
   ])("%s fixes the problem", async (advice, spoil) => {
     const check = await meshWith(advice.split(/[ :]/)[1]!, spoil);
     await typeAdvice(advice, check, { shell });
-    const { findings } = JSON.parse((await check()).out) as { readonly findings: readonly Told[] };
+    const { findings } = JSON.parse((await check()).out) as { readonly findings: readonly ReportedFinding[] };
     expect(findings.flatMap(({ severity, code }) => (severity === "info" ? [] : code))).toEqual([]);
   });
 

@@ -23,15 +23,15 @@ import { parseKubeconfig } from "../../src/core/kubeconfig/kubeconfig.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import { readPrivateKey } from "../../src/core/pki/keys.ts";
 import { linesOf } from "../../src/daemon/run-processes.ts";
-import { type Etcd, openEtcd, snapshotTo } from "../../src/drivers/health/etcd.ts";
+import { type Etcd, openEtcd, writeVerifiedSnapshot } from "../../src/drivers/health/etcd.ts";
 import { createSnapshotFile } from "../../src/drivers/health/snapshot-file.ts";
-import { toldOf } from "../support/advice.ts";
+import { checkFindings } from "../support/advice.ts";
 import { person } from "../support/age.ts";
 import { breaks, issuedAt } from "../support/broken-control-planes.ts";
 import { caTeamOf, type CaTeam, signAll, signOne } from "../support/ca-team.ts";
 import { type CliOptions, type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { controlPlane, day, edit, pki } from "../support/control-plane.ts";
-import { disturbed } from "../support/disturbed.ts";
+import { withInjectedFailure } from "../support/inject-failure.ts";
 import { errorOf, failureOf } from "../support/errors.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { framed, reply, startFakeServer } from "../support/h2-server.ts";
@@ -287,7 +287,7 @@ function replaced(put: (path: string) => void, shows: string): Prepare {
       rmSync(path);
       put(path);
     };
-    return { ask: disturbed(renewing(root), "run.before-back-up", replace), shows };
+    return { ask: withInjectedFailure(renewing(root), "run.before-back-up", replace), shows };
   };
 }
 
@@ -359,7 +359,7 @@ const ofRuns: Scenes = {
     heals: true,
   }),
   "error lock-lost: perennial runs list, perennial check": (root) => ({
-    ask: disturbed(renewing(root), "run.between-pair", () =>
+    ask: withInjectedFailure(renewing(root), "run.between-pair", () =>
       spawnCli(["resume", "--break-lock", "--root", root]),
     ),
   }),
@@ -368,7 +368,7 @@ const ofRuns: Scenes = {
     heals: true,
   }),
   "error store-conflict: perennial plan": (root) => ({
-    ask: disturbed(renewing(root), "run.after-all-staged", () => touch(root)),
+    ask: withInjectedFailure(renewing(root), "run.after-all-staged", () => touch(root)),
   }),
   "error store-mismatch: dmesg, perennial runs close": (root) => overwritten(root, false),
   "error store-mismatch: perennial rollback": (root) => overwritten(root, true),
@@ -411,7 +411,9 @@ async function overwritten(root: string, isUndone: boolean): Promise<Scene> {
   await breaks["a certificate has expired"]!(root);
   const path = pki(root, "apiserver-kubelet-client.crt");
   return {
-    ask: disturbed(["renew", "--yes", "--root", root], "run.before-prove", () => appendFileSync(path, "\n")),
+    ask: withInjectedFailure(["renew", "--yes", "--root", root], "run.before-prove", () =>
+      appendFileSync(path, "\n"),
+    ),
     first: () => isUndone && truncateSync(path, readFileSync(path).length - 1),
   };
 }
@@ -749,7 +751,7 @@ const ofWrongBytes: Scenes = {
     const { etcd } = await answering("1a0100");
     const file = await createSnapshotFile(join(root, "snapshot.db"));
     onTestFinished(() => file.close());
-    return { ask: failureOf(() => snapshotTo(etcd, file)), shows: "Avail" };
+    return { ask: failureOf(() => writeVerifiedSnapshot(etcd, file)), shows: "Avail" };
   },
   "error endpoint-unreachable: perennial inspect": async (root) => {
     const read = (name: string) => readFileSync(pki(root, name), "utf8");
@@ -778,7 +780,7 @@ const ofWrongBytes: Scenes = {
       (await person()).recipient,
     ];
     return {
-      ask: disturbed(words, "archive.after-write", () =>
+      ask: withInjectedFailure(words, "archive.after-write", () =>
         truncateSync(join(folder, readdirSync(folder)[0]!), 500),
       ),
     };
@@ -798,7 +800,7 @@ async function unproved(root: string, shows: string): Promise<Scene> {
   );
   const [path, own] = [pki(root, "ca.crt"), readFileSync(pki(root, "ca.crt"))];
   return {
-    ask: disturbed(["resume", "--root", root], "run.before-prove", () =>
+    ask: withInjectedFailure(["resume", "--root", root], "run.before-prove", () =>
       copyFileSync(pki(root, "etcd/ca.crt"), path),
     ),
     first: () => writeFileSync(path, own),
@@ -817,10 +819,14 @@ async function stuck(root: string, shows: string): Promise<Scene> {
   const inRun = (command: string) =>
     execFileSync("sh", ["-c", `cd ${root}/var/lib/perennial/runs/* && ${command}`]);
   return {
-    ask: disturbed(["renew", "--signed", team.answers, "--yes", "--root", root], "run.after-back-up", () => {
-      jump(1000);
-      inRun("mv journal.jsonl away && mkdir journal.jsonl");
-    }),
+    ask: withInjectedFailure(
+      ["renew", "--signed", team.answers, "--yes", "--root", root],
+      "run.after-back-up",
+      () => {
+        jump(1000);
+        inRun("mv journal.jsonl away && mkdir journal.jsonl");
+      },
+    ),
     first: () => {
       vi.useRealTimers();
       inRun("rmdir journal.jsonl && mv away journal.jsonl");
@@ -848,7 +854,7 @@ const undone = "is undone";
 
 const ofBrokenRuns: Scenes = {
   "error issue-refused: perennial plan": (root) => ({
-    ask: disturbed(renewing(root), "run.after-started", () => jump(4000)),
+    ask: withInjectedFailure(renewing(root), "run.after-started", () => jump(4000)),
     exits: { "perennial plan": 4 },
     shows: "expired",
   }),
@@ -870,7 +876,7 @@ const reading =
   /^(?:ls|df|ss|head|dmesg|findmnt|perennial (?:check|plan|inspect|collect|profile \w+|runs (?:list|show|report)))$/;
 
 async function faultsOf(root: string): Promise<readonly string[]> {
-  return (await toldOf(root)).flatMap(({ severity, code, name }) =>
+  return (await checkFindings(root)).flatMap(({ severity, code, name }) =>
     severity === "info" ? [] : `${code} ${name}`,
   );
 }

@@ -10,22 +10,22 @@ import { advisedIn, headOf } from "../support/advised-commands.ts";
 import { needs } from "../support/prerequisites.ts";
 import { untypedAdvice } from "../support/untyped-advice.ts";
 import { runCli } from "../support/cli.ts";
-import { commandsIn, follow, toldOf, type Told } from "../support/advice.ts";
+import { commandsIn, follow, checkFindings, type ReportedFinding } from "../support/advice.ts";
 import { breaks, issuedAt, prerequisitesOfBreaks, remarks } from "../support/broken-control-planes.ts";
 import { controlPlane, pki } from "../support/control-plane.ts";
 
-function keyOf({ code, name }: Told): string {
+function keyOf({ code, name }: ReportedFinding): string {
   return `${code} ${name}`;
 }
 
-const trees = new Map<string, { readonly root: string; readonly told: readonly Told[] }>();
+const trees = new Map<string, { readonly root: string; readonly told: readonly ReportedFinding[] }>();
 
 /** Created once. The tests follow the advice on copies. */
 async function brokenTree(how: string) {
   if (!trees.has(how)) {
     const root = await controlPlane({ issuedAt });
     await breaks[how]!(root);
-    trees.set(how, { root, told: await toldOf(root) });
+    trees.set(how, { root, told: await checkFindings(root) });
   }
   return trees.get(how)!;
 }
@@ -41,7 +41,7 @@ function itForEachBreak(title: string, body: (how: string) => Promise<void>): vo
 describe("the advice of check", () => {
   const healthy = { told: new Set<string>() };
   beforeAll(async () => {
-    healthy.told = new Set((await toldOf(await controlPlane({ issuedAt }))).map(keyOf));
+    healthy.told = new Set((await checkFindings(await controlPlane({ issuedAt }))).map(keyOf));
   });
 
   itForEachBreak("heals where", async (how) => {
@@ -75,7 +75,7 @@ it.each(Object.entries(remarks))(
   "the advice for %s can be followed and causes no damage",
   async (code, make) => {
     const root = await make();
-    const told = await toldOf(root);
+    const told = await checkFindings(root);
     const before = new Set(told.map(keyOf));
     const lines = told.flatMap((one) => (one.code === code ? one.next : []));
     const followed = await Promise.all(lines.map((line) => follow(line, root)));
@@ -95,13 +95,13 @@ it("the advised command removes the password from a key", needs("openssl"), asyn
   const words = ["pkcs8", "-topk8", "-in", key, "-out", `${key}.new`, "-passout", "pass:secret"];
   execFileSync("openssl", words, { stdio: "pipe" });
   renameSync(`${key}.new`, key);
-  const encrypted = (await toldOf(root)).find(({ code }) => code === "key-encrypted");
+  const encrypted = (await checkFindings(root)).find(({ code }) => code === "key-encrypted");
   const command = encrypted?.next[0]?.replace(/^.*?: /, "") ?? "";
   // Without a terminal openssl reads the password from standard input.
   execFileSync("setsid", ["-w", "sh", "-c", command], { input: "secret\n", stdio: "pipe" });
   expect(createPrivateKey(readFileSync(key)).equals(createPrivateKey(before))).toBe(true);
   expect(statSync(key).mode & 0o777).toBe(0o600);
-  expect((await toldOf(root)).filter(({ severity }) => severity !== "info")).toEqual([]);
+  expect((await checkFindings(root)).filter(({ severity }) => severity !== "info")).toEqual([]);
 });
 
 /** Returns a label such as `error locked: ps` for each command that a test passes to `typeAdvice`. */
@@ -124,7 +124,7 @@ it(
     const typed = new Set(typedByName());
     const advised = new Set(sampleAdvice());
     // The tests above follow these lines.
-    const meet = (root: string, told: readonly Told[]): void => {
+    const meet = (root: string, told: readonly ReportedFinding[]): void => {
       for (const { code, next } of told) {
         const named = (command: string): string => `finding ${code}: ${headOf(command)}`;
         for (const command of next.flatMap(advisedIn)) advised.add(named(command));
@@ -142,7 +142,7 @@ it(
       const root = await make();
       meet(
         root,
-        (await toldOf(root)).filter(({ code }) => code === remark),
+        (await checkFindings(root)).filter(({ code }) => code === remark),
       );
     }
     const listed = Object.values(untypedAdvice).flat();

@@ -11,7 +11,7 @@ import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { openStateDirectory } from "../../src/drivers/shared/files/state-directory.ts";
 import { type CliResult, runCli, spawnCli } from "../support/cli.ts";
 import { fixture } from "../support/fixtures.ts";
-import { asDialled, clusterSession, farPlace } from "../support/sessions.ts";
+import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
 
 const names = ["m1", "m2", "m3"] as const;
 
@@ -113,7 +113,7 @@ describe("a cluster run that was interrupted midway", () => {
 
   it("is detected from data that was read while the connection to a node was open", async () => {
     const places = names.map((name) =>
-      farPlace(name, scene.roots[name] ?? "", (place) => {
+      fakeRemotePlace(name, scene.roots[name] ?? "", (place) => {
         let isOpen = true;
         const whenOpen = <T>(answer: Promise<T>): Promise<T> => {
           if (!isOpen) throw new TypeError("asked when closed");

@@ -10,21 +10,21 @@ import { runCli } from "../support/cli.ts";
 import {
   check,
   checkedOverSsh,
-  cutOffCluster,
-  cutOffOwn,
+  interruptClusterRun,
+  interruptNodeRun,
   names,
   type Scene,
   setUp,
   stateOf,
   verified,
-} from "../support/runs-of-nodes.ts";
+} from "../support/interrupted-runs.ts";
 
 describe("an interrupted single-node run", () => {
   let scene: Scene;
   let run: string;
   beforeAll(async () => {
     scene = setUp();
-    run = await cutOffOwn(scene, "m2");
+    run = await interruptNodeRun(scene, "m2");
   }, 900_000);
 
   it("is reported by check and verify with commands for its node, not for the cluster", async () => {
@@ -155,7 +155,7 @@ describe("a corrupt journal", () => {
   let run: string;
   beforeAll(async () => {
     scene = setUp();
-    run = await cutOffCluster(scene);
+    run = await interruptClusterRun(scene);
   }, 900_000);
 
   const journalOf = (state: string): string => join(state, "runs", run, "journal.jsonl");
@@ -227,7 +227,7 @@ describe("a corrupt journal", () => {
 
   it("of a single-node run is reported for the cluster and for the node alone", async () => {
     const other = setUp();
-    const own = await cutOffOwn(other, "m1");
+    const own = await interruptNodeRun(other, "m1");
     const path = join(stateOf(other.roots.m1), "runs", own, "journal.jsonl");
     damage(path);
     const expected = { code: "journal-unreadable", severity: "critical", node: "m1", params: { run: own } };

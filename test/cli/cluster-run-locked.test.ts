@@ -9,20 +9,20 @@ import { runCli } from "../support/cli.ts";
 import {
   check,
   checkedOverSsh,
-  cutOffCluster,
-  cutOffOwn,
+  interruptClusterRun,
+  interruptNodeRun,
   type Scene,
   setUp,
   stateOf,
   verified,
-} from "../support/runs-of-nodes.ts";
+} from "../support/interrupted-runs.ts";
 
 describe("a run whose lock is held", () => {
   let scene: Scene;
   let run: string;
   beforeAll(async () => {
     scene = setUp();
-    run = await cutOffCluster(scene);
+    run = await interruptClusterRun(scene);
   }, 900_000);
 
   /** Claims the lock as a colleague's process would. */
@@ -112,7 +112,7 @@ describe("a run whose lock is held", () => {
 
   it("on a single node is also reported as running, with and without -f", async () => {
     const other = setUp();
-    const own = await cutOffOwn(other, "m2");
+    const own = await interruptNodeRun(other, "m2");
     hold(other.roots.m2, ann(), Date.now());
     const expected = { code: "run-locked", node: "m2", params: { run: own, holder: "ann", life: "alive" } };
     expect((await check("-f", other.file)).findings).toMatchObject([expected]);

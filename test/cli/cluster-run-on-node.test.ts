@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
 import { runCli } from "../support/cli.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { check, cutOffCluster, type Scene, setUp } from "../support/runs-of-nodes.ts";
+import { check, interruptClusterRun, type Scene, setUp } from "../support/interrupted-runs.ts";
 
 describe("an interrupted cluster run, seen from one of its nodes", () => {
   let scene: Scene;
@@ -12,7 +12,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
   let root: string;
   beforeAll(async () => {
     scene = setUp();
-    run = await cutOffCluster(scene);
+    run = await interruptClusterRun(scene);
     root = scene.roots.m1;
   }, 900_000);
 

@@ -13,8 +13,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { judgeStored, readStored } from "../../src/app/check/check-places.ts";
-import { factsOf } from "../../src/app/read/read-places.ts";
+import { evaluateStored, readStored } from "../../src/app/check/check-places.ts";
+import { mergePlaceFacts } from "../../src/app/read/read-places.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { readClusterFile } from "../../src/app/session/cluster-files.ts";
 import { closeSession, openCluster, type Session } from "../../src/app/session/session.ts";
@@ -24,8 +24,8 @@ import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
 import { runCli } from "../support/cli.ts";
 import { copyTree, fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
-import { setUp } from "../support/runs-of-nodes.ts";
-import { asDialled, clusterSession, farPlace } from "../support/sessions.ts";
+import { setUp } from "../support/interrupted-runs.ts";
+import { asDialled, clusterSession, fakeRemotePlace } from "../support/sessions.ts";
 import { layTkestackOver } from "../support/tkestack.ts";
 import { snapshotTree } from "../support/tree.ts";
 
@@ -452,7 +452,7 @@ describe("remote nodes", () => {
       root: join(unpackFixtures(), "kubeadm-ha-expired", name),
     }));
     const places = roots.map(({ name, root }) =>
-      farPlace(name, root, (place) => ({
+      fakeRemotePlace(name, root, (place) => ({
         openStore: (as) => {
           if (name !== "m3") return place.openStore(as);
           throw new AppError("endpoint-unreachable", { endpoint: "m3", reason: "timeout", detail: "" });
@@ -462,9 +462,9 @@ describe("remote nodes", () => {
     );
     const session = { ...clusterSession(roots), places };
     const read = await readStored(session, now);
-    const result = await judgeStored(session, read, { at: now, withinMs: 0 });
+    const result = await evaluateStored(session, read, { at: now, withinMs: 0 });
     expect(closed.toSorted()).toEqual(["m1", "m2", "m3"]);
-    expect(factsOf(session, read)?.inventory.nodes.map(({ node }) => node)).toEqual(["m1", "m2"]);
+    expect(mergePlaceFacts(session, read)?.inventory.nodes.map(({ node }) => node)).toEqual(["m1", "m2"]);
     expect(result.findings.filter(({ code }) => code === "node-unreachable")).toMatchObject([
       { node: "m3", params: { where: "ops@m3", error: { code: "endpoint-unreachable" } } },
     ]);
@@ -474,7 +474,7 @@ describe("remote nodes", () => {
   it("leave no key bytes behind once their facts are built", async () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const handed: Uint8Array[] = [];
-    const place = farPlace("m1", root, (near) => ({
+    const place = fakeRemotePlace("m1", root, (near) => ({
       openStore: (as) => {
         const store = near.openStore(as);
         return {
@@ -488,7 +488,7 @@ describe("remote nodes", () => {
       },
     }));
     const session = { ...clusterSession([{ name: "m1", root }]), places: [place] };
-    const facts = factsOf(session, await readStored(session, now));
+    const facts = mergePlaceFacts(session, await readStored(session, now));
     expect(facts?.slots.get("m1/apiserver")?.key.state).toBe("present");
     expect(handed.length).toBeGreaterThan(20);
     expect(handed.every((bytes) => bytes.every((byte) => byte === 0))).toBe(true);
@@ -509,7 +509,7 @@ describe("facts of several nodes", () => {
   it("are merged only when they belong together", async () => {
     const read = async (name: string, at = now) => {
       const session = clusterSession([{ name, root: join(unpackFixtures(), "kubeadm-ha-expired", name) }]);
-      const facts = factsOf(session, await readStored(session, at));
+      const facts = mergePlaceFacts(session, await readStored(session, at));
       if (facts === null) throw new TypeError("nothing was read");
       return facts;
     };
@@ -560,7 +560,7 @@ describe("two hundred nodes", () => {
     const session = await open();
     const before = process.memoryUsage.rss();
     const places = await readStored(session, now);
-    const facts = factsOf(session, places);
+    const facts = mergePlaceFacts(session, places);
     const grownBytes = process.memoryUsage.rss() - before;
     expect(places.unread).toEqual([]);
     expect(facts?.inventory.nodes).toHaveLength(200);

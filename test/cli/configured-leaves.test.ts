@@ -9,7 +9,7 @@ import { buildPlan } from "../../src/core/plan/build.ts";
 import { bounceSteps } from "../../src/core/plan/steps.ts";
 import { certificatePem, keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { authorityIn, certificateIn, controlPlane, linesOf } from "../support/control-plane.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import {
@@ -55,7 +55,7 @@ async function expectRenewal(root: string, file: string, consumer: string): Prom
   expect(out).toContain("certificate-expired");
   expect(out).not.toContain("hunter2");
   expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${file}`]: "renew" });
-  const { facts, live } = await seen(root);
+  const { facts, live } = await fakeLiveScan(root);
   const options = { toolVersion: "1", root: "/", live: { facts: live, takesSnapshot: false } };
   expect(bounceSteps(buildPlan(facts, renewRequest, options)).map((step) => step.consumer)).toEqual([
     consumer,

@@ -1,6 +1,6 @@
 // `copies` finds a certificate, its key and other certificates for that key, wherever they are stored.
 import { describe, expect, it } from "vitest";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { inspect } from "../../src/core/policy/inspect.ts";
 import { pemValues } from "../../src/drivers/shared/kubernetes/pem-values.ts";
 import { runCli } from "../support/cli.ts";
@@ -49,6 +49,6 @@ describe("copies", () => {
       ["validatingwebhookconfigurations/shop/gate/webhooks.0.clientConfig.caBundle", false],
     ]);
     expect(unread.map(({ kind }) => kind)).toEqual(["apiservices"]);
-    expect(objectOf(inspect(values[0]!.bytes))["form"]).toBe("pem");
+    expect(objectOrEmpty(inspect(values[0]!.bytes))["form"]).toBe("pem");
   });
 });

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ownName } from "../../src/cli/called-name.ts";
+import { detectProgramName } from "../../src/cli/called-name.ts";
 import { runCli, builtCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -104,11 +104,13 @@ describe("the tool's own name", () => {
   it("is its path if it is not on PATH", () => {
     const folder = freshFolder();
     const called = "./tools/perennial-0.1.0/bin/perennial";
-    expect(ownName({ PERENNIAL_CALLED: called, PATH: folder })).toBe(called);
+    expect(detectProgramName({ PERENNIAL_CALLED: called, PATH: folder })).toBe(called);
     writeFileSync(join(folder, "perennial"), "");
-    expect(ownName({ PERENNIAL_CALLED: called, PATH: folder })).toBeNull();
-    expect(ownName({ PERENNIAL_CALLED: "/usr/bin/kubectl-perennial", PATH: "" })).toBe("kubectl perennial");
-    expect(ownName({})).toBeNull();
+    expect(detectProgramName({ PERENNIAL_CALLED: called, PATH: folder })).toBeNull();
+    expect(detectProgramName({ PERENNIAL_CALLED: "/usr/bin/kubectl-perennial", PATH: "" })).toBe(
+      "kubectl perennial",
+    );
+    expect(detectProgramName({})).toBeNull();
   });
 
   it("is used in advised commands, and does not alter the operator's own text", async () => {

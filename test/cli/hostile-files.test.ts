@@ -17,7 +17,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { builtCli } from "../support/cli.ts";
-import { leftOverTemporaries } from "../../src/app/read/left-over.ts";
+import { leftOverTemporaries } from "../../src/app/read/leftover-files.ts";
 import { checked as resultOf, nodeAt } from "../support/control-plane.ts";
 import { fixture } from "../support/fixtures.ts";
 import {

@@ -5,15 +5,18 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { gather } from "../../src/app/read/gather.ts";
-import { placeHere } from "../../src/app/session/place.ts";
+import { openLocalPlace } from "../../src/app/session/place.ts";
 import type { RunningCommand } from "../../src/core/model/processes.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { bounceSteps } from "../../src/core/plan/steps.ts";
-import { localHost } from "../../src/drivers/exec/local-host.ts";
-import { runningCommands, runningCommandsOn } from "../../src/drivers/process/running-commands.ts";
+import { openLocalHost } from "../../src/drivers/exec/local-host.ts";
+import {
+  listRunningCommands,
+  listRunningCommandsOnHost,
+} from "../../src/drivers/process/running-commands.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { authorityIn, controlPlane, linesOf } from "../support/control-plane.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { runCli } from "../support/cli.ts";
@@ -54,7 +57,7 @@ function service(command: string): Files {
 async function expectRenewal(files: Files, file: string, restarted: readonly string[]): Promise<void> {
   const root = await nodeWith(files);
   expect(changesOf(await planBy("--root", root))).toEqual({ [`m1/${file}`]: "renew" });
-  const { facts, live } = await seen(root);
+  const { facts, live } = await fakeLiveScan(root);
   const plan = buildPlan(facts, renewRequest, { ...options, live: { facts: live, takesSnapshot: false } });
   expect(bounceSteps(plan).map(({ consumer }) => consumer)).toEqual(restarted);
   expect(plan.notices.filter(({ code }) => /^(?:restart-needed|readers-unknown)$/.test(code))).toEqual([]);
@@ -128,7 +131,7 @@ describe("a certificate on a running process's command line", () => {
       unit: "ssh.service",
       ...process,
     };
-    const place = placeHere({ root, node: null, environment: {}, allowLinksTo: [], live: null });
+    const place = openLocalPlace({ root, node: null, environment: {}, allowLinksTo: [], live: null });
     const { facts } = await gather(
       { ...place, running: () => Promise.resolve([one]) },
       { id: null, params: {} },
@@ -165,13 +168,13 @@ describe("a certificate on a running process's command line", () => {
   it("is listed from /proc, locally and through a shell", async () => {
     const words = ["-c", "read line", "-cert", "/opt/app/c.crt"];
     const child = spawn("sh", words);
-    const host = localHost({ name: "m1" });
+    const host = openLocalHost({ name: "m1" });
     onTestFinished(async () => {
       child.kill();
       await host.close();
     });
     await once(child, "spawn");
-    for (const listed of [runningCommands("/proc"), await runningCommandsOn(host)])
+    for (const listed of [listRunningCommands("/proc"), await listRunningCommandsOnHost(host)])
       expect(listed.filter(({ pid }) => pid === child.pid)).toMatchObject([
         { words: ["sh", ...words], uid: process.getuid?.() },
       ]);

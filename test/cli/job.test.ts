@@ -4,7 +4,7 @@ import type { RequestListener } from "node:http";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse, parseAllDocuments } from "yaml";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { clusterFolder } from "../../src/daemon/folder.ts";
 import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
@@ -45,11 +45,11 @@ describe("perennial job", () => {
   it("prints manifests whose Job renews this mesh non-interactively", async () => {
     const { code, out, err } = await job("--image", "images.example/perennial:1", "--within", "60d");
     expect({ code, err }).toEqual({ code: 0, err: "" });
-    const objects = parseAllDocuments(out).map((document) => objectOf(document.toJS()));
+    const objects = parseAllDocuments(out).map((document) => objectOrEmpty(document.toJS()));
     expect(objects.map(({ kind }) => kind)).toEqual(
       "ServiceAccount Role RoleBinding Secret Secret Secret Secret CronJob Job".split(" "),
     );
-    const pod = objectOf(objectOf(objectOf(objects.at(-1)?.["spec"])["template"])["spec"]);
+    const pod = objectOrEmpty(objectOrEmpty(objectOrEmpty(objects.at(-1)?.["spec"])["template"])["spec"]);
     expect(pod["containers"]).toMatchObject([
       {
         image: "images.example/perennial:1",
@@ -96,7 +96,7 @@ describe("perennial job", () => {
     expect([...resources, "kustomization.yaml"].toSorted()).toEqual(readdirSync(folder).toSorted());
     const kinds = resources.flatMap((name) =>
       parseAllDocuments(readFileSync(join(folder, name), "utf8")).map(
-        (document) => objectOf(document.toJS())["kind"],
+        (document) => objectOrEmpty(document.toJS())["kind"],
       ),
     );
     expect(kinds).toHaveLength(9);

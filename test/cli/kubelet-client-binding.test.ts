@@ -2,7 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { objectOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { commonName, organizations, parseName } from "../../src/core/pki/names.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { startApiServer } from "../support/api-server.ts";
@@ -38,7 +38,7 @@ it(
       const subject = parseName(certificateIn(pki(root, "apiserver-kubelet-client.crt")).subjectDer);
       const spec = { user: commonName(subject), groups: organizations(subject), resourceAttributes };
       const review = await kube.create("/apis/authorization.k8s.io/v1/subjectaccessreviews", { spec });
-      return objectOf(review["status"])["allowed"];
+      return objectOrEmpty(review["status"])["allowed"];
     }
     const kubeletApi = { verb: "get", resource: "nodes", subresource: "proxy" };
 

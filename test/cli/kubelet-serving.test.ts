@@ -21,7 +21,7 @@ import {
   linesOf,
   pki,
 } from "../support/control-plane.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { diagnosed } from "../support/diagnosis.ts";
 import { on } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -153,7 +153,7 @@ describe("an expired self-signed serving certificate", () => {
   it("does not move the restart of a working kubelet before the control plane's", async () => {
     const root = await controlPlane({ kubelet: "embedded" });
     await addSelfSignedKubelet(root);
-    const { facts, live } = await seen(root, issuedAt + 340 * day);
+    const { facts, live } = await fakeLiveScan(root, issuedAt + 340 * day);
     const request = { ...renewRequest, names: ["kubelet-server", "scheduler.conf"] };
     const plan = buildPlan(facts, request, {
       toolVersion: "1",

@@ -1,7 +1,7 @@
 // The closing lines and the exit code when certificates were skipped.
 import { describe, expect, it } from "vitest";
 import type { Decision, KeepReason } from "../../src/core/model/decision.ts";
-import { tellLeftOut } from "../../src/cli/left-out.ts";
+import { reportLeftOut } from "../../src/cli/left-out.ts";
 import { renewRequest } from "../support/renew-request.ts";
 
 const options = { root: "/tmp/n", set: [], output: "table" };
@@ -27,7 +27,7 @@ function told(
     },
   } as const;
   const plan = { decisions, notices: [], request: { ...renewRequest, names: [], authorities } };
-  return { code: tellLeftOut(plan, 0, { options, io, isPlanSaved: false }), err };
+  return { code: reportLeftOut(plan, 0, { options, io, isPlanSaved: false }), err };
 }
 
 const closedKey: KeepReason = { code: "not-usable", reason: "its key /p/a.key cannot be read: EACCES" };

@@ -1,9 +1,9 @@
 // Progress output on a terminal, in a pipe and as JSON, and the response to Ctrl-C.
 import { describe, expect, it, vi } from "vitest";
 import type { Io } from "../../src/cli/io.ts";
-import { whileReading } from "../../src/cli/live-line.ts";
+import { whileReading } from "../../src/cli/status-line.ts";
 import type { RunEvent } from "../../src/core/model/event.ts";
-import { afterEvent, liveLine, noPhase } from "../../src/report/live-line.ts";
+import { reduceStatusLine, formatStatusLine, noPhase } from "../../src/report/status-line.ts";
 import { cliMessages } from "../../src/report/cli-messages.ts";
 import { displayWidth } from "../../src/core/model/display-width.ts";
 import { runCli } from "../support/cli.ts";
@@ -17,7 +17,7 @@ const restart: readonly RunEvent[] = [
 ];
 
 function stateAfter(events: readonly RunEvent[]) {
-  return events.reduce(afterEvent, noPhase);
+  return events.reduce(reduceStatusLine, noPhase);
 }
 
 /** Returns the text that remains visible after all redrawn lines are erased. */
@@ -31,14 +31,14 @@ function seen(out: string): string {
 describe("the progress line", () => {
   it("shows the phase, the step, the elapsed seconds and what it is waiting for", () => {
     const elapsedMs = 12_900;
-    expect(liveLine(stateAfter(restart), { lang: "en", width: 80, elapsedMs })).toBe(
+    expect(formatStatusLine(stateAfter(restart), { lang: "en", width: 80, elapsedMs })).toBe(
       "[restart] step 1 of 3, 12 s, waiting for kube-apiserver",
     );
-    expect(liveLine(stateAfter(restart), { lang: "zh", width: 80, elapsedMs })).toBe(
+    expect(formatStatusLine(stateAfter(restart), { lang: "zh", width: 80, elapsedMs })).toBe(
       "[restart] 第 1/3 步，12 秒，等待 kube-apiserver",
     );
     const well: RunEvent = { type: "process", consumer: "kube-apiserver", state: "well" };
-    expect(liveLine(stateAfter([...restart, well]), { lang: "en", width: 80, elapsedMs })).toBe(
+    expect(formatStatusLine(stateAfter([...restart, well]), { lang: "en", width: 80, elapsedMs })).toBe(
       "[restart] step 1 of 3, 12 s",
     );
   });
@@ -73,7 +73,7 @@ describe("the progress line", () => {
 
   it.each(["en", "zh"] as const)("never fills the last column of a terminal: %s", (lang) => {
     for (let width = 1; width < 70; width++) {
-      const line = liveLine(stateAfter(restart), { lang, width, elapsedMs: 0 });
+      const line = formatStatusLine(stateAfter(restart), { lang, width, elapsedMs: 0 });
       expect(displayWidth(line)).toBeLessThan(width);
     }
   });

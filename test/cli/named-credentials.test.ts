@@ -10,7 +10,7 @@ import { makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, linesOf } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import {
@@ -60,7 +60,7 @@ function putUnit(root: string, settings: string): void {
 }
 
 async function restartsOn(root: string): Promise<readonly string[]> {
-  const { facts, live } = await seen(root);
+  const { facts, live } = await fakeLiveScan(root);
   const options = { toolVersion: "1", root: "/", live: { facts: live, takesSnapshot: false } };
   return bounceSteps(buildPlan(facts, renewRequest, options)).map(({ consumer }) => consumer);
 }
@@ -164,7 +164,7 @@ describe("a second scheduler", () => {
     const root = await nodeWithCredentials();
     putPod(root, command);
     expect((await on(root, "check", "-o", "json")).out).not.toContain("manifest-copied");
-    expect((await seen(root)).live.inventory.processes).toEqual(
+    expect((await fakeLiveScan(root)).live.inventory.processes).toEqual(
       expect.arrayContaining([
         expect.objectContaining({ consumer: "kube-scheduler", pod: "kube-scheduler-m1" }),
         expect.objectContaining({ consumer: "watch", pod: "watch-m1", isOther: true }),
@@ -176,7 +176,7 @@ describe("a second scheduler", () => {
     const root = await nodeWithCredentials();
     putPod(root, command);
     rmSync(join(root, manifests, "kube-scheduler.yaml"));
-    const consumers = (await seen(root)).live.inventory.processes.map(({ consumer }) => consumer);
+    const consumers = (await fakeLiveScan(root)).live.inventory.processes.map(({ consumer }) => consumer);
     expect(consumers).toContain("watch");
     expect(consumers).not.toContain("kube-scheduler");
   });

@@ -3,7 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ownedState } from "../../src/app/verify/owned-state.ts";
+import { probeReadOnlyNode } from "../../src/app/verify/read-only-node.ts";
 import { nodeProofs } from "../../src/core/policy/verify/proofs.ts";
 import { verify } from "../../src/core/policy/verify/verify.ts";
 import { ownedProfiles } from "../../src/core/profile/builtin-owned.ts";
@@ -103,14 +103,14 @@ describe("the certificate that such a node serves", () => {
         Promise.resolve(port === 6443 ? served : { state: "unreachable", reason: "ECONNREFUSED" }),
     };
     const facts = await factsOf(root);
-    const state = await ownedState(facts, "node", atOurs);
+    const state = await probeReadOnlyNode(facts, "node", atOurs);
     expect(nodeProofs(facts, state).slice(0, 2)).toMatchObject([
       { subject: "kube-apiserver", outcome: "proved" },
       { subject: "kube-apiserver 127.0.0.1:6443", outcome: "proved", evidence: { isStored: true } },
     ]);
     expect(verify(facts, state)).toEqual([]);
     const later = await factsOf(root, issuedAt + 366 * day);
-    const found = verify(later, await ownedState(later, "node", atOurs));
+    const found = verify(later, await probeReadOnlyNode(later, "node", atOurs));
     const [told] = renderFindingGroups(found, { at: later.at, nodes: ["node"], root: "/" }, "en");
     expect(told?.next[0]).toContain("systemctl restart k3s");
   });

@@ -1,15 +1,15 @@
 // Reading a password from a line of a file, as editors save it.
 import { describe, expect, it } from "vitest";
-import { passwordIn } from "../../src/cli/secret-input.ts";
+import { decodePassword } from "../../src/cli/secret-input.ts";
 
 describe("a password in a file", () => {
   it("is read as typed, without the markers that the editor adds", () => {
-    expect(passwordIn(Buffer.from("\uFEFF 密码 p\r"))).toBe(" 密码 p");
+    expect(decodePassword(Buffer.from("\uFEFF 密码 p\r"))).toBe(" 密码 p");
   });
 
   it("is refused as UTF-16, and not echoed", () => {
     const line = Buffer.from("\uFEFFsecret\r", "utf16le");
-    expect(() => passwordIn(line)).toThrow(
+    expect(() => decodePassword(line)).toThrow(
       expect.objectContaining({ params: { path: "-", reason: "it is UTF-16: save it as UTF-8" } }),
     );
   });

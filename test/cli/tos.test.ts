@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import { subjectAltNames } from "../../src/core/pki/extensions.ts";
-import { readPublicHalf } from "../../src/core/pki/public-half.ts";
+import { derivePublicKey } from "../../src/core/pki/derive-public-key.ts";
 import { isSignedBy, keyMatches } from "../../src/core/pki/verify.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
 import { runCli } from "../support/cli.ts";
@@ -172,7 +172,7 @@ describe("Transwarp TOS", () => {
     expect(ca!.subjectDer).toEqual(oldCa!.subjectDer);
     expect(keyMatches(ca!, oldCa!.spkiDer)).toBe(true);
     expect(isSignedBy(leaf!, ca!)).toBe(true);
-    expect(keyMatches(leaf!, readPublicHalf(read("tos1", join(own, "etcd-key.pem"))).spkiDer)).toBe(true);
+    expect(keyMatches(leaf!, derivePublicKey(read("tos1", join(own, "etcd-key.pem"))).spkiDer)).toBe(true);
     expect(keyMatches(leaf!, oldLeaf!.spkiDer)).toBe(false);
     const sans = (each: typeof leaf) => new Set(subjectAltNames(each!).map(({ value }) => value));
     expect(sans(leaf)).toEqual(sans(oldLeaf));

@@ -3,7 +3,7 @@ import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } fr
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan } from "../../src/core/model/plan.ts";
-import { workersOf } from "../../src/core/plan/arrange.ts";
+import { findWorkerNodes } from "../../src/core/plan/arrange.ts";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { bounceSteps } from "../../src/core/plan/steps.ts";
 import { isSignedBy } from "../../src/core/pki/verify.ts";
@@ -19,7 +19,7 @@ import {
   pki,
   today,
 } from "../support/control-plane.ts";
-import { type Seen, seen, withProcess } from "../support/live-facts.ts";
+import { type FakeLiveScan, fakeLiveScan, withProcess } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -38,7 +38,7 @@ import {
   workerOf,
 } from "../support/unlisted-leaves.ts";
 
-function livePlan({ facts, live }: Seen): Plan {
+function livePlan({ facts, live }: FakeLiveScan): Plan {
   return buildPlan(facts, renewRequest, {
     toolVersion: "1",
     root: "/",
@@ -82,7 +82,7 @@ describe("the expired kubeconfig of a konnectivity server", () => {
   it("has its pod restarted, unless that does not run", async () => {
     const root = await controlPlane();
     await addKonnectivity(root);
-    const running = await seen(root);
+    const running = await fakeLiveScan(root);
     expect(bounceSteps(livePlan(running))).toMatchObject([
       {
         consumer: "konnectivity-server",
@@ -102,7 +102,7 @@ describe("the expired kubeconfig of a konnectivity server", () => {
   it("leaves the restart of a pod outside kube-system to the operator", async () => {
     const root = await controlPlane();
     await addKonnectivity(root, "default");
-    expect(livePlan(await seen(root)).notices).toContainEqual({
+    expect(livePlan(await fakeLiveScan(root)).notices).toContainEqual({
       code: "restart-needed",
       consumers: ["konnectivity-server"],
     });
@@ -125,7 +125,7 @@ describe("a certificate that a process names", () => {
     const root = await controlPlane();
     putPair(root, pair, await expiredClient(authorityIn(root, "etcd/ca")));
     put(root, "etc/systemd/system/flanneld.service", unit(...pair));
-    expect(bounceSteps(livePlan(await seen(root)))).toMatchObject([{ unit: "flanneld.service" }]);
+    expect(bounceSteps(livePlan(await fakeLiveScan(root)))).toMatchObject([{ unit: "flanneld.service" }]);
     expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0 });
     expect(isSignedBy(certificateIn(join(root, pair[0])), certificateIn(pki(root, "etcd/ca.crt")))).toBe(
       true,
@@ -163,7 +163,7 @@ describe("a certificate that a process names", () => {
     const trusted = (): unknown =>
       /certificate-authority-data: .*/.exec(readFileSync(join(root, path), "utf8"))?.[0];
     const before = trusted();
-    expect(bounceSteps(livePlan(await seen(root)))).toMatchObject([
+    expect(bounceSteps(livePlan(await fakeLiveScan(root)))).toMatchObject([
       { consumer: "kube-apiserver", when: "always" },
     ]);
     expect(await on(root, "renew", "--yes")).toMatchObject({ code: 0 });
@@ -229,7 +229,9 @@ describe("KubeKey's etcd after its ten-year certificates have expired", () => {
     const admin = certificateIn(join(root, ssl, "admin-m1.pem"));
     expect(admin.notAfter).toBeGreaterThan(today + 3600 * day);
     expect(isSignedBy(admin, certificateIn(join(root, ssl, "ca.pem")))).toBe(true);
-    const etcd = (await seen(root)).live.inventory.processes.find(({ consumer }) => consumer === "etcd");
+    const etcd = (await fakeLiveScan(root)).live.inventory.processes.find(
+      ({ consumer }) => consumer === "etcd",
+    );
     expect(etcd?.reads).not.toContain("m1/etc/ssl/etcd/ssl/admin-m1.pem");
   });
 });
@@ -310,7 +312,7 @@ describe("a worker whose Cilium reads hard links of an expired etcd client certi
       mounts: [{ source: "/etc/cilium/certs" }],
     };
     put(worker, "run/containerd/io.containerd.runtime.v2.task/k8s.io/1f/config.json", JSON.stringify(spec));
-    const { live } = await seen(worker);
+    const { live } = await fakeLiveScan(worker);
     expect(live.inventory.processes).toMatchObject([
       { consumer: "kubelet" },
       { consumer: "cilium-agent", isFromApi: true, reads: [`w1/${cilium[0]}`] },
@@ -323,7 +325,7 @@ describe("a worker whose Cilium reads hard links of an expired etcd client certi
       unreachable: [],
       skipsUnreachable: false,
     };
-    expect(workersOf(part, ["w1"])).toEqual(["w1"]);
+    expect(findWorkerNodes(part, ["w1"])).toEqual(["w1"]);
   });
 });
 

@@ -11,7 +11,13 @@ import { certificatePem, keyPem, makeAuthority } from "../../src/lab/lab-issuer.
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
 import { freshFolder } from "../support/fixtures.ts";
-import { rewritten, runningSince, type Seen, seen, startedAt } from "../support/live-facts.ts";
+import {
+  rewritten,
+  runningSince,
+  type FakeLiveScan,
+  fakeLiveScan,
+  startedAt,
+} from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -175,7 +181,7 @@ describe("an expired certificate without a known consumer", () => {
 
   it("is not invented by a directory that is a symbolic link", async () => {
     const { master } = await setUp();
-    const slots = async () => [...(await seen(master)).facts.slots.keys()];
+    const slots = async () => [...(await fakeLiveScan(master)).facts.slots.keys()];
     const before = await slots();
     renameSync(join(master, "etc/kubernetes/pki"), join(master, "etc/kubernetes/ssl"));
     symlinkSync("ssl", join(master, "etc/kubernetes/pki"));
@@ -189,7 +195,7 @@ describe("a pod from the API that names a kubeconfig in a hostPath mount", () =>
     put(master, "opt/agent/kubeconfig", kubeconfig);
     addAgentContainer(master, { namespace, pod: "agent-10" });
     for (const source of others) addAgentContainer(master, { namespace, pod: "other", source });
-    const { facts, live } = await seen(master);
+    const { facts, live } = await fakeLiveScan(master);
     const frame = { toolVersion: "1", root: "/", live: { facts: live, takesSnapshot: false } };
     return { master, plan: buildPlan(facts, renewRequest, frame) };
   }
@@ -214,8 +220,8 @@ describe("a pod from the API that names a kubeconfig in a hostPath mount", () =>
   it("is left to the operator if it may not come back, and verify reports it until it is restarted", async () => {
     const { master } = await planWith("monitoring");
     const consumer = "monitoring/agent-10/agent";
-    const observe = async (at: number): Promise<Seen> => {
-      const { facts, live } = await seen(master);
+    const observe = async (at: number): Promise<FakeLiveScan> => {
+      const { facts, live } = await fakeLiveScan(master);
       const process = { ...runningSince(consumer, at), startability: { state: "manual" } } as const;
       return { facts, live: { ...live, processes: new Map(live.processes).set(consumer, process) } };
     };

@@ -2,11 +2,11 @@
 import { expect, it } from "vitest";
 import type { Io } from "../../src/cli/io.ts";
 import { reportRun } from "../../src/cli/run-output.ts";
-import type { ServedDemand } from "../../src/core/model/live-step.ts";
+import type { ServedExpectation } from "../../src/core/model/live-step.ts";
 import type { RunResult } from "../../src/engine/run-result.ts";
 import { samplePlan } from "../report/plan-samples.ts";
 
-function report(demands: readonly ServedDemand[]): string {
+function report(demands: readonly ServedExpectation[]): string {
   const step = {
     kind: "prove-live",
     id: "m1/prove-live",

@@ -15,7 +15,7 @@ import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
 import { keyPem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
 import { authorityIn, certificateIn, controlPlane, day, pki, today } from "../support/control-plane.ts";
-import { seen, withProcess } from "../support/live-facts.ts";
+import { fakeLiveScan, withProcess } from "../support/live-facts.ts";
 import { on } from "../support/operator.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { snapshotTree } from "../support/tree.ts";
@@ -100,7 +100,7 @@ describe.each(Object.entries(layouts))("a worker's expired etcd client, named by
 
   it("has its unit restarted", async () => {
     const { master, worker } = await setUp(layout);
-    const nodes = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+    const nodes = [await fakeLiveScan(master, today, "m1"), await fakeLiveScan(worker, today, "w1")];
     const many = {
       live: nodes.map(({ live }) => live),
       takesSnapshot: false,
@@ -130,7 +130,7 @@ describe("a worker's expired etcd client that cannot be renewed as usual", () =>
 
   async function readNodes() {
     const { master, worker } = await setUp(flannel);
-    const [m1, w1] = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+    const [m1, w1] = [await fakeLiveScan(master, today, "m1"), await fakeLiveScan(worker, today, "w1")];
     return { worker, w1, facts: mergeFacts("prod", [m1.facts, w1.facts]) };
   }
 

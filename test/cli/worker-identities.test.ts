@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { buildPlan } from "../../src/core/plan/build.ts";
 import { allSteps } from "../../src/core/plan/steps.ts";
 import { mergeFacts } from "../../src/core/policy/merge-facts.ts";
-import { seen } from "../support/live-facts.ts";
+import { fakeLiveScan } from "../support/live-facts.ts";
 import { renewRequest } from "../support/renew-request.ts";
 import { certificatePem, type LabPair, makeAuthority } from "../../src/lab/lab-issuer.ts";
 import { runCli } from "../support/cli.ts";
@@ -125,7 +125,7 @@ describe("a worker", () => {
     const waitsFor = async (identity: typeof kubelet): Promise<readonly string[]> => {
       const { master, worker } = await setUp();
       put(worker, kubeletConf, kubeconfigFor(master, await expiredClient(await foreignCa(), identity)));
-      const [m1, w1] = [await seen(master, today, "m1"), await seen(worker, today, "w1")];
+      const [m1, w1] = [await fakeLiveScan(master, today, "m1"), await fakeLiveScan(worker, today, "w1")];
       const stopped = new Map(
         [...w1.live.processes].map(([id, one]) => [id, { ...one, state: "absent" as const }]),
       );

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import { objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { type RealApiServer, startApiServer } from "../support/api-server.ts";
@@ -15,7 +15,7 @@ import { unpackRelease } from "./unpack-released.ts";
 /** Returns the data of the mesh's own Secrets and ConfigMaps by name. */
 function dataIn({ secrets, configmaps }: MeshObjects) {
   const own = [...secrets, ...configmaps].filter((object) => !nameOf(object).startsWith("perennial-"));
-  return Object.fromEntries(own.map((object) => [nameOf(object), objectOf(object["data"])]));
+  return Object.fromEntries(own.map((object) => [nameOf(object), objectOrEmpty(object["data"])]));
 }
 
 describe("a hosted-mesh run of 4b34227", needs("api-server"), () => {
@@ -58,7 +58,7 @@ describe("a hosted-mesh run of 4b34227", needs("api-server"), () => {
     const mesh = await dumpMesh(client);
     const data = dataIn(mesh);
     const decode = (secret: string, key: string): Buffer =>
-      Buffer.from(textOf(data[secret]?.[key]), "base64");
+      Buffer.from(stringOrEmpty(data[secret]?.[key]), "base64");
     for (const pem of [decode("demo-kube-certs", "apiserver.crt"), decode("demo-etcd-certs", "server.crt")])
       expect(Date.parse(new X509Certificate(pem).validTo)).toBeGreaterThan(Date.now());
     const kubeconfig = decode("demo-apiserver-admin-kubeconfig", "config").toString();

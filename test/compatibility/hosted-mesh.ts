@@ -1,6 +1,6 @@
 // Stores a hosted mesh as JSON and loads it into a real API server. Used to write the fixture and to test it.
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 
 export const meshOptions = ["--profile", "hosted-mesh", "--set", "mesh=demo"];
@@ -14,13 +14,13 @@ const collections = { secrets: `${core}/secrets`, configmaps: `${core}/configmap
 export type MeshObjects = Readonly<Record<keyof typeof collections, readonly Json[]>>;
 
 export function nameOf(object: Json): string {
-  return textOf(objectOf(object["metadata"])["name"]);
+  return stringOrEmpty(objectOrEmpty(object["metadata"])["name"]);
 }
 
 export async function dumpMesh(client: KubeClient): Promise<MeshObjects> {
   const list = async (path: string): Promise<readonly Json[]> =>
     (await client.list(path)).items.map(({ metadata, type, data, spec }) => {
-      const { name, labels, annotations } = objectOf(metadata);
+      const { name, labels, annotations } = objectOrEmpty(metadata);
       return { metadata: { name, labels, annotations }, type, data, spec };
     });
   return {
@@ -53,12 +53,12 @@ export async function withRollouts<T>(client: KubeClient, action: () => Promise<
 async function rollOut(client: KubeClient): Promise<void> {
   for (const deployment of (await client.list(deployments)).items) {
     const name = nameOf(deployment);
-    const generation = Number(objectOf(deployment["metadata"])["generation"]);
-    if (objectOf(deployment["status"])["observedGeneration"] === generation) continue;
-    const { replicas, template } = objectOf(deployment["spec"]);
+    const generation = Number(objectOrEmpty(deployment["metadata"])["generation"]);
+    if (objectOrEmpty(deployment["status"])["observedGeneration"] === generation) continue;
+    const { replicas, template } = objectOrEmpty(deployment["spec"]);
     for (const pod of (await client.list(pods, { labelSelector: `app=${name}` })).items)
       await client.remove(`${pods}/${nameOf(pod)}`);
-    if (replicas === 1) await startPod(client, `${name}-${generation}`, objectOf(template));
+    if (replicas === 1) await startPod(client, `${name}-${generation}`, objectOrEmpty(template));
     const counts = {
       replicas,
       updatedReplicas: replicas,
@@ -72,7 +72,7 @@ async function rollOut(client: KubeClient): Promise<void> {
 }
 
 async function startPod(client: KubeClient, name: string, { metadata, spec }: Json): Promise<void> {
-  await client.create(pods, { metadata: { ...objectOf(metadata), name }, spec });
+  await client.create(pods, { metadata: { ...objectOrEmpty(metadata), name }, spec });
   const state = { running: { startedAt: new Date().toISOString() } };
   const container = { name: "main", image: "main", imageID: "", ready: true, restartCount: 0, state };
   await client.patch(`${pods}/${name}/status`, {

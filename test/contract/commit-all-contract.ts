@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import type { Staged } from "../../src/core/model/run.ts";
+import type { StagedFile } from "../../src/core/model/run.ts";
 import type { CommitReport } from "../../src/engine/ports/store.ts";
 import { bytesOf, sha256, staging, type StoreHarness } from "./store-contract.ts";
 
@@ -19,7 +19,7 @@ export function describeCommitAll(
   describe(`commitAll: ${name}`, () => {
     let harness: StoreHarness;
     let addresses: readonly StoredAddress[];
-    let staged: readonly Staged[];
+    let staged: readonly StagedFile[];
     beforeEach(async () => {
       harness = await makeHarness();
       addresses = names.map((each) => harness.address(each));
@@ -32,7 +32,7 @@ export function describeCommitAll(
       return () => closeHarness(harness);
     });
 
-    const groups = (): readonly (readonly Staged[])[] => [staged.slice(0, 2), staged.slice(2)];
+    const groups = (): readonly (readonly StagedFile[])[] => [staged.slice(0, 2), staged.slice(2)];
     const commitAll = async (options = { fence }): Promise<CommitReport> => {
       const { store } = harness;
       if (!store.commitAll) throw new Error("no commitAll");

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { StoredAddress } from "../../src/core/model/address.ts";
 import { isAppError } from "../../src/core/model/errors.ts";
-import type { Present, StageOptions, WritableStore } from "../../src/engine/ports/store.ts";
+import type { PresentObject, StageOptions, WritableStore } from "../../src/engine/ports/store.ts";
 
 export interface StoreHarness {
   readonly store: WritableStore;
@@ -91,7 +91,7 @@ export function describeStore(
       return address;
     }
 
-    async function present(address: StoredAddress): Promise<Present> {
+    async function present(address: StoredAddress): Promise<PresentObject> {
       const found = await harness.store.read(address);
       if (found.state !== "present") throw new Error("absent");
       return found;

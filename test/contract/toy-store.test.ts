@@ -7,7 +7,7 @@ import {
   type StoredAddress,
 } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { Staged } from "../../src/core/model/run.ts";
+import type { StagedFile } from "../../src/core/model/run.ts";
 import type { Observation, WritableStore } from "../../src/engine/ports/store.ts";
 import { describeStore, sha256 } from "./store-contract.ts";
 
@@ -43,7 +43,7 @@ function expectRevision(toy: Toy, address: StoredAddress, expected: string): voi
     throw new AppError("store-conflict", { address: formatAddress(address), expected, found });
 }
 
-function staged(toy: Toy, { object, temporary, sha256: expected }: Staged): Uint8Array {
+function staged(toy: Toy, { object, temporary, sha256: expected }: StagedFile): Uint8Array {
   const kept = toy.temporary.get(temporary);
   if (kept && sha256(kept) === expected) return kept;
   throw new AppError("store-write-failed", { address: object, operation: "verify-temporary", cause: "gone" });

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
 import type { CliResult } from "../support/cli.ts";
 import {
-  behindRun,
+  failpointsAfterRun,
   brokenPairs,
   copyOf,
   expectNoKeys,
@@ -21,7 +21,7 @@ import {
   validPairs,
   wholeTree,
 } from "../support/operator.ts";
-import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** Only a rollback hits these: see test/crash/rollback.test.ts. */
 const ofRollback: readonly Failpoint[] = fileFailpoints.filter((point) => point.startsWith("rollback."));
@@ -74,10 +74,10 @@ const points: readonly string[] = [
   ...later,
 ];
 
-async function renewalCopied(): Promise<Wrecks & { readonly original: Record<string, string> }> {
+async function renewalCopied(): Promise<CrashSnapshots & { readonly original: Record<string, string> }> {
   const root = expiredMaster();
   const original = wholeTree(root);
-  return { original, ...(await wrecksOf(root, points, ...renewal)) };
+  return { original, ...(await captureCrashSnapshots(root, points, ...renewal)) };
 }
 
 describe.concurrent("a renewal killed with SIGKILL", () => {
@@ -88,14 +88,14 @@ describe.concurrent("a renewal killed with SIGKILL", () => {
     const root = at(failpoint);
     expect(brokenPairs(root)).toEqual(betweenHalves.has(failpoint) ? ["apiserver"] : []);
     const run = await unfinishedBy(root);
-    expect(run !== null).toBe(!beforeRun.has(failpoint) && !behindRun.has(failpoint));
+    expect(run !== null).toBe(!beforeRun.has(failpoint) && !failpointsAfterRun.has(failpoint));
     const keys = keyPieces(root);
     const second = run === null ? null : copyOf(root);
 
     const said = [whole, await goOn(root, failpoint, original)];
     expect(brokenPairs(root)).toEqual([]);
     expect(pairsOfRenewal.filter((name) => !validPairs(root).includes(name))).toEqual([]);
-    if (!behindRun.has(failpoint)) expectTidy(root, original);
+    if (!failpointsAfterRun.has(failpoint)) expectTidy(root, original);
     expectNoKeys(root, said, keys);
     said.push(await expectRolledBack(root, original));
     expectNoKeys(root, said, keys);
@@ -108,9 +108,9 @@ describe.concurrent("a renewal killed with SIGKILL", () => {
 async function goOn(root: string, failpoint: string, original: Record<string, string>): Promise<CliResult> {
   const result = await on(root, "resume");
   expect(result).toMatchObject({ code: 0, err: "" });
-  if (!beforeRun.has(failpoint) && !behindRun.has(failpoint)) return result;
+  if (!beforeRun.has(failpoint) && !failpointsAfterRun.has(failpoint)) return result;
   expect(result.out).toBe("No run is unfinished: nothing to do.\n");
-  if (behindRun.has(failpoint)) return result;
+  if (failpointsAfterRun.has(failpoint)) return result;
   expect(wholeTree(root)).toEqual(original);
   const again = await on(root, ...renewal);
   expect(again).toMatchObject({ code: 0, err: "" });

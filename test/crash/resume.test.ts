@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { type Failpoint, fileFailpoints } from "../../src/engine/failpoints.ts";
 import {
-  behindRun,
+  failpointsAfterRun,
   brokenPairs,
   copyOf,
   expectNoKeys,
@@ -18,7 +18,7 @@ import {
   renewal,
   validPairs,
 } from "../support/operator.ts";
-import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 /** A control-plane node on which the process was killed at the failpoint. Each is created once. */
 function copyOfWreck(failpoint: string): Promise<Master> {
@@ -53,7 +53,7 @@ const startingAgain = without("run.after-plan-saved", "run.after-started", "roll
   (point) => !goingForward.includes(point),
 );
 
-interface Resume extends Wrecks {
+interface Resume extends CrashSnapshots {
   readonly original: Record<string, string>;
   readonly keys: ReadonlySet<string>;
 }
@@ -62,7 +62,7 @@ interface Resume extends Wrecks {
 async function resumeCopied(wreckAt: string, points: readonly string[]): Promise<Resume> {
   const { root, original } = await copyOfWreck(wreckAt);
   const keys = keyPieces(root);
-  return { original, keys, ...(await wrecksOf(root, points, "resume")) };
+  return { original, keys, ...(await captureCrashSnapshots(root, points, "resume")) };
 }
 
 async function expectResumable(resume: Promise<Resume>, failpoint: string): Promise<void> {
@@ -75,7 +75,7 @@ async function expectResumable(resume: Promise<Resume>, failpoint: string): Prom
   expect(resumed).toMatchObject({ code: 0, err: "" });
   expect(brokenPairs(root)).toEqual([]);
   expect(validPairs(root)).toEqual(pairsOfRenewal);
-  if (!behindRun.has(failpoint)) expectTidy(root, original);
+  if (!failpointsAfterRun.has(failpoint)) expectTidy(root, original);
   const undone = await expectRolledBack(root, original);
   expectNoKeys(root, [whole, resumed, undone], keys);
 }

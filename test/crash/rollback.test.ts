@@ -16,7 +16,7 @@ import {
   unfinishedBy,
   wholeTree,
 } from "../support/operator.ts";
-import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 function renewed(): Promise<Master> {
   return masterAfter("renewal", async (root) => {
@@ -52,11 +52,11 @@ const later = [
 ];
 const betweenHalves = new Set<string>(["file.after-rename:3", "rollback.after-undo:3"]);
 
-async function rollbackCopied(): Promise<Wrecks & { readonly master: Master }> {
+async function rollbackCopied(): Promise<CrashSnapshots & { readonly master: Master }> {
   const master = await renewed();
   return {
     master,
-    ...(await wrecksOf(copyOf(master.root), [...points, ...later], "rollback", "last", "--yes")),
+    ...(await captureCrashSnapshots(copyOf(master.root), [...points, ...later], "rollback", "last", "--yes")),
   };
 }
 

@@ -18,7 +18,7 @@ import {
   wholeTree,
 } from "../support/operator.ts";
 import { needs } from "../support/prerequisites.ts";
-import { type Wrecks, wrecksOf } from "../support/wrecks.ts";
+import { type CrashSnapshots, captureCrashSnapshots } from "../support/crash-snapshots.ts";
 
 const names = ["apiserver", "admin.conf"] as const;
 
@@ -93,18 +93,18 @@ const installing = [
   "run.before-ended",
 ] as const;
 
-async function installationCopied(): Promise<Wrecks & Site> {
+async function installationCopied(): Promise<CrashSnapshots & Site> {
   const here = await site();
   await on(here.root, "renew", ...names, "--csr-dir", here.team.requests);
   signAll(here.team);
   return {
     ...here,
-    ...(await wrecksOf(here.root, installing, "renew", "--signed", here.team.answers, "--yes")),
+    ...(await captureCrashSnapshots(here.root, installing, "renew", "--signed", here.team.answers, "--yes")),
   };
 }
 
 describe.concurrent("an installation killed with SIGKILL", needs("openssl"), () => {
-  let wrecks: Wrecks & Site;
+  let wrecks: CrashSnapshots & Site;
   beforeAll(async () => {
     wrecks = await installationCopied();
   });

@@ -1,7 +1,11 @@
 // An approval starts a run only if it still holds under the cluster file as it is at that moment.
 import { expect, it, onTestFinished } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
-import { defaultUpkeep, type Upkeep, type WeeklyWindow } from "../../src/core/model/upkeep.ts";
+import {
+  defaultRenewalPolicy,
+  type RenewalPolicy,
+  type WeeklyWindow,
+} from "../../src/core/model/renewal-policy.ts";
 import { automaticApproval } from "../../src/daemon/approval.ts";
 import type { ClusterFile, RunOrder } from "../../src/daemon/commands.ts";
 import { keepInFolder } from "../../src/daemon/keeping.ts";
@@ -18,8 +22,8 @@ function onTuesday(hour: number): readonly WeeklyWindow[] {
   return [{ days: [2], from: hour * 60, to: (hour + 1) * 60, zone: "UTC" }];
 }
 
-function upkeep(leaves: Upkeep["leaves"], hour = 4): Pick<ClusterFile, "upkeep"> {
-  return { upkeep: { ...defaultUpkeep, leaves, windows: onTuesday(hour) } };
+function upkeep(leaves: RenewalPolicy["leaves"], hour = 4): Pick<ClusterFile, "upkeep"> {
+  return { upkeep: { ...defaultRenewalPolicy, leaves, windows: onTuesday(hour) } };
 }
 
 /** Starts a daemon for one cluster. `disk.file` is what the next read of the directory finds. */
@@ -79,7 +83,7 @@ it.each([
   ["says ask", upkeep("ask")],
   ["moves the window", upkeep("alone", 9)],
   ["renews later", { upkeep: { ...upkeep("alone").upkeep, before: { ms: hourMs } } }],
-  ["is invalid", { fault, target: null, upkeep: defaultUpkeep }],
+  ["is invalid", { fault, target: null, upkeep: defaultRenewalPolicy }],
   ["is removed", "removed"],
   ["cannot be read", "unreadable"],
 ] as const)("starts no automatic run if the file %s a moment before the window", async (_, file) => {
@@ -169,7 +173,7 @@ it("waits two weeks for a weekly window that a clock change skips", () => {
   const windows = [{ days: [0], from: 2 * 60, to: 3 * 60, zone: "Europe/Berlin" }];
   // On 30 March 2031, clocks in Berlin go from 02:00 to 03:00.
   const now = Date.UTC(2031, 2, 24);
-  expect(automaticApproval({ ...defaultUpkeep, windows }, { now, isOutage: false })?.startAt).toBe(
+  expect(automaticApproval({ ...defaultRenewalPolicy, windows }, { now, isOutage: false })?.startAt).toBe(
     Date.UTC(2031, 3, 6),
   );
 });

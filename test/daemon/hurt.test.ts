@@ -1,6 +1,6 @@
 // The daemon on a machine that has no process or no room on its disk to spare: it lives, says so, and goes on.
 import { expect, it } from "vitest";
-import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import type { Said } from "../../src/daemon/commands.ts";
 import { simulated } from "./simulated.ts";
 
@@ -191,7 +191,7 @@ it("begins in the window that was chosen, and not before", async () => {
     source: {
       ...source,
       list: async () =>
-        (await source.list()).map((file) => ({ ...file, upkeep: { ...defaultUpkeep, windows } })),
+        (await source.list()).map((file) => ({ ...file, upkeep: { ...defaultRenewalPolicy, windows } })),
     },
   }));
   const row = service.plans("en").find(({ cluster }) => cluster === "edge-hz");

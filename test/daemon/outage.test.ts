@@ -1,7 +1,7 @@
 // Which states of a running cluster override a maintenance window.
 import { expect, it } from "vitest";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
-import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import type { Known } from "../../src/daemon/known.ts";
 import { mayBeNeeded } from "../../src/daemon/outage.ts";
 import { finding } from "../report/check-samples.ts";
@@ -121,7 +121,7 @@ it.each(cases)("starts $runs runs outside the window when $title", async (own) =
     ),
   });
   const windows = [{ days: [0], from: 120, to: 300, zone: "UTC" }];
-  const upkeep = { ...defaultUpkeep, leaves: "alone", windows } as const;
+  const upkeep = { ...defaultRenewalPolicy, leaves: "alone", windows } as const;
   const { service } = await simulated(12, ({ source, commands }) => ({
     source: {
       ...source,

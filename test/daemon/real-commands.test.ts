@@ -3,12 +3,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { planFailure } from "../../src/daemon/said.ts";
-import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import type { RunLine, RunOrder } from "../../src/daemon/commands.ts";
 import { clusterFolder } from "../../src/daemon/folder.ts";
 import { type KnownRun, runOf, viewOfRun } from "../../src/daemon/run-view.ts";
 import { realCommands } from "../../src/daemon/real-commands.ts";
-import { serveWords } from "../../src/report/serve-words.ts";
+import { serveMessages } from "../../src/report/cluster-status-text.ts";
 import { builtCli } from "../support/cli.ts";
 import { fixture, freshFolder } from "../support/fixtures.ts";
 
@@ -22,13 +22,13 @@ it("says of a cluster that floods why it has no answer", async () => {
     id: "flood",
     path,
     again: ["-f", path],
-    upkeep: defaultUpkeep,
+    upkeep: defaultRenewalPolicy,
     target: "flood",
     isLive: true,
     fault: null,
   };
   expect(await commands.look(file, signal)).toEqual({
-    silent: { en: serveWords("en").silence.flood, zh: serveWords("zh").silence.flood },
+    silent: { en: serveMessages("en").silence.flood, zh: serveMessages("zh").silence.flood },
   });
 });
 
@@ -36,7 +36,7 @@ const clusterAt = (path: string) => ({
   id: "c",
   path,
   again: ["-f", path],
-  upkeep: defaultUpkeep,
+  upkeep: defaultRenewalPolicy,
   target: "c",
   isLive: false,
   fault: null,

@@ -1,5 +1,5 @@
 // A daemon on invented clusters, with a clock that tests move.
-import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import type { Clock } from "../../src/daemon/clock.ts";
 import { type DaemonOptions, startDaemon } from "../../src/daemon/daemon.ts";
 import { keepNothing } from "../../src/daemon/keeping.ts";
@@ -63,7 +63,7 @@ export function stateOf(own: Partial<ClusterState>): ClusterState {
     plan: null,
     startsAt: null,
     noPlan: null,
-    upkeep: defaultUpkeep,
+    upkeep: defaultRenewalPolicy,
     failures: 0,
     ...own,
   };

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
-import { defaultUpkeep, type Upkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy, type RenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import type { Commands, RunOrder } from "../../src/daemon/commands.ts";
 import { bareDigest } from "../../src/daemon/plan-id.ts";
 import { isUnattended, mostFailures } from "../../src/daemon/upkeep.ts";
@@ -128,7 +128,7 @@ it("never renews an authority that is not named, nor stops etcd, without a quest
   const plan = fc.record({ certificates: fc.nat(40), authorities: names, mustAllow: fc.boolean() });
   fc.assert(
     fc.property(upkeep, plan, (own, facts) => {
-      const policy: Upkeep = { ...defaultUpkeep, ...own };
+      const policy: RenewalPolicy = { ...defaultRenewalPolicy, ...own };
       const mayBegin = isUnattended(policy, facts);
       if (facts.mustAllow || facts.authorities.some((name) => !own.authorities.includes(name)))
         expect(mayBegin).toBe(false);

@@ -1,8 +1,8 @@
 // Which custom resources are searched for copies, and the limits of that search.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
-import type { Json } from "../../src/core/model/foreign-json.ts";
-import type { KubeClient, Listing } from "../../src/drivers/shared/kubernetes/client.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
+import type { KubeClient, KubeListOptions } from "../../src/drivers/shared/kubernetes/client.ts";
 import { readDefinition } from "../../src/drivers/shared/kubernetes/custom-resources.ts";
 import { openObjects } from "../../src/drivers/shared/kubernetes/objects.ts";
 
@@ -32,7 +32,7 @@ it("searches a resource that preserves unknown fields, and none with only unrela
 it("lists a bounded number of resources at a time, and reports the rest when the time is up", async () => {
   const requested: string[] = [];
   const client = {
-    async *pages(path: string, { signal }: Listing) {
+    async *pages(path: string, { signal }: KubeListOptions) {
       requested.push(path);
       yield await sleep(600_000, [], { signal });
     },

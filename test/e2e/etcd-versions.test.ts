@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vites
 import { fetchCondaPackage } from "../../scripts/conda.mjs";
 import { findProgram } from "../../scripts/programs.mjs";
 import { gatherLive } from "../../src/app/read/gather.ts";
-import { worldPorts } from "../../src/app/session/session-ports.ts";
+import { systemPorts } from "../../src/app/session/session-ports.ts";
 import type { EtcdAccess } from "../../src/core/model/live-step.ts";
 import type { MemberStatus } from "../../src/core/model/quorum.ts";
 import { isReasonOrText } from "../../src/core/model/reason.ts";
@@ -70,7 +70,7 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
     const access = { ...made.access, endpoints: [endpoint], ...(isCaExternal && { authorityKey: null }) };
     const store = nodeAt(made.root).openStore("m1");
     try {
-      return await withEtcdTarget({ ...worldPorts(), store }, access, action);
+      return await withEtcdTarget({ ...systemPorts(), store }, access, action);
     } finally {
       store.close();
     }
@@ -79,7 +79,7 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
   const portOf = (index: number): number => made.members[index]?.port ?? 0;
 
   async function readStatus(index: number, isCaExternal = false): Promise<MemberStatus> {
-    const answer = await ask(index, (target) => client.reading(target), isCaExternal);
+    const answer = await ask(index, (target) => client.readStatus(target), isCaExternal);
     if ("unreachable" in answer) throw new Error(String(answer.unreachable));
     return answer;
   }
@@ -99,7 +99,7 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
       expect(status.members.map(({ name }) => name).toSorted()).toEqual(["m0", "m1", "m2"]);
       expect(status.members.find(({ id }) => id === status.memberId)?.name).toBe(`m${index}`);
       expect(status.members.map(({ id }) => id)).toContain(status.leaderId);
-      expect(await ask(index, (target) => client.ailment(target), isCaExternal)).toBeNull();
+      expect(await ask(index, (target) => client.checkHealth(target), isCaExternal)).toBeNull();
     }
   }
 
@@ -243,7 +243,7 @@ describe.each(releases)("etcd $version", ({ version, fetch }) => {
     it("is unhealthy without a quorum, and still reports its members", async () => {
       await Promise.all(made.members.slice(1).map((member) => member.stop()));
       const [problem, status] = await Promise.all([
-        ask(0, (target) => client.ailment(target)),
+        ask(0, (target) => client.checkHealth(target)),
         readStatus(0),
       ]);
       expect(problem).toSatisfy(isReasonOrText);

@@ -1,7 +1,7 @@
 // A hosted mesh on a real kubelet, with real etcd and kube-apiserver, for each place in which etcd can keep its data.
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import type { Json } from "../../src/core/model/foreign-json.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { startCluster } from "./cluster/cluster.ts";

@@ -1,7 +1,7 @@
 // Choosing the authoritative journal of a run among several copies.
 import { describe, expect, it } from "vitest";
 import { codeOf } from "../support/failures.ts";
-import { chooseJournal, withEntry } from "../../src/engine/choose-journal.ts";
+import { chooseJournal, serializeWithEntry } from "../../src/engine/choose-journal.ts";
 import { readJournal } from "../../src/engine/read-journal.ts";
 
 type Known = Parameters<typeof chooseJournal<string>>[0][number];
@@ -11,7 +11,11 @@ function journal(from: string, ...tokens: readonly number[]): Known {
   let text = "";
   for (const [at, token] of tokens.entries()) {
     const { entries } = readJournal(new TextEncoder().encode(text), from);
-    text = withEntry(entries, { at, token, body: { type: "proof", step: `${at} ${token}`, sha256: "" } });
+    text = serializeWithEntry(entries, {
+      at,
+      token,
+      body: { type: "proof", step: `${at} ${token}`, sha256: "" },
+    });
   }
   return { from, path: from, entries: readJournal(new TextEncoder().encode(text), from).entries };
 }
@@ -38,7 +42,7 @@ describe("chooseJournal", () => {
       path: "m2",
       entries: readJournal(
         new TextEncoder().encode(
-          withEntry(one.entries.slice(0, 1), { at: 9, token: 5, body: { type: "all-staged" } }),
+          serializeWithEntry(one.entries.slice(0, 1), { at: 9, token: 5, body: { type: "all-staged" } }),
         ),
         "m2",
       ).entries,

@@ -5,7 +5,7 @@ import type { EtcdAccess } from "../../src/core/model/live-step.ts";
 import { withEtcd } from "../../src/engine/etcd-target.ts";
 import type { EtcdTarget } from "../../src/engine/ports/live.ts";
 import { deriveRun } from "../../src/engine/derive-run.ts";
-import { createContext, forgetSecrets, type RunContext } from "../../src/engine/run-context.ts";
+import { createContext, zeroSecrets, type RunContext } from "../../src/engine/run-context.ts";
 import { encodeEntry, firstSum } from "../../src/engine/read-journal.ts";
 import { firstCertificate } from "../support/memory-live.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
@@ -66,7 +66,7 @@ describe("etcd client credentials", () => {
     world.now += 1_800_000;
     expect(await serialOf()).not.toBe(first);
     const [kept] = context.memory.identities.values();
-    forgetSecrets(context);
+    zeroSecrets(context);
     expect(kept?.keyPem.every((byte) => byte === 0)).toBe(true);
     expect(context.memory.identities.size).toBe(0);
   });

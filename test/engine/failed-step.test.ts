@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { Plan, Step } from "../../src/core/model/plan.ts";
 import type { StepRecord } from "../../src/engine/derive-run.ts";
-import { openStep, stepOf } from "../../src/engine/failed-step.ts";
+import { findStepInProgress, findFailedStep } from "../../src/engine/failed-step.ts";
 
 const done: StepRecord = {
   intent: true,
@@ -37,20 +37,20 @@ describe("the step that an error is attributed to", () => {
       where: "etcd",
       reason: "x",
     });
-    expect(stepOf(plan, { steps }, error)).toBe("m2/bounce/etcd");
-    expect(stepOf(plan, { steps: new Map() }, error)).toBe("m1/bounce/etcd");
+    expect(findFailedStep(plan, { steps }, error)).toBe("m2/bounce/etcd");
+    expect(findFailedStep(plan, { steps: new Map() }, error)).toBe("m1/bounce/etcd");
   });
 
   it("is the verification step that has not completed", () => {
     const steps = new Map([["m1/prove-live", { ...done, effect: null, proof: "bb" }]]);
     const error = new AppError("live-proof-failed", { where: "etcd", reason: "x" });
-    expect(stepOf(plan, { steps }, error)).toBe("m2/prove-live");
+    expect(findFailedStep(plan, { steps }, error)).toBe("m2/prove-live");
   });
 
   it("is empty if the error names no step, while openStep returns the first incomplete one", () => {
     const steps = new Map([["m1/bounce/etcd", done]]);
     const lost = new AppError("host-lost", { host: "m2", reason: "gone" });
-    expect(stepOf(plan, { steps }, lost)).toBe("");
-    expect(openStep(plan, { steps }, () => true)).toBe("m2/bounce/etcd");
+    expect(findFailedStep(plan, { steps }, lost)).toBe("");
+    expect(findStepInProgress(plan, { steps }, () => true)).toBe("m2/bounce/etcd");
   });
 });

@@ -1,16 +1,16 @@
 // Restarts that neither drop requests nor wait needlessly: draining, out-of-service servers, and pods that a
 // restarted kubelet starts.
 import { describe, expect, it } from "vitest";
-import type { BounceStep } from "../../src/core/model/live-step.ts";
+import type { RestartStep } from "../../src/core/model/live-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
-import type { Live } from "../../src/engine/ports/live.ts";
+import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { expectRunning } from "../support/many-checks.ts";
 import { type ManyScene, manyScene, masters } from "../support/many-tiny.ts";
 import { sealed } from "../support/tiny-cluster.ts";
 
-function withBounces(scene: ManyScene, change: (step: BounceStep, node: string) => BounceStep): ManyScene {
+function withBounces(scene: ManyScene, change: (step: RestartStep, node: string) => RestartStep): ManyScene {
   const { digest: _, ...plan }: Plan = scene.plan;
   const phases = plan.phases.map(({ id, nodes }) => ({
     id,
@@ -22,7 +22,10 @@ function withBounces(scene: ManyScene, change: (step: BounceStep, node: string) 
   return { ...scene, plan: sealed({ ...plan, phases }) };
 }
 
-async function run({ many, plan }: ManyScene, adapt: (live: Live) => Live = (live) => live): Promise<void> {
+async function run(
+  { many, plan }: ManyScene,
+  adapt: (live: LiveNodePorts) => LiveNodePorts = (live) => live,
+): Promise<void> {
   const result = await many.once(({ ports }) =>
     runPlan({ ...ports, live: (node) => adapt(ports.live!(node)) }, plan, {}),
   );
@@ -71,7 +74,7 @@ describe("an API server that uses only its local etcd", () => {
 });
 
 describe("API servers that are out of service", () => {
-  const outOfService = (when: BounceStep["when"]): ManyScene => {
+  const outOfService = (when: RestartStep["when"]): ManyScene => {
     const scene = manyScene({ order: "outage" });
     // They reload, so that they pass their health checks as soon as the files are replaced.
     for (const node of masters) scene.many.live(node).behaviour("kube-apiserver").reloadsAfterMs = 0;
@@ -135,9 +138,9 @@ describe("a kubelet that waits for the API server before it starts etcd", () => 
   it("is not released by stopping a healthy API server", async () => {
     const scene = blockedOnM2(manyScene({ order: "outage", etcdReloads: false }));
     const result = await scene.many.once(({ ports }) => {
-      const live = (node: string): Live => {
+      const live = (node: string): LiveNodePorts => {
         const own = ports.live!(node);
-        return { ...own, probes: { ...own.probes, ailment: async () => null } };
+        return { ...own, probes: { ...own.probes, checkHealth: async () => null } };
       };
       return runPlan({ ...ports, live }, scene.plan, {});
     });

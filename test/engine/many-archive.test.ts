@@ -213,8 +213,8 @@ describe("an encrypted archive of several nodes", () => {
           ...live,
           etcd: {
             ...live.etcd,
-            reading: async (...words) =>
-              isSaved ? live.etcd.reading(...words) : { unreachable: "no answer" },
+            readStatus: async (...words) =>
+              isSaved ? live.etcd.readStatus(...words) : { unreachable: "no answer" },
             coldCopy: async () => ({ bytes: 2, sha256: "c0", hasV2Data: false }),
             copied: async (folder, sha256) => {
               asked.push(`${node} ${folder.replace(/runs\/[^/]+/, "runs/RUN")} ${sha256}`);

@@ -8,7 +8,7 @@ import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
-import { endStaleCopies } from "../../src/engine/runs-elsewhere.ts";
+import { endStaleCopies } from "../../src/engine/foreign-runs.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { expectRunning } from "../support/many-checks.ts";
 import { type ManyScene, manyScene } from "../support/many-tiny.ts";

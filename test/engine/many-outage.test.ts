@@ -8,7 +8,7 @@ import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import type { RunOptions } from "../../src/engine/run-context.ts";
 import type { RunResult } from "../../src/engine/run-result.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
-import { listRuns, showRun } from "../../src/engine/runs.ts";
+import { listRuns, readRunDetails } from "../../src/engine/runs.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { expectRunning, onNodes } from "../support/many-checks.ts";
 import { type ManyOptions, type ManyScene, manyScene } from "../support/many-tiny.ts";
@@ -62,7 +62,7 @@ describe("an outage", () => {
     await run(scene);
     const { ports } = scene.many.spawn();
     const [last] = await listRuns(ports.state);
-    const { entries } = await showRun(ports.state, last?.run ?? "");
+    const { entries } = await readRunDetails(ports.state, last?.run ?? "");
     const found = entries.flatMap(({ body }) =>
       body.type === "nodes-ready" ? [[body.step, body.count.ready, body.count.of]] : [],
     );
@@ -131,7 +131,7 @@ describe("too few reporting kubelets", () => {
     expect(second.error).toMatchObject({ code: "live-proof-failed" });
     const { ports } = many.spawn();
     const [last] = await listRuns(ports.state);
-    const { entries } = await showRun(ports.state, last?.run ?? "");
+    const { entries } = await readRunDetails(ports.state, last?.run ?? "");
     const resumed = entries.flatMap(({ body }) => (body.type === "resumed" ? [body.minReady] : []));
     expect(resumed).toEqual([{ form: "nodes", count: 2 }]);
   });
@@ -199,7 +199,7 @@ describe("workers in batches", () => {
     scene.many.live("w1").behaviour("kubelet").canBeRevived = false;
     const lastCommand = ({ error }: RunResult) => renderError(error, "en").hint.at(-1);
     const isStuck = (id: string) =>
-      scene.many.once(async ({ ports }) => (await showRun(ports.state, id)).view.hasStuckWorkers);
+      scene.many.once(async ({ ports }) => (await readRunDetails(ports.state, id)).view.hasStuckWorkers);
 
     const first = await run(scene);
     expect(lastCommand(first)).toMatch(/perennial resume$/);

@@ -1,19 +1,19 @@
 // The preview of what a rollback would restore, shown before the confirmation prompt.
 import { describe, expect, it } from "vitest";
-import { outlookOf } from "../../src/engine/outlook.ts";
+import { forecastRollback } from "../../src/engine/rollback-forecast.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
-import { lastUndoable, showRun } from "../../src/engine/runs.ts";
+import { findLastUndoableRun, readRunDetails } from "../../src/engine/runs.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { Outlook } from "../../src/core/model/outlook.ts";
+import type { RollbackImpact } from "../../src/core/model/rollback-impact.ts";
 import { runCli } from "../support/cli.ts";
 import { controlPlane, day, today } from "../support/control-plane.ts";
 import { manyScene } from "../support/many-tiny.ts";
 import { startOfTime } from "../support/memory-world.ts";
 import { liveScene } from "../support/tiny-live.ts";
 
-async function outlookOfLast(ports: EnginePorts): Promise<Outlook> {
-  const { view, plan } = await showRun(ports.state, await lastUndoable(ports.state));
-  return outlookOf({ ports, plan, run: view.run }, view);
+async function outlookOfLast(ports: EnginePorts): Promise<RollbackImpact> {
+  const { view, plan } = await readRunDetails(ports.state, await findLastUndoableRun(ports.state));
+  return forecastRollback({ ports, plan, run: view.run }, view);
 }
 
 describe("the rollback preview", () => {
@@ -48,10 +48,10 @@ describe("the rollback preview", () => {
     const { world, plan } = liveScene({ expired: false });
     await runPlan(world.spawn().ports, plan);
     const { ports } = world.spawn();
-    const { view, plan: kept } = await showRun(ports.state, await lastUndoable(ports.state));
+    const { view, plan: kept } = await readRunDetails(ports.state, await findLastUndoableRun(ports.state));
     world.now = startOfTime;
     const steps = new Map([...view.steps].map(([id, step]) => [id, { ...step, intent: false }]));
-    expect(await outlookOf({ ports, plan: kept, run: view.run }, { ...view, steps })).toMatchObject({
+    expect(await forecastRollback({ ports, plan: kept, run: view.run }, { ...view, steps })).toMatchObject({
       ended: [],
       dead: [],
     });
@@ -70,8 +70,8 @@ describe("the rollback preview", () => {
       })),
     }));
     const { dead } = await many.once(async ({ ports }) => {
-      const { view } = await showRun(ports.state, await lastUndoable(ports.state));
-      return outlookOf(
+      const { view } = await readRunDetails(ports.state, await findLastUndoableRun(ports.state));
+      return forecastRollback(
         { ports, plan: { ...plan, phases, profile: { ...plan.profile, id: "tos" } }, run: view.run },
         view,
       );

@@ -8,7 +8,7 @@ import type { Failpoint } from "../../src/engine/failpoints.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
 import { rollbackRun } from "../../src/engine/rollback-run.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
-import { listRuns, pruneRuns, showRun, unfinishedRun } from "../../src/engine/runs.ts";
+import { listRuns, pruneRuns, readRunDetails, unfinishedRun } from "../../src/engine/runs.ts";
 import { formatError } from "../../src/report/error-text.ts";
 import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
@@ -49,7 +49,7 @@ describe("a rollback", () => {
     expect(result).toMatchObject({ run, outcome: "rolled-back", rolledBack: true, error: null });
     expect(result.changed).toHaveLength(8);
     expect(world.tree()).toEqual(before);
-    expect((await showRun(world.spawn().ports.state, run)).view).toMatchObject({
+    expect((await readRunDetails(world.spawn().ports.state, run)).view).toMatchObject({
       state: "rolled-back",
       rollback: "operator",
     });
@@ -85,7 +85,7 @@ describe("a rollback", () => {
       names: ["apiserver", "etcd-server", "kubelet-client", "admin.conf", "node"].toSorted(byPlan),
     });
     expect(world.tree()).toEqual(after);
-    expect((await showRun(world.spawn().ports.state, run)).view.state).toBe("succeeded");
+    expect((await readRunDetails(world.spawn().ports.state, run)).view.state).toBe("succeeded");
   });
 
   it("needs no confirmation when no restored certificate has expired", async () => {
@@ -131,7 +131,7 @@ describe("a rollback", () => {
     world.state.set(`runs/${run}/before/m1${paths.admin}`, Uint8Array.of(1));
     expect((await errorOf(rollbackRun(world.spawn().ports, run, accept))).code).toBe("store-mismatch");
     expect(world.tree()).toEqual(after);
-    expect((await showRun(world.spawn().ports.state, run)).view.state).toBe("succeeded");
+    expect((await readRunDetails(world.spawn().ports.state, run)).view.state).toBe("succeeded");
   });
 
   it("changes nothing on a full disk and can be retried", async () => {

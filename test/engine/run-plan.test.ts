@@ -13,7 +13,7 @@ import { issueSteps } from "../../src/core/plan/steps.ts";
 import { readLock } from "../../src/engine/lock.ts";
 import { runPlan } from "../../src/engine/run-plan.ts";
 import { resumeRun } from "../../src/engine/resume-run.ts";
-import { listRuns, showRun, unfinishedRun } from "../../src/engine/runs.ts";
+import { listRuns, readRunDetails, unfinishedRun } from "../../src/engine/runs.ts";
 import { errorOf } from "../support/errors.ts";
 import { MemoryWorld, startOfTime } from "../support/memory-world.ts";
 import { certificateAt, leaks, mismatches } from "../support/tiny-checks.ts";
@@ -198,7 +198,7 @@ describe("running a plan", () => {
     const { world, plan } = setUp();
     const { ports } = world.spawn();
     const { run } = await runPlan(ports, plan);
-    const { entries, view } = await showRun(ports.state, run);
+    const { entries, view } = await readRunDetails(ports.state, run);
     const from = entries.findIndex(({ body }) => body.type === "all-staged");
     expect(
       entries.slice(from, from + 5).map(({ body }) => [body.type, "step" in body ? body.step : ""]),
@@ -268,7 +268,7 @@ describe("a stale or invalid plan", () => {
     for (const changed of [{ ...plan, root: "/other" }, bare, null]) {
       await ports.state.remove(`runs/${run}/plan.json`);
       await ports.state.create(`runs/${run}/plan.json`, Buffer.from(JSON.stringify(changed)));
-      const error = await errorOf(showRun(ports.state, run));
+      const error = await errorOf(readRunDetails(ports.state, run));
       expect(error.params).toMatchObject({ reason: "it is not the plan that the journal names" });
     }
   });
@@ -489,6 +489,8 @@ describe("a failure in the swap", () => {
     expect(result).toMatchObject({ outcome: "interrupted" });
     expect(["lock-lost", "store-write-failed", "store-conflict"]).toContain(result.error!.code);
     expect(mismatches(world)).toEqual([]);
-    expect(await showRun(thief.ports.state, result.run)).toMatchObject({ view: { state: "succeeded" } });
+    expect(await readRunDetails(thief.ports.state, result.run)).toMatchObject({
+      view: { state: "succeeded" },
+    });
   });
 });

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { findProgram, locateProgram } from "../../scripts/programs.mjs";
 import { parseManifest } from "../../src/core/kubeconfig/manifest.ts";
-import { localHost } from "../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../src/drivers/process/open-processes.ts";
-import { systemdUnit } from "../../src/drivers/process/systemd-unit.ts";
+import { createSystemdDriver } from "../../src/drivers/process/systemd-unit.ts";
 import { openGrpc } from "../../src/drivers/shared/network/grpc.ts";
 import { shellQuote } from "../../src/report/shell.ts";
 import { breaks, issuedAt } from "../support/broken-control-planes.ts";
@@ -97,7 +97,7 @@ describe("a machine with systemd", needs("systemd"), () => {
       "ExecStartPre=/bin/sh -c '! cat /trouble 2>/dev/null'",
       "ExecStart=/bin/sleep 600",
     );
-    const driver = systemdUnit({
+    const driver = createSystemdDriver({
       consumer: "etcd",
       unit: "etcd3.service",
       program: "systemctl",
@@ -161,7 +161,7 @@ describe("a machine with systemd", needs("systemd"), () => {
 
   it("shows its runtimes, manifests and kubelet if a process is not found", async () => {
     const processes = openProcesses({
-      host: localHost({ name: "m1" }),
+      host: openLocalHost({ name: "m1" }),
       root: node.root,
       consumers: [
         { name: "etcd", manifest: "/etc/kubernetes/manifests/etcd.yaml" },

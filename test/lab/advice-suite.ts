@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { certificatePem, keyPem, makeLeaf } from "../../src/lab/lab-issuer.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { authorityIn, day, pki, today } from "../support/control-plane.ts";
-import { disturbed } from "../support/disturbed.ts";
+import { withInjectedFailure } from "../support/inject-failure.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 
 export function describeAdvice(root: string): void {
@@ -16,7 +16,7 @@ export function describeAdvice(root: string): void {
   function without(name: string, point: string, words = renewal) {
     const [path, aside] = [join(root, "etc/kubernetes", name), join(root, "aside")];
     return async () => {
-      const result = await disturbed(words, point, () => renameSync(path, aside), 100)();
+      const result = await withInjectedFailure(words, point, () => renameSync(path, aside), 100)();
       renameSync(aside, path);
       const verified = async () => (await runCli(live("verify", "-o", "json"))).out;
       await expect.poll(verified, { interval: 500 }).not.toContain("process-down");

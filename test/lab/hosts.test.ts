@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readLab } from "../../src/lab/places.ts";
-import { processesOf } from "../../src/lab/processes.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { runCli, startCli } from "../support/cli.ts";
 import { etcdctl } from "../support/etcd-server.ts";
-import { downAnyway, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
+import { forceLabDown, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 import { describeRecoveries, describeRolls } from "./recovery-suite.ts";
 
@@ -45,7 +45,7 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
     });
   }, 900_000);
 
-  afterAll(() => downAnyway(dir));
+  afterAll(() => forceLabDown(dir));
 
   it("are all healthy: three members, three API servers, and one Ready worker", async () => {
     expect(await statusOf(dir)).toMatchObject({
@@ -165,7 +165,8 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
       const half = join(base, "c d");
       const child = startCli(["lab", "up", "--hosts", "1", "--ipv6", ...quickLab, "--dir", half]);
       const isUnderWay = (): boolean =>
-        existsSync(join(half, "lab.json")) && processesOf(readLab(half)).some(({ name }) => name === "etcd");
+        existsSync(join(half, "lab.json")) &&
+        findLabProcesses(readLab(half)).some(({ name }) => name === "etcd");
       while (!isUnderWay() && child.exitCode === null) await sleep(20);
       child.kill("SIGKILL");
       const known = readLab(half);
@@ -187,7 +188,7 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
 
   it("leave nothing behind, though a runtime and a whole host were killed", async () => {
     const known = readLab(dir);
-    const victims = processesOf(known).filter(
+    const victims = findLabProcesses(known).filter(
       ({ host, name }) => (host === "m1" && name === "runtime") || (host === "m2" && name === "unshare"),
     );
     expect(victims.length).toBeGreaterThanOrEqual(2);

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readLab } from "../../src/lab/places.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
-import { downAnyway, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
+import { forceLabDown, lab, quickLab, statusOf, stored, traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";
 
 const base = mkdtempSync(join(tmpdir(), "hosts-"));
@@ -31,7 +31,7 @@ describe("hosts on loopback addresses, with an etcd that does not reload its fil
     expect(await lab(dir, "up", ...words)).toMatchObject({ code: 0, err: "" });
   }, 900_000);
 
-  afterAll(() => downAnyway(dir));
+  afterAll(() => forceLabDown(dir));
 
   it("are all healthy on separate addresses, and cluster.yaml names their roots", async () => {
     expect(await statusOf(dir)).toMatchObject({

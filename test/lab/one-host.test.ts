@@ -9,8 +9,8 @@ import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { liveFailpoints } from "../../src/engine/failpoints.ts";
 import { type HostStatus, labStatus } from "../../src/lab/status.ts";
-import { readLab } from "../../src/lab/places.ts";
-import { processesOf } from "../../src/lab/processes.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { answersTo, brokenPromises } from "../compatibility/surface.ts";
 import { releases, surfaceIn, unpackRelease } from "../compatibility/unpack-released.ts";
 import { type CliResult, type ProcessResult, runCli, spawnCli } from "../support/cli.ts";
@@ -131,7 +131,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
 
   it("listens on loopback only, and every check reports it as healthy", async () => {
     expect(await ailments()).toEqual(allWell);
-    const pids = processesOf(readLab(dir)).map(({ pid }) => pid);
+    const pids = findLabProcesses(readLab(dir)).map(({ pid }) => pid);
     expect(pids.length).toBeGreaterThanOrEqual(6);
     const elsewhere = readFileSync("/proc/net/tcp", "utf8")
       .split("\n")
@@ -157,7 +157,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     "has a hung etcd reported by verify, whose commands show its log and query the API",
     needs("kubectl"),
     async () => {
-      const etcd = processesOf(readLab(dir)).find(({ name }) => name === "etcd");
+      const etcd = findLabProcesses(readLab(dir)).find(({ name }) => name === "etcd");
       process.kill(etcd?.pid ?? 0, "SIGSTOP");
       let asked = "";
       try {
@@ -335,10 +335,10 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
 
   it("leaves no process or file after `down`, although its runtime was killed", async () => {
     const known = readLab(dir);
-    const runtime = processesOf(known).find(({ name }) => name === "runtime");
+    const runtime = findLabProcesses(known).find(({ name }) => name === "runtime");
     process.kill(runtime?.pid ?? 0, "SIGKILL");
     expect(await lab("down")).toMatchObject({ code: 0, err: "" });
-    expect(processesOf(known)).toEqual([]);
+    expect(findLabProcesses(known)).toEqual([]);
     expect(existsSync(root)).toBe(false);
   });
 });

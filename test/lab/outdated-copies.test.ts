@@ -5,7 +5,7 @@ import { delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findCopies } from "../../src/app/inspect/copies.ts";
-import { type Json, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 import { machineClock } from "../../src/daemon/clock.ts";
 import { startDaemon } from "../../src/daemon/daemon.ts";
 import { clusterFolder } from "../../src/daemon/folder.ts";
@@ -79,9 +79,9 @@ async function reportPodsReady(): Promise<void> {
 
 async function markReady(): Promise<void> {
   for (const { metadata, status } of (await made.kube.list(`${core}/pods`)).items) {
-    if (objectOf(status)["phase"] === "Running") continue;
+    if (objectOrEmpty(status)["phase"] === "Running") continue;
     const state = { running: { startedAt: new Date().toISOString() } };
-    await made.kube.patch(`${core}/pods/${textOf(objectOf(metadata)["name"])}/status`, {
+    await made.kube.patch(`${core}/pods/${stringOrEmpty(objectOrEmpty(metadata)["name"])}/status`, {
       status: {
         phase: "Running",
         conditions: [{ type: "Ready", status: "True" }],
@@ -93,7 +93,7 @@ async function markReady(): Promise<void> {
 
 async function podNames(): Promise<readonly string[]> {
   const { items } = await made.kube.list(`${core}/pods`);
-  return items.map(({ metadata }) => textOf(objectOf(metadata)["name"]));
+  return items.map(({ metadata }) => stringOrEmpty(objectOrEmpty(metadata)["name"]));
 }
 
 /** The wrapper logs each command, and adds `--probe` because the lab's node is a directory. */

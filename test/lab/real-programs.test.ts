@@ -3,8 +3,8 @@ import { mkdtempSync, readlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readLab } from "../../src/lab/places.ts";
-import { processesOf } from "../../src/lab/processes.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { labStatus } from "../../src/lab/status.ts";
 import { type ProcessResult, spawnCli } from "../support/cli.ts";
 import { needs, programPath } from "../support/prerequisites.ts";
@@ -23,7 +23,7 @@ async function sick(): Promise<readonly string[]> {
 
 /** The program that actually runs under that name. */
 function executables(): readonly string[] {
-  const found = processesOf(readLab(dir)).filter(({ name }) => programs.some((each) => each === name));
+  const found = findLabProcesses(readLab(dir)).filter(({ name }) => programs.some((each) => each === name));
   return found.map(({ pid }) => readlinkSync(`/proc/${pid}/exe`)).sort();
 }
 

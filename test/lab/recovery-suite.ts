@@ -5,7 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { type CaTeam, caTeamOf, signOne } from "../support/ca-team.ts";
 import { type ProcessResult, spawnCli } from "../support/cli.ts";
-import { disturbed } from "../support/disturbed.ts";
+import { withInjectedFailure } from "../support/inject-failure.ts";
 import { needs } from "../support/prerequisites.ts";
 import { typeAdvice } from "../support/type-advice.ts";
 import { lab, statusOf, stored } from "../support/hosts-lab.ts";
@@ -82,7 +82,7 @@ export function describeRolls(dir: string): void {
           "--state-dir",
           stateOf(dir),
         ];
-        const ask = disturbed(words, "run.before-swap", () => appendFileSync(path, "\n"));
+        const ask = withInjectedFailure(words, "run.before-swap", () => appendFileSync(path, "\n"));
         await typeAdvice(advice, ask, { first: () => writeFileSync(path, before) });
         expect(readFileSync(path).equals(before)).toBe(advice.endsWith("rollback"));
       },

@@ -15,10 +15,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cksum } from "../../src/core/policy/collected-text.ts";
 import type { HostsStatus } from "../../src/lab/hosts-status.ts";
-import { linksOf, placeOf } from "../../src/lab/rehearsal/places-of-node.ts";
+import { inferSymlinks, toSafeNodePath } from "../../src/lab/rehearsal/node-paths.ts";
 import { runCli, spawnCli } from "../support/cli.ts";
 import { makeControlPlane } from "../../src/lab/control-plane.ts";
-import { usualPorts } from "../../src/lab/lab-node.ts";
+import { kubeadmDefaultPorts } from "../../src/lab/lab-node.ts";
 import { fixture, freshFolder, unpackFixtures } from "../support/fixtures.ts";
 import { needs } from "../support/prerequisites.ts";
 
@@ -132,7 +132,12 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
   it("of a lab node with certificates in a custom location has the same findings too", async () => {
     const tree = join(freshFolder(), "tree");
     const issuedAt = now - 375 * 86_400_000;
-    const usual = { directory: tree, node: "cp-01.example", keySpec: "ECDSA-P256", ports: usualPorts };
+    const usual = {
+      directory: tree,
+      node: "cp-01.example",
+      keySpec: "ECDSA-P256",
+      ports: kubeadmDefaultPorts,
+    };
     await makeControlPlane({ ...usual, issuedAt, pkiDir: "/srv/pki", etcdVersion: "3.1.18" });
     const facts = await collected(tree);
     const { root } = await rehearsed(facts);
@@ -236,12 +241,12 @@ describe("symlinks of a collected node", () => {
       real: `/data/pki/${name}`,
     }));
     const alone = { path: "/root/.kube/config", real: "/etc/kubernetes/admin.conf" };
-    expect(linksOf([...moved, alone, { path: "/etc/kubernetes/admin.conf", real: null }])).toEqual([
+    expect(inferSymlinks([...moved, alone, { path: "/etc/kubernetes/admin.conf", real: null }])).toEqual([
       { path: "/etc/kubernetes/pki", target: "/data/pki" },
       { path: "/root/.kube/config", target: "/etc/kubernetes/admin.conf" },
     ]);
     expect(
-      linksOf([
+      inferSymlinks([
         { path: "/etc/a", real: "/x/a" },
         { path: "/etc/b", real: "/x/b" },
       ]),
@@ -252,9 +257,9 @@ describe("symlinks of a collected node", () => {
   });
 
   it("resolve only to paths under the root", () => {
-    expect(placeOf("/etc/kubernetes/../../../etc/hostname")).toBe("/etc/hostname");
+    expect(toSafeNodePath("/etc/kubernetes/../../../etc/hostname")).toBe("/etc/hostname");
     for (const path of ["/", "/..", "/proc/1/mem", "/lab/x", "/etc/ssh/sshd_config", "/var/log/pods"])
-      expect(placeOf(path)).toBeNull();
+      expect(toSafeNodePath(path)).toBeNull();
   });
 });
 

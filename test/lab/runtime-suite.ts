@@ -2,7 +2,7 @@
 import { readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { localHost } from "../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../src/drivers/process/open-processes.ts";
 import type { NodeProcesses, ProcessInstance } from "../../src/engine/ports/node-processes.ts";
 import { openCri } from "../../src/lab/cri-client.ts";
@@ -19,7 +19,7 @@ export interface Runtime {
 function processesOf(dir: string, { name, endpoint }: Runtime): NodeProcesses {
   const folder = "/etc/kubernetes/manifests";
   return openProcesses({
-    host: localHost({ name: "m1" }),
+    host: openLocalHost({ name: "m1" }),
     root: join(dir, "m1"),
     consumers: ["etcd", "kube-scheduler"].map((consumer) => ({
       name: consumer,

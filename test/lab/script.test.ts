@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readLab } from "../../src/lab/places.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
 import { labStatus } from "../../src/lab/status.ts";
 import { builtCli, type ProcessResult, spawnCli, startCli, finished } from "../support/cli.ts";
 import { needs } from "../support/prerequisites.ts";

@@ -5,8 +5,8 @@ import { cpSync, existsSync, readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { readLab } from "../../src/lab/places.ts";
-import { processesOf } from "../../src/lab/processes.ts";
+import { readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { freshFolder } from "../support/fixtures.ts";
 import { traces } from "../support/hosts-lab.ts";
 import { needs } from "../support/prerequisites.ts";
@@ -29,7 +29,7 @@ it("the demonstration leaves nothing behind when its terminal is closed", needs(
       .map((name) => join(temporary, name, "lab"))
       .find((lab) => existsSync(join(lab, "lab.json")));
   const isUp = (lab: string | undefined): lab is string =>
-    lab !== undefined && processesOf(readLab(lab)).some(({ name }) => name === "etcd");
+    lab !== undefined && findLabProcesses(readLab(lab)).some(({ name }) => name === "etcd");
   let lab = find();
   for (; !isUp(lab) && child.exitCode === null; lab = find()) await sleep(50);
   const known = readLab(lab ?? "");

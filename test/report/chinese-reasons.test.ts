@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Obstacle } from "../../src/core/model/finding.ts";
 import { AppError } from "../../src/core/model/errors.ts";
 import { decodeReason } from "../../src/core/model/decode-reason.ts";
-import { reasonOf, wordsOf } from "../../src/core/model/error-reason.ts";
+import { toReasonWithLine, toFailureReason } from "../../src/core/model/error-reason.ts";
 import { isReason, makeReason } from "../../src/core/model/reason.ts";
 import { reasonTemplates } from "../../src/core/model/reasons.ts";
 import type { CertificateAnomaly } from "../../src/core/pki/certificate.ts";
@@ -75,7 +75,7 @@ describe("a reason in Chinese", () => {
         status: 2,
         message,
       });
-      const error = new AppError("command-failed", { command: "crictl", reason: wordsOf(refusal) });
+      const error = new AppError("command-failed", { command: "crictl", reason: toFailureReason(refusal) });
       expect(renderError(error, "zh").error).toContain(message);
     },
   );
@@ -86,10 +86,10 @@ describe("a reason in Chinese", () => {
       isReason(makeReason("{} is not text", "spec")),
       isReason("truncate"),
     ]).toEqual([true, true, false]);
-    expect(reasonOf(new AppError("usage", { reason: "such an option" }))).toStrictEqual(
+    expect(toReasonWithLine(new AppError("usage", { reason: "such an option" }))).toStrictEqual(
       makeReason("error {}", "such an option"),
     );
-    expect(reasonOf(new AppError("key-unsupported", { algorithm: "X" }))).toBe("key-unsupported");
+    expect(toReasonWithLine(new AppError("key-unsupported", { algorithm: "X" }))).toBe("key-unsupported");
   });
 
   it("appears in errors and findings, including actual and expected values", () => {

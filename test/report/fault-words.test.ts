@@ -3,10 +3,10 @@
 import { describe, expect, it } from "vitest";
 import { AppError } from "../../src/core/model/errors.ts";
 import type { MemberReading } from "../../src/core/model/quorum.ts";
-import { codeWords, faultWords } from "../../src/core/model/reasons.ts";
-import { wordsOf } from "../../src/core/model/error-reason.ts";
+import { errorCodeReasons, faultReasons } from "../../src/core/model/reasons.ts";
+import { toFailureReason } from "../../src/core/model/error-reason.ts";
 import { makeReason } from "../../src/core/model/reason.ts";
-import { instability } from "../../src/core/policy/quorum.ts";
+import { findEtcdInstability } from "../../src/core/policy/quorum.ts";
 import { orUnreachable } from "../../src/engine/members.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
@@ -21,7 +21,7 @@ async function readingOf(error: AppError): Promise<MemberReading> {
 
 /** Returns a gate's message for a member that could not be queried, in English and Chinese. */
 async function gateSays(error: AppError): Promise<readonly [string, string]> {
-  const objections = instability([await readingOf(error)]);
+  const objections = findEtcdInstability([await readingOf(error)]);
   const refused = new AppError("gate-refused", { step: "m2/gate", node: "m2", objections });
   return [renderError(refused, "en").error, renderError(refused, "zh").error];
 }
@@ -63,7 +63,7 @@ describe("a member that cannot be queried", () => {
     expect(zh).toContain(chinese);
   });
 
-  it.each(Object.entries(faultWords))("never shows the code %s in a finding", (_, words) => {
+  it.each(Object.entries(faultReasons))("never shows the code %s in a finding", (_, words) => {
     for (const detail of [words, makeReason("{} ({})", words, "ECONNRESET")]) {
       const one = finding("etcd-unwell", { problem: "no-status", detail });
       const context = { at: validAt, nodes: ["m1"], root: "/" };
@@ -84,10 +84,10 @@ describe("a member that cannot be queried", () => {
       "rpc-failed": { endpoint, method: "Status", status: 14, message: "" },
     });
     for (const [code, params] of samples) {
-      if (!(code in codeWords)) continue;
+      if (!(code in errorCodeReasons)) continue;
       // Object.entries returns the codes as strings.
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-      const words = wordsOf(new AppError(code as never, params as never));
+      const words = toFailureReason(new AppError(code as never, params as never));
       expect([code, words]).not.toEqual([code, code]);
     }
   });

@@ -1,7 +1,11 @@
 // The kubectl commands that are advised after a refusal.
 import { describe, expect, it } from "vitest";
-import { sweepQuestion } from "../../src/report/advice/commands/pods.ts";
-import { kindsQuestion, lockingPod, rightQuestion } from "../../src/report/advice/commands/kubectl-query.ts";
+import { repeatQueryCommand } from "../../src/report/advice/commands/pods.ts";
+import {
+  apiResourcesCommand,
+  lockingPodCommands,
+  canICommand,
+} from "../../src/report/advice/commands/kubectl-query.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 
 const refused = (verb: string, path: string, ...kubectl: readonly string[]) => ({
@@ -24,24 +28,22 @@ describe("the command that checks a permission", () => {
     ["get", "/api/v1/namespaces/shop/pods/web/portforward", "get pods/web --subresource=portforward -n shop"],
     ["get", "/version", "get /version"],
   ])("to %s %s", (verb, path, question) => {
-    expect(rightQuestion(refused(verb, path))).toBe(`kubectl auth can-i ${question}`);
+    expect(canICommand(refused(verb, path))).toBe(`kubectl auth can-i ${question}`);
   });
 
   it("checks the permission that the server names", () => {
     const path = "/api/v1/namespaces/shop/pods/web/portforward";
     const message =
       'pods "web" is forbidden: User "me" cannot create resource "pods/portforward" in API group ""';
-    expect(rightQuestion({ ...refused("get", path), message })).toBe(
+    expect(canICommand({ ...refused("get", path), message })).toBe(
       "kubectl auth can-i create pods/web --subresource=portforward -n shop",
     );
   });
 
   it("uses the same server and user", () => {
     const asked = refused("list", "/apis/cert-manager.io/v1/issuers", "--context", "my prod");
-    expect(rightQuestion(asked)).toBe(
-      "kubectl --context 'my prod' auth can-i list issuers.cert-manager.io -A",
-    );
-    expect(kindsQuestion(asked)).toBe(
+    expect(canICommand(asked)).toBe("kubectl --context 'my prod' auth can-i list issuers.cert-manager.io -A");
+    expect(apiResourcesCommand(asked)).toBe(
       "kubectl --context 'my prod' api-resources --api-group=cert-manager.io",
     );
   });
@@ -60,21 +62,21 @@ describe("a lock that a pod holds", () => {
 
   it("is inspected and released with kubectl, in the cluster of the original call", () => {
     const tool = toolCommand(["--profile", "hosted-mesh", "--kubeconfig", "my config", "--context", "prod"]);
-    expect(lockingPod(lock, tool)).toEqual({
+    expect(lockingPodCommands(lock, tool)).toEqual({
       log: "kubectl --kubeconfig 'my config' --context prod -n istio-system logs perennial-demo-x7k2p",
       end: "kubectl --kubeconfig 'my config' --context prod -n istio-system delete pod perennial-demo-x7k2p",
     });
   });
 
   it("is not confused with a lock of a process on a host", () => {
-    expect(lockingPod({ ...lock, host: "m1" }, toolCommand([]))).toBeNull();
+    expect(lockingPodCommands({ ...lock, host: "m1" }, toolCommand([]))).toBeNull();
   });
 });
 
 it("repeats a failed log query for the pod in the parameters, whatever the reason says", () => {
   const params = { what: "logs", reason: "GET /api/v1/namespaces/a/pods/b/log" } as const;
-  expect(sweepQuestion({ ...params, pod: "shop/web" })).toMatch(
+  expect(repeatQueryCommand({ ...params, pod: "shop/web" })).toMatch(
     / -n shop logs web --all-containers --tail=1$/,
   );
-  expect(sweepQuestion(params)).toMatch(/ get nodes,pods -A$/);
+  expect(repeatQueryCommand(params)).toMatch(/ get nodes,pods -A$/);
 });

@@ -1,16 +1,20 @@
 // The text that describes what a rollback would restore, and what is down afterwards.
 import { describe, expect, it } from "vitest";
-import type { Outlook } from "../../src/core/model/outlook.ts";
-import { isBackward, renderDown, renderOutlook } from "../../src/report/outlook-text.ts";
+import type { RollbackImpact } from "../../src/core/model/rollback-impact.ts";
+import {
+  rollbackRestoresExpired,
+  renderDownProcesses,
+  renderRollbackPreview,
+} from "../../src/report/rollback-preview-text.ts";
 
-const ended = (node: string, name: string, day = "2025-01-01"): Outlook["ended"][number] => ({
+const ended = (node: string, name: string, day = "2025-01-01"): RollbackImpact["ended"][number] => ({
   slot: `${node}/${name}`,
   node,
   name,
   notAfter: Date.parse(`${day}T03:04:05Z`),
 });
 
-const outlook: Outlook = {
+const outlook: RollbackImpact = {
   run: "R",
   ended: [ended("m1", "apiserver"), ended("m1", "admin.conf"), ended("m1", "etcd-server", "2025-02-01")],
   dead: [
@@ -23,7 +27,7 @@ const commands = { renew: "perennial renew", verify: "perennial verify" };
 
 describe("the preview of a rollback", () => {
   it("shows what expired when and what stops working, and asks for a specific confirmation", () => {
-    expect(renderOutlook(outlook, { lang: "en" })).toEqual({
+    expect(renderRollbackPreview(outlook, { lang: "en" })).toEqual({
       text: [
         "Run R replaced certificates that have ended by now. Taking it back puts them in place again:",
         "  apiserver, admin.conf (ended Jan 01, 2025)",
@@ -37,7 +41,7 @@ describe("the preview of a rollback", () => {
   });
 
   it("is translated into Chinese, with a confirmation that any console can type", () => {
-    const { text, question } = renderOutlook(outlook, { lang: "zh" });
+    const { text, question } = renderRollbackPreview(outlook, { lang: "zh" });
     expect(text).toContain("  apiserver、admin.conf（2025-01-01 过期）\n");
     expect(text).toContain("以下组件将停止工作，直到再次续期：\n  m1：etcd、kube-apiserver\n");
     expect(question).toContain("请输入 expired");
@@ -45,8 +49,8 @@ describe("the preview of a rollback", () => {
 
   it("names the node of each certificate if there are several nodes", () => {
     const many = { ...outlook, ended: [ended("m1", "apiserver"), ended("m2", "apiserver")], dead: [] };
-    expect(renderOutlook(many, { lang: "en" }).text).toContain("  m1/apiserver, m2/apiserver (ended");
-    expect(renderOutlook(many, { lang: "en" }).text).toContain("No process depends on them.");
+    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain("  m1/apiserver, m2/apiserver (ended");
+    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain("No process depends on them.");
   });
 
   it("warns about the workloads that use restored API objects", () => {
@@ -56,15 +60,15 @@ describe("the preview of a rollback", () => {
       dead: [],
       workloads: ["deployment/a/web"],
     };
-    const { text } = renderOutlook(objects, { lang: "en" });
+    const { text } = renderRollbackPreview(objects, { lang: "en" });
     expect(text).toMatch(/only until their next restart.*\n {2}deployment\/a\/web\n$/);
     expect(text).not.toContain("No process");
   });
 
   it("needs no prompt while all certificates are valid", () => {
     const valid = { ...outlook, ended: [], dead: [] };
-    expect([isBackward(valid), isBackward(outlook)]).toEqual([false, true]);
-    expect(renderOutlook(valid, { lang: "en" }).text).toBe("");
+    expect([rollbackRestoresExpired(valid), rollbackRestoresExpired(outlook)]).toEqual([false, true]);
+    expect(renderRollbackPreview(valid, { lang: "en" }).text).toBe("");
   });
 });
 
@@ -74,11 +78,11 @@ describe("processes that are down after a rollback", () => {
       { node: "m1", consumer: "etcd", reason: "", isExpected: true },
       { node: "m1", consumer: "kubelet", reason: "ECONNREFUSED", isExpected: false },
     ];
-    expect(renderDown(down, { lang: "en", ...commands })).toEqual([
+    expect(renderDownProcesses(down, { lang: "en", ...commands })).toEqual([
       "These processes cannot work with the restored certificates, which have expired: etcd. To recover them: perennial renew",
       "Not well: kubelet (ECONNREFUSED). What is wrong with them: perennial verify",
     ]);
-    expect(renderDown(down, { lang: "zh", ...commands })[0]).toContain("恢复方法：perennial renew");
-    expect(renderDown([], { lang: "en", ...commands })).toEqual([]);
+    expect(renderDownProcesses(down, { lang: "zh", ...commands })[0]).toContain("恢复方法：perennial renew");
+    expect(renderDownProcesses([], { lang: "en", ...commands })).toEqual([]);
   });
 });

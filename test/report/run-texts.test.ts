@@ -109,7 +109,7 @@ describe("progress", () => {
   const started = (phase: PhaseId, steps: number): RunEvent => ({ type: "phase-started", phase, steps });
   const told = (events: readonly RunEvent[], lang: "en" | "zh" = "en"): readonly string[] => {
     const progress = createProgress({ lang, stateDirectory: "/var/lib/perennial" });
-    return events.flatMap((event) => progress.tell(event)).map(formatProgressLine);
+    return events.flatMap((event) => progress.linesFor(event)).map(formatProgressLine);
   };
   const whole: readonly RunEvent[] = [
     { type: "run-started", run: "r1", steps: 8 },
@@ -156,9 +156,9 @@ describe("progress", () => {
       silent: [{ node: "w1", why: "no-heartbeat", reason: "" }],
     };
     const progress = createProgress({ lang: "en", stateDirectory: "/s" });
-    progress.tell({ type: "nodes-ready", step: "m1/ready", count });
+    progress.linesFor({ type: "nodes-ready", step: "m1/ready", count });
     const ended = (outcome: "succeeded" | "rolled-back") =>
-      progress.tell({ type: "run-ended", run: "R", outcome }).map(formatProgressLine).join("\n");
+      progress.linesFor({ type: "run-ended", run: "R", outcome }).map(formatProgressLine).join("\n");
     expect(ended("succeeded")).toMatch(/^\[ready\] w1 did not report: .* roles: \[worker\]/);
     expect(ended("rolled-back")).toBe("");
   });
@@ -242,11 +242,11 @@ describe("etcd's data", () => {
 
   it("is reported with its location: a snapshot locally, and a stopped member's files on its node", () => {
     const progress = createProgress({ lang: "en", stateDirectory: "/home/op/prod", nodeDirectory: dir });
-    progress.tell({ type: "run-started", run: "R1", steps: 1 });
-    expect(progress.tell(saved("snapshot", "etcd-snapshot.db")).map(formatProgressLine)).toEqual([
+    progress.linesFor({ type: "run-started", run: "R1", steps: 1 });
+    expect(progress.linesFor(saved("snapshot", "etcd-snapshot.db")).map(formatProgressLine)).toEqual([
       "[snapshot] etcd saved and read back: /home/op/prod/runs/R1/etcd-snapshot.db, 7 bytes",
     ]);
-    expect(progress.tell(saved("cold-copy", "etcd-data")).map(formatProgressLine)).toEqual([
+    expect(progress.linesFor(saved("cold-copy", "etcd-data")).map(formatProgressLine)).toEqual([
       `[snapshot] etcd does not answer; its files are copied to m2:${dir}/runs/R1/etcd-data, 7 bytes`,
     ]);
   });

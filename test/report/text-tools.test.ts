@@ -11,7 +11,7 @@ import { formatTable } from "../../src/report/table.ts";
 import {
   formatDate,
   formatDateIso,
-  formatInstant,
+  formatTimestamp,
   formatResidual,
   spanEn,
   spanZh,
@@ -96,7 +96,7 @@ describe("times", () => {
     const at = Date.UTC(2027, 0, 2, 3, 4, 59, 999);
     expect(formatDate(at)).toBe("Jan 02, 2027 03:04 UTC");
     expect(formatDateIso(at)).toBe("2027-01-02 03:04 UTC");
-    expect(formatInstant(at)).toBe("2027-01-02T03:04:59Z");
+    expect(formatTimestamp(at)).toBe("2027-01-02T03:04:59Z");
   });
 
   it.each([

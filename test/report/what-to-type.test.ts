@@ -1,7 +1,7 @@
 // The next command and the machine to run it on: the last lines of a plan and of a check, and the commands of
 // findings for several nodes.
 import { describe, expect, it } from "vitest";
-import type { BounceStep } from "../../src/core/model/live-step.ts";
+import type { RestartStep } from "../../src/core/model/live-step.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import { renderCheck } from "../../src/report/check-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
@@ -15,7 +15,7 @@ const masters = { at: validAt, nodes: ["m1", "m2"], root: "/", again: ["-f", "cl
 const copies = { path: "/m/etcd.yaml.bak", original: "/m/etcd.yaml" };
 const away = "mkdir -p /manifests-kept && mv /m/etcd.yaml.bak /manifests-kept/";
 
-function bounce(consumer: string, when: BounceStep["when"]): BounceStep {
+function bounce(consumer: string, when: RestartStep["when"]): RestartStep {
   const times = { graceSeconds: 1, reloadSeconds: 1, timeoutSeconds: 1 };
   const health = {
     form: "http",

@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { scriptCommands } from "../../src/report/advice/commands/saved-files.ts";
 import { adviseNotice } from "../../src/report/advice/notices.ts";
 import { zh } from "../../src/report/messages/zh.ts";
-import { say } from "../../src/report/say.ts";
+import { messageForCode } from "../../src/report/message-for-code.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { planSamples } from "./samples.ts";
 import { en } from "../../src/report/messages/en.ts";
@@ -63,7 +63,7 @@ it("advises the options of notices apart from their sentences", () => {
     expect.arrayContaining(["setting-changed", "authority-for-decades", "process-from-record"]),
   );
   for (const { notice, option } of options)
-    for (const { plan } of [en, zh]) expect(say(notice, plan.notices)).not.toContain(option);
+    for (const { plan } of [en, zh]) expect(messageForCode(notice, plan.notices)).not.toContain(option);
 });
 
 it("builds the commands for a saved script outside the language files", () => {

@@ -2,7 +2,7 @@
 // Object.entries returns the codes as plain strings, which makes type assertions necessary.
 /* oxlint-disable typescript/no-unsafe-type-assertion */
 import { addressAt } from "../../src/core/model/address.ts";
-import type { OtherFault, Step } from "../../src/core/model/diagnosis.ts";
+import type { OtherFault, DiagnosisStep } from "../../src/core/model/diagnosis.ts";
 import { AppError, type ErrorCode, type ErrorParams } from "../../src/core/model/errors.ts";
 import type { AnyFinding, FindingCode } from "../../src/core/model/finding.ts";
 import type { ManualStep } from "../../src/core/model/platform.ts";
@@ -19,7 +19,7 @@ import { hasHostedAdvice } from "../../src/report/advice/findings-hosted.ts";
 import { adviseNotice } from "../../src/report/advice/notices.ts";
 import { actionLines } from "../../src/report/action-text.ts";
 import { otherFaultsEn } from "../../src/report/messages/other-faults.ts";
-import { say } from "../../src/report/say.ts";
+import { messageForCode } from "../../src/report/message-for-code.ts";
 import { toolCommand } from "../../src/report/tool-command.ts";
 import { finding, validAt } from "../report/check-samples.ts";
 import { errorSamples, findingSamples, planSamples, refusalCodes } from "../report/samples.ts";
@@ -51,7 +51,10 @@ const details = ["x", "sa", "not-allowed", "unit-masked", "present-key"];
 const renewal = renewalOfDue(30 * 86_400);
 
 const steps: {
-  readonly [C in Exclude<Step["code"], "other-fault">]: Omit<Extract<Step, { code: C }>, "code">;
+  readonly [C in Exclude<DiagnosisStep["code"], "other-fault">]: Omit<
+    Extract<DiagnosisStep, { code: C }>,
+    "code"
+  >;
 } = {
   none: {},
   renew: { slots: [], sans: [] },
@@ -111,11 +114,14 @@ const steps: {
   unpack: { path: "x", form: { form: "xz", isPacked: false } },
 };
 
-const allSteps: readonly Step[] = [
-  ...Object.entries(steps).map(([code, rest]) => ({ code, ...rest }) as Step),
-  ...Object.keys(otherFaultsEn).map((fault): Step => ({ code: "other-fault", fault: fault as OtherFault })),
+const allSteps: readonly DiagnosisStep[] = [
+  ...Object.entries(steps).map(([code, rest]) => ({ code, ...rest }) as DiagnosisStep),
+  ...Object.keys(otherFaultsEn).map((fault): DiagnosisStep => ({
+    code: "other-fault",
+    fault: fault as OtherFault,
+  })),
 ];
-const nameOf = (step: Step): string => (step.code === "other-fault" ? step.fault : step.code);
+const nameOf = (step: DiagnosisStep): string => (step.code === "other-fault" ? step.fault : step.code);
 
 const manualSteps = (["config-map", "cluster-credential"] as const).map(
   (store) =>
@@ -175,7 +181,7 @@ export function sampleLines(lang: Language = "en"): readonly Line[] {
     ),
     ...[...notices, { code: "nodes-not-awaited", because: "not-askable" } as const].flatMap((one) =>
       of(`notice ${one.code}`, [
-        say(one, messagesFor(lang).plan.notices),
+        messageForCode(one, messagesFor(lang).plan.notices),
         ...actionLines(adviseNotice(one, "/", toolCommand([])), lang),
       ]),
     ),
@@ -188,7 +194,7 @@ export function sampleLines(lang: Language = "en"): readonly Line[] {
         ];
       },
     ),
-    ...allSteps.flatMap((step) => of(`note ${nameOf(step)}`, [say(step, diagnose.steps)])),
+    ...allSteps.flatMap((step) => of(`note ${nameOf(step)}`, [messageForCode(step, diagnose.steps)])),
     ["note logs-there", diagnose.logsThere("perennial collect --script")],
     ...Object.entries(diagnose.causes).flatMap(([code, cause]) =>
       of(`cause ${code}`, [cause(null), cause("x")]),
@@ -199,7 +205,7 @@ export function sampleLines(lang: Language = "en"): readonly Line[] {
 
 /** Returns an entry such as `error locked: ps` for each command in the sample lines and in the steps of `diagnose`. */
 export function sampleAdvice(): readonly string[] {
-  const ofStep = (adviser: string, step: Step): readonly Line[] => {
+  const ofStep = (adviser: string, step: DiagnosisStep): readonly Line[] => {
     const command = stepCommand(step, { tool: toolCommand([]), root: "/" });
     return command === null ? [] : [[adviser, command]];
   };

@@ -4,16 +4,16 @@ import { join } from "node:path";
 import { runCli } from "./cli.ts";
 import { freshFolder } from "./fixtures.ts";
 
-export interface Told {
+export interface ReportedFinding {
   readonly code: string;
   readonly severity: string;
   readonly name: string;
   readonly next: readonly string[];
 }
 
-export async function toldOf(root: string): Promise<readonly Told[]> {
+export async function checkFindings(root: string): Promise<readonly ReportedFinding[]> {
   const { out } = await runCli(["check", "--root", root, "-o", "json"]);
-  return (JSON.parse(out) as { readonly findings: readonly Told[] }).findings;
+  return (JSON.parse(out) as { readonly findings: readonly ReportedFinding[] }).findings;
 }
 
 const programs =
@@ -47,7 +47,7 @@ export function commandsIn(line: string, root: string): readonly string[] {
     .filter((text) => !blank.test(text) && !setsClock.test(text));
 }
 
-export interface Followed {
+export interface AdviceOutcome {
   readonly line: string;
   readonly commands: readonly string[];
   /** Whether any of the commands changes something. */
@@ -56,11 +56,11 @@ export interface Followed {
   readonly code: number;
   readonly said: string;
   /** The findings after the commands have run. */
-  readonly after: readonly Told[];
+  readonly after: readonly ReportedFinding[];
 }
 
 /** Runs the commands of a line on a copy of the tree. Returns null if the line has no command. */
-export async function follow(line: string, root: string): Promise<Followed | null> {
+export async function follow(line: string, root: string): Promise<AdviceOutcome | null> {
   const commands = commandsIn(line, root);
   if (commands.length === 0) return null;
   const copy = join(freshFolder(), "node");
@@ -75,10 +75,10 @@ export async function follow(line: string, root: string): Promise<Followed | nul
       text,
     ),
   );
-  return { line, commands, isChange, ...last, after: await toldOf(copy) };
+  return { line, commands, isChange, ...last, after: await checkFindings(copy) };
 }
 
-async function run(command: string, root: string): Promise<Pick<Followed, "code" | "said">> {
+async function run(command: string, root: string): Promise<Pick<AdviceOutcome, "code" | "said">> {
   if (command.startsWith("perennial")) {
     const words = (command.match(/'[^']*'|\S+/g) ?? []).slice(1).map((word) => word.replaceAll("'", ""));
     const yes = ["renew", "rollback"].includes(words[0] ?? "") ? ["--yes"] : [];

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkResult } from "../../src/app/check/check.ts";
 import { gather, type ProfileChoice } from "../../src/app/read/gather.ts";
-import { type Place, placeHere } from "../../src/app/session/place.ts";
+import { type Place, openLocalPlace } from "../../src/app/session/place.ts";
 import type { CheckResult } from "../../src/core/model/check.ts";
 import type { AnyFinding } from "../../src/core/model/finding.ts";
 import type { ServedFacts } from "../../src/core/model/live.ts";
@@ -60,7 +60,7 @@ async function generate(options: Partial<ControlPlaneOptions>): Promise<string> 
 }
 
 export function nodeAt(root: string): Place {
-  return placeHere({ root, node: null, allowLinksTo: [], environment: {}, live: null });
+  return openLocalPlace({ root, node: null, allowLinksTo: [], environment: {}, live: null });
 }
 
 /** The command line's default profile choice. */

@@ -4,7 +4,7 @@ import { expect } from "vitest";
 import type { Attribution } from "../../src/core/model/attribution.ts";
 import { runCli } from "./cli.ts";
 
-export interface Shown {
+export interface ShownDiagnosisEntry {
   readonly cause: string;
   readonly certainty: string;
   readonly subject: string | null;
@@ -20,7 +20,7 @@ export interface Shown {
 export interface Answer {
   readonly code: number;
   readonly lines: number;
-  readonly diagnoses: readonly Shown[];
+  readonly diagnoses: readonly ShownDiagnosisEntry[];
   readonly next: { readonly code: string; readonly command: string | null; readonly message: string };
 }
 

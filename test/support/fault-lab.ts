@@ -10,8 +10,8 @@ import type { Plan, Step } from "../../src/core/model/plan.ts";
 import { type GrpcConnection, openGrpc } from "../../src/drivers/shared/network/grpc.ts";
 import { encodeMessage } from "../../src/drivers/shared/network/protobuf.ts";
 import type { HostsStatus } from "../../src/lab/hosts-status.ts";
-import { type Lab, readLab } from "../../src/lab/places.ts";
-import { processesOf, send } from "../../src/lab/processes.ts";
+import { type Lab, readLab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses, signalLabProcess } from "../../src/lab/processes.ts";
 import { type ProcessResult, finished, runCli, spawnCli, startCli } from "./cli.ts";
 import { etcdctl } from "./etcd-server.ts";
 
@@ -184,7 +184,7 @@ export class FaultLab {
 
   /** Runs a command in the network namespace of the lab's switch. */
   inSwitch(...command: readonly string[]): void {
-    const balancer = processesOf(this.lab()).find(({ host }) => host === "lb");
+    const balancer = findLabProcesses(this.lab()).find(({ host }) => host === "lb");
     execFileSync("nsenter", ["--target", String(balancer?.pid ?? 0), "--net", ...command], {
       stdio: ["ignore", "pipe", "pipe"],
     });
@@ -255,9 +255,9 @@ export class FaultLab {
   }
 
   kill(host: string, name: string): void {
-    const found = processesOf(this.lab()).filter((one) => one.host === host && one.name === name);
+    const found = findLabProcesses(this.lab()).filter((one) => one.host === host && one.name === name);
     if (found.length === 0) throw new Error(`no ${name} on ${host}`);
-    for (const one of found) send(one, "SIGKILL");
+    for (const one of found) signalLabProcess(one, "SIGKILL");
   }
 
   etcd(host: string, ...words: readonly string[]): string {

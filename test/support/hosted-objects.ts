@@ -1,5 +1,5 @@
 // Builders for the Kubernetes objects of a hosted control plane.
-import type { Json } from "../../src/core/model/foreign-json.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { certificatePem, keyPem, type LabPair, type Validity } from "../../src/lab/lab-issuer.ts";
 
 export type Values = Readonly<Record<string, Uint8Array | string>>;

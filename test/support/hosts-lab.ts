@@ -4,8 +4,8 @@ import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import type { HostsStatus } from "../../src/lab/hosts-status.ts";
-import type { Lab } from "../../src/lab/places.ts";
-import { processesOf } from "../../src/lab/processes.ts";
+import type { Lab } from "../../src/lab/lab-file.ts";
+import { findLabProcesses } from "../../src/lab/processes.ts";
 import { type ProcessResult, runCli, spawnCli } from "./cli.ts";
 
 export const quickLab = ["--pace", "0.15", "--key-algorithm", "ECDSA-P256"] as const;
@@ -28,13 +28,13 @@ export function stored(dir: string, host: string, path: string): X509Certificate
 export function traces({ directory, network, ...rest }: Lab): readonly string[] {
   const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
   return [
-    ...processesOf({ directory, ...rest }).map(({ pid, name }) => `${pid} ${name}`),
+    ...findLabProcesses({ directory, ...rest }).map(({ pid, name }) => `${pid} ${name}`),
     ...Object.keys(networkInterfaces()).filter((name) => name === network?.link),
     ...mounts.filter((line) => line.includes(directory)),
     ...(existsSync(directory) ? readdirSync(directory) : []),
   ];
 }
 
-export async function downAnyway(dir: string): Promise<void> {
+export async function forceLabDown(dir: string): Promise<void> {
   if (existsSync(join(dir, "lab.json"))) await lab(dir, "down");
 }

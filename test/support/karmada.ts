@@ -1,7 +1,7 @@
 // The objects that Karmada's three installers create, reduced to what concerns certificates and restarts.
 // Written after karmada-io/karmada: pkg/karmadactl/cmdinit/kubernetes, charts/karmada/templates and operator/pkg/controlplane.
 // The test cluster has no DNS, so Services have fixed addresses and pods get their names from hostAliases.
-import type { Json } from "../../src/core/model/foreign-json.ts";
+import type { Json } from "../../src/core/model/untrusted-json.ts";
 import { certificatePem, makeAuthority, makeKey, signLeaf, type Validity } from "../../src/lab/lab-issuer.ts";
 import type { LabPair } from "../../src/lab/lab-issuer.ts";
 import {

@@ -10,7 +10,7 @@ import { discoverLive } from "../../src/drivers/discovery/live.ts";
 import { discoverRemains } from "../../src/drivers/discovery/remains.ts";
 import { choice, day, issuedAt, nodeAt, today } from "./control-plane.ts";
 
-export interface Seen {
+export interface FakeLiveScan {
   readonly facts: Facts;
   readonly live: LiveFacts;
 }
@@ -20,7 +20,12 @@ export const writtenAt = issuedAt;
 export const startedAt = issuedAt + day;
 
 /** Returns the facts of a tree together with fake live facts. `nodeName` is the node's name in a cluster file. */
-export async function seen(root: string, at = today, nodeName?: string, profile = choice): Promise<Seen> {
+export async function fakeLiveScan(
+  root: string,
+  at = today,
+  nodeName?: string,
+  profile = choice,
+): Promise<FakeLiveScan> {
   const node = { ...nodeAt(root), ...(nodeName === undefined ? {} : { nodeName }) };
   const gathered = await gatherLive(node, profile, {
     at,
@@ -80,28 +85,36 @@ function writtenThen(slot: SlotFacts, mtimeMs: number): SlotFacts {
 }
 
 /** Returns the facts with a different modification time for the files of a slot. */
-export function rewritten({ facts, live }: Seen, slot: string, at: number): Seen {
+export function rewritten({ facts, live }: FakeLiveScan, slot: string, at: number): FakeLiveScan {
   const found = facts.slots.get(slot);
   if (!found) throw new TypeError(`no slot ${slot}`);
   return { live, facts: { ...facts, slots: new Map(facts.slots).set(slot, writtenThen(found, at)) } };
 }
 
 export function withProcess(
-  { facts, live }: Seen,
+  { facts, live }: FakeLiveScan,
   change: Partial<ProcessFacts> & { consumer: string },
-): Seen {
+): FakeLiveScan {
   const process = { ...runningSince(change.consumer, startedAt), ...change };
   return { facts, live: { ...live, processes: new Map(live.processes).set(change.consumer, process) } };
 }
 
-export function withServed({ facts, live }: Seen, id: string, change: Partial<ServedFacts>): Seen {
+export function withServed(
+  { facts, live }: FakeLiveScan,
+  id: string,
+  change: Partial<ServedFacts>,
+): FakeLiveScan {
   const found = live.served.get(id);
   if (!found) throw new TypeError(`no endpoint ${id}`);
   const served = { ...found, ...change } as ServedFacts;
   return { facts, live: { ...live, served: new Map(live.served).set(id, served) } };
 }
 
-export function withVersion({ facts, live }: Seen, consumer: string, version: string | null): Seen {
+export function withVersion(
+  { facts, live }: FakeLiveScan,
+  consumer: string,
+  version: string | null,
+): FakeLiveScan {
   const processes = live.inventory.processes.map((each) =>
     each.consumer === consumer ? { ...each, version } : each,
   );
@@ -109,7 +122,7 @@ export function withVersion({ facts, live }: Seen, consumer: string, version: st
 }
 
 /** Returns the facts with an added client pair that the kubelet rotates. It has the certificate of the slot `of`. */
-export function withRotatedPair({ facts, live }: Seen, of: string, notAfter: number): Seen {
+export function withRotatedPair({ facts, live }: FakeLiveScan, of: string, notAfter: number): FakeLiveScan {
   const original = facts.slots.get(of);
   if (original?.certificate.state !== "present") throw new TypeError(`no certificate in ${of}`);
   const { value } = original.certificate;

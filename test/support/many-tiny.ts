@@ -1,9 +1,9 @@
 // Three tiny control-plane nodes and optional workers, with the plan that the real planner arranges for them.
 import type { LiveFacts, ProcessSlot } from "../../src/core/model/live.ts";
-import type { ApiAccess, BounceStep, GateMember } from "../../src/core/model/live-step.ts";
+import type { ApiAccess, RestartStep, GateMember } from "../../src/core/model/live-step.ts";
 import type { ArchiveStep, Plan, Step } from "../../src/core/model/plan.ts";
 import type { MinReady } from "../../src/core/model/readiness.ts";
-import { arrange, batchesOf, type ManyPart } from "../../src/core/plan/arrange.ts";
+import { arrange, planWorkerBatches, type ClusterPlanInput } from "../../src/core/plan/arrange.ts";
 import { noLiveSteps } from "../../src/core/plan/live-steps.ts";
 import type { Facts } from "../../src/core/policy/facts.ts";
 import { ManyWorld } from "./many-world.ts";
@@ -111,7 +111,7 @@ function ofWorker(plan: Plan): Plan {
   return { ...plan, phases };
 }
 
-function controllerBounce(world: MemoryWorld): BounceStep {
+function controllerBounce(world: MemoryWorld): RestartStep {
   const step = bounceOf(world, "kube-scheduler");
   const endpoint = { scheme: "https" as const, host: "127.0.0.1", port: 10257, serverName: null };
   return {
@@ -165,7 +165,7 @@ export function manyPlan(many: ManyWorld, options: ManyOptions = {}): Plan {
     access: ofStep(node, { id: "", access: accessOf(many.world(node)) }).access,
   }));
   const cluster = { order, members, acceptOutage } as const;
-  const part: ManyPart = {
+  const part: ClusterPlanInput = {
     live: all.map((node) => liveFacts(node, workers.includes(node))),
     takesSnapshot: true,
     members: [],
@@ -189,7 +189,7 @@ export function manyPlan(many: ManyWorld, options: ManyOptions = {}): Plan {
     cluster: "tiny",
     guards: [...tiny.values()].flatMap(({ guards }) => guards),
     phases,
-    nodes: { ...cluster, ...batchesOf(part, phases) },
+    nodes: { ...cluster, ...planWorkerBatches(part, phases) },
   });
 }
 

@@ -9,7 +9,7 @@ import type { NodeReport } from "../../src/core/model/readiness.ts";
 import type { RunEvent } from "../../src/engine/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { Live } from "../../src/engine/ports/live.ts";
+import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { WritableStore } from "../../src/engine/ports/store.ts";
 import type { MemoryLive } from "./memory-live.ts";
@@ -193,7 +193,7 @@ export class ManyWorld {
     };
   }
 
-  private openLive(node: string, guard: () => void): Live {
+  private openLive(node: string, guard: () => void): LiveNodePorts {
     const base = this.live(node).openPort(guard);
     return {
       ...base,
@@ -208,9 +208,9 @@ export class ManyWorld {
       },
       etcd: {
         ...base.etcd,
-        ailment: async (target, signal) =>
-          (await base.etcd.ailment(target, signal)) ?? this.etcdAilment(node),
-        reading: async (target) => this.reading(node, await base.etcd.reading(target)),
+        checkHealth: async (target, signal) =>
+          (await base.etcd.checkHealth(target, signal)) ?? this.etcdAilment(node),
+        readStatus: async (target) => this.reading(node, await base.etcd.readStatus(target)),
         moveLeader: async (_, memberId) => {
           guard();
           if (this.version < "3.3")

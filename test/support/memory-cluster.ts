@@ -1,7 +1,7 @@
 // An in-memory Kubernetes API. Objects are stored by path, each with a version that every write increments.
 import type { KubeClient } from "../../src/drivers/shared/kubernetes/client.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import { type Json, isObject, objectOf, textOf } from "../../src/core/model/foreign-json.ts";
+import { type Json, isObject, objectOrEmpty, stringOrEmpty } from "../../src/core/model/untrusted-json.ts";
 
 export interface MemoryCluster {
   readonly objects: Map<string, Json>;
@@ -20,7 +20,7 @@ export function refusal(status: number, path: string): AppError<"api-refused"> {
 /** Applies a JSON merge patch (RFC 7386). */
 function merged(old: unknown, change: unknown): unknown {
   if (!isObject(change)) return change;
-  const fields = { ...objectOf(old) } as Record<string, unknown>;
+  const fields = { ...objectOrEmpty(old) } as Record<string, unknown>;
   for (const [name, value] of Object.entries(change)) {
     if (value === null) delete fields[name];
     else fields[name] = merged(fields[name], value);
@@ -33,7 +33,7 @@ export function memoryCluster(): MemoryCluster {
   const asked: string[] = [];
   let version = 0;
   const keep = (path: string, object: Json, isDry: boolean): Json => {
-    const metadata = { ...objectOf(object["metadata"]), resourceVersion: String(version + 1) };
+    const metadata = { ...objectOrEmpty(object["metadata"]), resourceVersion: String(version + 1) };
     const kept = { ...object, metadata };
     if (!isDry) {
       version += 1;
@@ -69,7 +69,7 @@ export function memoryCluster(): MemoryCluster {
         yield (await cluster.client.list(path)).items;
       },
       create: async (collection, object, { dryRun } = {}) => {
-        const path = `${collection}/${textOf(objectOf(object["metadata"])["name"])}`;
+        const path = `${collection}/${stringOrEmpty(objectOrEmpty(object["metadata"])["name"])}`;
         begin(dryRun ? "dry POST" : "POST", path);
         if (objects.has(path)) throw refusal(409, path);
         return keep(path, merged({}, object) as Json, dryRun === true);
@@ -79,8 +79,8 @@ export function memoryCluster(): MemoryCluster {
         begin(dryRun ? "dry PATCH" : "PATCH", path);
         const old = objects.get(path);
         if (old === undefined) throw refusal(404, path);
-        const expected = objectOf(objectOf(change)["metadata"])["resourceVersion"];
-        if (expected !== undefined && expected !== objectOf(old["metadata"])["resourceVersion"])
+        const expected = objectOrEmpty(objectOrEmpty(change)["metadata"])["resourceVersion"];
+        if (expected !== undefined && expected !== objectOrEmpty(old["metadata"])["resourceVersion"])
           throw refusal(409, path);
         return keep(path, merged(old, change) as Json, dryRun === true);
       },

@@ -5,7 +5,7 @@ import { AppError } from "../../src/core/model/errors.ts";
 import { type Certificate, parseCertificate } from "../../src/core/pki/certificate.ts";
 import { parsePem } from "../../src/core/pki/pem.ts";
 import type { MemberReading } from "../../src/core/model/quorum.ts";
-import type { EtcdTarget, LeaderLease, Live, Saved } from "../../src/engine/ports/live.ts";
+import type { EtcdTarget, LeaderLease, LiveNodePorts, SavedEtcdData } from "../../src/engine/ports/live.ts";
 import type { ProcessInstance } from "../../src/engine/ports/node-processes.ts";
 import { type MemoryWorld, sha256 } from "./memory-world.ts";
 
@@ -164,7 +164,7 @@ export class MemoryLive {
   }
 
   /** Returns the engine's port for one process of the tool. `guard` throws once that process is dead. */
-  openPort(guard: () => void): Live {
+  openPort(guard: () => void): LiveNodePorts {
     const asked = (operation: string, name: string): void => {
       guard();
       this.world.fail(operation, name);
@@ -211,7 +211,7 @@ export class MemoryLive {
           guard();
           return this.served(endpoint);
         },
-        ailment: async ({ port }) => {
+        checkHealth: async ({ port }) => {
           guard();
           const found = [...this.components.values()].find(({ consumer }) =>
             [consumer.healthPort, consumer.port].includes(port),
@@ -220,7 +220,7 @@ export class MemoryLive {
         },
       },
       etcd: {
-        ailment: async (target, signal) => {
+        checkHealth: async (target, signal) => {
           guard();
           if (signal?.aborted) throw signal.reason;
           return this.etcdAilment(target);
@@ -236,7 +236,7 @@ export class MemoryLive {
             });
           return this.save("snapshot", file);
         },
-        reading: async (target) => {
+        readStatus: async (target) => {
           guard();
           return this.reading(target);
         },
@@ -447,7 +447,7 @@ export class MemoryLive {
     return { consumer, holder: "m1", renewed, durationSeconds: 15 };
   }
 
-  private save(form: "snapshot" | "cold-copy", file: string): Saved {
+  private save(form: "snapshot" | "cold-copy", file: string): SavedEtcdData {
     this.note(form);
     const bytes = new TextEncoder().encode(`${form} ${this.log.length}`);
     this.world.state.set(file.replace("/var/lib/perennial/", ""), bytes);

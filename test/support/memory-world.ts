@@ -3,12 +3,12 @@ import { createHash } from "node:crypto";
 import { profileOfPlan } from "../../src/app/session/profile-registry.ts";
 import { formatAddress, type StoredAddress } from "../../src/core/model/address.ts";
 import { AppError } from "../../src/core/model/errors.ts";
-import type { Actor, Staged } from "../../src/core/model/run.ts";
+import type { Actor, StagedFile } from "../../src/core/model/run.ts";
 import { asPrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
 import type { RunEvent } from "../../src/engine/events.ts";
 import type { Failpoint } from "../../src/engine/failpoints.ts";
 import type { EnginePorts } from "../../src/engine/ports/engine-ports.ts";
-import type { Live } from "../../src/engine/ports/live.ts";
+import type { LiveNodePorts } from "../../src/engine/ports/live.ts";
 import type { StateDirectory } from "../../src/engine/ports/state.ts";
 import type { Observation, WritableStore } from "../../src/engine/ports/store.ts";
 import { newKeyPair } from "./key-pair.ts";
@@ -53,7 +53,7 @@ export class MemoryWorld {
   /** How far the wall clock has been stepped since the start. */
   steppedMs = 0;
   /** The node's processes, or null if only its files are simulated. */
-  live: { openPort(guard: () => void): Live } | null = null;
+  live: { openPort(guard: () => void): LiveNodePorts } | null = null;
   /** Called before an operation; throws to make it fail. */
   fail: (operation: string, name: string) => void = () => {};
   private readonly alive = new Set<number>();
@@ -201,7 +201,7 @@ export class MemoryWorld {
           temporary: temporaryName(address.path, options.run, options.token),
           expect: options.expect,
         };
-        if (old && JSON.stringify(textOf(old)) === JSON.stringify(textOf(file))) {
+        if (old && JSON.stringify(describeMemoryFile(old)) === JSON.stringify(describeMemoryFile(file))) {
           return { ...staged, sha256: sha256(bytes), unchanged: true };
         }
         this.temporaries.set(staged.temporary, { ...file, bytes: new Uint8Array(), mode: 0o600 });
@@ -358,11 +358,11 @@ function temporaryName(path: string, run: string, token: number): string {
   return `${path}~perennial-${run}-${token}`;
 }
 
-function pathOf(object: Staged["object"]): string {
+function pathOf(object: StagedFile["object"]): string {
   return object.slice(object.indexOf("/"));
 }
 
-function textOf({ bytes, ...rest }: MemoryFile): unknown {
+function describeMemoryFile({ bytes, ...rest }: MemoryFile): unknown {
   return { ...rest, xattrs: Object.entries(rest.xattrs), bytes: sha256(bytes), order: undefined };
 }
 

@@ -55,7 +55,11 @@ export const renewal = ["renew", "apiserver", "admin.conf", "--yes", "--key-algo
 export const pairsOfRenewal = ["apiserver", "etc/kubernetes/admin.conf", "root/.kube/config"];
 
 /** The failpoints after the last journal entry of a run, at which a kill leaves nothing to resume. */
-export const behindRun = new Set<string>(["run.after-ended", "lock.before-release", "lock.after-release"]);
+export const failpointsAfterRun = new Set<string>([
+  "run.after-ended",
+  "lock.before-release",
+  "lock.after-release",
+]);
 
 export interface Master {
   readonly root: string;

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { locateProgram, type ProgramName, programs } from "../../scripts/programs.mjs";
-import { canHaveRooms } from "../../src/lab/rooms.ts";
+import { canUseNamespaces } from "../../src/lab/namespaces.ts";
 import { canHaveSystemd } from "./systemd-sandbox.ts";
 
 declare module "vitest" {
@@ -84,7 +84,7 @@ const capabilities: Readonly<Record<CapabilityName, Capability>> = {
     probe: () => inScratchDirectory("chattr +i file && chattr -i file"),
   },
   lab: { requires: ["etcd", "etcdctl"] },
-  "lab-hosts": { requires: ["lab", "ssh-server", "ip"], probe: canHaveRooms },
+  "lab-hosts": { requires: ["lab", "ssh-server", "ip"], probe: canUseNamespaces },
   mounts: {
     requires: ["root"],
     probe: () => inScratchDirectory("mkdir point && mount -t tmpfs tmpfs point && umount point"),

@@ -1,6 +1,6 @@
 // Plans for disposable control planes, to test the scripts of `plan --script`.
 import { planFor as planOf } from "../../src/app/plan/plan.ts";
-import type { BounceStep, ProveLiveStep } from "../../src/core/model/live-step.ts";
+import type { RestartStep, VerifyLiveStep } from "../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import { renewRequest } from "./renew-request.ts";
 import { nodeSession } from "./sessions.ts";
@@ -19,7 +19,7 @@ export function withRestart(plan: Plan, port: number): Plan {
     slot: "m1/apiserver",
     sha256: null,
   } as const;
-  const bounce: BounceStep = {
+  const bounce: RestartStep = {
     kind: "bounce",
     id: "m1/bounce/kube-apiserver",
     consumer: "kube-apiserver",
@@ -31,7 +31,7 @@ export function withRestart(plan: Plan, port: number): Plan {
     demands: [demand],
     access: null,
   };
-  const prove: ProveLiveStep = {
+  const prove: VerifyLiveStep = {
     kind: "prove-live",
     id: "m1/prove-live",
     demands: [demand],
@@ -43,7 +43,10 @@ export function withRestart(plan: Plan, port: number): Plan {
       endpoint: demand.endpoint,
     },
   };
-  const phase = (id: "restart" | "prove-live", step: BounceStep | ProveLiveStep): Plan["phases"][number] => ({
+  const phase = (
+    id: "restart" | "prove-live",
+    step: RestartStep | VerifyLiveStep,
+  ): Plan["phases"][number] => ({
     id,
     nodes: [{ node: "m1", steps: [step] }],
   });

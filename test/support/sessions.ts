@@ -1,9 +1,9 @@
 // Opens sessions on file trees, as the command line does.
-import { defaultUpkeep } from "../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../src/core/model/renewal-policy.ts";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Place, placeHere } from "../../src/app/session/place.ts";
+import { type Place, openLocalPlace } from "../../src/app/session/place.ts";
 import { openNode, type Session, type SessionOptions } from "../../src/app/session/session.ts";
 import type { Cluster, ClusterNode, NodeRole } from "../../src/core/model/cluster.ts";
 
@@ -35,14 +35,20 @@ export function clusterSession(
   }));
   const stateDirectory = join(mkdtempSync(join(tmpdir(), "perennial-operator-")), "state");
   const places = described.map((node, index) =>
-    placeHere({ ...options, environment, node, root: nodes[index]?.root ?? "" }),
+    openLocalPlace({ ...options, environment, node, root: nodes[index]?.root ?? "" }),
   );
-  const cluster: Cluster = { name, profile: null, params: {}, nodes: described, upkeep: defaultUpkeep };
+  const cluster: Cluster = {
+    name,
+    profile: null,
+    params: {},
+    nodes: described,
+    upkeep: defaultRenewalPolicy,
+  };
   return { ...options, cluster, places, stateDirectory, environment };
 }
 
 /** Returns a place that treats a tree as the root of a remote machine. `change` receives that place and returns overrides. */
-export function farPlace(
+export function fakeRemotePlace(
   name: string,
   root: string,
   change: (place: Place) => Partial<Place> = () => ({}),
@@ -54,12 +60,12 @@ export function farPlace(
     roles: ["control-plane", "etcd"],
     reach: { ...reach, sshConfig: null, sudo: true, host: name },
   };
-  const { isHere: _, ...near } = placeHere({ ...options, node, root });
-  const place = { ...near, root: "/", isFar: true } as const;
+  const { isLocal: _, ...near } = openLocalPlace({ ...options, node, root });
+  const place = { ...near, root: "/", isRemote: true } as const;
   return { ...place, ...change(place) };
 }
 
 /** Marks the session's places as live nodes, although no process runs in a tree. */
 export function asDialled(session: Session): Session {
-  return { ...session, places: session.places.map((place) => ({ ...place, isDialled: true })) };
+  return { ...session, places: session.places.map((place) => ({ ...place, canConnect: true })) };
 }

@@ -7,7 +7,7 @@ import type { Plan, RenewRequest } from "../../src/core/model/plan.ts";
 import type { Stage } from "../../src/core/model/stage.ts";
 import { draftStages, replacedSlots, withStages } from "../../src/core/plan/copies/stages.ts";
 import { pki } from "./control-plane.ts";
-import { seen } from "./live-facts.ts";
+import { fakeLiveScan } from "./live-facts.ts";
 import { renewRequest } from "./renew-request.ts";
 import { asDialled, nodeSession } from "./sessions.ts";
 
@@ -26,7 +26,7 @@ export async function planWithApi(
   const { copies: _mode, namedCopies: _named, ...forNodes } = change;
   const request = { ...renewRequest, ...change };
   const plan = await planFor(session, { request: { ...renewRequest, ...forNodes }, at });
-  const { facts, live } = await seen(root, at);
+  const { facts, live } = await fakeLiveScan(root, at);
   const stages = draftStages({ facts, live: [live], request, replaced: replacedSlots(plan) }).map(
     (stage): Stage => ({
       ...stage,

@@ -1,7 +1,7 @@
 // The namespaces and capabilities in which systemd-machine.ts runs systemd, and whether this machine allows them.
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { canHaveRooms } from "../../src/lab/rooms.ts";
+import { canUseNamespaces } from "../../src/lab/namespaces.ts";
 
 export const systemd = "/lib/systemd/systemd";
 export const cgroups = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/self/mounts", "utf8"))?.[1];
@@ -11,6 +11,6 @@ const withheld =
 export const restrained = ["setpriv", "--bounding-set", withheld, "--inh-caps", "-all"];
 
 export function canHaveSystemd(): boolean {
-  if (!existsSync(systemd) || cgroups === undefined || !canHaveRooms()) return false;
+  if (!existsSync(systemd) || cgroups === undefined || !canUseNamespaces()) return false;
   return spawnSync("unshare", [...namespaces, "--fork", ...restrained, "true"]).status === 0;
 }

@@ -2,7 +2,7 @@
 // kubeconfigs.
 import { fileAddress, formatAddress } from "../../src/core/model/address.ts";
 import type { Guard, Plan, Step, StageStep } from "../../src/core/model/plan.ts";
-import type { IssueStep, Template } from "../../src/core/model/making-step.ts";
+import type { IssueStep, Template } from "../../src/core/model/certificate-step.ts";
 import { digestOfPlan } from "../../src/core/plan/digest.ts";
 import { parseCertificate } from "../../src/core/pki/certificate.ts";
 import {
@@ -13,7 +13,7 @@ import {
   encodeSubjectAltNames,
   encodeSubjectKeyId,
 } from "../../src/core/pki/extensions.ts";
-import { keyIdOfSpki } from "../../src/core/pki/fingerprints.ts";
+import { computeKeyId } from "../../src/core/pki/fingerprints.ts";
 import { issueCertificate } from "../../src/core/pki/issue.ts";
 import { asPrivateKey, encodePrivateKey, type PrivateKey } from "../../src/core/pki/keys.ts";
 import { encodePem } from "../../src/core/pki/pem.ts";
@@ -64,7 +64,7 @@ export function newAuthority(cn: string, serial = 1): Authority {
     extensionsDer: [
       encodeKeyUsage(["digitalSignature", "keyCertSign"]),
       encodeBasicConstraints({ isCa: true }),
-      encodeSubjectKeyId(keyIdOfSpki(key.spkiDer)),
+      encodeSubjectKeyId(computeKeyId(key.spkiDer)),
     ],
   });
   return { der, key, subject };
@@ -87,7 +87,7 @@ export function newLeaf(
     extensionsDer: [
       encodeKeyUsage(["digitalSignature"]),
       encodeExtendedKeyUsages(["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2"]),
-      encodeAuthorityKeyId({ keyId: keyIdOfSpki(issuerKey.spkiDer) }),
+      encodeAuthorityKeyId({ keyId: computeKeyId(issuerKey.spkiDer) }),
       encodeSubjectAltNames([
         { kind: "dns", value: cn },
         { kind: "ip", value: "10.0.0.1" },

@@ -1,6 +1,6 @@
 // The tiny cluster with a running kubelet, etcd, API server and scheduler, and a plan that restarts and verifies them.
 import type { Endpoint, HealthCheck } from "../../src/core/model/live.ts";
-import type { BounceStep, EtcdAccess, ServedDemand } from "../../src/core/model/live-step.ts";
+import type { RestartStep, EtcdAccess, ServedExpectation } from "../../src/core/model/live-step.ts";
 import type { Plan } from "../../src/core/model/plan.ts";
 import { MemoryLive } from "./memory-live.ts";
 import { MemoryWorld, sha256, startOfTime } from "./memory-world.ts";
@@ -79,7 +79,7 @@ const health: Readonly<Record<Consumer, HealthCheck>> = {
   "kube-scheduler": http(10259),
 };
 
-export const demands: Readonly<Record<Consumer, readonly ServedDemand[]>> = {
+export const demands: Readonly<Record<Consumer, readonly ServedExpectation[]>> = {
   kubelet: [],
   etcd: [{ id: "m1/etcd/127.0.0.1:2379", endpoint: endpoint(2379), slot: "m1/etcd-server", sha256: null }],
   "kube-apiserver": [
@@ -100,7 +100,7 @@ export function accessOf(world: MemoryWorld): EtcdAccess {
   };
 }
 
-export function bounceOf(world: MemoryWorld, consumer: Consumer): BounceStep {
+export function bounceOf(world: MemoryWorld, consumer: Consumer): RestartStep {
   const reloads = consumer === "etcd";
   return {
     kind: "bounce",
@@ -116,7 +116,7 @@ export function bounceOf(world: MemoryWorld, consumer: Consumer): BounceStep {
   };
 }
 
-function clientBounce(world: MemoryWorld, name: string): BounceStep {
+function clientBounce(world: MemoryWorld, name: string): RestartStep {
   return {
     ...bounceOf(world, "kube-scheduler"),
     id: `m1/bounce/${name}`,

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, vi } from "vitest";
-import type { OtherFault, Step } from "../../src/core/model/diagnosis.ts";
+import type { OtherFault, DiagnosisStep } from "../../src/core/model/diagnosis.ts";
 import type { ErrorCode } from "../../src/core/model/errors.ts";
 import type { FindingCode } from "../../src/core/model/finding.ts";
 import type { Notice } from "../../src/core/model/notice.ts";
@@ -30,12 +30,12 @@ export type Adviser =
   | `refusal ${RefusalCode}`
   | `notice ${Notice["code"]}`
   | `finding ${FindingCode}`
-  | `step ${Step["code"]}`
+  | `step ${DiagnosisStep["code"]}`
   | `fault ${OtherFault}`
   // A finding about a hosted control plane.
   | `hosted ${FindingCode}`
   // A note that `diagnose` prints next to its command.
-  | `note ${Step["code"] | OtherFault | "logs-there"}`
+  | `note ${DiagnosisStep["code"] | OtherFault | "logs-there"}`
   // A plan's manual step, as one script, and its rollback.
   | `${"manual" | "undo"} ${ManualStep["store"]}`;
 

@@ -1,9 +1,17 @@
 // The timeline's header, with the number of certificates that expire in each month, and its grid lines. Clicking a month filters.
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views.ts";
-import { hrefOf } from "../address.ts";
+import { formatHref } from "../address.ts";
 import { usePage } from "../page.ts";
-import { type Column, columnsOf, countBetween, placeOf, type Scale, ticksOf, todayAt } from "../timeline.ts";
+import {
+  type Column,
+  computeColumns,
+  countBetween,
+  timelinePosition,
+  type Scale,
+  computeTicks,
+  todayAt,
+} from "../timeline.ts";
 
 export function Axis({
   rows,
@@ -13,7 +21,7 @@ export function Axis({
   readonly scale: Scale;
 }): JSX.Element {
   const { words, dates, width } = usePage();
-  const columns = columnsOf(rows, { scale, dates, isSlim: width === "slim" });
+  const columns = computeColumns(rows, { scale, dates, isSlim: width === "slim" });
   const ended = countBetween(rows, 0, scale.now);
   return (
     <>
@@ -34,12 +42,12 @@ export function Axis({
       <div class="lines" aria-hidden="true">
         <svg>
           <rect class="past" width={`${todayAt}%`} height="100%" />
-          {ticksOf(scale, dates).map((at) => (
+          {computeTicks(scale, dates).map((at) => (
             <line
               key={at}
               class="grid-line"
-              x1={`${placeOf(at, scale)}%`}
-              x2={`${placeOf(at, scale)}%`}
+              x1={`${timelinePosition(at, scale)}%`}
+              x2={`${timelinePosition(at, scale)}%`}
               y2="100%"
             />
           ))}
@@ -68,7 +76,7 @@ function Month({ column: { from, to, x, label, prefix, count } }: { readonly col
   const isChosen = address.ends === ends;
   return (
     <a
-      href={hrefOf({ ...address, ends: isChosen ? null : ends })}
+      href={formatHref({ ...address, ends: isChosen ? null : ends })}
       aria-label={words.monthLabel(prefix + label, count)}
       aria-current={isChosen ? "true" : undefined}
     >

@@ -6,7 +6,7 @@ import { usePage } from "../page.ts";
 import type { Scale } from "../timeline.ts";
 import { Axis } from "./axis.tsx";
 import { type Group, groupOf, Row } from "./row.tsx";
-import { useSteady } from "./use-steady.ts";
+import { useStableOrder } from "./use-stable-order.ts";
 
 const order: readonly Group[] = ["down", "due", "running", "unreachable", "unread", "well"];
 
@@ -36,7 +36,7 @@ export function Board({ rows, now, hits }: BoardProps): JSX.Element {
     [rows, isPlain, address.order],
   );
   const wish = `${address.order} ${address.ends ?? ""} ${address.find}`;
-  const { shown, hold } = useSteady(wanted, wish);
+  const { shown, hold } = useStableOrder(wanted, wish);
   // A removed cluster keeps its row until the list may be reordered.
   const known = useRef(new Map<string, ClusterRow>()).current;
   for (const row of rows) known.set(row.id, row);

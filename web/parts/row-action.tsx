@@ -1,8 +1,8 @@
 // The main action button of a cluster.
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views.ts";
-import { elsewhere, linkTo, usePage } from "../page.ts";
-import { Trouble } from "./trouble.tsx";
+import { addressWith, linkTo, usePage } from "../page.ts";
+import { ProblemMessage } from "./problem-message.tsx";
 import { useAction } from "./use-action.ts";
 
 export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | null {
@@ -38,13 +38,13 @@ export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | 
       </a>
     );
   }
-  if (action.kind === "look") return <LookAgain row={row} />;
+  if (action.kind === "look") return <ScanButton row={row} />;
   if (session.role === "viewer") return null;
   const makePlan = async (): Promise<void> => {
     const { id: plan } = (await api.send("POST", `clusters/${encodeURIComponent(id)}/plan`)) as {
       id: string;
     };
-    go(elsewhere(page, { view: "plans", id: plan }));
+    go(addressWith(page, { view: "plans", id: plan }));
   };
   return (
     <>
@@ -52,7 +52,7 @@ export function RowAction({ row }: { readonly row: ClusterRow }): JSX.Element | 
         {isBusy ? words.makingPlan : isDown ? words.reviewAndRenew : words.reviewPlan}
         {of}
       </button>
-      <Trouble problem={problem} />
+      <ProblemMessage problem={problem} />
     </>
   );
 }
@@ -67,20 +67,20 @@ export function Resume({ cluster }: { readonly cluster: string }): JSX.Element |
     const { id } = (await api.send("POST", `clusters/${encodeURIComponent(cluster)}/resume`)) as {
       id: string;
     };
-    go(elsewhere(page, { view: "runs", id }));
+    go(addressWith(page, { view: "runs", id }));
   };
   return (
     <>
       <button class="button strong" type="button" aria-disabled={isBusy} onClick={() => run(resume)}>
         {words.resume}
       </button>
-      <Trouble problem={problem} />
+      <ProblemMessage problem={problem} />
     </>
   );
 }
 
 /** Renders a button that scans the cluster immediately, for use after the operator has changed something. */
-export function LookAgain({ row: { id } }: { readonly row: ClusterRow }): JSX.Element | null {
+export function ScanButton({ row: { id } }: { readonly row: ClusterRow }): JSX.Element | null {
   const { words, session, api } = usePage();
   const { isBusy, problem, run } = useAction();
   if (session.role === "viewer") return null;
@@ -93,7 +93,7 @@ export function LookAgain({ row: { id } }: { readonly row: ClusterRow }): JSX.El
         {isBusy ? words.looking : words.look}
         <span class="unseen"> {id}</span>
       </button>
-      <Trouble problem={problem} />
+      <ProblemMessage problem={problem} />
     </>
   );
 }

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Overview } from "../../src/daemon/views.ts";
 import type { View } from "../address.ts";
-import { elsewhere, linkTo, useDocument, usePage } from "../page.ts";
+import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
 
 const views: readonly View[] = ["clusters", "plans", "runs", "history"];
 
@@ -76,7 +76,7 @@ function SearchField(): JSX.Element {
     const timer = setTimeout(() => {
       typed.current = find;
       const isThere = address.view === "clusters" && address.id === null;
-      go(isThere ? { ...address, find } : elsewhere(page, { find }), isThere ? "replace" : "push");
+      go(isThere ? { ...address, find } : addressWith(page, { find }), isThere ? "replace" : "push");
     }, restMs);
     return () => clearTimeout(timer);
   }, [text]);

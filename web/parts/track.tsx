@@ -2,13 +2,13 @@
 import type { JSX } from "preact";
 import type { ClusterRow } from "../../src/daemon/views.ts";
 import { usePage } from "../page.ts";
-import { type Cluster, dayMs, type Point, pointsOf, type Scale, todayAt } from "../timeline.ts";
+import { type PointGroup, dayMs, type Point, groupTimelinePoints, type Scale, todayAt } from "../timeline.ts";
 
 const middle = 11;
 
 export function Track({ row, scale }: { readonly row: ClusterRow; readonly scale: Scale }): JSX.Element {
   const { dates, width, lang } = usePage();
-  const groups = pointsOf(row, scale);
+  const groups = groupTimelinePoints(row, scale);
   const later = row.marks.find(({ at, kind }) => kind === "leaf" && at > scale.now + scale.range * dayMs);
   const isFar = later !== undefined && later.at > scale.now + 3650 * dayMs;
   return (
@@ -31,7 +31,7 @@ export function Track({ row, scale }: { readonly row: ClusterRow; readonly scale
   );
 }
 
-function Group({ group, scale }: { readonly group: Cluster; readonly scale: Scale }): JSX.Element {
+function Group({ group, scale }: { readonly group: PointGroup; readonly scale: Scale }): JSX.Element {
   const { dates, words } = usePage();
   const { points, from, to } = group;
   const [first] = points;

@@ -1,7 +1,7 @@
 // A hook that tracks a request started by the user: whether it is in progress, and its error.
 import { useState } from "preact/hooks";
 import type { Problem } from "../../src/daemon/views.ts";
-import { Refused } from "../documents.ts";
+import { DaemonResponseError } from "../documents.ts";
 import { usePage } from "../page.ts";
 
 export interface Action {
@@ -22,7 +22,8 @@ export function useAction(): Action {
         documents.renew();
       },
       (error: unknown) => {
-        const problem = error instanceof Refused ? error.problem : { error: words.noAnswer, hint: "" };
+        const problem =
+          error instanceof DaemonResponseError ? error.problem : { error: words.noAnswer, hint: "" };
         setState({ isBusy: false, problem });
       },
     );

@@ -62,7 +62,7 @@ function commonFolder(authorities: readonly ShownAuthority[]): string {
   return most?.[0] ?? "";
 }
 
-interface Told {
+interface SharedRowProps {
   /** The common directory, which the table header shows. */
   readonly folder: string;
   /** Whether the cluster has a single node, in which case node names are omitted. */
@@ -71,7 +71,10 @@ interface Told {
 }
 
 /** Renders a CA and its certificates. The CA certificate gets a row if its copies differ, it is opened, or it is the only one. */
-function Authority({ authority, ...told }: Told & { readonly authority: ShownAuthority }): JSX.Element {
+function Authority({
+  authority,
+  ...told
+}: SharedRowProps & { readonly authority: ShownAuthority }): JSX.Element {
   const { words, address, go } = usePage();
   const { name, notAfter, certificates } = authority;
   const isOpen = address.open === name;
@@ -113,7 +116,7 @@ function hasDrift({ stored, used }: ShownCertificate): boolean {
   return [...stored, ...used].some(({ differs }) => differs !== null);
 }
 
-function End({ at, isOld }: { readonly at: number | null } & Told): JSX.Element {
+function End({ at, isOld }: { readonly at: number | null } & SharedRowProps): JSX.Element {
   const { words, dates } = usePage();
   if (at === null) return <span class="quiet-text">{words.endUnknown}</span>;
   const left = at - Date.now();
@@ -128,7 +131,7 @@ function toneOf(left: number): string {
 function Certificate({
   certificate,
   ...told
-}: Told & { readonly certificate: ShownCertificate }): JSX.Element {
+}: SharedRowProps & { readonly certificate: ShownCertificate }): JSX.Element {
   const { words, dates, address, go } = usePage();
   const { name, notAfter, stored, used } = certificate;
   const isOpen = address.open === name;
@@ -177,7 +180,7 @@ function Stored({
   line: { nodes, path, differs },
   isOne,
   folder,
-}: { readonly line: StoredLine } & Told): JSX.Element {
+}: { readonly line: StoredLine } & SharedRowProps): JSX.Element {
   return (
     <p class={differs === null ? "line" : "line due"}>
       {isOne ? null : <span>{shortened(nodes)} </span>}
@@ -187,7 +190,10 @@ function Stored({
   );
 }
 
-function Used({ line: { nodes, by, how, differs }, isOne }: { readonly line: UsedLine } & Told): JSX.Element {
+function Used({
+  line: { nodes, by, how, differs },
+  isOne,
+}: { readonly line: UsedLine } & SharedRowProps): JSX.Element {
   const isQuiet = how === "loaded" && differs === null;
   return (
     <p class={differs === null ? (isQuiet ? "line quiet-text" : "line") : "line due"}>

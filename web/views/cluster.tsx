@@ -4,14 +4,14 @@ import { useState } from "preact/hooks";
 import type { ClusterView, ShownFinding } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { Icon, type Shape, shapes, type Tone } from "../parts/icon.tsx";
-import { Missing } from "../parts/missing.tsx";
-import { Next } from "../parts/next.tsx";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
+import { RecommendedActions } from "../parts/recommended-actions.tsx";
 import { groupOf } from "../parts/row.tsx";
-import { LookAgain, RowAction } from "../parts/row-action.tsx";
+import { ScanButton, RowAction } from "../parts/row-action.tsx";
 import { Sentence } from "../parts/sentence.tsx";
 import { Title } from "../parts/title.tsx";
 import { useNow } from "../parts/use-now.ts";
-import { Way } from "../parts/way.tsx";
+import { ButtonWithCommand } from "../parts/button-with-command.tsx";
 import { CertificateGraph } from "./certificate-graph.tsx";
 
 export function Cluster({ id }: { readonly id: string }): JSX.Element {
@@ -19,7 +19,7 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
   const { words, dates } = page;
   const { value: cluster, problem } = useDocument<ClusterView>(`clusters/${encodeURIComponent(id)}`);
   const now = useNow();
-  if (cluster === null) return <Missing title={id} problem={problem} />;
+  if (cluster === null) return <DocumentPlaceholder title={id} problem={problem} />;
   const { row, nodes, policy, look, findings, authorities } = cluster;
   const group = groupOf(row);
   const [shape, tone] = shapes[group];
@@ -55,13 +55,13 @@ export function Cluster({ id }: { readonly id: string }): JSX.Element {
         </div>
         <div class="act">
           {row.action === null || row.action.kind === "look" ? null : (
-            <Way command={row.command}>
+            <ButtonWithCommand command={row.command}>
               <RowAction row={row} />
-            </Way>
+            </ButtonWithCommand>
           )}
-          <Way command={look}>
-            <LookAgain row={row} />
-          </Way>
+          <ButtonWithCommand command={look}>
+            <ScanButton row={row} />
+          </ButtonWithCommand>
         </div>
       </div>
       <Findings findings={findings} shown={row.command} />
@@ -95,7 +95,7 @@ function Findings({ findings, shown: command }: FindingsProps): JSX.Element | nu
             <Icon shape={severities[severity][0]} tone={severities[severity][1]} />
             <div>
               <Sentence sentence={sentence} summary={summary} names={names} />
-              <Next actions={actions} shown={command} />
+              <RecommendedActions actions={actions} shown={command} />
             </div>
           </li>
         ))}

@@ -4,9 +4,9 @@ import { useState } from "preact/hooks";
 import type { HistoryEntry, HistoryPage } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { Icon, shapes } from "../parts/icon.tsx";
-import { Missing } from "../parts/missing.tsx";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Title } from "../parts/title.tsx";
-import { Trouble } from "../parts/trouble.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import { useAction } from "../parts/use-action.ts";
 
 export function History({ cluster }: { readonly cluster: string | null }): JSX.Element {
@@ -16,7 +16,7 @@ export function History({ cluster }: { readonly cluster: string | null }): JSX.E
   const { value: first, problem } = useDocument<HistoryPage>(only === "" ? "history" : `history?${only}`);
   const [older, setOlder] = useState<readonly HistoryPage[]>([]);
   const action = useAction();
-  if (first === null) return <Missing title={words.whatHappened} problem={problem} />;
+  if (first === null) return <DocumentPlaceholder title={words.whatHappened} problem={problem} />;
   const before = (older.at(-1) ?? first).before;
   const more = (): void =>
     action.run(async () => {
@@ -66,7 +66,7 @@ export function History({ cluster }: { readonly cluster: string | null }): JSX.E
           </button>
         </p>
       )}
-      <Trouble problem={action.problem} />
+      <ProblemMessage problem={action.problem} />
     </>
   );
 }

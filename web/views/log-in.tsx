@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import type { Problem } from "../../src/daemon/views.ts";
-import { Refused } from "../documents.ts";
-import { Trouble } from "../parts/trouble.tsx";
+import { DaemonResponseError } from "../documents.ts";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import type { Words } from "../words/en.ts";
 
 interface LogInProps {
@@ -21,7 +21,7 @@ export function LogIn({ words, onLogIn }: LogInProps): JSX.Element {
     if (isBusy) return;
     setBusy(true);
     onLogIn(user, password).catch((error: unknown) => {
-      setProblem(error instanceof Refused ? error.problem : { error: words.noAnswer, hint: "" });
+      setProblem(error instanceof DaemonResponseError ? error.problem : { error: words.noAnswer, hint: "" });
       setPassword("");
       setBusy(false);
     });
@@ -53,7 +53,7 @@ export function LogIn({ words, onLogIn }: LogInProps): JSX.Element {
             onInput={({ currentTarget }) => setPassword(currentTarget.value)}
           />
         </label>
-        <Trouble problem={problem} />
+        <ProblemMessage problem={problem} />
         <button class="button strong" aria-disabled={isBusy}>
           {words.logIn}
         </button>

@@ -1,7 +1,7 @@
 // The overview of all clusters: which are down, which expire first, and which await approval.
 import type { JSX } from "preact";
 import type { ClusterRow, Hit, Overview as Document } from "../../src/daemon/views.ts";
-import { daysOf, hrefOf, type Order, type Range } from "../address.ts";
+import { parseDateRange, formatHref, type Order, type Range } from "../address.ts";
 import { useDocument, usePage } from "../page.ts";
 import { Board } from "../parts/board.tsx";
 import { Choice } from "../parts/choice.tsx";
@@ -9,7 +9,7 @@ import { Command } from "../parts/command.tsx";
 import { Legend } from "../parts/legend.tsx";
 import { groupOf } from "../parts/row.tsx";
 import { Title } from "../parts/title.tsx";
-import { Trouble } from "../parts/trouble.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import { countBetween } from "../timeline.ts";
 
 export function Overview(): JSX.Element {
@@ -19,7 +19,7 @@ export function Overview(): JSX.Element {
     return (
       <div class="void" aria-busy={problem === null}>
         <Title text={words.reading} />
-        <Trouble problem={problem} />
+        <ProblemMessage problem={problem} />
       </div>
     );
   if (overview.clusters.length === 0) return <Empty overview={overview} />;
@@ -86,7 +86,7 @@ function Tools(): JSX.Element {
 function ShowAll(): JSX.Element {
   const { words, address } = usePage();
   return (
-    <a class="quiet" href={hrefOf({ ...address, find: "", ends: null })}>
+    <a class="quiet" href={formatHref({ ...address, find: "", ends: null })}>
       {words.showAll}
     </a>
   );
@@ -94,7 +94,7 @@ function ShowAll(): JSX.Element {
 
 function Ending({ overview, ends }: { readonly overview: Document; readonly ends: string }): JSX.Element {
   const { words, dates } = usePage();
-  const [from = 0, to = 0] = (daysOf(ends) ?? []).map((day) => {
+  const [from = 0, to = 0] = (parseDateRange(ends) ?? []).map((day) => {
     const [year = 0, month = 1, date = 1] = day.split("-").map(Number);
     return dates.startOf(year, month - 1, date);
   });
@@ -138,7 +138,7 @@ function Found({ overview }: { readonly overview: Document }): JSX.Element {
       <p class="quiet-text">
         {words.foundWith} <b>{address.find}</b> <ShowAll />
       </p>
-      <Trouble problem={problem} />
+      <ProblemMessage problem={problem} />
     </Frame>
   );
 }

@@ -5,7 +5,7 @@ import type { PlanAnswer, PlanView } from "../../src/daemon/views.ts";
 import { linkTo, usePage } from "../page.ts";
 import { Command } from "../parts/command.tsx";
 import { Icon } from "../parts/icon.tsx";
-import { Trouble } from "../parts/trouble.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import { type Action, useAction } from "../parts/use-action.ts";
 
 export function PlanAnswerForm({ plan }: { readonly plan: PlanView }): JSX.Element {
@@ -43,7 +43,7 @@ export function PlanAnswerForm({ plan }: { readonly plan: PlanView }): JSX.Eleme
           <Command text={plan.command} />
         </>
       )}
-      <Trouble problem={action.problem} />
+      <ProblemMessage problem={action.problem} />
     </aside>
   );
 }

@@ -2,8 +2,8 @@
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { PlanView } from "../../src/daemon/views.ts";
-import { elsewhere, linkTo, useDocument, usePage } from "../page.ts";
-import { Missing } from "../parts/missing.tsx";
+import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Phrases, Title } from "../parts/title.tsx";
 import { PlanAnswerForm } from "./plan-answer.tsx";
 
@@ -14,9 +14,9 @@ export function Plan({ id }: { readonly id: string }): JSX.Element {
   const currentId = plan?.id ?? id;
   // A link from an earlier release holds only the digest. Updates are announced under the full id.
   useEffect(() => {
-    if (currentId !== id) page.go(elsewhere(page, { view: "plans", id: currentId }), "replace");
+    if (currentId !== id) page.go(addressWith(page, { view: "plans", id: currentId }), "replace");
   }, [page, id, currentId]);
-  if (plan === null) return <Missing title={words.plan} problem={problem} />;
+  if (plan === null) return <DocumentPlaceholder title={words.plan} problem={problem} />;
   return (
     <>
       <p class="crumb">
@@ -77,15 +77,15 @@ export function Plan({ id }: { readonly id: string }): JSX.Element {
   );
 }
 
-interface Alike {
+interface ChangeGroup {
   readonly was: number | null;
   readonly nodes: string;
   readonly names: readonly string[];
 }
 
 /** Groups the certificates that expire on the same day and are stored on the same nodes. */
-function alikeOf(changes: PlanView["changes"], dayOf: (at: number) => string): readonly Alike[] {
-  const groups = new Map<string, Alike>();
+function groupChanges(changes: PlanView["changes"], dayOf: (at: number) => string): readonly ChangeGroup[] {
+  const groups = new Map<string, ChangeGroup>();
   for (const { name, nodes, was } of changes) {
     const where = nodes.join(" ");
     const key = `${was === null ? "" : dayOf(was)} ${where}`;
@@ -101,7 +101,7 @@ function Changes({ changes }: { readonly changes: PlanView["changes"] }): JSX.El
   return (
     <section class="part">
       <h2>{words.certificates}</h2>
-      {alikeOf(changes, dates.iso).map(({ was, nodes, names }) => (
+      {groupChanges(changes, dates.iso).map(({ was, nodes, names }) => (
         <p key={`${was} ${nodes}`} class="alike">
           {was === null ? null : (
             <b class={was < Date.now() ? "down" : ""}>

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { Overview, PlanRow, PlanState } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
-import { Missing } from "../parts/missing.tsx";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Title } from "../parts/title.tsx";
 
 const shapes: Record<PlanState, readonly [Shape, Tone]> = {
@@ -19,7 +19,7 @@ const shapes: Record<PlanState, readonly [Shape, Tone]> = {
 export function Plans(): JSX.Element {
   const { words } = usePage();
   const { value: plans, problem } = useDocument<readonly PlanRow[]>("plans");
-  if (plans === null) return <Missing title={words.plans} problem={problem} />;
+  if (plans === null) return <DocumentPlaceholder title={words.plans} problem={problem} />;
   // The daemon has already sorted them by urgency.
   const waiting = plans.filter(({ state }) => state === "waiting");
   const others = plans.filter(({ state }) => state !== "waiting").sort((a, b) => b.madeAt - a.madeAt);

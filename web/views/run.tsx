@@ -2,16 +2,16 @@
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { CellState, RunView } from "../../src/daemon/views.ts";
-import { elsewhere, linkTo, useDocument, usePage } from "../page.ts";
+import { addressWith, linkTo, useDocument, usePage } from "../page.ts";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
-import { Missing } from "../parts/missing.tsx";
-import { Next } from "../parts/next.tsx";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
+import { RecommendedActions } from "../parts/recommended-actions.tsx";
 import { Resume } from "../parts/row-action.tsx";
 import { Title } from "../parts/title.tsx";
-import { Trouble } from "../parts/trouble.tsx";
+import { ProblemMessage } from "../parts/problem-message.tsx";
 import { useAction } from "../parts/use-action.ts";
 import { useNow } from "../parts/use-now.ts";
-import { Way } from "../parts/way.tsx";
+import { ButtonWithCommand } from "../parts/button-with-command.tsx";
 
 export function Run({ id }: { readonly id: string }): JSX.Element {
   const page = usePage();
@@ -19,7 +19,7 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
   const { value: run, problem } = useDocument<RunView>(`runs/${encodeURIComponent(id)}`);
   const now = useNow(1000);
   useAnnouncements(run);
-  if (run === null) return <Missing title={words.run} problem={problem} />;
+  if (run === null) return <DocumentPlaceholder title={words.run} problem={problem} />;
   const { cluster, startedAt, endedAt, by, title, quorum, actions, nodes } = run;
   const at = nodes.findIndex(({ cells: own }) => own.some(({ state }) => state === "now"));
   const place = nodes.length < 2 || at < 0 ? "" : words.nodeOf(nodes[at]?.node ?? "", at + 1, nodes.length);
@@ -52,7 +52,7 @@ export function Run({ id }: { readonly id: string }): JSX.Element {
       </div>
       {actions.length === 0 ? null : (
         <section class="answer" aria-label={words.next}>
-          <Next actions={actions} />
+          <RecommendedActions actions={actions} />
         </section>
       )}
       {quorum === null ? null : <Quorum quorum={quorum} />}
@@ -101,28 +101,28 @@ function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
     ask(async () => {
       await api.send("POST", `${path}/undo`);
       // The rollback is a separate run, which appears first in the list.
-      go(elsewhere(page, { view: "runs" }));
+      go(addressWith(page, { view: "runs" }));
     });
   return (
     <div class="act">
       {run.canStop && session.role !== "viewer" ? (
-        <Way command={isStopping ? null : run.stop}>
+        <ButtonWithCommand command={isStopping ? null : run.stop}>
           <button type="button" class="button" aria-disabled={isBusy || isStopping} onClick={stop}>
             {isStopping ? words.stopping : words.stopAfterStep}
           </button>
-        </Way>
+        </ButtonWithCommand>
       ) : null}
       {run.resume === null ? null : (
-        <Way command={run.resume}>
+        <ButtonWithCommand command={run.resume}>
           <Resume cluster={run.cluster} />
-        </Way>
+        </ButtonWithCommand>
       )}
       {run.undo === null ? null : (
-        <Way command={run.undo}>
+        <ButtonWithCommand command={run.undo}>
           <button type="button" class="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
             {words.undo}
           </button>
-        </Way>
+        </ButtonWithCommand>
       )}
       {isOpen && run.undo !== null ? (
         <section class="answer-box" aria-label={words.undoTitle}>
@@ -137,7 +137,7 @@ function Actions({ run }: { readonly run: RunView }): JSX.Element | null {
           )}
         </section>
       ) : null}
-      <Trouble problem={problem} />
+      <ProblemMessage problem={problem} />
     </div>
   );
 }

@@ -3,7 +3,7 @@ import type { JSX } from "preact";
 import type { RunRow } from "../../src/daemon/views.ts";
 import { linkTo, useDocument, usePage } from "../page.ts";
 import { Icon, type Shape, type Tone } from "../parts/icon.tsx";
-import { Missing } from "../parts/missing.tsx";
+import { DocumentPlaceholder } from "../parts/document-placeholder.tsx";
 import { Title } from "../parts/title.tsx";
 
 const shapes: Record<RunRow["state"], readonly [Shape, Tone]> = {
@@ -18,7 +18,7 @@ const shapes: Record<RunRow["state"], readonly [Shape, Tone]> = {
 export function Runs(): JSX.Element {
   const { words } = usePage();
   const { value: runs, problem } = useDocument<readonly RunRow[]>("runs");
-  if (runs === null) return <Missing title={words.runs} problem={problem} />;
+  if (runs === null) return <DocumentPlaceholder title={words.runs} problem={problem} />;
   const isOpen = ({ state }: RunRow): boolean => state === "running";
   const shown = [...runs].sort((a, b) => Number(isOpen(b)) - Number(isOpen(a)) || b.startedAt - a.startedAt);
   return (

@@ -4,24 +4,24 @@ import { fileAddress } from "../../core/model/address.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import { codedError } from "../../core/model/errors.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
-import { worstFirst, worstOf } from "../../core/policy/check.ts";
+import { worstFirst, findWorstSeverity } from "../../core/policy/check.ts";
 import { checkResult } from "./check.ts";
 import { findLocalApiOutage } from "./find-api-outage.ts";
 import { gather } from "../read/gather.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
-import { type Keeping, keptRuns } from "../read/kept-runs.ts";
-import { leftOverTemporaries } from "../read/left-over.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { type NodeRunRecords, readRunRecords } from "../read/run-records.ts";
+import { leftOverTemporaries } from "../read/leftover-files.ts";
 import {
-  factsOf,
+  mergePlaceFacts,
   type ReadPlace,
   type ReadPlaces,
   readPlaces,
   type UnreadPlace,
 } from "../read/read-places.ts";
 import { runFindings } from "./run-findings.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
-import { withUnseenTime } from "../read/unseen-time.ts";
-import { whereOf } from "../session/where-of.ts";
+import { type Session, singlePlace } from "../session/session.ts";
+import { withClockGaps } from "../read/clock-gaps.ts";
+import { formatReach } from "../session/format-reach.ts";
 import { withNextStep } from "./with-next-step.ts";
 
 export interface CheckRequest {
@@ -32,7 +32,7 @@ export interface CheckRequest {
   readonly skipsProbe?: boolean;
 }
 
-export type StoredPlace = ReadPlace & Keeping;
+export type StoredPlace = ReadPlace & NodeRunRecords;
 
 /**
  * Reads the session's nodes, and returns their certificates, findings and next step.
@@ -49,21 +49,21 @@ export async function checkStored(
   request: CheckRequest,
 ): Promise<CheckResult> {
   const { withinMs, skipsProbe = false } = request;
-  const result = await judgeStored(session, places, request);
+  const result = await evaluateStored(session, places, request);
   const outage = skipsProbe ? undefined : await findLocalApiOutage(session, places, result.findings);
-  return withNextStep(result, { session, facts: factsOf(session, places), withinMs, outage });
+  return withNextStep(result, { session, facts: mergePlaceFacts(session, places), withinMs, outage });
 }
 
 /** Adds the run records to nodes that were read for another purpose than a check. */
-export async function withKeptRuns(
+export async function withRunRecords(
   { cluster }: Session,
   { read, unread }: ReadPlaces,
 ): Promise<ReadPlaces<StoredPlace>> {
-  const kept = await inParallel(read, nodesAtOnce, async ({ place, name, facts }) => ({
+  const kept = await inParallel(read, maxConcurrentNodes, async ({ place, name, facts }) => ({
     place,
     name,
     facts,
-    runs: await keptRuns(place, cluster?.name ?? null),
+    runs: await readRunRecords(place, cluster?.name ?? null),
   }));
   return { read: kept, unread };
 }
@@ -76,8 +76,8 @@ export function readStored(session: Session, at: number): Promise<ReadPlaces<Sto
     try {
       const { facts } = await gather(place, session.choice, at, { wipe: true, remainsIfLost: true });
       const name = facts.inventory.nodes[0]?.node ?? "";
-      const seen = withUnseenTime(session, place, facts);
-      return { place, name, facts: seen, runs: await keptRuns(place, session.cluster?.name ?? null) };
+      const seen = withClockGaps(session, place, facts);
+      return { place, name, facts: seen, runs: await readRunRecords(place, session.cluster?.name ?? null) };
     } finally {
       await place.close();
     }
@@ -85,14 +85,14 @@ export function readStored(session: Session, at: number): Promise<ReadPlaces<Sto
 }
 
 /** Evaluates nodes that have already been read. Unlike {@link checkStored}, it does not decide the next step. */
-export async function judgeStored(
+export async function evaluateStored(
   session: Session,
   places: ReadPlaces<StoredPlace>,
   { at, withinMs }: CheckRequest,
 ): Promise<CheckResult> {
   const { cluster } = session;
-  const facts = factsOf(session, places);
-  const root = cluster === null ? theOnlyPlace(session).root : "/";
+  const facts = mergePlaceFacts(session, places);
+  const root = cluster === null ? singlePlace(session).root : "/";
   const stored: CheckResult =
     facts === null
       ? { ...nothingRead, at, profile: cluster?.profile ?? "" }
@@ -100,17 +100,17 @@ export async function judgeStored(
   const runs = await runFindings(session, places.read);
   const left = await Promise.all(
     places.read
-      .filter(({ place }) => place.isHere)
+      .filter(({ place }) => place.isLocal)
       .map(({ place, name }) => leftOverTemporaries(place, onlyOf(stored, name), runs.open)),
   );
   const findings = worstFirst([
-    ...places.unread.map(unreachable),
+    ...places.unread.map(unreachableNodeFinding),
     ...runs.findings,
     ...left.flat(),
     ...stored.findings,
   ]);
   const described = cluster && { cluster: cluster.name, nodes: cluster.nodes.map(({ name }) => name) };
-  return { ...stored, ...described, findings, worst: worstOf(findings) };
+  return { ...stored, ...described, findings, worst: findWorstSeverity(findings) };
 }
 
 const nothingRead = {
@@ -136,7 +136,7 @@ function onlyOf(result: CheckResult, node: string): CheckResult {
 }
 
 /** Returns the finding for an unreachable node: a warning for a worker, and critical otherwise, because it may hide an outage. */
-export function unreachable({ place: { node }, name, error }: UnreadPlace): AnyFinding {
+export function unreachableNodeFinding({ place: { node }, name, error }: UnreadPlace): AnyFinding {
   const { roles, reach } = node ?? { roles: [], reach: { kind: "local" as const } };
   const isWorker = roles.length > 0 && roles.every((role) => role === "worker");
   return {
@@ -146,6 +146,6 @@ export function unreachable({ place: { node }, name, error }: UnreadPlace): AnyF
     slot: null,
     name,
     address: fileAddress(name, "/"),
-    params: { reach: reach.kind, where: whereOf(reach), roles, error: codedError(error) },
+    params: { reach: reach.kind, where: formatReach(reach), roles, error: codedError(error) },
   };
 }

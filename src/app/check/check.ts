@@ -1,19 +1,19 @@
 // Converts facts into the rows and findings of `check`.
 import { sharedCapabilities } from "../../core/model/capabilities.ts";
 import type { AuthorityRow, CertificateRow, CheckResult, StoredState } from "../../core/model/check.ts";
-import { worstOf, check as checkFacts } from "../../core/policy/check.ts";
+import { findWorstSeverity, check as checkFacts } from "../../core/policy/check.ts";
 import {
   type AuthorityFacts,
   type Facts,
   type SlotFacts,
   type Stored,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
 } from "../../core/policy/facts.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../core/pki/extensions.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
-import { formatKeySpec, keySpecOfSpki } from "../../core/pki/keys.ts";
+import { formatKeySpec, readKeySpec } from "../../core/pki/keys.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 
@@ -36,7 +36,7 @@ export function checkResult(
     certificates: shown.map((slot) => certificateRow(facts, slot)).sort(byName),
     authorities: [...facts.authorities.values()].map(authorityRow).sort(byName),
     findings,
-    worst: worstOf(findings),
+    worst: findWorstSeverity(findings),
   };
 }
 
@@ -57,7 +57,7 @@ function byName(a: { readonly name: string }, b: { readonly name: string }): num
 function certificateRow(facts: Facts, slot: SlotFacts): CertificateRow {
   const { holder } = slot.slot;
   const leaf = slot.certificate.state === "present" ? slot.certificate.value.leaf : null;
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   const consumers = facts.inventory.nodes.find(({ node }) => node === slot.slot.node)?.consumers ?? [];
   return {
     slot: slot.slot.id,
@@ -96,7 +96,7 @@ function identityOf(
 
 /** Returns the key algorithm, or `unknown` for an unsupported one, so that the certificate can still be listed. */
 function keyAlgorithmOf({ spkiDer }: Certificate): string {
-  const spec = attempt(() => keySpecOfSpki(spkiDer));
+  const spec = attempt(() => readKeySpec(spkiDer));
   return isAppError(spec) ? "unknown" : formatKeySpec(spec);
 }
 

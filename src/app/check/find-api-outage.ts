@@ -19,7 +19,7 @@ export interface CheckedNode {
  */
 export async function findApiOutage(session: Session, node: CheckedNode): Promise<ApiOutage | null> {
   const { place, findings } = node;
-  const isRunningHere = place.isHere === true && place.root === "/" && place.isDialled;
+  const isRunningHere = place.isLocal === true && place.root === "/" && place.canConnect;
   if (!isRunningHere || !session.isMachineClock || mayExplainOutage(findings)) return null;
   const { probeApiServer } = await import("./probe-api-server.ts");
   return probeApiServer(node, session.choice);

@@ -5,8 +5,8 @@ import type { NextStep, NodeAccess, NodeFile } from "../../core/model/next-step.
 import { nextStep, type Situation } from "../../core/plan/next-step.ts";
 import { type ClusterScope, trialPlanner, withRefusals } from "../../core/plan/trial-renewal.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { wayByHand } from "../../drivers/exec/ssh-arguments.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
+import { manualSshArguments } from "../../drivers/exec/ssh-arguments.ts";
+import { type Session, singlePlace } from "../session/session.ts";
 import { findPeers } from "./peers.ts";
 import type { ReadableNode } from "../session/place.ts";
 import type { ProfileChoice } from "../read/gather.ts";
@@ -31,7 +31,7 @@ export async function decideNextStep(
   const peers =
     cluster === null && facts !== null
       ? await findPeers(
-          session ? { node: theOnlyPlace(session), choice: session.choice } : collected,
+          session ? { node: singlePlace(session), choice: session.choice } : collected,
           facts,
           findings,
         )
@@ -72,7 +72,7 @@ function withAccess(step: NextStep, session: Session | null): NextStep {
       reach.kind === "root"
         ? { root: reach.root }
         : {
-            ssh: wayByHand({ reach, sshConfig: reach.sshConfig ?? undefined }),
+            ssh: manualSshArguments({ reach, sshConfig: reach.sshConfig ?? undefined }),
             sudo: reach.sudo,
           };
     return { ...file, access };

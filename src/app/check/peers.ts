@@ -9,11 +9,11 @@ import {
   mayHaveUnknownPeers,
   memberCountBeyondNode,
 } from "../../core/policy/several-members.ts";
-import { discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
+import { discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
 import { gatherClusterSigns, type ProfileChoice } from "../read/gather.ts";
 import type { ReadableNode } from "../session/place.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
+import { type Session, singlePlace } from "../session/session.ts";
 
 /**
  * Finds the other nodes to renew together with this one. Returns null if the findings concern only this node or none is known.
@@ -29,7 +29,7 @@ export async function findPeers(
   const affectsWorkers = findings.some(isClusterCaDue);
   const mayShareApi = mayHaveUnknownPeers(facts);
   if (source === undefined || !(affectsWorkers || mayShareApi)) return null;
-  const { database, servers } = await gatherClusterSigns(source.node, source.choice, discoverClusterSigns);
+  const { database, servers } = await gatherClusterSigns(source.node, source.choice, discoverClusterHints);
   const nodes = affectsWorkers && database !== null ? await readStoredNodes(database.read) : null;
   if (nodes !== null && nodes.length > 1) return { nodes: nodes.length };
   // An API endpoint that is not this node's address is usually a load balancer for several control-plane nodes.
@@ -41,7 +41,7 @@ export async function findPeers(
 export async function mayHaveOtherNodes(session: Session): Promise<boolean> {
   if (session.cluster !== null || session.places.some(({ keepsRuns }) => keepsRuns)) return false;
   try {
-    const signs = await gatherClusterSigns(theOnlyPlace(session), session.choice, discoverClusterSigns);
+    const signs = await gatherClusterSigns(singlePlace(session), session.choice, discoverClusterHints);
     if (!signs.hasApiServer && !signs.hasEtcd) return false;
     if (signs.members.length > 1 || signs.database === null) return true;
     return (await readStoredNodes(signs.database.read, 2))?.length !== 1;

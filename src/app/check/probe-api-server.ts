@@ -3,7 +3,7 @@ import type { ApiOutage } from "../../core/model/outage.ts";
 import { describeOutage, findOwnedApiEndpoint, presentsExpired } from "../../core/policy/api-outage.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { discoverLive } from "../../drivers/discovery/live.ts";
-import { componentStarts } from "../../drivers/discovery/logs-here.ts";
+import { componentStarts } from "../../drivers/discovery/local-processes.ts";
 import { openProbes } from "../../drivers/health/probes.ts";
 import { readApiClients } from "../session/api-clients.ts";
 import { type ProfileChoice, gatherLiveInventory } from "../read/gather.ts";
@@ -24,7 +24,7 @@ export async function probeApiServer(
   const { endpoint, path } = api.health;
   const probes = openProbes({ clients: readApiClients(inventory, (name) => place.openStore(name)) });
   const [ailment, served] = await Promise.all([
-    probes.ailment(endpoint, path),
+    probes.checkHealth(endpoint, path),
     probes.served(api.endpoints[0]?.endpoint ?? endpoint),
   ]);
   if (ailment === null && !presentsExpired(served, facts)) return null;
@@ -33,7 +33,7 @@ export async function probeApiServer(
     member === undefined ? null : probes.served(member),
     api.manifest !== null &&
       kubelet?.form === "http" &&
-      probes.ailment(kubelet.endpoint, kubelet.path).then((problem) => problem !== null),
+      probes.checkHealth(kubelet.endpoint, kubelet.path).then((problem) => problem !== null),
   ]);
   const startedAt = componentStarts().get("kube-apiserver") ?? null;
   return describeOutage(facts, { endpoint, served, etcd, isKubeletDown, startedAt });

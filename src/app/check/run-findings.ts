@@ -1,23 +1,23 @@
 // Adds findings about runs to a check: interrupted runs, running runs, and unreadable records.
 import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import type { RunFindings } from "./judge-runs.ts";
-import { type Keeping, keptRuns } from "../read/kept-runs.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
+import type { RunFindings } from "./evaluate-runs.ts";
+import { type NodeRunRecords, readRunRecords } from "../read/run-records.ts";
+import { type Session, singlePlace } from "../session/session.ts";
 
 /** Returns the findings about runs. It loads the engine only if runs exist, which most checks do not need. */
-export async function runFindings(session: Session, read: readonly Keeping[]): Promise<RunFindings> {
+export async function runFindings(session: Session, read: readonly NodeRunRecords[]): Promise<RunFindings> {
   if (read.every(({ runs }) => runs === null) && !mayHaveRuns(session.stateDirectory))
     return { findings: [], open: [], proved: null };
-  return (await import("./judge-runs.ts")).judgeRuns(session, read);
+  return (await import("./evaluate-runs.ts")).evaluateRuns(session, read);
 }
 
 /** Returns findings about the open cluster runs of which a single node has copies. */
 export async function clusterRunsOn(session: Session): Promise<RunFindings["findings"]> {
-  const place = theOnlyPlace(session);
-  const runs = await keptRuns(place, null);
+  const place = singlePlace(session);
+  const runs = await readRunRecords(place, null);
   if (runs === null) return [];
-  return (await (await import("./judge-runs.ts")).judgeClusterRuns(session, { place, name: "", runs }))
+  return (await (await import("./evaluate-runs.ts")).evaluateClusterRuns(session, { place, name: "", runs }))
     .findings;
 }
 

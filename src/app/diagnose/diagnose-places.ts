@@ -12,19 +12,19 @@ import {
   checkStored,
   readStored,
   type StoredPlace,
-  unreachable,
+  unreachableNodeFinding,
 } from "../check/check-places.ts";
-import { askForTime, witnessOf } from "../read/clock-witnesses.ts";
+import { collectClockEvidence, toClockSource } from "../read/clock-evidence.ts";
 import { type DiagnoseRequest, type LogInputs, diagnoseNode } from "./diagnose.ts";
 import { findApiOutage } from "../check/find-api-outage.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
-import { type Keeping, keptRuns } from "../read/kept-runs.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { type NodeRunRecords, readRunRecords } from "../read/run-records.ts";
 import { nodeKnowledge } from "./node-knowledge.ts";
 import type { Place } from "../session/place.ts";
-import { type ReadPlaces, factsOf } from "../read/read-places.ts";
+import { type ReadPlaces, mergePlaceFacts } from "../read/read-places.ts";
 import { runFindings } from "../check/run-findings.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
-import { withUnseenTime } from "../read/unseen-time.ts";
+import { type Session, singlePlace } from "../session/session.ts";
+import { withClockGaps } from "../read/clock-gaps.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
 import { decideNextStep } from "../check/next-step.ts";
 
@@ -52,9 +52,9 @@ export async function diagnosePlaces(
     whole?.next ?? (await decideNextStep(findings, { session, facts, withinMs })).next;
   const runs = await knownRuns(session, stored?.read ?? (await readOwnRuns(session)));
   const diagnoseOne = async (place: Place): Promise<DiagnoseResult | AnyFinding> => {
-    const askTime = async (facts: Facts): ReturnType<typeof askForTime> => {
-      const clock = await askForTime(session, [witnessOf(place, facts)]);
-      return clock && withUnseenTime(session, place, { ...facts, clock }).clock;
+    const askTime = async (facts: Facts): ReturnType<typeof collectClockEvidence> => {
+      const clock = await collectClockEvidence(session, [toClockSource(place, facts)]);
+      return clock && withClockGaps(session, place, { ...facts, clock }).clock;
     };
     const findOutage = (facts: Facts, findings: readonly AnyFinding[]) =>
       findApiOutage(session, { place, facts, findings });
@@ -72,10 +72,10 @@ export async function diagnosePlaces(
       return { ...result, node: node.name, ...(reach.kind === "ssh" ? { reach } : {}) };
     } catch (error) {
       if (cluster === null || !isAppError(error)) throw error;
-      return unreachable({ place, name: place.nodeName ?? "", error });
+      return unreachableNodeFinding({ place, name: place.nodeName ?? "", error });
     }
   };
-  const results = await inParallel(places, nodesAtOnce, diagnoseOne);
+  const results = await inParallel(places, maxConcurrentNodes, diagnoseOne);
   return {
     at: request.at,
     cluster: cluster?.name ?? null,
@@ -95,7 +95,7 @@ async function compareNodes(
   places: ReadPlaces<StoredPlace>,
   { at, withinMs }: CheckRequest,
 ): Promise<ClusterKnowledge | null> {
-  const facts = attempt(() => factsOf(session, places));
+  const facts = attempt(() => mergePlaceFacts(session, places));
   if (facts === null || isAppError(facts)) return null;
   // An outage is diagnosed on its node.
   const { next } = await checkStored(session, places, { at, withinMs, skipsProbe: true });
@@ -103,15 +103,15 @@ async function compareNodes(
 }
 
 /** Reads the run records of a single node, which need not have any certificates. */
-async function readOwnRuns(session: Session): Promise<readonly Keeping[]> {
-  const place = theOnlyPlace(session);
-  return [{ place, name: place.nodeName ?? "", runs: await keptRuns(place, null) }];
+async function readOwnRuns(session: Session): Promise<readonly NodeRunRecords[]> {
+  const place = singlePlace(session);
+  return [{ place, name: place.nodeName ?? "", runs: await readRunRecords(place, null) }];
 }
 
 /** Returns whether a run is open, and when the last verified run took place, from the journals here and on the nodes. */
 async function knownRuns(
   session: Session,
-  kept: readonly Keeping[],
+  kept: readonly NodeRunRecords[],
 ): Promise<Pick<NodeKnowledge, "isBusy" | "proved">> {
   const { findings, proved } = await runFindings(session, kept);
   const isBusy = findings.some(({ code }) => code === "run-unfinished" || code === "run-locked");
@@ -119,7 +119,7 @@ async function knownRuns(
 }
 
 /** Diagnoses nodes from their facts alone, without logs, for the overview. */
-export function diagnosesOf(
+export function diagnoseWithoutLogs(
   { read }: ReadPlaces,
   { findings }: Pick<CheckResult, "findings">,
 ): readonly Diagnosis[] {

@@ -12,14 +12,14 @@ import { adminFile, type NodeKnowledge } from "../../core/policy/diagnose/knowle
 import type { LogSource } from "../../core/policy/diagnose/log-lines.ts";
 import { createLogReader } from "../../core/policy/diagnose/log-reader.ts";
 import type { LocalTime } from "../../core/policy/diagnose/log-times.ts";
-import { nextOf } from "../../core/policy/diagnose/steps.ts";
+import { chooseOverallStep } from "../../core/policy/diagnose/steps.ts";
 import { recogniseLine } from "../../core/policy/diagnose/symptoms.ts";
 import { type Tally, createTally } from "../../core/policy/diagnose/tally.ts";
 import { readLogFile } from "../../drivers/discovery/logs-files.ts";
-import { componentStarts, listeningPorts, ownAddresses } from "../../drivers/discovery/logs-here.ts";
+import { componentStarts, listeningPorts, ownAddresses } from "../../drivers/discovery/local-processes.ts";
 import { readJournal } from "../../drivers/discovery/logs-journal.ts";
 import { nodeLogs } from "../../drivers/discovery/logs.ts";
-import { type TextEnd, readText } from "../../drivers/shared/files/text-input.ts";
+import { type TextReadResult, readText } from "../../drivers/shared/files/text-input.ts";
 import { type CollectedNode, isCollected } from "../session/collected-node.ts";
 import { type ProfileChoice, gather } from "../read/gather.ts";
 import { nodeKnowledge } from "./node-knowledge.ts";
@@ -70,7 +70,7 @@ export async function diagnoseNode(
   const collected = collector(isRunning(local) ? localTimeBefore(request.at) : undefined);
   if (request.files.length > 0) await readNamed(request.files, inputs, collected);
   else if (isCollected(local)) readCollected(local, collected);
-  else if (local.isHere) await readFound(local, { ...inputs, units: unitsOf(known.node) }, collected);
+  else if (local.isLocal) await readFound(local, { ...inputs, units: unitsOf(known.node) }, collected);
   else if (local.logs && known.node !== null) {
     const nodes = known.node.facts.inventory.nodes.flatMap(({ consumers }) => consumers);
     const manifests = nodes.flatMap(({ manifest }) => manifest?.path ?? []);
@@ -89,13 +89,13 @@ export async function diagnoseNode(
     unread,
     lines: tally.lines,
     diagnoses,
-    next: nextOf(diagnoses, known.node),
+    next: chooseOverallStep(diagnoses, known.node),
   };
 }
 
-type Known = { readonly node: NodeKnowledge } | { readonly node: null; readonly error: unknown };
+type KnowledgeResult = { readonly node: NodeKnowledge } | { readonly node: null; readonly error: unknown };
 
-async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promise<Known> {
+async function knowledgeOf(local: ReadableNode, request: DiagnoseRequest): Promise<KnowledgeResult> {
   const { choice, withinMs, runs } = request;
   try {
     const read = await readFacts(local, request);
@@ -143,8 +143,8 @@ function isOfTime({ code }: AnyFinding): boolean {
 }
 
 /** Checks whether the node is this machine. */
-function isRunning({ isHere, root }: ReadableNode): boolean {
-  return isHere === true && root === "/";
+function isRunning({ isLocal, root }: ReadableNode): boolean {
+  return isLocal === true && root === "/";
 }
 
 function liveKnowledge(
@@ -195,7 +195,7 @@ async function readNamed(files: readonly string[], inputs: LogInputs, found: Col
   }
 }
 
-function unreadableLog(source: string, end: Exclude<TextEnd, { readonly state: "read" }>): Symptom {
+function unreadableLog(source: string, end: Exclude<TextReadResult, { readonly state: "read" }>): Symptom {
   const unread =
     end.state === "damaged"
       ? ({ form: "damaged", isPacked: false } as const)

@@ -18,7 +18,7 @@ export function nodeKnowledge(
 
 function newestOf(node: ReadableNode, objects: readonly ObjectFacts[]): NewestChange | null {
   const paths = [...new Set(objects.map(({ address }) => address.path))];
-  if (node.isHere) return newestChange(node.root, paths);
+  if (node.isLocal) return newestChange(node.root, paths);
   const times = isCollected(node)
     ? paths.map((path) => {
         const file = node.collected.files.get(path);

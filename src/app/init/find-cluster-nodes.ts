@@ -1,25 +1,25 @@
 // Finds the other nodes of a cluster from one node: from the running etcd and API server, or from etcd's database when they are
 // down.
 import { parseAddress } from "../../core/model/address.ts";
-import type { ClusterDraft, ClusterSign, ClusterSource } from "../../core/model/cluster-draft.ts";
+import type { ClusterDraft, SourcedValue, ClusterSource } from "../../core/model/cluster-draft.ts";
 import type { RegisteredNode } from "../../core/model/registered-node.ts";
-import type { Looked } from "../../core/model/verification.ts";
+import type { ObservationResult } from "../../core/model/verification.ts";
 import { etcdAccess } from "../../core/plan/etcd-access.ts";
-import { apisOf } from "../../core/plan/readiness.ts";
-import { type ClusterSigns, hostIn } from "../../drivers/discovery/cluster-signs.ts";
+import { findReadinessApis } from "../../core/plan/readiness.ts";
+import { type ClusterHints, parseUrlHost } from "../../drivers/discovery/cluster-hints.ts";
 import { listRegisteredNodes } from "../../drivers/health/api-nodes.ts";
-import { type ListedMember, etcdMembers } from "../../drivers/health/etcd-members.ts";
+import { type ListedMember, listEtcdMembers } from "../../drivers/health/etcd-members.ts";
 import { readStoredMembers } from "../../drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../drivers/shared/etcd/stored-nodes.ts";
 import { withEtcdTarget } from "../../engine/etcd-target.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { readRunning } from "../read/read-running.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
-import { withStores, worldPorts } from "../session/session-ports.ts";
+import { type Session, singlePlace } from "../session/session.ts";
+import { withStores, systemPorts } from "../session/session-ports.ts";
 
 export interface ClusterNodes extends Pick<ClusterDraft, "noMemberList"> {
   /** etcd's members, this node's included. */
-  readonly members: readonly { readonly name: string; readonly address: ClusterSign | null }[];
+  readonly members: readonly { readonly name: string; readonly address: SourcedValue | null }[];
   /** The cluster's Node objects; null if none could be read. */
   readonly registered: { readonly nodes: readonly RegisteredNode[]; readonly source: ClusterSource } | null;
 }
@@ -31,7 +31,7 @@ interface Request {
 }
 
 interface LiveAnswers {
-  readonly members: Looked<readonly ListedMember[]>;
+  readonly members: ObservationResult<readonly ListedMember[]>;
   readonly nodes: readonly RegisteredNode[] | null;
 }
 
@@ -39,17 +39,17 @@ const notAsked: LiveAnswers = { members: { state: "skipped" }, nodes: null };
 
 export async function findClusterNodes(
   session: Session,
-  signs: ClusterSigns,
+  signs: ClusterHints,
   request: Request,
 ): Promise<ClusterNodes> {
   const isServer = signs.hasEtcd || signs.hasApiServer;
   const live =
-    isServer && theOnlyPlace(session).isDialled ? await askServers(session, signs, request) : notAsked;
+    isServer && singlePlace(session).canConnect ? await askServers(session, signs, request) : notAsked;
   return { ...(await findMembers(signs, live)), registered: await findRegistered(signs, live) };
 }
 
 async function findMembers(
-  { hasEtcd, database, members: inManifest }: ClusterSigns,
+  { hasEtcd, database, members: inManifest }: ClusterHints,
   { members: listed }: LiveAnswers,
 ): Promise<Omit<ClusterNodes, "registered">> {
   if (!hasEtcd) return { members: [], noMemberList: "no-etcd" };
@@ -79,13 +79,13 @@ function withAddresses(
   source: ClusterSource,
 ): ClusterNodes["members"] {
   return members.map(({ name, peerUrl }) => {
-    const value = hostIn(peerUrl);
+    const value = parseUrlHost(peerUrl);
     return { name, address: value === null ? null : { value, source } };
   });
 }
 
 async function findRegistered(
-  { database }: ClusterSigns,
+  { database }: ClusterHints,
   live: LiveAnswers,
 ): Promise<ClusterNodes["registered"]> {
   if (live.nodes !== null) return { nodes: live.nodes, source: { kind: "api" } };
@@ -99,14 +99,14 @@ async function findRegistered(
 
 async function askServers(
   session: Session,
-  { hasEtcd }: ClusterSigns,
+  { hasEtcd }: ClusterHints,
   { at, signal }: Request,
 ): Promise<LiveAnswers> {
   const { read } = await readRunning(session, { at, commands: {} });
   const [node] = read;
   if (!node?.live) return notAsked;
   const etcd = hasEtcd ? etcdAccess(node.facts, node.live.facts) : null;
-  const [api] = apisOf(node.facts, [node.live.facts], new Set()).apis;
+  const [api] = findReadinessApis(node.facts, [node.live.facts], new Set()).apis;
   return withStores(read, async (stores) => {
     const store = storeOfNodes(stores);
     const listNodes = async (): Promise<LiveAnswers["nodes"]> => {
@@ -121,7 +121,7 @@ async function askServers(
     const [members, nodes] = await Promise.all([
       etcd === null
         ? notAsked.members
-        : withEtcdTarget({ ...worldPorts(), store }, etcd, (target) => etcdMembers(target, signal)),
+        : withEtcdTarget({ ...systemPorts(), store }, etcd, (target) => listEtcdMembers(target, signal)),
       listNodes(),
     ]);
     return { members, nodes };

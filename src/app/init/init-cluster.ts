@@ -2,11 +2,11 @@
 import type { ClusterDraft, ClusterSource, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { NodeRole } from "../../core/model/cluster.ts";
-import { type ClusterSigns, discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
+import { type ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import { type ClusterNodes, findClusterNodes } from "./find-cluster-nodes.ts";
 import { gatherClusterSigns } from "../read/gather.ts";
 import type { Place } from "../session/place.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
+import { type Session, singlePlace } from "../session/session.ts";
 
 export interface NamedNode {
   readonly name: string;
@@ -30,8 +30,8 @@ export interface InitRequest {
 export async function draftCluster(session: Session, request: InitRequest): Promise<ClusterDraft> {
   const { named } = request;
   const { choice } = session;
-  const place = theOnlyPlace(session);
-  const signs = await gatherClusterSigns(place, choice, discoverClusterSigns).catch((error: unknown) => {
+  const place = singlePlace(session);
+  const signs = await gatherClusterSigns(place, choice, discoverClusterHints).catch((error: unknown) => {
     if (isNoNode(error) && named.some((node) => !node.isWorker)) return null;
     throw error;
   });
@@ -99,7 +99,7 @@ function assertOthers(own: DraftNode, named: readonly NamedNode[]): void {
     throw new AppError("value-invalid", { what: "--node", value: own.name, expected: "every name once" });
 }
 
-function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: ClusterSigns): DraftNode {
+function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: ClusterHints): DraftNode {
   return {
     name: node,
     address,
@@ -112,14 +112,14 @@ function ownNode({ root }: Place, { node, address, hasApiServer, hasEtcd }: Clus
 function rolesOf({
   hasApiServer,
   hasEtcd,
-}: Pick<ClusterSigns, "hasApiServer" | "hasEtcd">): readonly NodeRole[] {
+}: Pick<ClusterHints, "hasApiServer" | "hasEtcd">): readonly NodeRole[] {
   return [...(hasApiServer ? (["control-plane"] as const) : []), ...(hasEtcd ? (["etcd"] as const) : [])];
 }
 
 /** Returns the draft of a named node. Other control-plane nodes are assumed to have the same roles as this one. */
 function namedNode(
   { name, address, ...node }: NamedNode,
-  { hasEtcd, hasApiServer }: Pick<ClusterSigns, "hasApiServer" | "hasEtcd">,
+  { hasEtcd, hasApiServer }: Pick<ClusterHints, "hasApiServer" | "hasEtcd">,
 ): DraftNode {
   const source: ClusterSource = { kind: "option", option: node.isWorker ? "--worker" : "--node" };
   const isStacked = hasEtcd || !hasApiServer;
@@ -135,7 +135,7 @@ function namedNode(
 /** A member that has the address of a registered node takes that node's name, which is the one that its kubelet reports. */
 function memberNode(
   { name, address }: ClusterNodes["members"][number],
-  { hasApiServer }: ClusterSigns,
+  { hasApiServer }: ClusterHints,
   registered: ClusterNodes["registered"],
 ): DraftNode {
   return {

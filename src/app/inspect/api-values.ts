@@ -1,5 +1,5 @@
 // Lists the PEM values in a cluster's API, through a kubeconfig or through a control-plane node.
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { findServers } from "../../core/plan/copies/stages.ts";
@@ -39,7 +39,7 @@ export async function listThroughNodes(
       if (values !== null) return values;
     } catch (error) {
       if (!isAppError(error)) throw error;
-      reason = wordsOf(error);
+      reason = toFailureReason(error);
     }
   }
   return { reason };
@@ -47,7 +47,7 @@ export async function listThroughNodes(
 
 function runsApiServer({ place, facts }: ReadPlace): boolean {
   const consumers = facts.inventory.nodes.flatMap((node) => node.consumers);
-  return place.isDialled && !place.keepsRuns && consumers.some(({ name }) => name === "kube-apiserver");
+  return place.canConnect && !place.keepsRuns && consumers.some(({ name }) => name === "kube-apiserver");
 }
 
 async function listThroughNode(
@@ -55,7 +55,7 @@ async function listThroughNode(
   { place, name }: ReadPlace,
   at: number,
 ): Promise<ApiValues | null> {
-  const { read } = await readRunning({ ...session, places: [place] }, { at, commands: {}, isLookOnly: true });
+  const { read } = await readRunning({ ...session, places: [place] }, { at, commands: {}, isReadOnly: true });
   const [server] = read.flatMap(({ facts, live }) =>
     live === null ? [] : findServers({ facts, live: [live.facts], replaced: new Set() }),
   );

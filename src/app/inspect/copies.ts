@@ -1,10 +1,10 @@
 // The use case `copies`: finds where a certificate, its key or a CA is stored, on nodes and in a cluster's API.
 import { existsSync } from "node:fs";
 import { formatAddress, type Address } from "../../core/model/address.ts";
-import type { CopiesResult, Holding } from "../../core/model/copies.ts";
+import type { CopiesResult, CopyLocation } from "../../core/model/copies.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InspectedItem } from "../../core/model/inspect.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { inspect } from "../../core/policy/inspect.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { publicKeyFingerprint, sha256Hex } from "../../core/pki/fingerprints.ts";
@@ -42,7 +42,7 @@ export async function findCopies(session: Session, request: CopiesRequest): Prom
     return { place, name: facts.inventory.nodes[0]?.node ?? "", facts };
   });
   const wanted = (await Promise.all(names.map((name) => wantedBy(name, places.read, at)))).flat();
-  const found: Holding[] = [];
+  const found: CopyLocation[] = [];
   for (const read of places.read) found.push(...(await holdingsOn(read, wanted)));
   const api =
     cluster === null
@@ -55,7 +55,7 @@ export async function findCopies(session: Session, request: CopiesRequest): Prom
     at,
     holdings: found,
     unread: [
-      ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: wordsOf(error) })),
+      ...places.unread.map(({ name, error }) => ({ place: name, what: "", reason: toFailureReason(error) })),
       ...inApi.unread.map(({ kind, reason }) => ({ place: inApi.place, what: kind, reason })),
     ],
     ...("reason" in api && { apiSkipped: api }),
@@ -103,7 +103,7 @@ function certificatesOf({ slots, authorities }: Facts) {
 async function holdingsOn(
   { place, name, facts }: ReadPlace,
   wanted: readonly Wanted[],
-): Promise<readonly Holding[]> {
+): Promise<readonly CopyLocation[]> {
   const objects = [...facts.slots.values()].flatMap((one) => one.objects.map(({ address }) => address));
   const ofAuthorities = [...facts.authorities.values()].flatMap(({ slot }) => [slot.certificate, slot.key]);
   const addresses = new Map<string, Address>(
@@ -111,7 +111,7 @@ async function holdingsOn(
   );
   const store = place.openStore(name);
   try {
-    const held: Holding[] = [];
+    const held: CopyLocation[] = [];
     for (const address of addresses.values()) {
       const observation = await store.read(address);
       if (observation.state === "present")
@@ -126,8 +126,8 @@ async function holdingsOn(
 function holdingsIn(
   bytes: Uint8Array,
   wanted: readonly Wanted[],
-  at: Pick<Holding, "place" | "where" | "isKept">,
-): readonly Holding[] {
+  at: Pick<CopyLocation, "place" | "where" | "isKept">,
+): readonly CopyLocation[] {
   const { items, form } = inspect(bytes);
   return items.flatMap((item) => {
     const holding = holdingOf(item, wanted);
@@ -137,7 +137,10 @@ function holdingsIn(
   });
 }
 
-function holdingOf(item: InspectedItem, wanted: readonly Wanted[]): Omit<Holding, "place" | "where"> | null {
+function holdingOf(
+  item: InspectedItem,
+  wanted: readonly Wanted[],
+): Omit<CopyLocation, "place" | "where"> | null {
   if (item.kind !== "certificate" && item.kind !== "private-key") return null;
   const sought = wanted.find(
     ({ spkiSha256, sha256 }) =>

@@ -70,7 +70,7 @@ export interface Listener {
 }
 
 /** Parses `HOST:PORT`, `[IPV6]:PORT` or `https://HOST:PORT/...`. Returns null for other text, or if a file has that name. */
-export function listenerOf(text: string): Listener | null {
+export function parseListenerArgument(text: string): Listener | null {
   const [, six, name, digits] =
     /^(?:https:\/\/)?(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):([0-9]{1,5})(?:\/.*)?$/.exec(text) ?? [];
   const port = Number(digits);
@@ -86,8 +86,8 @@ export async function inspectListener(
   at: number,
   { host, port, serverName }: Listener & { readonly serverName: string | null },
 ): Promise<InspectResult> {
-  const { servedChain } = await import("../../drivers/health/served-chain.ts");
-  return { at, path, ...inspectHandshake(await servedChain({ host, port, serverName })) };
+  const { fetchServedChain } = await import("../../drivers/health/served-chain.ts");
+  return { at, path, ...inspectHandshake(await fetchServedChain({ host, port, serverName })) };
 }
 
 /** Inspects bytes that have already been read, such as standard input. */

@@ -1,10 +1,10 @@
 // Follows a Job until it ends, streaming the logs of its pods and returning the result of the last one.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
-import { containersOf } from "../../drivers/shared/kubernetes/pods.ts";
+import { readContainerStatuses } from "../../drivers/shared/kubernetes/pods.ts";
 import type { Timer } from "../../engine/ports/live.ts";
-import { nameIn } from "./job.ts";
+import { metadataName } from "./job.ts";
 
 export interface FollowOptions {
   readonly timer: Timer;
@@ -23,7 +23,7 @@ export interface JobEnd {
 }
 
 /** The time within which a pod has to be created and scheduled. */
-const patienceMs = 60_000;
+const podStartTimeoutMs = 60_000;
 
 /**
  * Polls a Job until it ends, and passes its pods' logs to `onText`. Aborting `signal` does not stop the Job.
@@ -31,8 +31,8 @@ const patienceMs = 60_000;
  */
 export async function followJob(client: KubeClient, job: Json, options: FollowOptions): Promise<JobEnd> {
   const { timer, signal, onText, pollMs = 500 } = options;
-  const namespace = textOf(objectOf(job["metadata"])["namespace"]);
-  const name = nameIn(job);
+  const namespace = stringOrEmpty(objectOrEmpty(job["metadata"])["namespace"]);
+  const name = metadataName(job);
   const told = new Map<string, number>();
   const begun = timer.elapsedMs();
   for (;;) {
@@ -40,9 +40,9 @@ export async function followJob(client: KubeClient, job: Json, options: FollowOp
     const found = await client.get(`/apis/batch/v1/namespaces/${namespace}/jobs/${name}`, { signal });
     const end = found === null ? null : endOf(found);
     const pods = await podsOfJob(client, { namespace, name, signal });
-    for (const pod of pods) await tellLog(client, pod, { told, isLast: end !== null, onText });
+    for (const pod of pods) await emitNewLog(client, pod, { told, isLast: end !== null, onText });
     if (end !== null) return { ...end, exitCode: exitCodeOf(pods) };
-    const isLate = timer.elapsedMs() - begun > patienceMs;
+    const isLate = timer.elapsedMs() - begun > podStartTimeoutMs;
     const obstacle = found === null ? gone : obstacleOf(pods, isLate);
     if (obstacle !== null) throw new AppError("job-not-started", { namespace, job: name, ...obstacle });
     await timer.sleep(pollMs, signal);
@@ -50,13 +50,13 @@ export async function followJob(client: KubeClient, job: Json, options: FollowOp
 }
 
 function endOf({ status }: Json): Omit<JobEnd, "exitCode"> | null {
-  const conditions = arrayOf(objectOf(status)["conditions"]).map(objectOf);
+  const conditions = arrayOrEmpty(objectOrEmpty(status)["conditions"]).map(objectOrEmpty);
   const last = conditions.find(
     (one) => one["status"] === "True" && (one["type"] === "Complete" || one["type"] === "Failed"),
   );
   if (last === undefined) return null;
   const isComplete = last["type"] === "Complete";
-  return { isComplete, reason: isComplete ? "" : textOf(last["reason"]) };
+  return { isComplete, reason: isComplete ? "" : stringOrEmpty(last["reason"]) };
 }
 
 interface PodsOfJob {
@@ -72,22 +72,25 @@ async function podsOfJob(
 ): Promise<readonly Json[]> {
   const path = `/api/v1/namespaces/${namespace}/pods`;
   const { items } = await client.list(path, { labelSelector: `job-name=${name}`, signal });
-  const createdAt = ({ metadata }: Json): string => textOf(objectOf(metadata)["creationTimestamp"]);
+  const createdAt = ({ metadata }: Json): string =>
+    stringOrEmpty(objectOrEmpty(metadata)["creationTimestamp"]);
   return items.toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
 }
 
-interface Telling {
+interface LogCursor {
   /** The number of characters already printed from each pod's log. */
   readonly told: Map<string, number>;
   readonly isLast: boolean;
   readonly onText: (text: string) => void;
 }
 
-async function tellLog(client: KubeClient, pod: Json, { told, isLast, onText }: Telling): Promise<void> {
-  const hasBegun = containersOf(pod["status"]).some(({ state }) => !("waiting" in objectOf(state)));
+async function emitNewLog(client: KubeClient, pod: Json, { told, isLast, onText }: LogCursor): Promise<void> {
+  const hasBegun = readContainerStatuses(pod["status"]).some(
+    ({ state }) => !("waiting" in objectOrEmpty(state)),
+  );
   if (!hasBegun) return;
-  const name = nameIn(pod);
-  const namespace = textOf(objectOf(pod["metadata"])["namespace"]);
+  const name = metadataName(pod);
+  const namespace = stringOrEmpty(objectOrEmpty(pod["metadata"])["namespace"]);
   const log = await orNothing(() => client.text(`/api/v1/namespaces/${namespace}/pods/${name}/log`));
   const from = told.get(name) ?? 0;
   const to = isLast ? log.length : log.lastIndexOf("\n") + 1;
@@ -108,8 +111,8 @@ async function orNothing(ask: () => Promise<string>): Promise<string> {
 
 function exitCodeOf(pods: readonly Json[]): number | null {
   const codes = pods
-    .flatMap((pod) => containersOf(pod["status"]))
-    .map(({ state }) => objectOf(objectOf(state)["terminated"])["exitCode"])
+    .flatMap((pod) => readContainerStatuses(pod["status"]))
+    .map(({ state }) => objectOrEmpty(objectOrEmpty(state)["terminated"])["exitCode"])
     .filter((code) => typeof code === "number");
   return codes.at(-1) ?? null;
 }
@@ -127,7 +130,7 @@ const nothing: Obstacle = { pod: "", node: "", image: "", reason: "", detail: ""
 const gone: Obstacle = { ...nothing, reason: "NotFound" };
 
 /** Waiting reasons that do not resolve without intervention (pkg/kubelet/images/types.go, pkg/kubelet/kuberuntime). */
-const hopeless = new Set([
+const fatalWaitingReasons = new Set([
   "ErrImagePull",
   "ImagePullBackOff",
   "ErrImageNeverPull",
@@ -139,16 +142,16 @@ const hopeless = new Set([
 function obstacleOf(pods: readonly Json[], isLate: boolean): Obstacle | null {
   const last = pods.at(-1);
   if (last === undefined) return isLate ? { ...nothing, reason: "NoPod" } : null;
-  const node = textOf(objectOf(last["spec"])["nodeName"]);
-  const at = { ...nothing, pod: nameIn(last), node };
-  for (const { state, image } of containersOf(last["status"])) {
-    const waiting = objectOf(objectOf(state)["waiting"]);
-    const reason = textOf(waiting["reason"]);
-    if (hopeless.has(reason))
-      return { ...at, image: textOf(image), reason, detail: textOf(waiting["message"]) };
+  const node = stringOrEmpty(objectOrEmpty(last["spec"])["nodeName"]);
+  const at = { ...nothing, pod: metadataName(last), node };
+  for (const { state, image } of readContainerStatuses(last["status"])) {
+    const waiting = objectOrEmpty(objectOrEmpty(state)["waiting"]);
+    const reason = stringOrEmpty(waiting["reason"]);
+    if (fatalWaitingReasons.has(reason))
+      return { ...at, image: stringOrEmpty(image), reason, detail: stringOrEmpty(waiting["message"]) };
   }
   if (node !== "" || !isLate) return null;
-  const conditions = arrayOf(objectOf(last["status"])["conditions"]).map(objectOf);
+  const conditions = arrayOrEmpty(objectOrEmpty(last["status"])["conditions"]).map(objectOrEmpty);
   const unplaced = conditions.find((one) => one["type"] === "PodScheduled" && one["status"] === "False");
-  return { ...at, reason: "Unschedulable", detail: textOf(unplaced?.["message"]) };
+  return { ...at, reason: "Unschedulable", detail: stringOrEmpty(unplaced?.["message"]) };
 }

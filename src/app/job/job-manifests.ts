@@ -1,9 +1,9 @@
 // Builds the manifests for in-cluster renewal: a ServiceAccount with its Role, the state Secrets, a Job and a CronJob.
 import { createHash } from "node:crypto";
-import type { Json } from "../../core/model/foreign-json.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import { ownLabels } from "../../drivers/shared/kubernetes/write-values.ts";
 
-export interface JobWanted {
+export interface JobManifestOptions {
   readonly namespace: string;
   /** The base name of all generated objects. */
   readonly name: string;
@@ -39,7 +39,7 @@ const user = 65_532;
  */
 const longest = { job: 63, cronJob: 52 };
 
-export function jobManifests(wanted: JobWanted): JobManifests {
+export function jobManifests(wanted: JobManifestOptions): JobManifests {
   const { namespace, name, secrets, rules, serviceAccount, schedule, at, cronVersion } = wanted;
   const account = serviceAccount ?? name;
   const metadata = (own: string): Json => ({ name: own, namespace, labels: ownLabels });
@@ -86,7 +86,7 @@ export function jobManifests(wanted: JobWanted): JobManifests {
 }
 
 /** Returns the Job's spec. A pod that fails is replaced by another one, which resumes the run. */
-function jobSpec({ image, words }: JobWanted, account: string): Json {
+function jobSpec({ image, words }: JobManifestOptions, account: string): Json {
   return {
     backoffLimit: 5,
     activeDeadlineSeconds: 1800,

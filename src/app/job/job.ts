@@ -1,14 +1,14 @@
 // The use case `job`: builds and applies the objects with which a cluster renews a hosted control plane automatically.
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
 import type { KubeClient } from "../../drivers/shared/kubernetes/client.ts";
-import { ownNameOf, ownSecretsOf, type ReachedApi } from "../session/api-place.ts";
-import { type JobManifests, jobManifests, type JobWanted } from "./job-manifests.ts";
-import { rulesFor, targetsOf } from "./job-rights.ts";
+import { toolObjectName, toolSecretNames, type HostedSession } from "../session/api-place.ts";
+import { type JobManifests, jobManifests, type JobManifestOptions } from "./job-manifests.ts";
+import { rulesFor, findJobTargets } from "./job-rbac.ts";
 import { planFrom, readForPlan } from "../plan/plan.ts";
 
 export interface JobRequest extends Pick<
-  JobWanted,
+  JobManifestOptions,
   "image" | "words" | "serviceAccount" | "schedule" | "at"
 > {
   /** A request that renews everything. The Job gets the permissions that its plan would need. */
@@ -17,7 +17,7 @@ export interface JobRequest extends Pick<
 
 /** Returns the Job's manifests, without changing anything. @throws AppError the same errors as planning */
 export async function planJob(
-  { session, client, chosen }: ReachedApi,
+  { session, client, chosen }: HostedSession,
   asked: JobRequest,
 ): Promise<JobManifests> {
   const { request, at } = asked;
@@ -27,19 +27,19 @@ export async function planJob(
   ]);
   const plan = await planFrom(session, { request, at }, { places, facts });
   const running = places.read.flatMap(({ live }) => live?.facts ?? []);
-  const secrets = ownSecretsOf(chosen.name);
+  const secrets = toolSecretNames(chosen.name);
   return jobManifests({
     ...asked,
     namespace: chosen.namespace,
-    name: ownNameOf(chosen.name),
+    name: toolObjectName(chosen.name),
     secrets,
-    rules: rulesFor(targetsOf(plan, running), secrets),
+    rules: rulesFor(findJobTargets(plan, running), secrets),
     cronVersion,
   });
 }
 
 async function cronVersionOf(client: KubeClient): Promise<string> {
-  const known = arrayOf((await client.get("/apis/batch/v1"))?.["resources"]).map(objectOf);
+  const known = arrayOrEmpty((await client.get("/apis/batch/v1"))?.["resources"]).map(objectOrEmpty);
   return known.some(({ name }) => name === "cronjobs") ? "batch/v1" : "batch/v1beta1";
 }
 
@@ -47,21 +47,21 @@ async function cronVersionOf(client: KubeClient): Promise<string> {
 export async function applyObjects(client: KubeClient, objects: readonly Json[]): Promise<void> {
   for (const object of objects) {
     const collection = collectionFor(object);
-    const path = `${collection}/${nameIn(object)}`;
+    const path = `${collection}/${metadataName(object)}`;
     if ((await client.get(path)) === null) await client.create(collection, object);
-    else if (!["Secret", "ServiceAccount", "Job"].includes(textOf(object["kind"])))
+    else if (!["Secret", "ServiceAccount", "Job"].includes(stringOrEmpty(object["kind"])))
       await client.patch(path, object);
   }
 }
 
 /** Returns the API path of an object's collection. It assumes a regular plural, which all generated kinds have. */
 export function collectionFor({ apiVersion, kind, metadata }: Json): string {
-  const version = textOf(apiVersion);
+  const version = stringOrEmpty(apiVersion);
   const root = version.includes("/") ? "/apis" : "/api";
-  const namespace = textOf(objectOf(metadata)["namespace"]);
-  return `${root}/${version}/namespaces/${namespace}/${textOf(kind).toLowerCase()}s`;
+  const namespace = stringOrEmpty(objectOrEmpty(metadata)["namespace"]);
+  return `${root}/${version}/namespaces/${namespace}/${stringOrEmpty(kind).toLowerCase()}s`;
 }
 
-export function nameIn({ metadata }: Json): string {
-  return textOf(objectOf(metadata)["name"]);
+export function metadataName({ metadata }: Json): string {
+  return stringOrEmpty(objectOrEmpty(metadata)["name"]);
 }

@@ -2,11 +2,11 @@
 import { type Address, formatAddress, parseAddress, resolveAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import type { Facts, GivenKey, ObjectReading } from "../../core/policy/facts.ts";
+import type { Facts, SuppliedAuthorityKey, ObjectReading } from "../../core/policy/facts.ts";
 import { readKeyAt } from "../../core/policy/observe.ts";
 import type { Observation } from "../../engine/ports/store.ts";
-import { factsOf, unreadableReason } from "../read/node-view.ts";
-import { readAnswerFile } from "../session/routed-store.ts";
+import { toObjectFacts, unreadableReason } from "../read/node-view.ts";
+import { readSignedFile } from "../session/routed-store.ts";
 import type { Stores } from "../session/session-ports.ts";
 
 /**
@@ -21,7 +21,7 @@ export async function withAuthorityKey(
   return given === undefined ? facts : { ...facts, authorityKey: await givenKey(given, stores) };
 }
 
-async function givenKey(given: string, stores: Stores): Promise<GivenKey> {
+async function givenKey(given: string, stores: Stores): Promise<SuppliedAuthorityKey> {
   const address = resolveAddress(parseAddress(given));
   const reading = await readingOf(address, stores);
   const key = readKeyAt(address, new Map([[formatAddress(address), reading]]));
@@ -35,7 +35,7 @@ async function readingOf(address: Address, stores: Stores): Promise<ObjectReadin
     const observation = await read(address, stores);
     return observation.state === "absent"
       ? { ...observation, address }
-      : { state: "present", bytes: observation.bytes, facts: factsOf(observation) };
+      : { state: "present", bytes: observation.bytes, facts: toObjectFacts(observation) };
   } catch (error) {
     const reason = unreadableReason(error);
     if (reason === null) throw error;
@@ -44,7 +44,7 @@ async function readingOf(address: Address, stores: Stores): Promise<ObjectReadin
 }
 
 async function read(address: Address, stores: Stores): Promise<Observation> {
-  if (address.store === "answer") return readAnswerFile(address);
+  if (address.store === "answer") return readSignedFile(address);
   const store = stores.get(address.node);
   if (store === undefined)
     throw new AppError("input-unreadable", {

@@ -8,7 +8,7 @@ import { fetchClusterConfiguration } from "../../drivers/health/api-kubeadm-conf
 import type { Store } from "../../engine/ports/store.ts";
 import type { RunningPlace } from "../read/read-running.ts";
 import type { Session } from "../session/session.ts";
-import { openApi } from "../verify/verify-api.ts";
+import { openAdminAccess } from "../verify/verify-api.ts";
 
 interface Nodes {
   readonly facts: Facts;
@@ -43,7 +43,8 @@ async function findKubeadmValidity(nodes: Nodes): Promise<ConfiguredValidity | n
 
 async function readConfigMap({ facts, places, store }: Nodes): Promise<string | null> {
   const { live, place } = places.find(hasSuitableApiServer) ?? {};
-  const api = live && place && (await openApi({ facts, live: live.facts }, { store, dial: place.dial }));
+  const api =
+    live && place && (await openAdminAccess({ facts, live: live.facts }, { store, dial: place.dial }));
   if (!api) return null;
   try {
     return await fetchClusterConfiguration({ ...api.proof, dial: api.dial });

@@ -3,7 +3,7 @@ import type { Endpoint } from "../../core/model/live.ts";
 import type { MemberReading, OutsideMember, StoredMember } from "../../core/model/quorum.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { votersIn } from "../../core/policy/quorum.ts";
+import { countVoters } from "../../core/policy/quorum.ts";
 import type { RunningPlace } from "../read/read-running.ts";
 
 /**
@@ -21,7 +21,7 @@ export async function probeOutsideMembers(
   const own = new Set(stored.filter(({ isOwn }) => isOwn).map(({ peerUrl }) => peerUrl));
   const others = stored.filter(({ peerUrl }) => !own.has(peerUrl));
   const probes = places.find(({ live }) => live?.facts.inventory.etcd != null)?.live?.port.probes;
-  if (others.length === 0 || probes === undefined || votersIn(await readMembers()).healthy > 0) return [];
+  if (others.length === 0 || probes === undefined || countVoters(await readMembers()).healthy > 0) return [];
   return Promise.all(
     [...new Map(others.map((member) => [member.peerUrl, member])).values()].map(async (member) => {
       const endpoint = peerEndpoint(member);

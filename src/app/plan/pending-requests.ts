@@ -2,8 +2,8 @@
 import { AppError } from "../../core/model/errors.ts";
 import type { NodeName } from "../../core/model/address.ts";
 import type { PendingRequest } from "../../core/model/pending.ts";
-import type { Wanted } from "../../core/plan/requests.ts";
-import { asksTheSame, createRequest } from "../../core/pki/csr.ts";
+import type { PlannedCsr } from "../../core/plan/requests.ts";
+import { matchesCsrContent, createRequest } from "../../core/pki/csr.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import {
   encodePrivateKey,
@@ -15,7 +15,7 @@ import {
 } from "../../core/pki/keys.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
 import { encodePem } from "../../core/pki/pem.ts";
-import { writeRequest } from "../../drivers/shared/files/request-folder.ts";
+import { writeCsrFile } from "../../drivers/shared/files/csr-directory.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { Lock } from "../../engine/lock.ts";
 import { refuseIfUnfinished } from "../../engine/run-plan.ts";
@@ -40,8 +40,8 @@ export interface SigningRequest {
   readonly key: "new" | "reused" | "replaced" | "kept";
 }
 
-export interface Asking {
-  readonly wanted: readonly Wanted[];
+export interface CsrOptions {
+  readonly wanted: readonly PlannedCsr[];
   readonly keepKey: boolean;
   /** The state directories that may already contain pending keys. */
   readonly waiting: readonly PendingState[];
@@ -56,7 +56,7 @@ export interface Asking {
  * Writes the CSRs while holding the lock. All new keys are stored durably before the first CSR is written.
  * @throws AppError `locked`, `run-unfinished`, `run-unfinished-elsewhere`, `store-write-failed`, `lock-lost`, `step-failed`
  */
-export async function handOut(ports: EnginePorts, asking: Asking): Promise<readonly SigningRequest[]> {
+export async function writeCsrs(ports: EnginePorts, asking: CsrOptions): Promise<readonly SigningRequest[]> {
   const lock = { what: "renew --csr-dir", breakLock: asking.breakLock, tell: () => {} };
   return withLock(ports, lock, async ({ fence }) => {
     await refuseIfUnfinished(ports);
@@ -69,30 +69,30 @@ export async function handOut(ports: EnginePorts, asking: Asking): Promise<reado
 
 async function written(
   ports: EnginePorts,
-  asking: Asking,
-  asked: readonly Asked[],
+  asking: CsrOptions,
+  asked: readonly PreparedCsr[],
 ): Promise<readonly SigningRequest[]> {
   const made: SigningRequest[] = [];
   for (const { csrPem, ...told } of asked) {
     const bytes = new TextEncoder().encode(csrPem);
-    made.push({ ...told, file: writeRequest(asking.directory, asking.fileName(told), bytes) });
+    made.push({ ...told, file: writeCsrFile(asking.directory, asking.fileName(told), bytes) });
     await ports.failpoints.hit("pending.after-request");
   }
   return made;
 }
 
-type Asked = Omit<SigningRequest, "file"> & { readonly csrPem: string };
+type PreparedCsr = Omit<SigningRequest, "file"> & { readonly csrPem: string };
 
 async function overPendingKeys(
   ports: EnginePorts,
-  { wanted, waiting }: Asking,
+  { wanted, waiting }: CsrOptions,
   fence: Lock["fence"],
-): Promise<readonly Asked[]> {
+): Promise<readonly PreparedCsr[]> {
   const known = (await Promise.all(waiting.map(readPending))).flat();
   // Generate all keys concurrently in the thread pool.
-  const courses = wanted.map((each): Course => {
+  const courses = wanted.map((each): CsrTask => {
     const before = known.find(({ record }) => record.slot === each.slot.slot.id);
-    const isRight = before !== undefined && stillRight(before, each);
+    const isRight = before !== undefined && canReusePending(before, each);
     return { each, before, key: isRight ? null : ports.keys.generate(parseKeySpec(each.algorithm)) };
   });
   for (const { key } of courses) key?.catch(() => {});
@@ -101,27 +101,27 @@ async function overPendingKeys(
   const asked = await Promise.all(
     nodes.map(async (node) => {
       const own = courses.filter(({ each }) => each.slot.slot.node === node);
-      const made: Asked[] = [];
-      for (const course of own) made.push(await askFor(ports, course, fence));
+      const made: PreparedCsr[] = [];
+      for (const course of own) made.push(await prepareCsr(ports, course, fence));
       return made;
     }),
   );
   return asked.flat();
 }
 
-interface Course {
-  readonly each: Wanted;
+interface CsrTask {
+  readonly each: PlannedCsr;
   readonly before: PendingKey | undefined;
   /** The new key, or null if the pending key can be reused. */
   readonly key: Promise<PrivateKey> | null;
 }
 
-async function askFor(
+async function prepareCsr(
   ports: EnginePorts,
-  { each, before, key }: Course,
+  { each, before, key }: CsrTask,
   fence: Lock["fence"],
-): Promise<Asked> {
-  if (before && key === null) return askedWith(each, before.record, "reused");
+): Promise<PreparedCsr> {
+  if (before && key === null) return toPreparedCsr(each, before.record, "reused");
   if (key === null) throw new TypeError(`${each.slot.slot.id} is asked for without a key`);
   const made = await key;
   await fence(each.slot.slot.node);
@@ -129,19 +129,19 @@ async function askFor(
   const keyPem = encodePrivateKey(made.keyObject, await formatLike(ports, each, made));
   await writePending(ports, record, keyPem);
   keyPem.fill(0);
-  return askedWith(each, record, before ? "replaced" : "new");
+  return toPreparedCsr(each, record, before ? "replaced" : "new");
 }
 
 /** Checks whether a pending CSR can be reused: it has the wanted content and key algorithm, and has not been installed yet. */
-function stillRight({ record, request }: PendingKey, wanted: Wanted): boolean {
+function canReusePending({ record, request }: PendingKey, wanted: PlannedCsr): boolean {
   return (
     record.algorithm === wanted.algorithm &&
-    asksTheSame(request, wanted) &&
+    matchesCsrContent(request, wanted) &&
     !isSamePublicKey(request.spkiDer, wanted.leaf.spkiDer)
   );
 }
 
-function recordFor(ports: EnginePorts, wanted: Wanted, key: PrivateKey): PendingRequest {
+function recordFor(ports: EnginePorts, wanted: PlannedCsr, key: PrivateKey): PendingRequest {
   const { slot, leaf, algorithm } = wanted;
   return {
     format: "perennial/pending/v1",
@@ -156,16 +156,16 @@ function recordFor(ports: EnginePorts, wanted: Wanted, key: PrivateKey): Pending
   };
 }
 
-function requestPem({ subjectDer, extensionsDer }: Wanted, key: PrivateKey): string {
+function requestPem({ subjectDer, extensionsDer }: PlannedCsr, key: PrivateKey): string {
   const der = createRequest({ subjectDer, extensionsDer, key });
   return new TextDecoder().decode(encodePem("CERTIFICATE REQUEST", der));
 }
 
-function askedWith(
-  { slot, authority, algorithm }: Wanted,
+function toPreparedCsr(
+  { slot, authority, algorithm }: PlannedCsr,
   { spkiSha256, csrPem }: Pick<PendingRequest, "spkiSha256" | "csrPem">,
   key: SigningRequest["key"],
-): Asked {
+): PreparedCsr {
   return {
     node: slot.slot.node,
     slot: slot.slot.id,
@@ -179,20 +179,24 @@ function askedWith(
 }
 
 /** Creates a CSR for the certificate's current key. No pending key is stored. */
-async function overPresentKey(ports: EnginePorts, wanted: Wanted): Promise<Asked> {
+async function overPresentKey(ports: EnginePorts, wanted: PlannedCsr): Promise<PreparedCsr> {
   const key = await presentKey(ports, wanted);
   if (key === null || !isSamePublicKey(key.spkiDer, wanted.leaf.spkiDer))
     throw new AppError("step-failed", { step: wanted.slot.slot.id, reason: "there is no key to keep" });
-  return askedWith(wanted, { spkiSha256: sha256Hex(key.spkiDer), csrPem: requestPem(wanted, key) }, "kept");
+  return toPreparedCsr(
+    wanted,
+    { spkiSha256: sha256Hex(key.spkiDer), csrPem: requestPem(wanted, key) },
+    "kept",
+  );
 }
 
 /** Returns the old key's format for the new key, so that PKCS#1 stays PKCS#1. */
-async function formatLike(ports: EnginePorts, wanted: Wanted, made: PrivateKey): Promise<KeyFormat> {
+async function formatLike(ports: EnginePorts, wanted: PlannedCsr, made: PrivateKey): Promise<KeyFormat> {
   if (wanted.slot.key.state !== "present") return made.format;
   return formatFor(made.spec, (await presentKey(ports, wanted))?.format ?? made.format);
 }
 
-async function presentKey(ports: EnginePorts, { slot }: Wanted): Promise<PrivateKey | null> {
+async function presentKey(ports: EnginePorts, { slot }: PlannedCsr): Promise<PrivateKey | null> {
   const { holder } = slot.slot;
   const at = holder.form === "kubeconfig" ? holder.file : holder.key;
   const observation = at && (await ports.store.read(at));

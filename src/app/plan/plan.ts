@@ -7,26 +7,29 @@ import type { MemberReading } from "../../core/model/quorum.ts";
 import type { BatchSize, MinReady } from "../../core/model/readiness.ts";
 import { type PlanFrame, buildPlan } from "../../core/plan/build.ts";
 import { withPathsResolved } from "../../core/plan/named.ts";
-import { type Pairing, pairAnswers } from "../../core/plan/pair-answers.ts";
-import { unreachable } from "../../core/plan/plan-many.ts";
+import {
+  type SignedMatchResult,
+  matchSignedCertificates,
+} from "../../core/plan/match-signed-certificates.ts";
+import { refuseUnreachableNode } from "../../core/plan/plan-nodes.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { readAnswers } from "./answers.ts";
+import { readSignedCertificates } from "./signed-certificates.ts";
 import { withAuthorityKey } from "./authority-key.ts";
-import { askForTime, witnessOf } from "../read/clock-witnesses.ts";
+import { collectClockEvidence, toClockSource } from "../read/clock-evidence.ts";
 import { withConfiguredValidity } from "./configured-validity.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { probeOutsideMembers } from "./outside-members.ts";
-import { factsOf, type ReadPlaces, type UnreadPlace } from "../read/read-places.ts";
+import { mergePlaceFacts, type ReadPlaces, type UnreadPlace } from "../read/read-places.ts";
 import { readEtcd, readRunning, type RunningPlace, type RunningRequest } from "../read/read-running.ts";
-import { pendingStates, type Session, theOnlyPlace } from "../session/session.ts";
-import { readersOf, type Stores, withStores, worldPorts } from "../session/session-ports.ts";
-import { withUnseenTime } from "../read/unseen-time.ts";
+import { pendingStates, type Session, singlePlace } from "../session/session.ts";
+import { buildReaders, type Stores, withStores, systemPorts } from "../session/session-ports.ts";
+import { withClockGaps } from "../read/clock-gaps.ts";
 import { toolVersion } from "../version.ts";
-import type { KeysAhead } from "./keys-ahead.ts";
+import type { KeyPregenerator } from "./key-pregenerator.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { planWithoutUnwritable } from "./unwritable-leaves.ts";
-import { checkStored, withKeptRuns } from "../check/check-places.ts";
+import { checkStored, withRunRecords } from "../check/check-places.ts";
 
 export interface PlanRequest {
   readonly request: RenewRequest;
@@ -46,7 +49,7 @@ export interface PlanRequest {
   /** Called with the name of a process that has not responded for a second. */
   readonly onWait?: (process: string) => void;
   /** Pregenerates keys. Given only if a run follows the plan. */
-  readonly keys?: KeysAhead;
+  readonly keys?: KeyPregenerator;
   /** If given, receives the next step for the facts of the plan. */
   readonly onNextStep?: (step: NextStep) => void;
   /** Receives the reasons why certificates that no profile lists cannot be written, if the plan leaves them out. */
@@ -74,15 +77,15 @@ export async function planFor(session: Session, asked: PlanRequest): Promise<Pla
 
 async function nextStepOfPlan(
   session: Session,
-  { places }: Found,
+  { places }: PlanInputs,
   { at, request }: PlanRequest,
 ): Promise<NextStep> {
   const withinMs = request.withinSeconds * 1000;
-  const { next } = await checkStored(session, await withKeptRuns(session, places), { at, withinMs });
+  const { next } = await checkStored(session, await withRunRecords(session, places), { at, withinMs });
   return next ?? { code: "none" };
 }
 
-interface Found {
+interface PlanInputs {
   readonly places: ReadPlaces<RunningPlace>;
   readonly facts: Facts;
   /** The state of the etcd members, for a cluster session. */
@@ -93,7 +96,7 @@ interface Found {
 export async function planFrom(
   session: Session,
   asked: PlanRequest,
-  { places, facts: found, beside: members = [] }: Found,
+  { places, facts: found, beside: members = [] }: PlanInputs,
 ): Promise<Plan> {
   const { request, signed } = asked;
   return withStores(places.read, async (stores) => {
@@ -125,14 +128,14 @@ export async function readForPlan<T>(
   ask?: (places: ReadPlaces<RunningPlace>, facts: Facts) => Promise<T>,
 ): Promise<{ readonly places: ReadPlaces<RunningPlace>; readonly facts: Facts; readonly beside?: T }> {
   const places = await readRunning(session, how);
-  const facts = factsOf(session, places);
+  const facts = mergePlaceFacts(session, places);
   if (facts === null) throw new AppError("refused", { refusals: unreachableNodes(places) });
-  const nodes = places.read.map(({ place, facts: own }) => witnessOf(place, own));
+  const nodes = places.read.map(({ place, facts: own }) => toClockSource(place, own));
   // Query in parallel so that timeouts do not add up.
-  const [clock, beside] = await Promise.all([askForTime(session, nodes), ask?.(places, facts)]);
+  const [clock, beside] = await Promise.all([collectClockEvidence(session, nodes), ask?.(places, facts)]);
   const asked = clock === undefined ? facts : { ...facts, clock };
   const [first] = places.read;
-  const seen = first === undefined ? asked : withUnseenTime(session, first.place, asked);
+  const seen = first === undefined ? asked : withClockGaps(session, first.place, asked);
   return { places, facts: seen, ...(beside === undefined ? {} : { beside }) };
 }
 
@@ -141,31 +144,33 @@ async function readMembers({
   asked,
   places,
   facts,
-}: Omit<Framed, "members">): Promise<readonly MemberReading[]> {
+}: Omit<FrameInputs, "members">): Promise<readonly MemberReading[]> {
   return withStores(places.read, async (stores) => {
-    const ports = { ...worldPorts(), store: storeOfNodes(stores) };
+    const ports = { ...systemPorts(), store: storeOfNodes(stores) };
     const whole = await withAuthorityKey(facts, asked.request.authorityKey, stores);
     return readEtcd(ports, whole, places, asked.onWait);
   });
 }
 
 /** Returns a refusal for each node that could not be read, in the form that a plan uses. */
-export function unreachableNodes({ unread }: ReadPlaces): readonly ReturnType<typeof unreachable>[] {
-  return unread.map((place) => unreachable(asData(place)));
+export function unreachableNodes({
+  unread,
+}: ReadPlaces): readonly ReturnType<typeof refuseUnreachableNode>[] {
+  return unread.map((place) => refuseUnreachableNode(asData(place)));
 }
 
-function asData({ name, error }: UnreadPlace): Parameters<typeof unreachable>[0] {
-  return { node: name, reason: wordsOf(error), error: codedError(error) };
+function asData({ name, error }: UnreadPlace): Parameters<typeof refuseUnreachableNode>[0] {
+  return { node: name, reason: toFailureReason(error), error: codedError(error) };
 }
 
-interface Framed {
+interface FrameInputs {
   readonly asked: PlanRequest;
   readonly places: ReadPlaces<RunningPlace>;
   readonly facts: Facts;
   readonly members: readonly MemberReading[];
 }
 
-async function frameOf(session: Session, framed: Framed): Promise<PlanFrame> {
+async function frameOf(session: Session, framed: FrameInputs): Promise<PlanFrame> {
   const { asked, places, facts, members } = framed;
   const readings = async (): Promise<readonly MemberReading[]> =>
     session.cluster === null ? readMembers(framed) : members;
@@ -176,7 +181,7 @@ async function frameOf(session: Session, framed: Framed): Promise<PlanFrame> {
   const live = places.read.flatMap((each) => each.live?.facts ?? []);
   if (session.cluster === null) {
     const [own] = live;
-    const { root } = theOnlyPlace(session);
+    const { root } = singlePlace(session);
     return { toolVersion, root, ...(own ? { live: { facts: own, takesSnapshot, outsideMembers } } : {}) };
   }
   const { acceptOutage = false, skipsUnreachable = false, minReady, batch } = asked;
@@ -210,17 +215,17 @@ async function pairingOf(
     places,
     request,
     stores,
-  }: Pick<Framed, "places" | "facts"> & { readonly request: RenewRequest; readonly stores: Stores },
-): Promise<Pairing> {
+  }: Pick<FrameInputs, "places" | "facts"> & { readonly request: RenewRequest; readonly stores: Stores },
+): Promise<SignedMatchResult> {
   const nodes = [...stores.keys()];
-  const answers = await readAnswers({
+  const answers = await readSignedCertificates({
     directory,
     answersNode: session.cluster === null ? (nodes[0] ?? "") : "",
     nodes,
     places: pendingStates(session, places.read).map((state) => ({
       state,
-      read: readersOf(session, stores).pending,
+      read: buildReaders(session, stores).pending,
     })),
   });
-  return pairAnswers(facts, answers, request);
+  return matchSignedCertificates(facts, answers, request);
 }

@@ -2,17 +2,17 @@
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Decision } from "../../core/model/decision.ts";
 import type { RenewRequest } from "../../core/model/plan.ts";
-import { clockRefusals } from "../../core/plan/clock-doubts.ts";
-import { wantedRequests } from "../../core/plan/requests.ts";
-import { plainName, readPending } from "../../engine/pending-keys.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
-import { handOut, type SigningRequest } from "./pending-requests.ts";
+import { clockRefusals } from "../../core/plan/clock-refusals.ts";
+import { planCsrs } from "../../core/plan/requests.ts";
+import { encodeFileName, readPending } from "../../engine/pending-keys.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { writeCsrs, type SigningRequest } from "./pending-requests.ts";
 import { withPathsResolved } from "../../core/plan/named.ts";
 import { readForPlan, unreachableNodes } from "./plan.ts";
 import { pendingStates, type Session } from "../session/session.ts";
-import { portsOf, withStores } from "../session/session-ports.ts";
+import { buildEnginePorts, withStores } from "../session/session-ports.ts";
 
-export interface Requested {
+export interface CsrResult {
   readonly requests: readonly SigningRequest[];
   /** Due certificates of an external CA for which no CSR was created, because there is no old certificate to base it on. */
   readonly leftOut: readonly Decision[];
@@ -36,10 +36,10 @@ export async function requestCertificates(
   session: Session,
   given: RenewRequest,
   { directory, at, breakLock, skipsUnreachable = false }: RequestOptions,
-): Promise<Requested> {
+): Promise<CsrResult> {
   const { places, facts } = await readForPlan(session, { at, commands: null, names: given.names });
   const request = withPathsResolved(facts, given);
-  const { wanted, refusals: own, leftOut } = wantedRequests(facts, request);
+  const { wanted, refusals: own, leftOut } = planCsrs(facts, request);
   const refusals = [
     // A wrong clock would select the wrong certificates as due.
     ...(request.acceptClock === true ? [] : clockRefusals(facts)),
@@ -53,22 +53,22 @@ export async function requestCertificates(
     .filter(({ name }) => names.has(name))
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return withStores(nodes, async (stores) => {
-    const requests = await handOut(portsOf(session, { nodes, stores, live: null }), {
+    const requests = await writeCsrs(buildEnginePorts(session, { nodes, stores, live: null }), {
       wanted,
       keepKey: request.keepKey,
       waiting: pendingStates(session, nodes),
       breakLock,
       directory,
       fileName: ({ node, name }) =>
-        `${session.cluster === null ? "" : `${plainName(node)}.`}${plainName(name)}.csr`,
+        `${session.cluster === null ? "" : `${encodeFileName(node)}.`}${encodeFileName(name)}.csr`,
     });
     return { requests, leftOut };
   });
 }
 
 /** Returns the IDs of the slots that have a pending CSR, on the nodes that can be reached. */
-export async function waitingRequests(session: Session): Promise<ReadonlySet<string>> {
-  const all = await inParallel(pendingStates(session), nodesAtOnce, async (state) => {
+export async function slotsWithPendingCsr(session: Session): Promise<ReadonlySet<string>> {
+  const all = await inParallel(pendingStates(session), maxConcurrentNodes, async (state) => {
     try {
       return (await readPending(state)).map(({ record }) => record.slot);
     } catch (error) {

@@ -4,8 +4,8 @@ import { existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import { localHost } from "../../drivers/exec/local-host.ts";
-import { runOn } from "../../drivers/process/commands.ts";
+import { openLocalHost } from "../../drivers/exec/local-host.ts";
+import { createCommandRunner } from "../../drivers/process/commands.ts";
 import type { Host } from "../../drivers/shared/ssh/host.ts";
 import { quote } from "../../drivers/shared/ssh/quote.ts";
 import { collectScript } from "../../core/shell/shell.gen.ts";
@@ -24,7 +24,7 @@ export async function collectFacts(request: CollectRequest): Promise<string> {
   const { root } = request;
   // The script would report a missing root as a node without files.
   if (!existsSync(root)) throw new AppError("not-a-node", { root, cause: "ENOENT" });
-  return collectOn(localHost({ name: hostname(), shells: 1 }), request);
+  return collectOn(openLocalHost({ name: hostname(), shells: 1 }), request);
 }
 
 /**
@@ -32,7 +32,10 @@ export async function collectFacts(request: CollectRequest): Promise<string> {
  */
 export async function collectOn(host: Host, { root, logLines, signal }: CollectRequest): Promise<string> {
   const settings = `ROOT=${quote(root === "/" ? "" : resolve(root))}\nLOG_LINES=${logLines}\n`;
-  const result = await runOn(host)("sh", ["-c", settings + collectScript], { timeoutMs: 300_000, signal });
+  const result = await createCommandRunner(host)("sh", ["-c", settings + collectScript], {
+    timeoutMs: 300_000,
+    signal,
+  });
   if (result.code === 0) return result.stdout;
   throw new AppError("command-failed", { command: "sh perennial-collect", reason: result.stderr.trim() });
 }

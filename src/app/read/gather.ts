@@ -14,21 +14,25 @@ import { type Address, fileAddress, formatAddress } from "../../core/model/addre
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import { type Inventory, type NodeInventory, isIssued } from "../../core/model/inventory.ts";
 import type { LiveInventory } from "../../core/model/live.ts";
-import { type Facts, type Remains } from "../../core/policy/facts.ts";
+import { type Facts, type RecreationSources } from "../../core/policy/facts.ts";
 import { objectsOfSlot, observe } from "../../core/policy/observe.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
-import { signsIn } from "../../core/profile/recognition.ts";
-import type { ClusterSigns, discoverClusterSigns } from "../../drivers/discovery/cluster-signs.ts";
+import { listRecognitionFiles } from "../../core/profile/recognition.ts";
+import type { ClusterHints, discoverClusterHints } from "../../drivers/discovery/cluster-hints.ts";
 import type { discoverLive } from "../../drivers/discovery/live.ts";
 import { cronDirectories } from "../../drivers/discovery/cron-jobs.ts";
 import { expectedByPatterns, expectedReads } from "../../drivers/discovery/expected-reads.ts";
 import { applyLayout } from "../../drivers/discovery/layout.ts";
-import { discoverNodeName, discoverToldNames, hostNameIn } from "../../drivers/discovery/node-name.ts";
-import { discoverNode, recognises } from "../../drivers/discovery/node.ts";
+import {
+  discoverNodeName,
+  discoverConfiguredNodeNames,
+  readHostnameFile,
+} from "../../drivers/discovery/node-name.ts";
+import { discoverNode, nodeMatchesProfile } from "../../drivers/discovery/node.ts";
 import type { FoundOwner } from "../../drivers/discovery/owned.ts";
 import type { discoverRemains } from "../../drivers/discovery/remains.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type RememberingView, openNodeView } from "./node-view.ts";
+import { type CachingView, openNodeView } from "./node-view.ts";
 import type { ReadableNode } from "../session/place.ts";
 
 export interface Gathered {
@@ -110,7 +114,7 @@ export async function gatherLiveOrOwned(
 }
 
 async function observedLive(
-  view: RememberingView,
+  view: CachingView,
   recognised: Recognised,
   { discover, ...options }: GatherLiveOptions,
 ): Promise<GatheredLive> {
@@ -168,16 +172,16 @@ export async function gatherLiveInventory(
 export async function gatherClusterSigns(
   local: ReadableNode,
   choice: ProfileChoice,
-  discover: typeof discoverClusterSigns,
-): Promise<ClusterSigns> {
+  discover: typeof discoverClusterHints,
+): Promise<ClusterHints> {
   return read(local, choice, async (view, { profile, params }) => discover(view, profile, params));
 }
 
 async function read<T>(
   local: ReadableNode,
   choice: ProfileChoice,
-  action: (view: RememberingView, recognised: Recognised) => Promise<T>,
-  look?: (view: RememberingView, found: FoundOwner) => Promise<T>,
+  action: (view: CachingView, recognised: Recognised) => Promise<T>,
+  look?: (view: CachingView, found: FoundOwner) => Promise<T>,
 ): Promise<T> {
   const store = local.openStore(unnamed);
   const view = openNodeView(store, unnamed, local);
@@ -185,28 +189,31 @@ async function read<T>(
     const chosen = await chooseProfile(view, local, choice);
     if ("path" in chosen) {
       if (look !== undefined) return await look(view.named(await nameOfOwned(view, local)), chosen);
-      throw await notOurs(local, chosen);
+      throw await readOnlyDistributionError(local, chosen);
     }
     const recognised = await recognise(view, local, { ...choice, resolved: chosen });
     return await action(recognised.view, recognised);
   } finally {
-    view.forgetExpected();
+    view.discardPrefetched();
     store.close();
   }
 }
 
 /** Returns the `not-kubeadm` error for a read-only distribution, with that distribution's own renewal procedure. */
-async function notOurs({ root }: ReadableNode, { path, profile }: FoundOwner): Promise<AppError> {
+async function readOnlyDistributionError(
+  { root }: ReadableNode,
+  { path, profile }: FoundOwner,
+): Promise<AppError> {
   const { ownerOf } = await import("../../core/profile/owned.ts");
   return new AppError("not-kubeadm", { root, distribution: profile.id, path, owner: ownerOf(profile) });
 }
 
 async function nameOfOwned(view: NodeView, local: ReadableNode): Promise<string> {
-  return local.nodeName ?? (await hostNameIn(view)) ?? hostNameOf(local);
+  return local.nodeName ?? (await readHostnameFile(view)) ?? hostNameOf(local);
 }
 
 async function observedOwned(
-  view: RememberingView,
+  view: CachingView,
   { profile, digest }: FoundOwner,
   at: number,
 ): Promise<Gathered> {
@@ -215,7 +222,7 @@ async function observedOwned(
   return factsOf(view, { cluster: "local", profile: { id: profile.id, digest }, nodes: [found] }, at);
 }
 
-async function factsOf(view: RememberingView, inventory: Inventory, at: number): Promise<Gathered> {
+async function factsOf(view: CachingView, inventory: Inventory, at: number): Promise<Gathered> {
   for (const { path } of objectsOf(inventory)) await view.read(path);
   const facts = observe(inventory, view.readings(), at);
   // Only a kubeconfig's content says which file it trusts.
@@ -227,16 +234,16 @@ async function factsOf(view: RememberingView, inventory: Inventory, at: number):
 }
 
 async function observed(
-  view: RememberingView,
-  { profile, reference, params, isFar, cluster, root }: Omit<Recognised, "view">,
+  view: CachingView,
+  { profile, reference, params, isRemote, cluster, root }: Omit<Recognised, "view">,
   { at, remains: given, remainsIfLost, wipe, paths }: GatherOptions & { readonly at: number },
 ): Promise<Gathered> {
   const found = await inventoryOf(view, { profile, params }, paths);
   // With `--profile`, detection was skipped. An empty inventory must not be reported as healthy.
   if (profile.place === undefined && isEmpty(found)) throw new AppError("not-a-node", { root });
   const inventory: Inventory = { cluster, profile: reference, nodes: [found] };
-  if (isFar)
-    await view.expect(
+  if (isRemote)
+    await view.prefetch(
       objectsOf(inventory).map(({ path }) => path),
       [],
     );
@@ -269,7 +276,7 @@ function isEmpty({ authorities, certificates, processes, notes }: NodeInventory)
  * Overwrites the view's own copies of the bytes that were read, which include private keys. It keeps the old versions of lost
  * files, which the planner still needs.
  */
-function wipeBytes(view: RememberingView, remains: Remains | undefined): void {
+function wipeBytes(view: CachingView, remains: RecreationSources | undefined): void {
   const old = [
     ...[...(remains?.certificates.values() ?? [])].flat(),
     ...[...(remains?.authorities.values() ?? [])]
@@ -291,23 +298,23 @@ interface Recognised {
   readonly reference: ProfileRef;
   readonly params: Readonly<Record<string, string>>;
   /** See {@link ReadableNode}. */
-  readonly isFar: boolean;
+  readonly isRemote: boolean;
   readonly root: string;
   /** The cluster's name in the output. */
   readonly cluster: string;
   /** The view that was given, under the node's name. */
-  readonly view: RememberingView;
+  readonly view: CachingView;
 }
 
 /** Resolves the profile's parameters and layout and the node's name, which are needed before any address can be built. */
 async function recognise(
-  view: RememberingView,
+  view: CachingView,
   local: ReadableNode,
   { resolved, ...choice }: ProfileChoice & { readonly resolved: ResolvedProfile },
 ): Promise<Recognised> {
   const params = resolveParams(resolved.profile, choice.params);
-  const isFar = local.isFar === true;
-  if (isFar) await expectAll(view, resolved.profile, params);
+  const isRemote = local.isRemote === true;
+  if (isRemote) await prefetchProfileFiles(view, resolved.profile, params);
   const name =
     resolved.profile.place !== undefined && local.nodeName !== undefined
       ? local.nodeName
@@ -318,7 +325,7 @@ async function recognise(
     reference: referenceTo(resolved, choice.params),
     profile: await applyLayout(view, resolved.profile, params),
     params,
-    isFar,
+    isRemote,
     root: local.root,
     cluster: local.cluster ?? "local",
     view: view.named(name),
@@ -326,16 +333,16 @@ async function recognise(
 }
 
 /** Prefetches a remote node's files in two round trips instead of one per file. */
-async function expectAll(
-  view: RememberingView,
+async function prefetchProfileFiles(
+  view: CachingView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { files, folders } = expectedReads(profile, params);
   // Include the process list in the same round trip.
-  await Promise.all([view.expect(files, folders), view.running()]);
+  await Promise.all([view.prefetch(files, folders), view.running()]);
   const more = await expectedByPatterns(view, profile, params);
-  await view.expect(more.files, more.folders);
+  await view.prefetch(more.files, more.folders);
 }
 
 /** Returns the cluster file's name for the node, unless etcd or the kubelet report names and none of them matches. */
@@ -344,7 +351,7 @@ async function expectedName(
   node: string,
   { profile, params }: ResolvedProfile & Pick<Recognised, "params">,
 ): Promise<string> {
-  const told = await discoverToldNames(view, profile, params);
+  const told = await discoverConfiguredNodeNames(view, profile, params);
   if (told.length === 0 || told.includes(node)) return node;
   throw new AppError("node-is-another", { node, found: [...new Set(told)].join(", ") });
 }
@@ -355,18 +362,18 @@ function hostNameOf({ root, hostName }: ReadableNode): string {
 
 /** Returns the named profile, or detects it from the node's files. @throws AppError `not-a-node`, `profile-unknown` */
 async function chooseProfile(
-  view: RememberingView,
+  view: CachingView,
   local: ReadableNode,
   choice: ProfileChoice,
 ): Promise<ResolvedProfile | FoundOwner> {
   if (choice.id !== null) return namedProfile(choice.loaded ?? (await findProfile(choice.id)), local);
   // This request has room for the cron directories, which would overflow the next one.
-  if (local.isFar === true) await view.expect(marksOfAll(choice), cronDirectories);
+  if (local.isRemote === true) await view.prefetch(marksOfAll(choice), cronDirectories);
   for (const builtin of recognisableProfiles()) {
     // An unknown parameter is an error only if this profile fits the node.
     const given = attempt(() => resolveParams(builtin.profile, choice.params));
     const params = isAppError(given) ? resolveParams(builtin.profile, {}) : given;
-    if (!(await recognises(view, builtin.profile, params))) continue;
+    if (!(await nodeMatchesProfile(view, builtin.profile, params))) continue;
     if (isAppError(given)) throw given;
     if (await isCertain(view, builtin.profile, params)) return builtin;
     const { runsApiServer } = await import("../../drivers/discovery/all-processes.ts");
@@ -394,7 +401,7 @@ function marksOfAll({ params }: ProfileChoice): readonly string[] {
     const resolved = attempt(() => resolveParams(profile, params));
     if (isAppError(resolved)) return [];
     const { recognise: signs, certain = [], marks = [] } = profile;
-    return [...signsIn(signs), ...signsIn(certain), ...marks].map((mark) =>
+    return [...listRecognitionFiles(signs), ...listRecognitionFiles(certain), ...marks].map((mark) =>
       substitute(mark, resolved, profile.id),
     );
   });
@@ -409,7 +416,7 @@ async function isCertain(
   if (profile.processes === "units") return true;
   // An etcd unit is not conclusive either, because k3s can have one.
   const certain = { ...profile, recognise: profile.certain ?? profile.recognise, consumers: [] };
-  return recognises(view, certain, params);
+  return nodeMatchesProfile(view, certain, params);
 }
 
 function objectsOf(inventory: Inventory): readonly Address[] {

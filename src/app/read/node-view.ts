@@ -5,18 +5,18 @@ import type { ObjectReading, Readings } from "../../core/policy/facts.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import type { ListingStore, Present } from "../../engine/ports/store.ts";
+import type { ListingStore, PresentObject } from "../../engine/ports/store.ts";
 import type { ReadableNode } from "../session/place.ts";
 
-export interface RememberingView extends NodeView {
+export interface CachingView extends NodeView {
   /** Returns all cached readings, keyed by `formatAddress`. */
   readings(): Readings;
   /** Returns a view that shares this cache under the node's real name, which is only known after some files have been read. */
-  named(node: string): RememberingView;
+  named(node: string): CachingView;
   /** Prefetches files and directory listings in parallel. A prefetched file appears in `readings` only after it has been read. */
-  expect(paths: readonly string[], folders: readonly string[]): Promise<void>;
+  prefetch(paths: readonly string[], folders: readonly string[]): Promise<void>;
   /** Wipes and discards the prefetched files that were never read. */
-  forgetExpected(): void;
+  discardPrefetched(): void;
 }
 
 type LookForRunning = () => Promise<readonly RunningCommand[]>;
@@ -26,7 +26,7 @@ export function openNodeView(
   store: ListingStore,
   node: string,
   place: Pick<ReadableNode, "running" | "storesObjects"> = {},
-): RememberingView {
+): CachingView {
   const { running = async () => Promise.resolve([]), storesObjects } = place;
   let known: ReturnType<LookForRunning> | undefined;
   const once: LookForRunning = () => (known ??= running());
@@ -44,7 +44,7 @@ export function openNodeView(
 }
 
 /** The shared cache. It is keyed by path, because addresses change with the node's name. */
-interface Remembered {
+interface ViewCache {
   readonly store: ListingStore;
   /** The place under the name that its store was opened with. */
   readonly opened: Pick<NodeView, "node" | "storesObjects">;
@@ -57,7 +57,7 @@ interface Remembered {
 
 type Listing = Awaited<ReturnType<NodeView["list"]>>;
 
-function viewAs(remembered: Remembered, node: string): RememberingView {
+function viewAs(remembered: ViewCache, node: string): CachingView {
   const { store, opened, running, memory, expected, listings } = remembered;
   const place = { ...opened, node };
   return {
@@ -87,7 +87,7 @@ function viewAs(remembered: Remembered, node: string): RememberingView {
         }),
       ),
     named: (name) => viewAs(remembered, name),
-    async expect(paths, folders) {
+    async prefetch(paths, folders) {
       const wanted = [...new Set(paths)].filter((path) => !memory.has(path) && !expected.has(path));
       await Promise.all([
         ...wanted.map(async (path) => expected.set(path, await readOnce(store, addressAt(opened, path)))),
@@ -96,7 +96,7 @@ function viewAs(remembered: Remembered, node: string): RememberingView {
           .map(async (path) => listings.set(path, await listOnce(store, addressAt(opened, path)))),
       ]);
     },
-    forgetExpected() {
+    discardPrefetched() {
       for (const reading of expected.values()) if (reading.state === "present") reading.bytes.fill(0);
       expected.clear();
     },
@@ -128,7 +128,7 @@ async function readOnce(store: ListingStore, address: Address): Promise<ObjectRe
     return {
       state: "present",
       bytes,
-      facts: factsOf(observation, address),
+      facts: toObjectFacts(observation, address),
       ...(isKeyFree ? { isKeyFree } : {}),
     };
   } catch (error) {
@@ -139,8 +139,8 @@ async function readOnce(store: ListingStore, address: Address): Promise<ObjectRe
 }
 
 /** Returns the metadata of a stored value. Without `address`, the value is on a node. */
-export function factsOf(
-  found: Present,
+export function toObjectFacts(
+  found: PresentObject,
   address: Address = resolveAddress(found.address),
 ): Extract<ObjectReading, { state: "present" }>["facts"] {
   const { bytes, sha256, attributes, link, linkLeavesTree } = found;

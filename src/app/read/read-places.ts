@@ -3,7 +3,7 @@ import type { NodeName } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { mergeFacts } from "../../core/policy/merge-facts.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import type { Place } from "../session/place.ts";
 import type { Session } from "../session/session.ts";
 
@@ -34,7 +34,7 @@ export async function readPlaces<T extends ReadPlace>(
   { cluster, places }: Pick<Session, "cluster" | "places">,
   read: (place: Place) => Promise<T>,
 ): Promise<ReadPlaces<T>> {
-  const results = await inParallel(places, nodesAtOnce, async (place): Promise<T | UnreadPlace> => {
+  const results = await inParallel(places, maxConcurrentNodes, async (place): Promise<T | UnreadPlace> => {
     try {
       return await read(place);
     } catch (error) {
@@ -49,7 +49,7 @@ export async function readPlaces<T extends ReadPlace>(
 }
 
 /** Merges the facts of all nodes that were read. Returns null if there are none. @throws AppError `profiles-differ` */
-export function factsOf({ cluster }: Pick<Session, "cluster">, { read }: ReadPlaces): Facts | null {
+export function mergePlaceFacts({ cluster }: Pick<Session, "cluster">, { read }: ReadPlaces): Facts | null {
   const parts = read.map(({ facts }) => facts);
   const [first] = parts;
   if (first === undefined || cluster === null) return first ?? null;

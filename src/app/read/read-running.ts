@@ -1,6 +1,6 @@
 // Reads the files, processes, listeners and etcd members of all nodes, for planning and verification.
 import type { CommandsByProcess, LiveFacts } from "../../core/model/live.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import { etcdAccess } from "../../core/plan/etcd-access.ts";
 import type { Facts } from "../../core/policy/facts.ts";
@@ -8,17 +8,17 @@ import { discoverLive } from "../../drivers/discovery/live.ts";
 import { discoverRemains } from "../../drivers/discovery/remains.ts";
 import { type EtcdPorts, withEtcdTarget } from "../../engine/etcd-target.ts";
 import { orUnreachable } from "../../engine/members.ts";
-import type { Live } from "../../engine/ports/live.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { gather, gatherLive, gatherLiveOrOwned } from "./gather.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
-import { hurriedBy, lookLive, refuseStrangers } from "../session/live.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { hasOnlyExpiredCertificates, readLiveFacts, refuseUnknownProcesses } from "../session/live.ts";
 import type { Place } from "../session/place.ts";
 import { type ReadPlace, type ReadPlaces, readPlaces } from "./read-places.ts";
 import type { Session } from "../session/session.ts";
 
 export interface RunningPlace extends ReadPlace {
   /** The node's running state and its port. Null in files-only mode and for a read-only distribution. */
-  readonly live: { readonly facts: LiveFacts; readonly port: Live } | null;
+  readonly live: { readonly facts: LiveFacts; readonly port: LiveNodePorts } | null;
 }
 
 export interface RunningRequest {
@@ -29,7 +29,7 @@ export interface RunningRequest {
   /** The certificates that the operator names. Paths among them are read on every node. */
   readonly names?: readonly string[];
   /** True if nothing will be planned, so that read-only distributions are accepted too. */
-  readonly isLookOnly?: true;
+  readonly isReadOnly?: true;
   /** Called with each node's stored facts before its processes are queried. */
   readonly onStored?: (facts: Facts) => void;
 }
@@ -40,23 +40,23 @@ export interface RunningRequest {
  */
 export async function readRunning(
   session: Session,
-  { at, commands, isLookOnly, onStored, names = [] }: RunningRequest,
+  { at, commands, isReadOnly, onStored, names = [] }: RunningRequest,
 ): Promise<ReadPlaces<RunningPlace>> {
   const { choice } = session;
   const paths = names.filter((name) => name.includes("/"));
   const places = await readPlaces(session, async (place): Promise<RunningPlace> => {
-    if (commands === null || !place.isDialled)
+    if (commands === null || !place.canConnect)
       return named(place, (await gather(place, choice, at, { remains: discoverRemains, paths })).facts, null);
     const how = { at, discover: discoverLive, remains: discoverRemains, paths };
-    const { facts, live } = await (isLookOnly === true ? gatherLiveOrOwned : gatherLive)(place, choice, how);
+    const { facts, live } = await (isReadOnly === true ? gatherLiveOrOwned : gatherLive)(place, choice, how);
     if (live === null) return named(place, facts, null);
     onStored?.(facts);
     const port = await place.live(live, commands);
-    const found = port && { facts: await lookLive(port, live, hurriedBy(facts)), port };
+    const found = port && { facts: await readLiveFacts(port, live, hasOnlyExpiredCertificates(facts)), port };
     return named(place, facts, found);
   });
   const known = places.read.flatMap(({ live }) => live?.facts.inventory.processes ?? []);
-  if (commands !== null && places.read.length > 0) refuseStrangers(commands, known);
+  if (commands !== null && places.read.length > 0) refuseUnknownProcesses(commands, known);
   return places;
 }
 
@@ -76,14 +76,14 @@ export async function readEtcd(
 ): Promise<readonly MemberReading[]> {
   const readings = await inParallel(
     read,
-    nodesAtOnce,
+    maxConcurrentNodes,
     async ({ live, name }): Promise<readonly MemberReading[]> => {
       const access = live && etcdAccess(facts, live.facts);
       if (!live || !access) return [];
       const waiting = setTimeout(() => onWait(`${name} etcd`), patienceMs);
       try {
         const answer = await orUnreachable(() =>
-          withEtcdTarget(ports, access, (target) => live.port.etcd.reading(target)),
+          withEtcdTarget(ports, access, (target) => live.port.etcd.readStatus(target)),
         );
         return [{ node: name, answer }];
       } finally {
@@ -97,6 +97,6 @@ export async function readEtcd(
 /** Returns an unreachable reading for each etcd node that could not be read. */
 export function absentMembers({ unread }: ReadPlaces): readonly MemberReading[] {
   return unread.flatMap(({ place: { node }, name, error }) =>
-    node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: wordsOf(error) } }] : [],
+    node?.roles.includes("etcd") ? [{ node: name, answer: { unreachable: toFailureReason(error) } }] : [],
   );
 }

@@ -7,31 +7,31 @@ import { checkPlan } from "../../engine/check-plan.ts";
 import { hasTouchedNothing } from "../../engine/derive-run.ts";
 import { endUntouched } from "../../engine/end-untouched.ts";
 import { readGuards } from "../../engine/guards.ts";
-import { refuseWhereHeld } from "../../engine/cluster-lock.ts";
+import { checkLocksFree } from "../../engine/cluster-lock.ts";
 import type { RunOptions } from "../../engine/run-context.ts";
 import { runPlan } from "../../engine/run-plan.ts";
 import { startKeys } from "../../engine/steps/issue.ts";
 import type { RunResult } from "../../engine/run-result.ts";
-import { refuseIfOpenElsewhere } from "../../engine/runs-elsewhere.ts";
+import { checkNoForeignOpenRun } from "../../engine/foreign-runs.ts";
 import { preflightArchives } from "./archive-of-plan.ts";
-import { doubtsOfNow } from "../read/clock-witnesses.ts";
+import { findClockRefusals } from "../read/clock-evidence.ts";
 import { preflightFiles } from "./file-preflight.ts";
 import { preflightProcesses } from "./process-preflight.ts";
 import { rememberPaths } from "./remember-paths.ts";
-import { findRuns, openAmong, planOfRun, runPlaces } from "./run-copies.ts";
-import { type Session, theOnlyPlace } from "../session/session.ts";
+import { findRuns, findOpenRun, readRunPlan, runPlaces } from "./run-copies.ts";
+import { type Session, singlePlace } from "../session/session.ts";
 import {
-  nodesOf,
-  placesOf,
-  portsOf,
+  listAffectedNodes,
+  resolvePlaces,
+  buildEnginePorts,
   statePorts,
   withFilesOf,
   withPlan,
   withStores,
-  worldPorts,
+  systemPorts,
 } from "../session/session-ports.ts";
 import { preflightState } from "./state-preflight.ts";
-import type { KeyGenerator } from "../../engine/ports/world.ts";
+import type { KeyGenerator } from "../../engine/ports/environment.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
 
 export { checkWindow, type ChangeWindow, type RunOptions } from "../../engine/run-context.ts";
@@ -41,13 +41,13 @@ export type { RunResult } from "../../engine/run-result.ts";
 export async function applyPlan(
   session: Session,
   plan: Plan,
-  { maker = worldPorts().keys, ...options }: RunOptions & { readonly maker?: KeyGenerator | undefined },
+  { maker = systemPorts().keys, ...options }: RunOptions & { readonly maker?: KeyGenerator | undefined },
 ): Promise<RunResult> {
   checkPlan(plan);
   await refuseWhileOpen(session, plan);
   // Key generation is the slowest part, so start it early. The keys are discarded if the plan is refused below.
   const keys = startKeys({ keys: maker }, plan);
-  const overruled = await overruledDoubts(session, plan, options);
+  const overruled = await checkClockForRun(session, plan, options);
   await endUntouchedRuns(session, options);
   return withPlan(session, plan, async (ports, stores) => {
     await preflightState(session, plan, ports);
@@ -63,13 +63,13 @@ export async function applyPlan(
 /**
  * Checks whether a plan could be applied now. Changes nothing. @throws AppError as {@link applyPlan} does before its first write
  */
-export async function tryPlan(session: Session, plan: Plan, options: RunOptions): Promise<void> {
+export async function dryRunPlan(session: Session, plan: Plan, options: RunOptions): Promise<void> {
   checkPlan(plan);
   await refuseWhileOpen(session, plan);
-  await overruledDoubts(session, plan, options);
-  const nodes = placesOf(session, nodesOf(plan));
+  await checkClockForRun(session, plan, options);
+  const nodes = resolvePlaces(session, listAffectedNodes(plan));
   await withStores(nodes, async (stores) => {
-    const ports = portsOf(session, { nodes, stores, live: null });
+    const ports = buildEnginePorts(session, { nodes, stores, live: null });
     await preflightState(session, plan, ports);
     await preflightFiles(plan, stores);
     await preflightArchives(plan, ports.store);
@@ -90,7 +90,7 @@ function fail(
  * compared, so that a run can be resumed or rolled back wherever the files are mounted now.
  * @throws AppError `plan-invalid`
  */
-export function refuseOther(session: Session, plan: Plan): void {
+export function refuseOtherTarget(session: Session, plan: Plan): void {
   const { cluster } = session;
   if (cluster !== null) {
     if (plan.nodes === undefined || plan.cluster !== cluster.name)
@@ -107,7 +107,7 @@ export function refuseOther(session: Session, plan: Plan): void {
 /** Rejects a plan that was made for another root directory. @throws AppError `plan-invalid` */
 function refuseOtherRoot(session: Session, plan: Plan): void {
   if (session.cluster !== null) return;
-  const { root } = theOnlyPlace(session);
+  const { root } = singlePlace(session);
   if (plan.root !== root) fail(plan.root, makeReason("it was made for the root {}, not {}", plan.root, root));
 }
 
@@ -116,29 +116,31 @@ function refuseOtherRoot(session: Session, plan: Plan): void {
  * @throws AppError `plan-invalid` if it was made for other nodes, `run-unfinished`, `run-unfinished-elsewhere`, `locked`
  */
 export async function refuseWhileOpen(session: Session, plan: Plan): Promise<void> {
-  refuseOther(session, plan);
+  refuseOtherTarget(session, plan);
   refuseOtherRoot(session, plan);
-  const names = nodesOf(plan);
+  const names = listAffectedNodes(plan);
   const isNeeded = ({ node }: { readonly node: string | null }): boolean =>
     node === null || names.includes(node);
   // Ignore runs that changed nothing. They are closed once the plan is approved.
-  const findOpen = async (): Promise<ReturnType<typeof openAmong>> =>
-    openAmong((await findRuns(runPlaces(session), isNeeded)).filter(({ view }) => !hasTouchedNothing(view)));
+  const findOpen = async (): Promise<ReturnType<typeof findOpenRun>> =>
+    findOpenRun(
+      (await findRuns(runPlaces(session), isNeeded)).filter(({ view }) => !hasTouchedNothing(view)),
+    );
   const ports = statePorts(session, names);
   const open = await findOpen();
   if (open) {
-    await refuseWhereHeld(ports);
+    await checkLocksFree(ports);
     // A run releases its lock only after it has ended, so it was interrupted only if it is still open now.
     if ((await findOpen())?.run === open.run) {
-      await refuseStrandedRun(session, { ...open, plan: await planOfRun(runPlaces(session), open.run) });
+      await refuseStrandedRun(session, { ...open, plan: await readRunPlan(runPlaces(session), open.run) });
       throw new AppError("run-unfinished", { run: open.run });
     }
   }
   try {
-    await refuseIfOpenElsewhere(ports);
+    await checkNoForeignOpenRun(ports);
   } catch (error) {
     // A run in progress is open too. Prefer the `locked` error, which names its holder.
-    await refuseWhereHeld(ports);
+    await checkLocksFree(ports);
     throw error;
   }
 }
@@ -149,7 +151,7 @@ async function endUntouchedRuns(session: Session, options: RunOptions): Promise<
   // The required nodes were already checked, so none is required here.
   for (const { run, view } of await findRuns(places, () => false)) {
     if (!hasTouchedNothing(view)) continue;
-    const plan = await planOfRun(places, run);
+    const plan = await readRunPlan(places, run);
     await withFilesOf(session, plan, (ports) => endUntouched(ports, run, options));
   }
 }
@@ -158,12 +160,12 @@ async function endUntouchedRuns(session: Session, options: RunOptions): Promise<
  * Checks the clock again, because the plan may be old. Returns the doubts that `--accept-clock` overrides.
  * @throws AppError `refused` if there are doubts and the operator has not accepted the clock
  */
-export async function overruledDoubts(
+export async function checkClockForRun(
   session: Session,
   plan: Plan,
   { acceptClock = false }: RunOptions,
 ): Promise<readonly Refusal[]> {
-  const doubts = await doubtsOfNow(session, plan);
+  const doubts = await findClockRefusals(session, plan);
   if (doubts.length > 0 && !acceptClock) throw new AppError("refused", { refusals: doubts });
   return doubts;
 }

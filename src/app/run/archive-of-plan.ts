@@ -3,7 +3,7 @@ import type { Plan } from "../../core/model/plan.ts";
 import { archiveSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
 import type { Store } from "../../engine/ports/store.ts";
-import type { Failpoints } from "../../engine/ports/world.ts";
+import type { Failpoints } from "../../engine/ports/environment.ts";
 
 export async function archivesOfPlan(
   plan: Plan,

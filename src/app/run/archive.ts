@@ -1,12 +1,12 @@
 // Validates the destination and recipients of a run's encrypted archive. Import it lazily: it loads the encryption library.
 import type { ArchiveChoice, Plan } from "../../core/model/plan.ts";
-import { stateNeedOf } from "../../core/plan/state-need.ts";
+import { estimateStateSpace } from "../../core/plan/state-space.ts";
 import { archiveSteps } from "../../core/plan/steps.ts";
 import { openArchives } from "../../drivers/archive/archives.ts";
 import { readRecipients } from "../../drivers/archive/recipients.ts";
-import { placeOf, tryPlace } from "../../drivers/archive/target.ts";
+import { resolveArchiveDestination, testArchiveDestination } from "../../drivers/archive/target.ts";
 import type { Store } from "../../engine/ports/store.ts";
-import { sizesOf } from "./state-preflight.ts";
+import { readWrittenSizes } from "./state-preflight.ts";
 
 export { openArchives };
 
@@ -17,7 +17,7 @@ export { openArchives };
  */
 export async function chooseArchive(to: string, recipients: readonly string[]): Promise<ArchiveChoice> {
   const known = await readRecipients(recipients);
-  return { ...placeOf(to), recipients: known };
+  return { ...resolveArchiveDestination(to), recipients: known };
 }
 
 /**
@@ -28,6 +28,6 @@ export async function chooseArchive(to: string, recipients: readonly string[]): 
 export async function preflightArchive(plan: Plan, store: Store): Promise<void> {
   for (const step of archiveSteps(plan)) {
     await readRecipients(step.recipients);
-    tryPlace(step, stateNeedOf(plan, await sizesOf(plan, store), 4096).bytes);
+    testArchiveDestination(step, estimateStateSpace(plan, await readWrittenSizes(plan, store), 4096).bytes);
   }
 }

@@ -5,13 +5,13 @@ import type { Plan } from "../../core/model/plan.ts";
 import { notStartable } from "../../core/plan/not-startable.ts";
 import { bounceSteps, nodesOfSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 
 /** Rejects a plan that restarts a process that this tool could not start. @throws AppError `refused` */
 export async function preflightProcesses(plan: Plan, { live }: EnginePorts): Promise<void> {
   if (live === undefined) return;
   const nodes = nodesOfSteps(plan);
-  const answers = await inParallel(bounceSteps(plan), nodesAtOnce, async ({ id, consumer }) => {
+  const answers = await inParallel(bounceSteps(plan), maxConcurrentNodes, async ({ id, consumer }) => {
     const node = nodes.get(id) ?? "";
     const startability = await live(node).processes.startability(consumer);
     const isRefused = startability.state === "cannot";

@@ -5,14 +5,14 @@ import type { NodeName } from "../../core/model/address.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { Actor, JournalEntry, RunId } from "../../core/model/run.ts";
-import { chooseJournal, type KnownJournal, withEntry } from "../../engine/choose-journal.ts";
+import { chooseJournal, type KnownJournal, serializeWithEntry } from "../../engine/choose-journal.ts";
 import { deriveRun, isOpen, type RunView } from "../../engine/derive-run.ts";
-import { journalFile, runFolder } from "../../engine/journal.ts";
-import type { Adopted, RunCopies } from "../../engine/ports/engine-ports.ts";
+import { journalFile, runDirectory } from "../../engine/journal.ts";
+import type { AdoptedRun, RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import { readJournal } from "../../engine/read-journal.ts";
-import { isRunId, type ReadableState, secondOf, showRun } from "../../engine/runs.ts";
-import { partOf } from "../../core/model/state-places.ts";
+import { isRunId, type ReadableState, runTimestamp, readRunDetails } from "../../engine/runs.ts";
+import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import { copiesOnNodes } from "../session/node-ports.ts";
 import { mainState, type Session } from "../session/session.ts";
 
@@ -30,7 +30,7 @@ export function runPlaces(session: Session): readonly RunPlace[] {
     { node: null, state: mainState(session) },
     ...copies.map((place) => ({
       node: place.nodeName ?? "",
-      state: place.state(partOf(cluster?.name ?? "")),
+      state: place.state(clusterStateSubdirectory(cluster?.name ?? "")),
     })),
   ];
 }
@@ -65,14 +65,18 @@ async function adopt(
   { main, places, self }: Adopting,
   run: RunId,
   { at, token }: { readonly at: number; readonly token: number },
-): Promise<Adopted | null> {
+): Promise<AdoptedRun | null> {
   const newest = chooseJournal(await journalsOf(places, run));
   if (newest === undefined || newest.from.node === null) return null;
   const { node, state } = newest.from;
   const view = deriveRun(newest.entries);
   if (view === null) return null;
   await copyPlan(main, state, run);
-  const text = withEntry(newest.entries, { at, token, body: { type: "adopted", actor: self(), from: node } });
+  const text = serializeWithEntry(newest.entries, {
+    at,
+    token,
+    body: { type: "adopted", actor: self(), from: node },
+  });
   const file = journalFile(run);
   await main.remove(`${file}.new`);
   await main.create(`${file}.new`, new TextEncoder().encode(text));
@@ -82,15 +86,15 @@ async function adopt(
 }
 
 async function copyPlan(main: StateDirectory, from: ReadableState, run: RunId): Promise<void> {
-  const file = `${runFolder(run)}/plan.json`;
+  const file = `${runDirectory(run)}/plan.json`;
   const bytes = await from.read(file);
   if (bytes !== null) await main.create(file, bytes);
 }
 
-type Known = KnownJournal<RunPlace>;
+type PlacedJournal = KnownJournal<RunPlace>;
 
 /** Reads all copies of a run's journal. @throws AppError `journal-damaged`, because the damaged copy might be the newest */
-async function journalsOf(places: readonly RunPlace[], run: RunId): Promise<readonly Known[]> {
+async function journalsOf(places: readonly RunPlace[], run: RunId): Promise<readonly PlacedJournal[]> {
   const found = await Promise.all(places.map((place) => journalAt(place, run)));
   return found.flat();
 }
@@ -98,7 +102,7 @@ async function journalsOf(places: readonly RunPlace[], run: RunId): Promise<read
 /**
  * Reads one copy of a run's journal. Empty if there is none. @throws AppError `journal-damaged`; errors of the state directory
  */
-async function journalAt(from: RunPlace, run: RunId): Promise<readonly Known[]> {
+async function journalAt(from: RunPlace, run: RunId): Promise<readonly PlacedJournal[]> {
   const path = `${from.state.path}/${journalFile(run)}`;
   const bytes = await from.state.read(journalFile(run));
   const entries: readonly JournalEntry[] = bytes === null ? [] : readJournal(bytes, path).entries;
@@ -116,7 +120,7 @@ export interface FoundRun {
 }
 
 /** A failure to read one run's journal, or a whole state directory if `run` is null. */
-export interface RunFault {
+export interface RunReadFailure {
   readonly place: RunPlace;
   readonly run: RunId | null;
   readonly error: AppError;
@@ -125,7 +129,7 @@ export interface RunFault {
 export interface RunSurvey {
   /** The runs, newest first, each according to its newest intact journal. */
   readonly found: readonly FoundRun[];
-  readonly faults: readonly RunFault[];
+  readonly faults: readonly RunReadFailure[];
 }
 
 /**
@@ -151,7 +155,7 @@ export async function surveyRuns(places: readonly RunPlace[]): Promise<RunSurvey
   const own = new Set(listed.find(({ place }) => place.node === null)?.names);
   // IDs from the same second do not reveal their order, so read all of their journals.
   const wanted = listed.flatMap(({ names }) =>
-    names.filter((run) => !own.has(run) || secondOf(run) === secondOf(names[0] ?? run)),
+    names.filter((run) => !own.has(run) || runTimestamp(run) === runTimestamp(names[0] ?? run)),
   );
   // Read only from places that list the run: a node's connection may be closed by now, and only its own runs are cached.
   const having = (run: RunId): readonly RunPlace[] =>
@@ -169,7 +173,7 @@ export async function surveyRuns(places: readonly RunPlace[]): Promise<RunSurvey
 async function surveyRun(places: readonly RunPlace[], run: RunId): Promise<RunSurvey> {
   const read = await Promise.all(places.map((place) => journalOrFault(place, run)));
   const faults = read.flatMap((each) => ("error" in each ? [each] : []));
-  let newest: Known | undefined;
+  let newest: PlacedJournal | undefined;
   for (const journal of read.flatMap((each) => ("error" in each ? [] : each))) {
     const chosen = attempt(() => chooseJournal(newest === undefined ? [journal] : [newest, journal]));
     if (isAppError(chosen)) faults.push({ place: journal.from, run, error: chosen });
@@ -181,7 +185,10 @@ async function surveyRun(places: readonly RunPlace[], run: RunId): Promise<RunSu
   return { found: [{ run, view, from: newest.from, heardAt }], faults };
 }
 
-async function journalOrFault(place: RunPlace, run: RunId): Promise<readonly Known[] | RunFault> {
+async function journalOrFault(
+  place: RunPlace,
+  run: RunId,
+): Promise<readonly PlacedJournal[] | RunReadFailure> {
   try {
     return await journalAt(place, run);
   } catch (error) {
@@ -208,18 +215,18 @@ async function listRunsOf(place: RunPlace): Promise<Listed> {
 }
 
 /** Returns the run that is waiting for `resume` or `rollback`, on whichever machine it was started. */
-export function openAmong(runs: readonly FoundRun[]): FoundRun | undefined {
+export function findOpenRun(runs: readonly FoundRun[]): FoundRun | undefined {
   return runs.find(({ view }) => isOpen(view));
 }
 
 /** Reads a run's plan from the first place that has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
-export async function planOfRun(places: readonly RunPlace[], run: RunId): Promise<Plan> {
-  const { plan } = await whereKnown(places, run, (state) => showRun(state, run));
+export async function readRunPlan(places: readonly RunPlace[], run: RunId): Promise<Plan> {
+  const { plan } = await readFromFirstPlace(places, run, (state) => readRunDetails(state, run));
   return plan;
 }
 
 /** Returns the result of `look` for the first place that has the run. @throws AppError `run-unknown`, and the errors of `look` */
-export async function whereKnown<T>(
+export async function readFromFirstPlace<T>(
   places: readonly RunPlace[],
   run: string,
   look: (state: ReadableState) => Promise<T>,

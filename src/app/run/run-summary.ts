@@ -4,7 +4,7 @@ import type { JournalEntry, RunStepSummary, RunSummary } from "../../core/model/
 import { stepsOf } from "../../engine/phases.ts";
 import type { RunDetails } from "../../engine/runs.ts";
 
-export function summaryOf({ view, plan, entries }: RunDetails): RunSummary {
+export function summarizeRun({ view, plan, entries }: RunDetails): RunSummary {
   const { run, startedAt, endedAt, state, actor, planDigest, ticket, reason } = view;
   const stages = [...view.stages.values()];
   const steps = [...allSteps(plan), ...stages.flatMap((stage) => stage.plan.phases.flatMap(stepsOf))];
@@ -17,7 +17,7 @@ export function summaryOf({ view, plan, entries }: RunDetails): RunSummary {
     planDigest,
     ticket,
     reason,
-    steps: steps.map(({ id, kind }) => ({ id, kind, ...instantsOf(entries, id) })),
+    steps: steps.map(({ id, kind }) => ({ id, kind, ...stepTimestamps(entries, id) })),
     ...failureOf(entries, state),
     issued: [...view.issued.values()],
     objects: [
@@ -44,7 +44,7 @@ function failureOf(
 }
 
 /** Returns the timestamps of a step's journal entries. The latest of each kind is used, because a step may have started twice. */
-function instantsOf(entries: readonly JournalEntry[], step: string): Omit<RunStepSummary, "id" | "kind"> {
+function stepTimestamps(entries: readonly JournalEntry[], step: string): Omit<RunStepSummary, "id" | "kind"> {
   const at = (...types: readonly JournalEntry["body"]["type"][]): number | undefined =>
     entries.findLast(({ body }) => types.includes(body.type) && "step" in body && body.step === step)?.at;
   const instants = {

@@ -1,6 +1,6 @@
 // Finds out whether a node has a run that was planned with a given profile file.
 import { basename } from "node:path";
-import { listRuns, showRun } from "../../engine/runs.ts";
+import { listRuns, readRunDetails } from "../../engine/runs.ts";
 import { mainState, type Session } from "../session/session.ts";
 
 /**
@@ -9,7 +9,7 @@ import { mainState, type Session } from "../session/session.ts";
 export async function hasRunOfProfile(session: Session, path: string): Promise<boolean> {
   const state = mainState(session);
   for (const { run, view } of await listRuns(state)) {
-    const file = view === null ? undefined : (await showRun(state, run)).plan.profile.file;
+    const file = view === null ? undefined : (await readRunDetails(state, run)).plan.profile.file;
     if (file !== undefined && basename(file) === basename(path)) return true;
   }
   return false;

@@ -1,27 +1,41 @@
 // The use cases for existing runs: resume, rollback, close, list, show, report and prune.
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { Outlook } from "../../core/model/outlook.ts";
+import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { RunId, RunSummary } from "../../core/model/run.ts";
 import type { RunRecord } from "../../core/model/run-record.ts";
-import { systemClock } from "../../drivers/shared/world.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { closeRun } from "../../engine/close-run.ts";
-import { lockFolder } from "../../engine/lock.ts";
-import { outlookOf } from "../../engine/outlook.ts";
+import { lockDirectory } from "../../engine/lock.ts";
+import { forecastRollback } from "../../engine/rollback-forecast.ts";
 import { resumeRun } from "../../engine/resume-run.ts";
 import { rollbackRun } from "../../engine/rollback-run.ts";
 import type { RunOptions } from "../../engine/run-context.ts";
 import type { RunResult } from "../../engine/run-result.ts";
-import { lastUndoable, listRuns, prunable, pruneRuns, showRun, unfinishedRun } from "../../engine/runs.ts";
-import { endStaleCopies } from "../../engine/runs-elsewhere.ts";
-import { overruledDoubts, refuseOther } from "./apply.ts";
-import { findRuns, openAmong, runPlaces, whereKnown } from "./run-copies.ts";
-import { summaryOf } from "./run-summary.ts";
+import {
+  findLastUndoableRun,
+  listRuns,
+  findPrunableRuns,
+  pruneRuns,
+  readRunDetails,
+  unfinishedRun,
+} from "../../engine/runs.ts";
+import { endStaleCopies } from "../../engine/foreign-runs.ts";
+import { checkClockForRun, refuseOtherTarget } from "./apply.ts";
+import { findRuns, findOpenRun, runPlaces, readFromFirstPlace } from "./run-copies.ts";
+import { summarizeRun } from "./run-summary.ts";
 import { mainState, placeOfNode, type Session } from "../session/session.ts";
-import { nodesOf, portsOf, statePorts, withFilesOf, withPlan, withStores } from "../session/session-ports.ts";
+import {
+  listAffectedNodes,
+  buildEnginePorts,
+  statePorts,
+  withFilesOf,
+  withPlan,
+  withStores,
+} from "../session/session-ports.ts";
 import { refuseStrandedRun } from "./stranded-run.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 
 export interface Resumed {
   readonly result: RunResult;
@@ -44,10 +58,10 @@ export async function resume(
     return null;
   }
   const { plan, view } = await showRunOf(session, id);
-  refuseOther(session, plan);
+  refuseOtherTarget(session, plan);
   await refuseStrandedRun(session, { run: id, plan, view });
   // A rollback does not depend on the clock.
-  const overruled = view.state === "rolling-back" ? [] : await overruledDoubts(session, plan, options);
+  const overruled = view.state === "rolling-back" ? [] : await checkClockForRun(session, plan, options);
   try {
     const result = await withPlan(session, plan, (ports) => resumeRun(ports, id, { ...options, overruled }));
     return { result, plan };
@@ -59,7 +73,7 @@ export async function resume(
 }
 
 async function unfinishedId(session: Session): Promise<RunId | null> {
-  const found = openAmong(await findRuns(runPlaces(session)));
+  const found = findOpenRun(await findRuns(runPlaces(session)));
   return found?.run ?? (await unfinishedRun(mainState(session)))?.run ?? null;
 }
 
@@ -80,8 +94,8 @@ async function bringCopiesUpToDate(session: Session): Promise<void> {
 }
 
 /** Reads a run from the first place that has it. @throws AppError `run-unknown`, `plan-invalid`, `journal-damaged` */
-function showRunOf(session: Session, run: RunId): ReturnType<typeof showRun> {
-  return whereKnown(runPlaces(session), run, (state) => showRun(state, run));
+function showRunOf(session: Session, run: RunId): ReturnType<typeof readRunDetails> {
+  return readFromFirstPlace(runPlaces(session), run, (state) => readRunDetails(state, run));
 }
 
 /**
@@ -93,14 +107,14 @@ export async function undoableRun(session: Session, run: string): Promise<RunId>
   if (run !== "last") return run;
   const newest = (await findRuns(runPlaces(session))).find(({ view }) => view.state !== "abandoned");
   // `findRuns` returns only the newest of the operator's own runs, so search the older ones too.
-  return newest?.run ?? lastUndoable(mainState(session));
+  return newest?.run ?? findLastUndoableRun(mainState(session));
 }
 
 /** Previews what {@link rollback} would restore. @throws AppError `run-unknown`, `store-mismatch` for a damaged backup */
-export async function rollbackOutlook(session: Session, run: RunId): Promise<Outlook> {
+export async function rollbackOutlook(session: Session, run: RunId): Promise<RollbackImpact> {
   const { plan, view } = await showRunOf(session, run);
-  refuseOther(session, plan);
-  return withFilesOf(session, plan, (ports) => outlookOf({ ports, plan, run }, view));
+  refuseOtherTarget(session, plan);
+  return withFilesOf(session, plan, (ports) => forecastRollback({ ports, plan, run }, view));
 }
 
 /** Rolls back a run. `run` is an ID or `last`. @throws AppError `rollback-refused`, `rollback-expired`, `run-unknown` */
@@ -111,7 +125,7 @@ export async function rollback(
 ): Promise<RunResult> {
   const id = await undoableRun(session, run);
   const { plan } = await showRunOf(session, id);
-  refuseOther(session, plan);
+  refuseOtherTarget(session, plan);
   return withPlan(session, plan, (ports) => rollbackRun(ports, id, options));
 }
 
@@ -120,13 +134,17 @@ export async function rollback(
  * their names.
  * @throws AppError `run-not-open`, `locked`
  */
-export async function close(session: Session, run: RunId, options: RunOptions): Promise<readonly string[]> {
+export async function closeOpenRun(
+  session: Session,
+  run: RunId,
+  options: RunOptions,
+): Promise<readonly string[]> {
   const { plan } = await showRunOf(session, run);
-  const names = [...new Set(nodesOf(plan))].toSorted();
-  const asked = await inParallel(names, nodesAtOnce, async (name) => {
+  const names = [...new Set(listAffectedNodes(plan))].toSorted();
+  const asked = await inParallel(names, maxConcurrentNodes, async (name) => {
     try {
       const place = placeOfNode(session, name);
-      await place.state("").list(lockFolder);
+      await place.state("").list(lockDirectory);
       return [{ name, place }];
     } catch (error) {
       if (isAppError(error) && session.cluster !== null) return [];
@@ -135,7 +153,7 @@ export async function close(session: Session, run: RunId, options: RunOptions): 
   });
   const nodes = asked.flat();
   const swept = await withStores(nodes, (stores) =>
-    closeRun(portsOf(session, { nodes, stores, live: null }), run, {
+    closeRun(buildEnginePorts(session, { nodes, stores, live: null }), run, {
       ...options,
       nodes: nodes.map(({ name }) => name),
     }),
@@ -146,28 +164,28 @@ export async function close(session: Session, run: RunId, options: RunOptions): 
 /**
  * Lists the runs in the operator's state directory, newest first. A damaged journal is an error, because it may hide an open run.
  */
-export async function runs(session: Session): Promise<readonly RunSummary[]> {
+export async function listRunSummaries(session: Session): Promise<readonly RunSummary[]> {
   const state = mainState(session);
   const listings = await listRuns(state);
   return Promise.all(
     listings.map(async ({ run, error }) => {
       if (error) throw error;
-      return summaryOf(await showRun(state, run));
+      return summarizeRun(await readRunDetails(state, run));
     }),
   );
 }
 
 /** Returns the summary of a run. For a run that was started on another machine, it uses the copies on the nodes. */
-export async function show(session: Session, run: string): Promise<RunSummary> {
-  return summaryOf(await showRunOf(session, await idOf(session, run)));
+export async function readRunSummary(session: Session, run: string): Promise<RunSummary> {
+  return summarizeRun(await showRunOf(session, await idOf(session, run)));
 }
 
 /**
  * Returns a run's summary, plan and journal, for its report. @throws AppError `run-unknown`, `journal-damaged`, `plan-invalid`
  */
-export async function record(session: Session, run: string): Promise<RunRecord> {
+export async function readRunRecord(session: Session, run: string): Promise<RunRecord> {
   const details = await showRunOf(session, await idOf(session, run));
-  const summary = summaryOf(details);
+  const summary = summarizeRun(details);
   const { plan, entries } = details;
   return { summary, plan, entries, folder: join(session.stateDirectory, "runs", summary.run) };
 }
@@ -184,7 +202,7 @@ export type PrunableRun = Pick<RunSummary, "run" | "startedAt" | "state" | "acto
 
 /** Returns the runs that {@link prune} would delete now. */
 export function prunableRuns(session: Session, options: PruneChoice): Promise<readonly PrunableRun[]> {
-  return prunable(mainState(session), options, systemClock.now());
+  return findPrunableRuns(mainState(session), options, systemClock.now());
 }
 
 /** Deletes old runs with their backups and copies on all nodes. It takes all locks first, so that no node is left out. */

@@ -2,7 +2,7 @@
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
-import { lockNeed, stateNeedOf, type StateNeed } from "../../core/plan/state-need.ts";
+import { lockStateSpace, estimateStateSpace, type StateSpace } from "../../core/plan/state-space.ts";
 import { diskSpaceAt, type DiskSpace } from "../../drivers/shared/files/disk-space.ts";
 import { nodesOfSteps, snapshotSteps } from "../../core/plan/steps.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
@@ -21,15 +21,16 @@ export async function preflightState(
 ): Promise<void> {
   const { cluster, places, stateDirectory: path } = session;
   const space = diskSpaceAt(path);
-  const sizes = cluster === null ? await sizesOf(plan, store) : new Map<string, number>();
-  refuseFull(space, stateNeedOf(plan, sizes, space.blockBytes, await savedBytes(plan, live)), {
+  const sizes = cluster === null ? await readWrittenSizes(plan, store) : new Map<string, number>();
+  refuseFull(space, estimateStateSpace(plan, sizes, space.blockBytes, await savedBytes(plan, live)), {
     path,
     keeps: "run",
   });
-  for (const place of places.filter(({ isHere }) => isHere)) {
+  for (const place of places.filter(({ isLocal }) => isLocal)) {
     const lock = place.state("").path;
     const lockSpace = diskSpaceAt(lock);
-    if (lockSpace.device !== space.device) refuseFull(lockSpace, lockNeed, { path: lock, keeps: "lock" });
+    if (lockSpace.device !== space.device)
+      refuseFull(lockSpace, lockStateSpace, { path: lock, keeps: "lock" });
   }
 }
 
@@ -48,7 +49,7 @@ async function savedBytes(plan: Plan, live: EnginePorts["live"]): Promise<number
 }
 
 /** Returns the current sizes in bytes of the existing objects that the plan writes, keyed by `formatAddress`. */
-export async function sizesOf(plan: Plan, store: Store): Promise<ReadonlyMap<string, number>> {
+export async function readWrittenSizes(plan: Plan, store: Store): Promise<ReadonlyMap<string, number>> {
   const sizes = new Map<string, number>();
   for (const { address } of plan.guards.filter(({ use }) => use === "written")) {
     const observation = await store.read(parseAddress(address));
@@ -61,7 +62,7 @@ export async function sizesOf(plan: Plan, store: Store): Promise<ReadonlyMap<str
 
 function refuseFull(
   { path: on, freeBytes, freeFiles }: DiskSpace,
-  need: StateNeed,
+  need: StateSpace,
   about: { readonly path: string; readonly keeps: "run" | "lock" },
 ): void {
   if (freeBytes !== null && freeBytes < need.bytes)

@@ -2,16 +2,16 @@
 import { refusedNames } from "../../core/model/refusal.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan } from "../../core/model/plan.ts";
-import { membersMissing } from "../../core/plan/quorum-reach.ts";
+import { refuseMissingMembers } from "../../core/plan/quorum-refusals.ts";
 import { allSteps } from "../../core/plan/steps.ts";
-import { systemClock } from "../../drivers/shared/world.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
 import type { RunView } from "../../engine/derive-run.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
 import { probeOutsideMembers } from "../plan/outside-members.ts";
-import { factsOf } from "../read/read-places.ts";
+import { mergePlaceFacts } from "../read/read-places.ts";
 import { readEtcd, readRunning } from "../read/read-running.ts";
 import type { Session } from "../session/session.ts";
-import { nodesOf, withStores, worldPorts } from "../session/session-ports.ts";
+import { listAffectedNodes, withStores, systemPorts } from "../session/session-ports.ts";
 
 /**
  * Rejects a run whose nodes cannot form a quorum. It reads them only if the run failed at etcd. @throws AppError
@@ -23,19 +23,19 @@ export async function refuseStrandedRun(
 ): Promise<void> {
   if (view.state === "rolling-back" || !hasFailedAtEtcd(plan, view)) return;
   const all = await readRunning(session, { at: systemClock.now(), commands: {} });
-  const nodes = nodesOf(plan);
+  const nodes = listAffectedNodes(plan);
   // A node of the plan that cannot be read is reported by the run itself.
   if (all.unread.some(({ name }) => nodes.includes(name))) return;
   const places = { ...all, read: all.read.filter(({ name }) => nodes.includes(name)), unread: [] };
-  const facts = factsOf(session, places);
+  const facts = mergePlaceFacts(session, places);
   if (facts === null) return;
   const outsideMembers = await probeOutsideMembers(facts, places.read, () =>
     withStores(places.read, (stores) =>
-      readEtcd({ ...worldPorts(), store: storeOfNodes(stores) }, facts, places),
+      readEtcd({ ...systemPorts(), store: storeOfNodes(stores) }, facts, places),
     ),
   );
   const live = places.read.flatMap((place) => place.live?.facts ?? []);
-  const [refusal] = membersMissing({ live, outsideMembers });
+  const [refusal] = refuseMissingMembers({ live, outsideMembers });
   if (refusal !== undefined)
     throw new AppError("run-lacks-quorum", { run, members: refusedNames(refusal).join(", ") });
 }

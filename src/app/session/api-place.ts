@@ -3,7 +3,7 @@
 import { hostname } from "node:os";
 import { splitObjectPath } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { type Profile, resolveParams, substitute } from "../../core/profile/profile.ts";
 import { openApiServer } from "../../drivers/health/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
@@ -15,7 +15,7 @@ import { type KubeClientOptions, openKubeClient } from "../../drivers/shared/kub
 import { openKubeStateDirectory, stateSecrets } from "../../drivers/shared/kubernetes/state-directory.ts";
 import { podLogs } from "../../drivers/shared/kubernetes/pod-logs.ts";
 import { systemProcesses } from "../../drivers/shared/processes.ts";
-import { systemClock } from "../../drivers/shared/world.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
 import { openClusterStore } from "../../drivers/store/cluster.ts";
 import type { Processes } from "../../engine/ports/state.ts";
 import { systemTimer } from "./live.ts";
@@ -23,7 +23,7 @@ import type { Place, PlaceOptions } from "./place.ts";
 import { openPlace, type Session, type SessionOptions } from "./session.ts";
 
 /** The shorter probe timeout for processes that are restarted regardless of their response. */
-const hurriedMs = 1500;
+const shortProbeTimeoutMs = 1500;
 
 export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
   readonly client: KubeClient;
@@ -33,17 +33,17 @@ export interface ApiPlaceOptions extends Pick<PlaceOptions, "live"> {
 }
 
 /** Returns the name, or name prefix, of the tool's own objects for a control plane. */
-export function ownNameOf(name: string): string {
+export function toolObjectName(name: string): string {
   return `perennial-${name}`;
 }
 
 function stagedIn(name: string): string {
-  return `${ownNameOf(name)}-staged`;
+  return `${toolObjectName(name)}-staged`;
 }
 
 /** Returns the names of the Secrets that store a control plane's runs and staged values. */
-export function ownSecretsOf(name: string): readonly string[] {
-  return [...stateSecrets(ownNameOf(name)), stagedIn(name)];
+export function toolSecretNames(name: string): readonly string[] {
+  return [...stateSecrets(toolObjectName(name)), stagedIn(name)];
 }
 
 export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions): Place {
@@ -54,11 +54,11 @@ export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions)
     node: null,
     nodeName: name,
     cluster: client.context ?? client.server,
-    isFar: true,
-    isDialled: live !== null,
+    isRemote: true,
+    canConnect: live !== null,
     dial,
     openStore: (node) => openClusterStore({ client, node, staging }),
-    state: (folder) => openKubeStateDirectory({ client, namespace, name: ownNameOf(name), folder }),
+    state: (folder) => openKubeStateDirectory({ client, namespace, name: toolObjectName(name), folder }),
     storesObjects: true,
     keepsRuns: true,
     canKeepSnapshot: false,
@@ -72,7 +72,7 @@ export function openApiPlace({ client, namespace, name, live }: ApiPlaceOptions)
       return {
         processes: openWorkloads({ client, consumers, timer: systemTimer, now: () => systemClock.now() }),
         probes: openProbes({ dial }),
-        hurriedProbes: openProbes({ dial, deadlineMs: hurriedMs }),
+        hurriedProbes: openProbes({ dial, deadlineMs: shortProbeTimeoutMs }),
         etcd: openEtcdMember("/", { dial }),
         api: openApiServer(dial),
         timer: systemTimer,
@@ -98,7 +98,7 @@ function processesOf(client: KubeClient, namespace: string): Processes {
       // The holder may be an earlier container of this same pod.
       if (isInPod && pod === hostname()) return system.isAlive({ ...actor, host: hostname() });
       const found = await client.get(`/api/v1/namespaces/${namespace}/pods/${pod}`);
-      const phase = textOf(objectOf(found?.["status"])["phase"]);
+      const phase = stringOrEmpty(objectOrEmpty(found?.["status"])["phase"]);
       return found === null || phase === "Succeeded" || phase === "Failed" ? "dead" : "alive";
     },
   };
@@ -110,19 +110,19 @@ export interface ApiOptions extends SessionOptions, Pick<KubeClientOptions, "kub
  * Opens a session for the hosted control plane that the profile's parameters name. The caller closes it.
  * @throws AppError `place-unknown`, and the errors of the API client
  */
-export async function openApi(profile: Profile, options: ApiOptions): Promise<Session> {
-  return (await reachApi(profile, options)).session;
+export async function openHostedSession(profile: Profile, options: ApiOptions): Promise<Session> {
+  return (await connectHostedSession(profile, options)).session;
 }
 
-export interface ReachedApi {
+export interface HostedSession {
   /** Closing the session also closes `client`. */
   readonly session: Session;
   readonly client: KubeClient;
-  readonly chosen: Chosen;
+  readonly chosen: HostedControlPlane;
 }
 
 /** Opens a session for a hosted control plane, and also returns the client for the cluster that hosts it. */
-export async function reachApi(profile: Profile, options: ApiOptions): Promise<ReachedApi> {
+export async function connectHostedSession(profile: Profile, options: ApiOptions): Promise<HostedSession> {
   const { environment, kubeconfig, context, choice, live } = options;
   const client = await openKubeClient({ environment, kubeconfig, context });
   try {
@@ -136,7 +136,7 @@ export async function reachApi(profile: Profile, options: ApiOptions): Promise<R
   }
 }
 
-export interface Chosen {
+export interface HostedControlPlane {
   readonly namespace: string;
   readonly name: string;
   /** The profile's parameters, including the control plane's name. */
@@ -151,7 +151,7 @@ async function choosePlace(
   client: KubeClient,
   profile: Profile,
   { id, params: given }: SessionOptions["choice"],
-): Promise<Chosen> {
+): Promise<HostedControlPlane> {
   const { place } = profile;
   if (place === undefined) throw new TypeError(`${profile.id} is no profile of an API`);
   const paramsWith = (name: string): Record<string, string> =>
@@ -167,9 +167,9 @@ async function choosePlace(
   if (asked !== null && (await isThere(asked))) return { namespace, name: asked, params: given };
   const { items } = await client.list(path);
   const known = items.flatMap((item) => {
-    const name = textOf(objectOf(item["metadata"])["name"]);
+    const name = stringOrEmpty(objectOrEmpty(item["metadata"])["name"]);
     const own = name.slice(before.length, name.length - after.length);
-    const hasKey = key === undefined || key in objectOf(item["data"]);
+    const hasKey = key === undefined || key in objectOrEmpty(item["data"]);
     return hasKey && own !== "" && name === `${before}${own}${after}` ? [own] : [];
   });
   const [only] = known;

@@ -1,13 +1,17 @@
 // Connects the later stages of a run to the cluster's own API, through its nodes, and to the API of a cluster that manages it.
-import { type ClusterAccess, readClusterAccess, unusable } from "../../core/kubeconfig/cluster-access.ts";
+import {
+  type ClusterAccess,
+  readClusterAccess,
+  kubeconfigUnusable,
+} from "../../core/kubeconfig/cluster-access.ts";
 import { parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { urlOf } from "../../core/model/live.ts";
+import { formatEndpointUrl } from "../../core/model/live.ts";
 import type { ApiAccess } from "../../core/model/live-step.ts";
 import type { ApiPlace } from "../../core/model/stage.ts";
 import { replacePods } from "../../drivers/process/replace-pods.ts";
-import type { Asking, KubeClient } from "../../drivers/shared/kubernetes/client.ts";
+import type { KubeRequestOptions, KubeClient } from "../../drivers/shared/kubernetes/client.ts";
 import { readLoopbacks } from "../../drivers/shared/kubernetes/loopback.ts";
 import { openObjects } from "../../drivers/shared/kubernetes/objects.ts";
 import { connectKubeClient, openKubeClient } from "../../drivers/shared/kubernetes/open-kube-client.ts";
@@ -48,7 +52,7 @@ export function openClusterApis(session: Session, store: Reader): ClusterApis {
  * A server that has just started forbids everything until it has loaded its roles, and knows no aggregated API, so it has to be
  * ready first.
  */
-async function whenServed(client: KubeClient, path: string, asking: Asking): Promise<KubeClient> {
+async function whenServed(client: KubeClient, path: string, asking: KubeRequestOptions): Promise<KubeClient> {
   for (const each of new Set(["/readyz", path])) {
     try {
       await client.text(each, { ...asking, deadlineMs: gateDeadlineMs });
@@ -75,19 +79,24 @@ export async function openThroughNode(
   const { authority } = cluster;
   const { certificate, key, place } = user;
   if ([authority, certificate, key].some((source) => source?.form !== "embedded"))
-    throw unusable(place, "malformed", "its credentials are not embedded");
+    throw kubeconfigUnusable(place, "malformed", "its credentials are not embedded");
   const access: ClusterAccess = {
     context,
     namespace: "default",
     // The loopback address need not be among the names of the serving certificate.
-    cluster: { place: cluster.place, server: urlOf(endpoint), authority, serverName: "kubernetes" },
+    cluster: {
+      place: cluster.place,
+      server: formatEndpointUrl(endpoint),
+      authority,
+      serverName: "kubernetes",
+    },
     user: { place, certificate, key },
   };
   const { dial } = placeOfNode(session, node);
   return connectKubeClient({ access, environment: {}, dial }, ["--kubeconfig", address.path]);
 }
 
-export function toClusterApi(client: KubeClient, asking: Asking): ClusterApi {
+export function toClusterApi(client: KubeClient, asking: KubeRequestOptions): ClusterApi {
   return {
     ...openObjects(client, asking),
     listPods: () => listPodInputs(client, asking),

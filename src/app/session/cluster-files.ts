@@ -4,10 +4,10 @@ import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { apiProfileIds, isReadOnly, loadProfile, renewableIds } from "./profile-registry.ts";
-import type { Cluster, Reach } from "../../core/model/cluster.ts";
+import type { Cluster, NodeConnection } from "../../core/model/cluster.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { textOf } from "../../core/policy/text-form.ts";
+import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { parseClusterFile } from "../../core/profile/cluster-file.ts";
 
 export { readSecretFile } from "../../drivers/shared/files/secret-file.ts";
@@ -51,7 +51,7 @@ async function isClusterFile(path: string, name: string): Promise<boolean> {
   if (!/\.ya?ml(?:\.txt)?$/i.test(name)) return false;
   const text = await orUnreadable(path, async () => {
     const found = await stat(path);
-    return found.isFile() && found.size <= limitBytes ? textOf(await readFile(path)) : null;
+    return found.isFile() && found.size <= limitBytes ? decodeTextFile(await readFile(path)) : null;
   });
   return text !== null && /^apiVersion:\s*["']?perennial\//m.test(text);
 }
@@ -61,7 +61,7 @@ async function isClusterFile(path: string, name: string): Promise<boolean> {
  * file, which is reported later as a cluster file.
  */
 export async function isProfileFile(path: string): Promise<boolean> {
-  const text = await readOwnFile(path).then(textOf, () => null);
+  const text = await readConfigFile(path).then(decodeTextFile, () => null);
   return text !== null && /^id:/m.test(text) && !/^(?:apiVersion|kind|nodes):/m.test(text);
 }
 
@@ -90,7 +90,7 @@ async function isApiProfileFile(path: string): Promise<boolean | undefined> {
 
 /** Reads and validates a cluster file, and expands `~` in its paths. @throws AppError `input-unreadable`, `cluster-invalid` */
 export async function readClusterFile(path: string): Promise<Cluster> {
-  const text = savedText(await readOwnFile(path), path);
+  const text = savedText(await readConfigFile(path), path);
   const first = parseCluster(text, resolve(path));
   const file = first.profile !== null && isProfilePath(first.profile) ? atHome(first.profile) : null;
   const cluster =
@@ -109,7 +109,7 @@ export async function readClusterFile(path: string): Promise<Cluster> {
 }
 
 /** Returns the options that are equivalent to a cluster file without nodes, keyed by the names of their flags. */
-export function optionsOf({ profile, params, api }: Cluster) {
+export function clusterFileOptions({ profile, params, api }: Cluster) {
   return {
     ...(profile === null ? {} : { profile }),
     set: Object.entries(params).map(([name, value]) => `${name}=${value}`),
@@ -119,15 +119,15 @@ export function optionsOf({ profile, params, api }: Cluster) {
 }
 
 /** Returns the arguments that select a file's cluster: `-f FILE`, or the equivalent options for a hosted control plane. */
-export function argumentsOf(cluster: Cluster, path: string): readonly string[] {
+export function clusterFileArguments(cluster: Cluster, path: string): readonly string[] {
   if (cluster.api === undefined || cluster.profile === null) return ["-f", path];
-  return Object.entries(optionsOf(cluster)).flatMap(([name, values]) =>
+  return Object.entries(clusterFileOptions(cluster)).flatMap(([name, values]) =>
     [values].flat().flatMap((value) => [`--${name}`, value]),
   );
 }
 
 /** Reads a configuration file of at most 1 MiB. @throws AppError `input-unreadable` */
-export function readOwnFile(path: string): Promise<Buffer> {
+export function readConfigFile(path: string): Promise<Buffer> {
   return orUnreadable(path, async () => {
     const { size } = await stat(path);
     if (size > limitBytes)
@@ -141,13 +141,13 @@ export function readOwnFile(path: string): Promise<Buffer> {
 
 /** Decodes a cluster file in any supported encoding. @throws AppError `cluster-invalid` */
 function savedText(bytes: Uint8Array, path: string): string {
-  const text = textOf(bytes);
+  const text = decodeTextFile(bytes);
   if (text !== null) return text;
   const fault = { line: 1, at: "", fault: "not-yaml", value: "", detail: "not-utf-8" } as const;
   throw new AppError("cluster-invalid", { path, faults: [fault] });
 }
 
-function fromHome(reach: Reach): Reach {
+function fromHome(reach: NodeConnection): NodeConnection {
   switch (reach.kind) {
     case "local":
       return reach;

@@ -3,15 +3,15 @@ import { resolve } from "node:path";
 import { Readable } from "node:stream";
 import { fileAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { type Collected, parseCollected } from "../../core/policy/collected.ts";
-import { formHeadBytes, textFormOf } from "../../core/policy/text-form.ts";
+import { type CollectedNodeData, parseCollected } from "../../core/policy/collected.ts";
+import { formHeadBytes, detectTextForm } from "../../core/policy/text-form.ts";
 import { readText } from "../../drivers/shared/files/text-input.ts";
 import { openFactsStore } from "../../drivers/store/facts.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
 import type { ReadableNode } from "./place.ts";
 
 export interface CollectedNode extends ReadableNode {
-  readonly collected: Collected;
+  readonly collected: CollectedNodeData;
 }
 
 export function isCollected(node: ReadableNode): node is CollectedNode {
@@ -36,7 +36,7 @@ export async function readFacts(path: string): Promise<Uint8Array> {
 
 /** Decompresses collected facts if necessary. @throws AppError `input-packed` for a format that needs another program */
 export async function unpackedFacts(bytes: Uint8Array, path: string): Promise<Uint8Array> {
-  if (textFormOf(bytes.subarray(0, formHeadBytes)).kind === "text") return bytes;
+  if (detectTextForm(bytes.subarray(0, formHeadBytes)).kind === "text") return bytes;
   const pieces: string[] = [];
   const end = await readText(Readable.from([bytes]), (text) => void pieces.push(text));
   if (end.state !== "foreign") return Buffer.from(pieces.join(""), "utf8");

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { posix } from "node:path";
 import { fileAddress } from "../../core/model/address.ts";
-import { type DatabaseLogin, socketIn } from "../../core/model/database-access.ts";
+import { type DatabaseLogin, parseMysqlSocket } from "../../core/model/database-access.ts";
 import { withVerification } from "../../core/model/jdbc-url.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { encodePem, parsePem } from "../../core/pki/pem.ts";
@@ -41,7 +41,7 @@ const loopback = new Set(["localhost", "127.0.0.1", "::1"]);
 async function listServers(login: DatabaseLogin, source: LoginSource): Promise<readonly DatabaseServer[]> {
   const local = login.product === "mysql" ? login.hosts.find(({ host }) => loopback.has(host)) : undefined;
   const options = local && (await readOnNode(source, "my.cnf"));
-  const socket = options ? socketIn(options) : null;
+  const socket = options ? parseMysqlSocket(options) : null;
   return login.hosts.map((each) => {
     const { host, port } = each;
     return {

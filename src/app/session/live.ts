@@ -17,9 +17,9 @@ import { makeReason } from "../../core/model/reason.ts";
 import { openApiServer } from "../../drivers/health/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { type ClientPairs, openProbes } from "../../drivers/health/probes.ts";
-import { localHost } from "../../drivers/exec/local-host.ts";
-import { type Consumer, openProcesses } from "../../drivers/process/open-processes.ts";
-import type { Live, Probes, Timer } from "../../engine/ports/live.ts";
+import { openLocalHost } from "../../drivers/exec/local-host.ts";
+import { type ProcessConsumer, openProcesses } from "../../drivers/process/open-processes.ts";
+import type { LiveNodePorts, Probes, Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import type { LiveChoice } from "./place.ts";
 
@@ -31,7 +31,7 @@ export const systemTimer: Timer = {
 };
 
 /** Rejects custom commands for an unknown process, which would otherwise be silently ignored. @throws AppError `value-invalid` */
-export function refuseStrangers(commands: CommandsByProcess, processes: readonly ProcessSlot[]): void {
+export function refuseUnknownProcesses(commands: CommandsByProcess, processes: readonly ProcessSlot[]): void {
   const known = [...new Set(processes.map(({ consumer }) => consumer))];
   const stranger = Object.keys(commands).find((name) => !known.includes(name));
   if (stranger === undefined) return;
@@ -54,13 +54,13 @@ export interface OpenLiveOptions extends LiveChoice {
 export function openLive(
   { root, stateDirectory, runtime, commands, clients }: OpenLiveOptions,
   { processes, runtimeEndpoint }: LiveInventory,
-): Live {
+): LiveNodePorts {
   return {
     processes: openProcesses({
       // The host needs no closing, because its shells exit with this process.
-      host: localHost({ name: hostname() }),
+      host: openLocalHost({ name: hostname() }),
       root,
-      consumers: processes.map(consumerOf),
+      consumers: processes.map(toDriverConsumer),
       commands,
       runtimeEndpoint,
       workFolder: join(stateDirectory, "processes"),
@@ -69,7 +69,7 @@ export function openLive(
       pollMs: 100,
     }),
     probes: openProbes({ clients }),
-    hurriedProbes: openProbes({ clients, deadlineMs: hurriedMs }),
+    hurriedProbes: openProbes({ clients, deadlineMs: shortProbeTimeoutMs }),
     etcd: openEtcdMember(root),
     api: openApiServer(),
     timer: systemTimer,
@@ -77,7 +77,7 @@ export function openLive(
 }
 
 /** Converts a discovered process into the form that the process drivers take. */
-export function consumerOf(process: ProcessSlot): Consumer {
+export function toDriverConsumer(process: ProcessSlot): ProcessConsumer {
   const { consumer, manifest, container, pod, namespace, unit, isFromApi, flags = [] } = process;
   return {
     name: consumer,
@@ -102,10 +102,10 @@ export function isMoveUnsafe(processes: readonly ProcessSlot[]): boolean {
 }
 
 /** The shorter probe timeout for a process whose certificates have all expired. Such a process is expected to hang. */
-const hurriedMs = 500;
+const shortProbeTimeoutMs = 500;
 
 /** Returns a predicate for processes whose certificates have all expired. These are restarted regardless of their response. */
-export function hurriedBy({ at, slots }: Facts): (process: ProcessSlot) => boolean {
+export function hasOnlyExpiredCertificates({ at, slots }: Facts): (process: ProcessSlot) => boolean {
   return ({ reads, declared }) => {
     // One that reloads is restarted only if it is unhealthy, so it gets the usual time to respond.
     if (typeof declared?.reloadSeconds === "number") return false;
@@ -118,8 +118,8 @@ export function hurriedBy({ at, slots }: Facts): (process: ProcessSlot) => boole
 }
 
 /** Queries all processes and listeners of a node in parallel. Failures are recorded in the facts instead of being thrown. */
-export async function lookLive(
-  live: Live,
+export async function readLiveFacts(
+  live: LiveNodePorts,
   inventory: LiveInventory,
   isHurried: (process: ProcessSlot) => boolean,
 ): Promise<LiveFacts> {
@@ -127,7 +127,7 @@ export async function lookLive(
   const { probes, hurriedProbes = probes } = live;
   const probesOf = (process: ProcessSlot): Probes => (isHurried(process) ? hurriedProbes : probes);
   const [states, served] = await Promise.all([
-    Promise.all(processes.map((process) => lookAt(live.processes, probesOf(process), process))),
+    Promise.all(processes.map((process) => readProcessFacts(live.processes, probesOf(process), process))),
     Promise.all(
       processes.flatMap((process) =>
         process.endpoints.map(async ({ id, endpoint }): Promise<[string, ServedFacts]> => [
@@ -144,7 +144,7 @@ export async function lookLive(
   };
 }
 
-async function lookAt(
+async function readProcessFacts(
   processes: NodeProcesses,
   probes: Probes,
   { consumer, health }: ProcessSlot,
@@ -152,7 +152,7 @@ async function lookAt(
   // Run both queries in parallel, because a hanging process uses up the whole timeout.
   const answer =
     health.form === "http"
-      ? probes.ailment(health.endpoint, health.path)
+      ? probes.checkHealth(health.endpoint, health.path)
       : health.form === "supervisor"
         ? (processes.lack?.(consumer) ?? null)
         : null;

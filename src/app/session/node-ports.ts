@@ -1,9 +1,9 @@
 // Combines the stores and state directories of several nodes. Each address is routed to its node, where its backup also stays.
 import { parseAddress, type NodeName } from "../../core/model/address.ts";
-import type { RunId, Staged } from "../../core/model/run.ts";
+import type { RunId, StagedFile } from "../../core/model/run.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import { commitGroups } from "../../engine/commit-groups.ts";
-import { plainName } from "../../engine/pending-keys.ts";
+import { encodeFileName } from "../../engine/pending-keys.ts";
 import type { RunCopies } from "../../engine/ports/engine-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { WritableStore } from "../../engine/ports/store.ts";
@@ -30,7 +30,7 @@ export function storeOfNodes(stores: ReadonlyMap<NodeName, WritableStore>): Writ
     // Nodes are processed in parallel, even those whose own store works sequentially.
     together: Math.max(...[...stores.values()].map(({ together = 1 }) => together), 1),
     commitAll: async (groups, options) => {
-      const byNode = new Map<WritableStore, (readonly Staged[])[]>();
+      const byNode = new Map<WritableStore, (readonly StagedFile[])[]>();
       for (const group of groups) {
         const [first] = group;
         if (!first) continue;
@@ -69,7 +69,7 @@ export interface NodeStates {
 
 /** Returns the operator's state directory, with backups and pending keys routed to their nodes. */
 export function stateOfNodes(main: StateDirectory, { runs: nodes, own }: NodeStates): StateDirectory {
-  const owners = new Map([...own].map(([node, state]) => [plainName(node), state]));
+  const owners = new Map([...own].map(([node, state]) => [encodeFileName(node), state]));
   const ownerOf = (file: string): StateDirectory | undefined => {
     const [, name] = pendingKey.exec(file) ?? [];
     return name === undefined ? undefined : owners.get(name);

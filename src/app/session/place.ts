@@ -5,17 +5,17 @@ import type { NodeName } from "../../core/model/address.ts";
 import type { ClusterNode } from "../../core/model/cluster.ts";
 import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
-import { stateOnNode } from "../../core/model/state-places.ts";
+import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 import { type RuntimeName, runtimeNames } from "../../drivers/process/pod-runtime.ts";
-import { runningCommands } from "../../drivers/process/running-commands.ts";
+import { listRunningCommands } from "../../drivers/process/running-commands.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
 import { localFileRanges } from "../../drivers/shared/files/file-range.ts";
-import type { LifeOf } from "../../drivers/shared/processes.ts";
+import type { LivenessCheck } from "../../drivers/shared/processes.ts";
 import type { PodLog } from "../../drivers/shared/kubernetes/pod-logs.ts";
 import { openStateDirectory } from "../../drivers/shared/files/state-directory.ts";
-import { failpointsFromEnvironment } from "../../drivers/shared/world.ts";
+import { failpointsFromEnvironment } from "../../drivers/shared/system-ports.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
-import type { Live } from "../../engine/ports/live.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import type { Processes, StateDirectory } from "../../engine/ports/state.ts";
 import type { ListingStore, PreflightStore, WritableStore } from "../../engine/ports/store.ts";
 
@@ -41,9 +41,9 @@ export interface ReadableNode extends Pick<Capabilities, "storesObjects"> {
   /** The node's name in the cluster file. If its files report another name, reading fails with `node-is-another`. */
   readonly nodeName?: NodeName;
   /** True if every request costs a network round trip, so that files should be prefetched together. */
-  readonly isFar?: true;
+  readonly isRemote?: true;
   /** True if the node's files are on this machine, below `root`. */
-  readonly isHere?: true;
+  readonly isLocal?: true;
 }
 
 export type PlaceStore = WritableStore & PreflightStore & ListingStore & { close(): void };
@@ -52,7 +52,7 @@ export interface Place extends ReadableNode {
   /** The node's entry in the cluster file. Null without a cluster file. */
   readonly node: ClusterNode | null;
   /** False in files-only mode, in which no process or listener is contacted. */
-  readonly isDialled: boolean;
+  readonly canConnect: boolean;
   /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
   readonly dial: Dial | undefined;
   openStore(node: NodeName): PlaceStore;
@@ -65,11 +65,11 @@ export interface Place extends ReadableNode {
   /** Identifies this process and other lock holders. Defaults to this machine's process table. */
   readonly processes?: Processes;
   /** Checks whether a lock's holder is still running. Defaults to a check on this machine. */
-  readonly lifeOf?: LifeOf;
+  readonly lifeOf?: LivenessCheck;
   /**
    * Opens the drivers for the node's processes with the operator's custom commands, without connecting. Null in files-only mode.
    */
-  live(inventory: LiveInventory, commands: CommandsByProcess): Promise<Live | null>;
+  live(inventory: LiveInventory, commands: CommandsByProcess): Promise<LiveNodePorts | null>;
   /** Measures the offset of the node's clock from this machine's. Returns null if it has no separate clock. */
   clock(): Promise<{ readonly offsetMs: number; readonly uncertaintyMs: number } | null>;
   /** Returns the output of `perennial collect` for the node. Undefined if the place is not a machine. */
@@ -94,7 +94,7 @@ export interface PlaceOptions {
   readonly runsIn?: string;
 }
 
-export interface PlaceHere extends PlaceOptions {
+export interface LocalPlaceOptions extends PlaceOptions {
   /** The directory that contains the node's files. `/` means that the node is this machine. */
   readonly root: string;
   readonly node: ClusterNode | null;
@@ -103,17 +103,17 @@ export interface PlaceHere extends PlaceOptions {
 }
 
 /** Creates the place for this machine, or for a node's files in a local directory. */
-export function placeHere(options: PlaceHere): Place {
+export function openLocalPlace(options: LocalPlaceOptions): Place {
   const { allowLinksTo, live, node } = options;
   const root = resolve(options.root);
-  const own = join(root, stateOnNode);
+  const own = join(root, nodeStateDirectory);
   const failpoints = failpointsFromEnvironment(options.environment);
   const openStore = (name: NodeName): PlaceStore => ({
     ...withDatabases(openFileStore({ root, node: name, allowLinksTo, failpoints }), {
       node: name,
       environment: options.environment,
       dial: undefined,
-      isDialled: live !== null,
+      canConnect: live !== null,
       isOneOfMany: node !== null,
     }),
     readRange: localFileRanges(root),
@@ -122,11 +122,11 @@ export function placeHere(options: PlaceHere): Place {
     root,
     node,
     ...(node === null ? {} : { nodeName: node.name }),
-    isHere: true,
-    isDialled: live !== null,
+    isLocal: true,
+    canConnect: live !== null,
     dial: undefined,
     openStore,
-    ...(root === "/" ? { running: async () => Promise.resolve(runningCommands("/proc")) } : {}),
+    ...(root === "/" ? { running: async () => Promise.resolve(listRunningCommands("/proc")) } : {}),
     state: (path) => openStateDirectory(join(own, path), { failpoints }),
     live: async (inventory, commands) => {
       if (live === null) return null;

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import { textOf } from "../../core/policy/text-form.ts";
+import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { extendProfile, type ProfileSource } from "../../core/profile/extend.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { type DataFault, fault } from "../../core/profile/profile-rules.ts";
@@ -76,7 +76,7 @@ async function readText(path: string, extendedBy: string | undefined): Promise<s
     throw unreadable(cause.code ?? "EIO", cause);
   };
   if ((await stat(path).catch(rethrow)).size > maxBytes) throw unreadable("EFBIG");
-  const text = textOf(await readFile(path).catch(rethrow));
+  const text = decodeTextFile(await readFile(path).catch(rethrow));
   if (text === null) throw unreadable("EILSEQ");
   return text;
 }

@@ -4,16 +4,16 @@ import type { CommandsByProcess, LiveInventory } from "../../core/model/live.ts"
 import { openApiServer } from "../../drivers/health/api-server.ts";
 import { openEtcdMember } from "../../drivers/health/etcd-member.ts";
 import { type ClientPairs, openProbes } from "../../drivers/health/probes.ts";
-import { remoteColdCopy, remoteCopied, remoteSize } from "../../drivers/health/remote-cold-copy.ts";
+import { remoteColdCopy, remoteCopyReader, remoteSize } from "../../drivers/health/remote-cold-copy.ts";
 import { openProcesses } from "../../drivers/process/open-processes.ts";
 import { dialThrough } from "../../drivers/shared/network/dial.ts";
 import type { Host } from "../../drivers/shared/ssh/host.ts";
-import type { Live } from "../../engine/ports/live.ts";
-import { consumerOf, isMoveUnsafe, systemTimer } from "./live.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
+import { toDriverConsumer, isMoveUnsafe, systemTimer } from "./live.ts";
 import type { LiveChoice } from "./place.ts";
 
 /** The shorter probe timeout for expired processes. It allows for the network round trip. */
-const hurriedMs = 1500;
+const shortProbeTimeoutMs = 1500;
 
 export interface RemoteLiveOptions {
   /** The absolute path of the node's own state directory, `/var/lib/perennial`. */
@@ -33,14 +33,14 @@ export function openRemoteLive(
   { runtime, commands }: LiveChoice & { readonly commands: CommandsByProcess },
   inventory: LiveInventory,
   { stateDirectory, runs, clients }: RemoteLiveOptions,
-): Live {
+): LiveNodePorts {
   const { processes, runtimeEndpoint } = inventory;
   const dial = dialThrough(host);
   const copies = { host, stateDirectory: runs };
   return {
     processes: openProcesses({
       host,
-      consumers: processes.map(consumerOf),
+      consumers: processes.map(toDriverConsumer),
       runtimeEndpoint,
       workFolder: posix.join(stateDirectory, "processes"),
       commands,
@@ -49,11 +49,11 @@ export function openRemoteLive(
       pollMs: 200,
     }),
     probes: openProbes({ dial, clients }),
-    hurriedProbes: openProbes({ dial, clients, deadlineMs: hurriedMs }),
+    hurriedProbes: openProbes({ dial, clients, deadlineMs: shortProbeTimeoutMs }),
     etcd: openEtcdMember("/", {
       dial,
       coldCopy: remoteColdCopy(copies),
-      copied: remoteCopied(copies),
+      copied: remoteCopyReader(copies),
       size: remoteSize(host),
     }),
     api: openApiServer(dial),

@@ -4,7 +4,7 @@ import { fileAddress, type NodeName, type StoredAddress } from "../../core/model
 import { isAppError } from "../../core/model/errors.ts";
 import type { Observation, ReadOptions, WritableStore } from "../../engine/ports/store.ts";
 import { openFileStore } from "../../drivers/store/files.ts";
-import { stateOnNode } from "../../core/model/state-places.ts";
+import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 
 type Read = WritableStore["read"];
 
@@ -17,24 +17,24 @@ export interface Readers {
 /**
  * Returns the readers for a single node. `answer` paths are absolute on this machine; `pending` paths are in the state directory.
  */
-export function readersHere(stateDirectory: string): Readers {
-  return { answer: readAnswerFile, pending: async (...asked) => readBelow(stateDirectory, ...asked) };
+export function localReaders(stateDirectory: string): Readers {
+  return { answer: readSignedFile, pending: async (...asked) => readBelow(stateDirectory, ...asked) };
 }
 
 /** Returns the readers for a cluster. Signed certificates are read from this machine, and pending keys from their nodes. */
 export function readersOfNodes(stores: ReadonlyMap<NodeName, Pick<WritableStore, "read">>): Readers {
   return {
-    answer: readAnswerFile,
+    answer: readSignedFile,
     pending: async (address, options) => {
       const store = stores.get(address.node);
       if (!store) throw new TypeError(`no node ${address.node}`);
-      const file = fileAddress(address.node, posix.join("/", stateOnNode, address.path));
+      const file = fileAddress(address.node, posix.join("/", nodeStateDirectory, address.path));
       return { ...(await store.read(file, options)), address };
     },
   };
 }
 
-export const readAnswerFile: Read = async (...asked) => readBelow("/", ...asked);
+export const readSignedFile: Read = async (...asked) => readBelow("/", ...asked);
 
 /** Returns a store that reads `answer` and `pending` addresses through `readers`, and passes everything else to `main`. */
 export function routedStore(main: WritableStore, readers: Readers): WritableStore {

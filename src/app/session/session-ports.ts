@@ -4,9 +4,9 @@ import { parseAddress, type NodeName } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { LiveInventory } from "../../core/model/live.ts";
 import type { Plan } from "../../core/model/plan.ts";
-import { partOf } from "../../core/model/state-places.ts";
+import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
 import { makeReason } from "../../core/model/reason.ts";
-import { withPlanned } from "../../core/plan/planned-processes.ts";
+import { withPlannedProcesses } from "../../core/plan/planned-processes.ts";
 import { commandsInPlan, hasLiveSteps, nodesOfStage } from "../../core/plan/steps.ts";
 import { systemProcesses } from "../../drivers/shared/processes.ts";
 import {
@@ -14,19 +14,19 @@ import {
   systemClock,
   systemRandomness,
   threadPoolKeyGenerator,
-} from "../../drivers/shared/world.ts";
+} from "../../drivers/shared/system-ports.ts";
 import type { EtcdPorts } from "../../engine/etcd-target.ts";
-import { membersOf } from "../../engine/members.ts";
+import { plannedEtcdMembers } from "../../engine/members.ts";
 import type { EnginePorts } from "../../engine/ports/engine-ports.ts";
-import type { Live } from "../../engine/ports/live.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
 import { archivesOfPlan } from "../run/archive-of-plan.ts";
 import { type ProfileChoice, gatherLiveInventory } from "../read/gather.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { stateOfNodes, storeOfNodes } from "./node-ports.ts";
 import type { Place, PlaceStore } from "./place.ts";
-import { type Readers, readersHere, readersOfNodes, routedStore } from "./routed-store.ts";
+import { type Readers, localReaders, readersOfNodes, routedStore } from "./routed-store.ts";
 import { runCopies } from "../run/run-copies.ts";
-import { mainState, placeOfNode, type Session, theOnlyPlace } from "./session.ts";
+import { mainState, placeOfNode, type Session, singlePlace } from "./session.ts";
 import { toolVersion } from "../version.ts";
 
 /** A place with the name of its node. */
@@ -59,18 +59,18 @@ export async function withPlan<T>(
   plan: Plan,
   action: (ports: EnginePorts, stores: Stores) => Promise<T>,
 ): Promise<T> {
-  const own = nodesOf(plan);
-  const all = placesOf(session, [...own, ...membersOf({ plan }).map(({ node }) => node)]);
+  const own = listAffectedNodes(plan);
+  const all = resolvePlaces(session, [...own, ...plannedEtcdMembers({ plan }).map(({ node }) => node)]);
   const live = hasLiveSteps(plan) ? await livePorts(all, plan, session.choice) : null;
-  const nodes = placesOf(session, own);
+  const nodes = resolvePlaces(session, own);
   // Querying a member needs a certificate from its own node's CA, even if the plan has no steps there. Later stages read
   // certificates and kubeconfigs of further nodes, which are neither locked nor written to.
-  const read = placesOf(session, [
+  const read = resolvePlaces(session, [
     ...all.map(({ name }) => name),
     ...(plan.stages ?? []).flatMap(nodesOfStage),
   ]);
   return withStores(read, async (stores) => {
-    const ports = portsOf(session, { nodes, stores, live });
+    const ports = buildEnginePorts(session, { nodes, stores, live });
     const archives = await archivesOfPlan(plan, ports.failpoints);
     return action({ ...ports, ...archives, ...(await apiPorts(session, plan, ports)) }, stores);
   });
@@ -81,7 +81,7 @@ async function apiPorts(
   { stages }: Plan,
   { store }: EnginePorts,
 ): Promise<Pick<EnginePorts, "apis">> {
-  if (stages === undefined || !session.places.some(({ isDialled }) => isDialled)) return {};
+  if (stages === undefined || !session.places.some(({ canConnect }) => canConnect)) return {};
   return { apis: (await import("./cluster-apis.ts")).openClusterApis(session, store) };
 }
 
@@ -91,12 +91,12 @@ export async function withFilesOf<T>(
   plan: Plan,
   action: (ports: EnginePorts) => Promise<T>,
 ): Promise<T> {
-  const nodes = placesOf(session, nodesOf(plan));
-  return withStores(nodes, (stores) => action(portsOf(session, { nodes, stores, live: null })));
+  const nodes = resolvePlaces(session, listAffectedNodes(plan));
+  return withStores(nodes, (stores) => action(buildEnginePorts(session, { nodes, stores, live: null })));
 }
 
 /** Returns the nodes on which a plan has files, steps or stages, with duplicates. Signed certificates belong to no node. */
-export function nodesOf(plan: Plan): readonly NodeName[] {
+export function listAffectedNodes(plan: Plan): readonly NodeName[] {
   return [
     ...plan.guards
       .map(({ address }) => parseAddress(address))
@@ -107,14 +107,14 @@ export function nodesOf(plan: Plan): readonly NodeName[] {
 }
 
 /** Returns the places of the named nodes, sorted and without duplicates. @throws AppError `plan-invalid` for an unknown node */
-export function placesOf(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
+export function resolvePlaces(session: Session, names: readonly NodeName[]): readonly NamedPlace[] {
   return [...new Set(names)].toSorted().map((name) => ({ name, place: placeOfNode(session, name) }));
 }
 
 interface Opened {
   readonly nodes: readonly NamedPlace[];
   readonly stores: Stores;
-  readonly live: ReadonlyMap<NodeName, Live> | null;
+  readonly live: ReadonlyMap<NodeName, LiveNodePorts> | null;
 }
 
 /** Returns ports for journals, locks and their copies, without access to the nodes' files. `names` defaults to all nodes. */
@@ -122,14 +122,16 @@ export function statePorts(
   session: Session,
   names: readonly NodeName[] = session.places.map(({ nodeName = "" }) => nodeName),
 ): EnginePorts {
-  return portsOf(session, { nodes: placesOf(session, names), stores: new Map(), live: null });
+  return buildEnginePorts(session, { nodes: resolvePlaces(session, names), stores: new Map(), live: null });
 }
 
-export function portsOf(session: Session, { nodes, stores, live }: Opened): EnginePorts {
+export function buildEnginePorts(session: Session, { nodes, stores, live }: Opened): EnginePorts {
   return {
-    ...worldPorts(),
-    store: routedStore(storeOfNodes(stores), readersOf(session, stores)),
-    ...(session.cluster === null ? alone(session) : together(session, session.cluster.name, nodes)),
+    ...systemPorts(),
+    store: routedStore(storeOfNodes(stores), buildReaders(session, stores)),
+    ...(session.cluster === null
+      ? singleNodePorts(session)
+      : clusterRunPorts(session, session.cluster.name, nodes)),
     failpoints: failpointsFromEnvironment(session.environment),
     audience: { tell: () => {} },
     profileOf: (plan) => profileOfPlan(plan)?.profile ?? null,
@@ -138,7 +140,7 @@ export function portsOf(session: Session, { nodes, stores, live }: Opened): Engi
   };
 }
 
-export function worldPorts(): Omit<EtcdPorts, "store"> {
+export function systemPorts(): Omit<EtcdPorts, "store"> {
   return { clock: systemClock, randomness: systemRandomness, keys: threadPoolKeyGenerator() };
 }
 
@@ -146,16 +148,16 @@ export function worldPorts(): Omit<EtcdPorts, "store"> {
  * Returns the readers for signed certificates and pending keys. The keys are stored with a single node's runs, or else on each
  * node.
  */
-export function readersOf({ cluster, stateDirectory }: Session, stores: Stores): Readers {
-  return cluster === null ? readersHere(stateDirectory) : readersOfNodes(stores);
+export function buildReaders({ cluster, stateDirectory }: Session, stores: Stores): Readers {
+  return cluster === null ? localReaders(stateDirectory) : readersOfNodes(stores);
 }
 
 type RunPorts = Pick<EnginePorts, "state" | "locks" | "copies" | "processes">;
 
 /** Returns the run ports for a single node. The lock is in the node's own state directory, even if runs are stored elsewhere. */
-function alone(session: Session): RunPorts {
+function singleNodePorts(session: Session): RunPorts {
   return {
-    processes: theOnlyPlace(session).processes ?? systemProcesses(),
+    processes: singlePlace(session).processes ?? systemProcesses(),
     state: mainState(session),
     locks: session.places.map((place) => ({ node: null, state: place.state("") })),
   };
@@ -165,13 +167,13 @@ function alone(session: Session): RunPorts {
  * Returns the run ports for a cluster. The operator's machine stores plans and journals. Each node stores its backups, its
  * pending keys, a lock, and copies from which another operator can take over.
  */
-function together(session: Session, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
+function clusterRunPorts(session: Session, cluster: string, nodes: readonly NamedPlace[]): RunPorts {
   const main = mainState(session);
-  const part = partOf(cluster);
+  const part = clusterStateSubdirectory(cluster);
   const runs = new Map(nodes.map(({ place, name }) => [name, place.state(part)]));
   const own = new Map(nodes.map(({ place, name }) => [name, place.state("")]));
   // The same path on another machine is a different directory.
-  const isHere = (name: NodeName): boolean => placeOfNode(session, name).isFar !== true;
+  const isHere = (name: NodeName): boolean => placeOfNode(session, name).isRemote !== true;
   // If the operator works on one of the nodes, that node's directory is the original and needs no copy.
   const copied = [...runs].flatMap(([name, { path }]) => (isHere(name) && path === main.path ? [] : [name]));
   return {
@@ -185,7 +187,7 @@ function together(session: Session, cluster: string, nodes: readonly NamedPlace[
   };
 }
 
-function liveOn(live: ReadonlyMap<NodeName, Live>, node: NodeName): Live {
+function liveOn(live: ReadonlyMap<NodeName, LiveNodePorts>, node: NodeName): LiveNodePorts {
   const found = live.get(node);
   if (found) return found;
   throw new AppError("plan-invalid", {
@@ -202,15 +204,15 @@ async function livePorts(
   nodes: readonly NamedPlace[],
   plan: Plan,
   { params }: ProfileChoice,
-): Promise<ReadonlyMap<NodeName, Live> | null> {
+): Promise<ReadonlyMap<NodeName, LiveNodePorts> | null> {
   const { discoverLive } = await import("../../drivers/discovery/live.ts");
   const commands = commandsInPlan(plan);
   const loaded = profileOfPlan(plan);
   const choice = { id: plan.profile.id, params, ...(loaded && { loaded }) };
-  const dialled = nodes.filter(({ place }) => place.isDialled);
-  const found = await inParallel(dialled, nodesAtOnce, async ({ place, name }) => {
+  const dialled = nodes.filter(({ place }) => place.canConnect);
+  const found = await inParallel(dialled, maxConcurrentNodes, async ({ place, name }) => {
     const inventory = async (): Promise<LiveInventory> =>
-      withPlanned(await gatherLiveInventory(place, choice, discoverLive), plan, name);
+      withPlannedProcesses(await gatherLiveInventory(place, choice, discoverLive), plan, name);
     const port = await place.live(await inventory(), commands);
     const isComplete = port === null || (await port.processes.restore()).length === 0;
     const whole = isComplete ? port : await place.live(await inventory(), commands);

@@ -4,14 +4,18 @@ import { join, resolve } from "node:path";
 import type { NodeName } from "../../core/model/address.ts";
 import type { Cluster, ClusterNode } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
-import { nodeDirectoryOf, partOf, stateOnNode } from "../../core/model/state-places.ts";
+import {
+  clusterStateDirectory,
+  clusterStateSubdirectory,
+  nodeStateDirectory,
+} from "../../core/model/state-paths.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { openStateDirectory } from "../../drivers/shared/files/state-directory.ts";
-import { failpointsFromEnvironment } from "../../drivers/shared/world.ts";
+import { failpointsFromEnvironment } from "../../drivers/shared/system-ports.ts";
 import type { StateDirectory } from "../../engine/ports/state.ts";
 import type { ProfileChoice } from "../read/gather.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
-import { type LiveChoice, type Place, type PlaceOptions, placeHere } from "./place.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
+import { type LiveChoice, type Place, type PlaceOptions, openLocalPlace } from "./place.ts";
 
 export interface Session {
   /** The cluster file, or null for a single node. */
@@ -53,8 +57,8 @@ export interface Passwords {
 /** Opens a session for the node at `root`, without reading anything. Runs default to the node's own `var/lib/perennial`. */
 export function openNode(root: string, options: SessionOptions): Session {
   const { environment, choice, isMachineClock } = options;
-  const stateDirectory = resolve(options.stateDirectory ?? join(root, stateOnNode));
-  const place = placeHere({ ...options, root, node: null, stateDirectory });
+  const stateDirectory = resolve(options.stateDirectory ?? join(root, nodeStateDirectory));
+  const place = openLocalPlace({ ...options, root, node: null, stateDirectory });
   return { cluster: null, places: [place], choice, stateDirectory, environment, isMachineClock };
 }
 
@@ -68,10 +72,10 @@ export function openPlace(place: Place, options: Omit<SessionOptions, "live">): 
 /** Opens a session for the nodes of a cluster file, without connecting to them. The caller closes it. */
 export async function openCluster(cluster: Cluster, options: ClusterOptions): Promise<Session> {
   const { environment, choice, isMachineClock } = options;
-  const runsIn = partOf(cluster.name);
+  const runsIn = clusterStateSubdirectory(cluster.name);
   return {
     cluster,
-    places: await Promise.all(cluster.nodes.map((node) => placeOf(node, { ...options, runsIn }))),
+    places: await Promise.all(cluster.nodes.map((node) => openNodePlace(node, { ...options, runsIn }))),
     choice,
     stateDirectory: resolve(options.stateDirectory ?? defaultStateDirectory(cluster.name, environment)),
     environment,
@@ -80,7 +84,7 @@ export async function openCluster(cluster: Cluster, options: ClusterOptions): Pr
 }
 
 /** Creates the place for a node. This is the only function that chooses a node's transport. */
-async function placeOf(node: ClusterNode, options: ClusterOptions & PlaceOptions): Promise<Place> {
+async function openNodePlace(node: ClusterNode, options: ClusterOptions & PlaceOptions): Promise<Place> {
   const { reach } = node;
   if (reach.kind === "ssh") {
     const { openSshPlace } = await import("./ssh-place.ts");
@@ -89,16 +93,16 @@ async function placeOf(node: ClusterNode, options: ClusterOptions & PlaceOptions
   const isTree = reach.kind === "root";
   const live = isTree && !options.isProbed ? null : options.live;
   const { environment, allowLinksTo } = options;
-  return placeHere({ environment, allowLinksTo, live, root: isTree ? reach.root : "/", node });
+  return openLocalPlace({ environment, allowLinksTo, live, root: isTree ? reach.root : "/", node });
 }
 
 export async function closeSession({ places }: Session): Promise<void> {
-  await inParallel(places, nodesAtOnce, (place) => place.close());
+  await inParallel(places, maxConcurrentNodes, (place) => place.close());
 }
 
 /** Returns a cluster's default state directory: below /var/lib/perennial for root, otherwise below the XDG state directory. */
 function defaultStateDirectory(name: string, environment: SessionOptions["environment"]): string {
-  if (process.getuid?.() === 0) return nodeDirectoryOf(name);
+  if (process.getuid?.() === 0) return clusterStateDirectory(name);
   const base = environment["XDG_STATE_HOME"];
   const home = environment["HOME"] ?? homedir();
   return join(base === undefined || base === "" ? join(home, ".local/state") : base, "perennial", name);
@@ -112,7 +116,7 @@ export function mainState({ cluster, places, stateDirectory, environment }: Sess
 }
 
 /** Returns the place of a single-node session. */
-export function theOnlyPlace({ places }: Pick<Session, "places">): Place {
+export function singlePlace({ places }: Pick<Session, "places">): Place {
   const [place] = places;
   if (place) return place;
   throw new TypeError("a session without a place");
@@ -121,7 +125,7 @@ export function theOnlyPlace({ places }: Pick<Session, "places">): Place {
 /** Returns the place of the named node. @throws AppError `plan-invalid` if the cluster has no such node */
 export function placeOfNode(session: Session, node: NodeName): Place {
   // A single node takes its name from its own files, so any name matches.
-  if (session.cluster === null) return theOnlyPlace(session);
+  if (session.cluster === null) return singlePlace(session);
   const place = session.places.find(({ nodeName }) => nodeName === node);
   if (place) return place;
   throw new AppError("plan-invalid", {

@@ -2,18 +2,18 @@
 import { posix } from "node:path";
 import type { ClusterNode } from "../../core/model/cluster.ts";
 import { openSshHost, type OpenSshHostOptions } from "../../drivers/exec/open-ssh-host.ts";
-import { runningCommandsOn } from "../../drivers/process/running-commands.ts";
+import { listRunningCommandsOnHost } from "../../drivers/process/running-commands.ts";
 import { dialThrough } from "../../drivers/shared/network/dial.ts";
 import { remoteFileRanges } from "../../drivers/shared/files/file-range.ts";
 import type { Host } from "../../drivers/shared/ssh/host.ts";
-import { lockFolder } from "../../engine/lock.ts";
+import { lockDirectory } from "../../engine/lock.ts";
 import { remoteFacts } from "../../drivers/shared/ssh/facts.ts";
-import { remoteLife } from "../../drivers/shared/ssh/process-life.ts";
+import { checkRemoteLiveness } from "../../drivers/shared/ssh/process-liveness.ts";
 import { openRemoteStateDirectory } from "../../drivers/shared/ssh/state-directory.ts";
 import { openRemoteFileStore } from "../../drivers/store/remote-files.ts";
 import { readApiClients } from "./api-clients.ts";
-import { lifeHere } from "../read/kept-runs.ts";
-import { stateOnNode } from "../../core/model/state-places.ts";
+import { checkHolderLocally } from "../read/run-records.ts";
+import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 import type { Place, PlaceOptions, PlaceStore } from "./place.ts";
 import { openRemoteLive } from "./remote-live.ts";
 import { withDatabases } from "./with-databases.ts";
@@ -32,18 +32,18 @@ export function openSshPlace(node: ClusterNode, options: SshPlaceOptions): Place
   if (reach.kind !== "ssh") throw new TypeError(`${name} is not reached through SSH`);
   const { sshConfig } = reach;
   const config = sshConfig === null ? {} : { sshConfig };
-  return placeThrough(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
+  return openHostPlace(openSshHost({ ...config, ...options.ssh, name, reach }), node, options);
 }
 
 /** Creates a place on top of an existing host. Closing the place closes the host. */
-export function placeThrough(
+export function openHostPlace(
   host: Host,
   node: ClusterNode,
   { allowLinksTo, environment, live, runsIn = "" }: PlaceOptions,
 ): Place {
-  const stateDirectory = posix.join("/", stateOnNode);
+  const stateDirectory = posix.join("/", nodeStateDirectory);
   const dial = dialThrough(host);
-  const lock = posix.join(stateDirectory, lockFolder);
+  const lock = posix.join(stateDirectory, lockDirectory);
   const openStore = (name: string): PlaceStore => {
     // The store holds no resources. The host is closed with the place.
     const files = { ...openRemoteFileStore({ host, node: name, allowLinksTo, lock }), close: () => {} };
@@ -51,7 +51,7 @@ export function placeThrough(
       node: name,
       environment,
       dial,
-      isDialled: live !== null,
+      canConnect: live !== null,
       isOneOfMany: true,
     });
     // Each range is a round trip, which only commands that work on the running node need to spend.
@@ -61,15 +61,15 @@ export function placeThrough(
     root: "/",
     node,
     nodeName: node.name,
-    isFar: true,
-    isDialled: live !== null,
+    isRemote: true,
+    canConnect: live !== null,
     dial,
     openStore,
-    running: () => runningCommandsOn(host),
+    running: () => listRunningCommandsOnHost(host),
     state: (path) => openRemoteStateDirectory({ host, path: posix.join(stateDirectory, path) }),
     lifeOf: async (actor) => {
-      const life = await lifeHere(actor);
-      return life === "unknown" ? remoteLife(host, actor) : life;
+      const life = await checkHolderLocally(actor);
+      return life === "unknown" ? checkRemoteLiveness(host, actor) : life;
     },
     live: async (inventory, commands) =>
       Promise.resolve(

@@ -1,33 +1,33 @@
 // A node's store, extended to the rows of the databases whose connection settings are in its files.
 import { fileAddress, parseAddress, resolveAddress, type StoredAddress } from "../../core/model/address.ts";
-import { loginIn } from "../../core/model/database-access.ts";
+import { parseDatabaseLogin } from "../../core/model/database-access.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import { type Dial, dialThrough } from "../../drivers/shared/network/dial.ts";
 import type { RowStore } from "../../drivers/store/rows.ts";
 import { commitGroups } from "../../engine/commit-groups.ts";
 import type { CommitReport } from "../../engine/ports/store.ts";
 import type { PlaceStore } from "./place.ts";
 
-export interface DatabasesOf {
+export interface DatabaseStoreOptions {
   readonly node: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Opens connections to the node's listeners. If undefined, they are opened directly from this machine. */
   readonly dial: Dial | undefined;
   /** False in files-only mode, in which no database is contacted. */
-  readonly isDialled: boolean;
+  readonly canConnect: boolean;
   /** False for a single node, whose objects the engine commits one by one. */
   readonly isOneOfMany: boolean;
 }
 
 /** Returns the settings file of the database that contains a row. Returns null if the address is an ordinary file. */
-function leaderOf(stored: StoredAddress): string | null {
+function settingsFileFor(stored: StoredAddress): string | null {
   const address = resolveAddress(stored);
   return address.kind === "row" ? address.file : null;
 }
 
 /** Wraps a store so that it also handles database rows. The database driver is loaded and connected on first use. */
-export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceStore {
+export function withDatabases(files: PlaceStore, options: DatabaseStoreOptions): PlaceStore {
   const { isOneOfMany } = options;
   const opened = new Map<string, Promise<RowStore | null>>();
   /** Opens the database of a settings file once. Returns null if that file does not exist. */
@@ -40,7 +40,7 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
     return rows;
   };
   const storeOf = async (address: StoredAddress): Promise<PlaceStore | RowStore> => {
-    const leader = leaderOf(address);
+    const leader = settingsFileFor(address);
     if (leader === null) return files;
     const rows = await rowsOf(leader);
     if (rows !== null) return rows;
@@ -50,15 +50,15 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
       cause: "ENOENT",
     });
   };
-  const of = ({ object }: Pick<Staged, "object">): Promise<PlaceStore | RowStore> =>
+  const of = ({ object }: Pick<StagedFile, "object">): Promise<PlaceStore | RowStore> =>
     storeOf(parseAddress(object));
   // Commit the node's files first, then each database's rows in one transaction.
   const commitAll: NonNullable<PlaceStore["commitAll"]> = async (groups, wanted) => {
-    const leaders = new Set(groups.flat().map(({ object }) => leaderOf(parseAddress(object))));
-    const committed: Staged[] = [];
+    const leaders = new Set(groups.flat().map(({ object }) => settingsFileFor(parseAddress(object))));
+    const committed: StagedFile[] = [];
     for (const leader of [...leaders].toSorted((one, other) => (one ?? "").localeCompare(other ?? ""))) {
       const own = groups
-        .map((group) => group.filter(({ object }) => leaderOf(parseAddress(object)) === leader))
+        .map((group) => group.filter(({ object }) => settingsFileFor(parseAddress(object)) === leader))
         .filter((group) => group.length > 0);
       const report = await commitTo(
         () => (leader === null ? Promise.resolve(files) : rowsOf(leader)),
@@ -73,12 +73,12 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
   return {
     ...files,
     read: async (address, wanted) => {
-      const leader = leaderOf(address);
+      const leader = settingsFileFor(address);
       if (leader === null) return files.read(address, wanted);
       const rows = await rowsOf(leader);
       return rows === null ? { state: "absent", address, danglingLink: null } : rows.read(address, wanted);
     },
-    list: async (directory) => (leaderOf(directory) === null ? files.list(directory) : null),
+    list: async (directory) => (settingsFileFor(directory) === null ? files.list(directory) : null),
     stage: async (address, ...more) => (await storeOf(address)).stage(address, ...more),
     commit: async (staged, wanted) => (await of(staged)).commit(staged, wanted),
     ...(isOneOfMany || files.commitAll !== undefined ? { commitAll } : {}),
@@ -88,12 +88,12 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
     sweep: async (addresses, token) => {
       const swept = [
         await files.sweep(
-          addresses.filter((address) => leaderOf(address) === null),
+          addresses.filter((address) => settingsFileFor(address) === null),
           token,
         ),
       ];
-      for (const leader of new Set(addresses.flatMap((address) => leaderOf(address) ?? []))) {
-        const own = addresses.filter((address) => leaderOf(address) === leader);
+      for (const leader of new Set(addresses.flatMap((address) => settingsFileFor(address) ?? []))) {
+        const own = addresses.filter((address) => settingsFileFor(address) === leader);
         swept.push((await (await rowsOf(leader))?.sweep(own, token)) ?? []);
       }
       return swept.flat();
@@ -112,7 +112,7 @@ export function withDatabases(files: PlaceStore, options: DatabasesOf): PlaceSto
 
 async function commitTo(
   open: () => Promise<PlaceStore | RowStore | null>,
-  groups: readonly (readonly Staged[])[],
+  groups: readonly (readonly StagedFile[])[],
   wanted: Parameters<NonNullable<PlaceStore["commitAll"]>>[1],
 ): Promise<CommitReport> {
   try {
@@ -124,23 +124,28 @@ async function commitTo(
   }
 }
 
-async function openRows(files: PlaceStore, leader: string, options: DatabasesOf): Promise<RowStore | null> {
-  const { node, isDialled, environment } = options;
+async function openRows(
+  files: PlaceStore,
+  leader: string,
+  options: DatabaseStoreOptions,
+): Promise<RowStore | null> {
+  const { node, canConnect, environment } = options;
   const address = fileAddress(node, leader);
   const found = await files.read(address);
   if (found.state === "absent") return null;
-  if (!isDialled) {
+  if (!canConnect) {
     const reason = "a database is asked only on a node that may be dialled";
     throw new AppError("store-unreadable", { address: `${leader}!`, reason, cause: reason });
   }
-  const login = loginIn(found.bytes, leader);
+  const login = parseDatabaseLogin(found.bytes, leader);
   found.bytes.fill(0);
   const { buildDatabaseRequest } = await import("./database-request.ts");
   const request = await buildDatabaseRequest(login, { files, node, path: leader, environment });
   const { connectDatabase } = await import("../../drivers/shared/sql/connect.ts");
   const { openRowStore } = await import("../../drivers/store/rows.ts");
   const dial =
-    options.dial ?? dialThrough((await import("../../drivers/exec/local-host.ts")).localHost({ name: node }));
+    options.dial ??
+    dialThrough((await import("../../drivers/exec/local-host.ts")).openLocalHost({ name: node }));
   return openRowStore({
     node,
     connect: (database) => connectDatabase({ ...request, dial, database }),

@@ -1,30 +1,30 @@
 // The API checks of `verify`, made with a node's admin kubeconfig: a test write, and the search for failing cluster components.
-import { type LiveFacts, urlOf } from "../../core/model/live.ts";
-import type { Looked, RunningState, Sweep } from "../../core/model/verification.ts";
-import { adminOf } from "../../core/plan/live-steps.ts";
+import { type LiveFacts, formatEndpointUrl } from "../../core/model/live.ts";
+import type { ObservationResult, RunningState, ClusterScan } from "../../core/model/verification.ts";
+import { findAdminKubeconfig } from "../../core/plan/live-steps.ts";
 import type { Facts } from "../../core/policy/facts.ts";
 import { sweepApi } from "../../drivers/health/api-sweep.ts";
 import type { Dial } from "../../drivers/shared/network/dial.ts";
-import { systemRandomness } from "../../drivers/shared/world.ts";
-import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
+import { systemRandomness } from "../../drivers/shared/system-ports.ts";
+import type { ApiServer, WriteCheckRequest } from "../../engine/ports/live.ts";
 import type { Store } from "../../engine/ports/store.ts";
 
 /** The endpoint of an API server and the admin's credentials. It holds a private key until `forget` is called. */
-export interface ApiAccess {
-  readonly proof: Omit<WriteProof, "name">;
+export interface AdminApiAccess {
+  readonly proof: Omit<WriteCheckRequest, "name">;
   readonly dial: Dial | undefined;
   readonly admin: NonNullable<RunningState["admin"]>;
   forget(): void;
 }
 
 /** Reads the admin credentials for a node's API server. Returns null if the node has no API server or no admin kubeconfig. */
-export async function openApi(
+export async function openAdminAccess(
   { facts, live }: { readonly facts: Facts; readonly live: LiveFacts },
   { store, dial }: { readonly store: Pick<Store, "read">; readonly dial?: Dial | undefined },
-): Promise<ApiAccess | null> {
+): Promise<AdminApiAccess | null> {
   const { processes } = live.inventory;
   const [serving] = processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
-  const admin = adminOf({ facts, live, changed: new Set() });
+  const admin = findAdminKubeconfig({ facts, live, changed: new Set() });
   if (serving === undefined || admin === null) return null;
   const observation = await store.read(admin.file);
   if (observation.state === "absent") return null;
@@ -33,17 +33,17 @@ export async function openApi(
   return {
     proof,
     dial,
-    admin: { path: admin.file.path, server: urlOf(serving.endpoint) },
+    admin: { path: admin.file.path, server: formatEndpointUrl(serving.endpoint) },
     forget: () => void bytes.fill(0),
   };
 }
 
 /** Verifies that the API accepts writes by creating and deleting a test object. @throws the signal's reason */
-export async function written(
+export async function verifyApiWrite(
   api: ApiServer,
-  { proof }: ApiAccess,
+  { proof }: AdminApiAccess,
   signal: AbortSignal,
-): Promise<Looked<true>> {
+): Promise<ObservationResult<true>> {
   const name = `perennial-verify-${Buffer.from(systemRandomness.bytes(4)).toString("hex")}`;
   const failure = await api.writeFailure({ ...proof, name }, signal);
   signal.throwIfAborted();
@@ -58,14 +58,14 @@ const logSpanMs = 10 * 60_000;
  * null if unknown.
  * @throws the signal's reason
  */
-export function swept(
-  { proof, dial }: ApiAccess,
+export function sweepCluster(
+  { proof, dial }: AdminApiAccess,
   {
     at,
     startedAt,
     signal,
   }: { readonly at: number; readonly startedAt: number | null; readonly signal: AbortSignal },
-): Promise<Looked<Sweep>> {
+): Promise<ObservationResult<ClusterScan>> {
   const logsSince = Math.max(startedAt ?? 0, at - logSpanMs);
   return sweepApi({ ...proof, dial }, { signal, now: at, logsSince });
 }

@@ -2,7 +2,7 @@
 import { parseAddress } from "../../core/model/address.ts";
 import type { AnyFinding } from "../../core/model/finding.ts";
 import type { Stage } from "../../core/model/stage.ts";
-import type { Proof } from "../../core/model/verification.ts";
+import type { VerificationResult } from "../../core/model/verification.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import { draftStages } from "../../core/plan/copies/stages.ts";
 import {
@@ -18,7 +18,7 @@ export interface VerifiedCopies {
   readonly findings: readonly AnyFinding[];
   /** Set if the cluster's own API did not answer. `findings` then only report that. */
   readonly isUnreached?: true;
-  readonly proofs: readonly Proof[];
+  readonly proofs: readonly VerificationResult[];
 }
 
 /** Returns the findings and verification results for outdated copies in the API. @throws the signal's reason */
@@ -65,6 +65,6 @@ export async function verifyCopies(
   };
 }
 
-function skipped(subject: Stage["id"], because: "no-identity" | "no-global-cluster"): Proof {
+function skipped(subject: Stage["id"], because: "no-identity" | "no-global-cluster"): VerificationResult {
   return { kind: "copies", subject, outcome: "skipped", evidence: { code: "not-asked", because } };
 }

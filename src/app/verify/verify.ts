@@ -3,28 +3,33 @@ import { AppError } from "../../core/model/errors.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { LiveFacts } from "../../core/model/live.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
-import type { Looked, Proof, RunningState, Sweep } from "../../core/model/verification.ts";
+import type {
+  ObservationResult,
+  VerificationResult,
+  RunningState,
+  ClusterScan,
+} from "../../core/model/verification.ts";
 import { etcdAccess, etcdClient } from "../../core/plan/etcd-access.ts";
 import { decideRestarts } from "../../core/plan/restarts.ts";
-import { worstFirst, worstOf } from "../../core/policy/check.ts";
+import { worstFirst, findWorstSeverity } from "../../core/policy/check.ts";
 import type { Facts } from "../../core/policy/facts.ts";
-import { etcdClusterFindings, etcdClusterProofs, etcdReportOf } from "../../core/policy/verify/cluster.ts";
+import { etcdClusterFindings, etcdClusterProofs, buildEtcdReport } from "../../core/policy/verify/cluster.ts";
 import { nodeProofs, sweepProofs } from "../../core/policy/verify/proofs.ts";
 import { sweepFindings } from "../../core/policy/verify/sweep-findings.ts";
 import { verify } from "../../core/policy/verify/verify.ts";
 import { openProbes, type ProbesOptions } from "../../drivers/health/probes.ts";
-import type { Live } from "../../engine/ports/live.ts";
-import { judgeStored, withKeptRuns } from "../check/check-places.ts";
+import type { LiveNodePorts } from "../../engine/ports/live.ts";
+import { evaluateStored, withRunRecords } from "../check/check-places.ts";
 import { findLocalApiOutage } from "../check/find-api-outage.ts";
-import { inParallel, nodesAtOnce } from "../in-parallel.ts";
+import { inParallel, maxConcurrentNodes } from "../in-parallel.ts";
 import { storeOfNodes } from "../session/node-ports.ts";
-import { ownedState } from "./owned-state.ts";
+import { probeReadOnlyNode } from "./read-only-node.ts";
 import type { Place } from "../session/place.ts";
-import { factsOf, type ReadPlaces } from "../read/read-places.ts";
+import { mergePlaceFacts, type ReadPlaces } from "../read/read-places.ts";
 import { absentMembers, readEtcd, readRunning, type RunningPlace } from "../read/read-running.ts";
 import type { Session } from "../session/session.ts";
-import { type NamedPlace, type Stores, withStores, worldPorts } from "../session/session-ports.ts";
-import { type ApiAccess, openApi, swept, written } from "./verify-api.ts";
+import { type NamedPlace, type Stores, withStores, systemPorts } from "../session/session-ports.ts";
+import { type AdminApiAccess, openAdminAccess, sweepCluster, verifyApiWrite } from "./verify-api.ts";
 import { verifyCopies } from "./verify-copies.ts";
 import { withNextStep } from "../check/with-next-step.ts";
 
@@ -40,13 +45,13 @@ export interface VerifyRequest {
 export interface VerifyResult {
   /** The findings about both stored files and running processes. */
   readonly check: CheckResult;
-  readonly proofs: readonly Proof[];
+  readonly proofs: readonly VerificationResult[];
 }
 
 /** A running node whose processes and listeners have been queried. */
 interface Running extends NamedPlace {
   readonly live: LiveFacts;
-  readonly port: Live;
+  readonly port: LiveNodePorts;
 }
 
 /**
@@ -54,12 +59,12 @@ interface Running extends NamedPlace {
  * @throws AppError `needs-probe` in files-only mode, `profiles-differ`, or the error that prevents reading a single node
  */
 export async function verifyPlaces(session: Session, request: VerifyRequest): Promise<VerifyResult> {
-  refuseTrees(session);
+  refuseFilesOnly(session);
   const { at, signal } = request;
-  const places = await readRunning(session, { at, commands: {}, isLookOnly: true });
+  const places = await readRunning(session, { at, commands: {}, isReadOnly: true });
   signal.throwIfAborted();
-  const check = await judgeStored(session, await withKeptRuns(session, places), request);
-  const facts = factsOf(session, places);
+  const check = await evaluateStored(session, await withRunRecords(session, places), request);
+  const facts = mergePlaceFacts(session, places);
   const input = { session, facts, withinMs: request.withinMs, isVerified: true };
   if (facts === null) return { check: await withNextStep(check, input), proofs: [] };
   const nodes = places.read.flatMap(({ place, name, live }): readonly Running[] =>
@@ -68,7 +73,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
   return withStores(places.read, async (stores) => {
     const read = await readMembers(places, facts, stores);
     const [api, copies] = await Promise.all([
-      askApis(nodes, { facts, stores, request }),
+      runApiChecks(nodes, { facts, stores, request }),
       verifyCopies(
         session,
         { facts, live: nodes.map(({ live }) => live), store: storeOfNodes(stores) },
@@ -78,8 +83,8 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
     const states = nodes.map(stateOf(facts, read, api));
     // Without a cluster file only one member was queried, which is not enough to evaluate the etcd cluster.
     const together = session.cluster === null ? [] : read;
-    const owned = await inParallel(places.read, nodesAtOnce, async ({ place, name, live }) =>
-      live === null ? [{ state: await ownedState(facts, name, openProbes(dialOf(place))), name }] : [],
+    const owned = await inParallel(places.read, maxConcurrentNodes, async ({ place, name, live }) =>
+      live === null ? [{ state: await probeReadOnlyNode(facts, name, openProbes(dialOf(place))), name }] : [],
     );
     const members = states.filter(({ client }) => client !== undefined);
     const member = members.find(({ etcd }) => etcd.state === "seen") ?? members[0];
@@ -104,7 +109,7 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
       ...(nodes.length === 0 ? [] : sweepProofs(api.sweep.answer, facts.at)),
       ...copies.proofs,
     ];
-    const worst = worstOf(findings);
+    const worst = findWorstSeverity(findings);
     const outage =
       worst === "critical" ? await findLocalApiOutage(session, places, check.findings) : undefined;
     return { check: await withNextStep({ ...check, findings, worst }, { ...input, outage }), proofs };
@@ -112,8 +117,8 @@ export async function verifyPlaces(session: Session, request: VerifyRequest): Pr
 }
 
 /** Rejects nodes in files-only mode, because verification needs running processes. */
-function refuseTrees({ places }: Session): void {
-  const trees = places.filter(({ isDialled }) => !isDialled);
+function refuseFilesOnly({ places }: Session): void {
+  const trees = places.filter(({ canConnect }) => !canConnect);
   if (trees.length === 0) return;
   throw new AppError("needs-probe", { nodes: trees.flatMap(({ nodeName }) => nodeName ?? []) });
 }
@@ -128,30 +133,30 @@ async function readMembers(
   facts: Facts,
   stores: Stores,
 ): Promise<readonly MemberReading[]> {
-  const read = await readEtcd({ ...worldPorts(), store: storeOfNodes(stores) }, facts, places);
+  const read = await readEtcd({ ...systemPorts(), store: storeOfNodes(stores) }, facts, places);
   return read.length === 0 ? [] : [...read, ...absentMembers(places)];
 }
-interface Asked {
+interface ApiCheckResults {
   readonly isReadOnly: boolean;
-  readonly writes: ReadonlyMap<string, Looked<true>>;
-  readonly admins: ReadonlyMap<string, ApiAccess["admin"]>;
-  readonly sweep: { readonly node: string; readonly answer: Looked<Sweep> };
+  readonly writes: ReadonlyMap<string, ObservationResult<true>>;
+  readonly admins: ReadonlyMap<string, AdminApiAccess["admin"]>;
+  readonly sweep: { readonly node: string; readonly answer: ObservationResult<ClusterScan> };
 }
 
 /** Makes a test write through every API server, and runs the sweep through the first one that responds. */
-async function askApis(
+async function runApiChecks(
   nodes: readonly Running[],
   {
     facts,
     stores,
     request,
   }: { readonly facts: Facts; readonly stores: Stores; readonly request: VerifyRequest },
-): Promise<Asked> {
+): Promise<ApiCheckResults> {
   const opened = await Promise.all(
-    nodes.map(async (node): Promise<readonly (Running & { readonly api: ApiAccess })[]> => {
+    nodes.map(async (node): Promise<readonly (Running & { readonly api: AdminApiAccess })[]> => {
       const { live, place, name } = node;
       const store = stores.get(name);
-      const api = store && (await openApi({ facts, live }, { store, dial: place.dial }));
+      const api = store && (await openAdminAccess({ facts, live }, { store, dial: place.dial }));
       return api ? [{ ...node, api }] : [];
     }),
   );
@@ -160,9 +165,9 @@ async function askApis(
     const writes = request.isReadOnly
       ? []
       : await Promise.all(
-          servers.map(async ({ name, port, api }): Promise<readonly [string, Looked<true>]> => [
+          servers.map(async ({ name, port, api }): Promise<readonly [string, ObservationResult<true>]> => [
             name,
-            await written(port.api, api, request.signal),
+            await verifyApiWrite(port.api, api, request.signal),
           ]),
         );
     return {
@@ -177,37 +182,37 @@ async function askApis(
 }
 
 async function sweepThroughAny(
-  servers: readonly (Running & { readonly api: ApiAccess })[],
+  servers: readonly (Running & { readonly api: AdminApiAccess })[],
   { at, signal }: VerifyRequest,
-): Promise<Asked["sweep"]> {
+): Promise<ApiCheckResults["sweep"]> {
   const starts = servers.flatMap(({ live }) =>
     [...live.processes.values()].flatMap((one) => one.startedAt ?? []),
   );
   const startedAt = starts.length === 0 ? null : Math.max(...starts);
-  let last: Asked["sweep"] = {
+  let last: ApiCheckResults["sweep"] = {
     node: servers[0]?.name ?? "",
     answer: { state: "skipped", because: "no-identity" },
   };
   for (const { name, api } of servers) {
-    last = { node: name, answer: await swept(api, { at, startedAt, signal }) };
+    last = { node: name, answer: await sweepCluster(api, { at, startedAt, signal }) };
     if (hasListedNodes(last.answer)) return last;
   }
   return last;
 }
 
-function hasListedNodes(sweep: Looked<Sweep>): boolean {
+function hasListedNodes(sweep: ObservationResult<ClusterScan>): boolean {
   return sweep.state === "seen" && sweep.value.nodes.state === "seen";
 }
 
 function stateOf(
   facts: Facts,
   read: readonly MemberReading[],
-  { writes, admins, isReadOnly }: Asked,
+  { writes, admins, isReadOnly }: ApiCheckResults,
 ): (node: Running) => RunningState {
   return ({ live, name }) => ({
     live,
     restarts: decideRestarts({ facts, live, changed: new Set() }),
-    etcd: etcdReportOf(read, name),
+    etcd: buildEtcdReport(read, name),
     write: writes.get(name) ?? {
       state: "skipped",
       because: isReadOnly ? "read-only" : "no-identity",
@@ -220,7 +225,7 @@ function stateOf(
 }
 
 /** Returns a node's verification results, omitting those for components that it does not run. */
-function proofsOf(facts: Facts, state: RunningState, { cluster }: Session): readonly Proof[] {
+function proofsOf(facts: Facts, state: RunningState, { cluster }: Session): readonly VerificationResult[] {
   const { node, processes } = state.live.inventory;
   const has = (consumer: string): boolean => processes.some((each) => each.consumer === consumer);
   return nodeProofs(facts, state)

@@ -7,19 +7,26 @@ import type { Session } from "../../app/session/session.ts";
 import { toolVersion } from "../../app/version.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
-import { worstOf } from "../../core/policy/check.ts";
+import { findWorstSeverity } from "../../core/policy/check.ts";
 import { namedClusterFinding } from "../../core/policy/named-cluster.ts";
 import { withSharedAuthorities } from "../../core/policy/shared-authorities.ts";
 import { checkToJson } from "../../report/check-json.ts";
 import { renderCheck } from "../../report/check-text.ts";
-import { parseDuration, parseInstant } from "../durations.ts";
+import { parseDuration, parseTimestampOption } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { compareWithFlags } from "../named-cluster.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
-import { factsNodeOf, profileChoiceOf } from "../requests.ts";
-import { type Answered, type Answers, answersOf, eachSession, oneAnswer, tellAnswers } from "../sessions.ts";
-import { whileReading } from "../live-line.ts";
+import { loadFactsNode, parseProfileChoice } from "../requests.ts";
+import {
+  type QueryResult,
+  type ClusterOutcomes,
+  combineOutcomes,
+  eachSession,
+  singleOutcome,
+  printOutcomes,
+} from "../sessions.ts";
+import { whileReading } from "../status-line.ts";
 import { withNextStep } from "../../app/check/with-next-step.ts";
 
 export interface CheckOptions extends NodeOptions {
@@ -31,7 +38,7 @@ export interface CheckOptions extends NodeOptions {
 
 /** Runs `check`. Returns exit code 3 if any finding is a warning or critical. */
 export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
-  const at = options.at === undefined ? io.now() : parseInstant(options.at);
+  const at = options.at === undefined ? io.now() : parseTimestampOption(options.at);
   const withinMs = parseDuration(options.within) * 1000;
   const { facts: file, output } = options;
   // The API server's health says nothing about another time, and metrics have no next step.
@@ -39,9 +46,12 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
   const found =
     file === undefined
       ? await checkSessions(options, { at, withinMs, skipsProbe }, io)
-      : oneAnswer(answered(await checkFacts(file, { at, withinMs, options }, io)), nodeArguments(options));
+      : singleOutcome(
+          answered(await checkFacts(file, { at, withinMs, options }, io)),
+          nodeArguments(options),
+        );
   const compared = compareClusters(found);
-  if (output === "prometheus") return tellMetrics(compared, at, io);
+  if (output === "prometheus") return printMetrics(compared, at, io);
   const text = { lang: io.lang, wide: output === "wide", color: io.hasColor };
   const width = io.width === null ? {} : { width: io.width };
   const forms = {
@@ -53,11 +63,15 @@ export async function runCheck(options: CheckOptions, io: Io): Promise<number> {
     text: (answer: CheckResult, again: readonly string[]) =>
       renderCheck(answer, { ...text, ...width, again }),
   };
-  return tellAnswers(compared, forms, io);
+  return printOutcomes(compared, forms, io);
 }
 
 /** Reads the nodes even if `--kubeconfig` or `--context` names another cluster, and reports which cluster it read. */
-function checkSessions(options: CheckOptions, request: CheckRequest, io: Io): Promise<Answers<CheckResult>> {
+function checkSessions(
+  options: CheckOptions,
+  request: CheckRequest,
+  io: Io,
+): Promise<ClusterOutcomes<CheckResult>> {
   const compared = new Map<Session, NamedCluster | null>();
   const guard = async (session: Session): Promise<void> => {
     compared.set(session, await compareWithFlags(session, options, io));
@@ -71,16 +85,16 @@ function checkSessions(options: CheckOptions, request: CheckRequest, io: Io): Pr
     const findings = [finding, ...result.findings];
     // Every command that repeats the options of this call would be refused.
     const next = finding.severity === "info" ? {} : { next: { code: "resolve-finding", finding } as const };
-    return answered({ ...result, findings, worst: worstOf(findings), ...next });
+    return answered({ ...result, findings, worst: findWorstSeverity(findings), ...next });
   });
 }
 
 /** Adds the findings that only a comparison of clusters reveals, such as a shared CA. */
-function compareClusters(found: Answers<CheckResult>): Answers<CheckResult> {
+function compareClusters(found: ClusterOutcomes<CheckResult>): ClusterOutcomes<CheckResult> {
   const results = found.answers.flatMap((one) => ("answer" in one ? [one.answer] : []));
   if (results.length < 2) return found;
   const compared = withSharedAuthorities(results);
-  return answersOf(
+  return combineOutcomes(
     found.answers.map((one) => {
       if (!("answer" in one)) return one;
       return { ...one, ...answered(compared[results.indexOf(one.answer)] ?? one.answer) };
@@ -89,7 +103,7 @@ function compareClusters(found: Answers<CheckResult>): Answers<CheckResult> {
 }
 
 /** Prints the metrics of all clusters as one document, because each metric may be described only once. */
-async function tellMetrics(found: Answers<CheckResult>, at: number, io: Io): Promise<number> {
+async function printMetrics(found: ClusterOutcomes<CheckResult>, at: number, io: Io): Promise<number> {
   const { renderPrometheus } = await import("../../report/prometheus.ts");
   const read = found.answers.filter((one) => "answer" in one);
   // kubeadm names every cluster `kubernetes`. Use the file name if names collide, so that the series stay distinct.
@@ -103,7 +117,7 @@ async function tellMetrics(found: Answers<CheckResult>, at: number, io: Io): Pro
   return found.exitCode;
 }
 
-function answered(answer: CheckResult): Answered<CheckResult> {
+function answered(answer: CheckResult): QueryResult<CheckResult> {
   return { answer, exitCode: exitCodeOfFindings(answer.worst) };
 }
 
@@ -114,7 +128,7 @@ interface OfFacts {
 }
 
 async function checkFacts(file: string, { at, withinMs, options }: OfFacts, io: Io): Promise<CheckResult> {
-  const collected = { node: await factsNodeOf(file, io, options), choice: profileChoiceOf(options) };
+  const collected = { node: await loadFactsNode(file, io, options), choice: parseProfileChoice(options) };
   const { facts } = await gather(collected.node, collected.choice, at, {
     remainsIfLost: true,
   });

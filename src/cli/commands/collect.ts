@@ -20,9 +20,9 @@ export interface CollectOptions extends NodeOptions {
 }
 
 /** A function that runs one command line, like `main`, and returns its exit code. */
-export type Answer = (words: readonly string[], io: Io) => Promise<number>;
+export type CommandRunner = (words: readonly string[], io: Io) => Promise<number>;
 
-export async function runCollect(options: CollectOptions, io: Io, answer: Answer): Promise<number> {
+export async function runCollect(options: CollectOptions, io: Io, answer: CommandRunner): Promise<number> {
   if (options.script === true) {
     io.out(collectScript);
     return exitCodes.ok;
@@ -36,7 +36,7 @@ export async function runCollect(options: CollectOptions, io: Io, answer: Answer
   const { signal } = io;
   const logLines = Number(options.logLines);
   if (options.bundle !== undefined)
-    return runBundle(options.bundle, { options, io: askingOnce(io), logLines, answer });
+    return runBundle(options.bundle, { options, io: cachePasswords(io), logLines, answer });
   if (options.file !== undefined)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.notOfCluster("collect") });
   io.out(await collectFacts({ root: resolve(options.root), logLines, signal }));
@@ -44,7 +44,7 @@ export async function runCollect(options: CollectOptions, io: Io, answer: Answer
 }
 
 /** Returns an `Io` that prompts for each password only once, although every command in the bundle reconnects to the nodes. */
-function askingOnce(io: Io): Io {
+function cachePasswords(io: Io): Io {
   const secrets = new Map<string, Promise<string>>();
   const askSecret = (question: string): Promise<string> => {
     const secret = secrets.get(question) ?? io.askSecret(question);
@@ -58,11 +58,11 @@ interface Bundling {
   readonly options: CollectOptions;
   readonly io: Io;
   readonly logLines: number;
-  readonly answer: Answer;
+  readonly answer: CommandRunner;
 }
 
 /** The commands whose output goes into a bundle. None of them prints keys or changes a node. */
-const questions: readonly (readonly [file: string, ...words: readonly string[]])[] = [
+const bundledCommands: readonly (readonly [file: string, ...words: readonly string[]])[] = [
   ["version.txt", "version"],
   ["check.txt", "check"],
   ["verify.txt", "verify"],
@@ -74,19 +74,22 @@ const questions: readonly (readonly [file: string, ...words: readonly string[]])
 async function runBundle(path: string, bundling: Bundling): Promise<number> {
   const { options, io } = bundling;
   const answers: BundledText[] = [];
-  for (const [file, ...words] of questions) {
+  for (const [file, ...words] of bundledCommands) {
     io.signal.throwIfAborted();
     const again = file === "version.txt" ? [] : nodeArguments(options);
-    answers.push({ path: `perennial/${file}`, text: await answered([...words, ...again], bundling) });
+    answers.push({
+      path: `perennial/${file}`,
+      text: await captureTranscript([...words, ...again], bundling),
+    });
   }
-  const facts = await factsOf(bundling);
+  const facts = await collectNodeFacts(bundling);
   writeOut(path, packTexts([...answers, ...facts], io.now()));
   io.out(cliMessages(io.lang).bundled(path, facts.length, extractBundle(path)));
   return exitCodes.ok;
 }
 
 /** Runs a command and returns a transcript with the command, its output and its exit code. */
-async function answered(words: readonly string[], { io, answer }: Bundling): Promise<string> {
+async function captureTranscript(words: readonly string[], { io, answer }: Bundling): Promise<string> {
   const said: string[] = [];
   const hear = (text: string): void => void said.push(text);
   const deaf = { isInteractive: false, hasColor: false, width: null, unwritten: () => null };
@@ -95,7 +98,7 @@ async function answered(words: readonly string[], { io, answer }: Bundling): Pro
 }
 
 /** Collects the facts of every node. For a node that fails, the bundle contains the error instead. */
-async function factsOf({ options, io, logLines }: Bundling): Promise<readonly BundledText[]> {
+async function collectNodeFacts({ options, io, logLines }: Bundling): Promise<readonly BundledText[]> {
   return withSession(options, io, async ({ places }) => {
     const texts = places.map(async (place): Promise<readonly BundledText[]> => {
       if (!place.collect) return [];

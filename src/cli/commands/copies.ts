@@ -5,8 +5,8 @@ import { copiesToJson, renderCopies } from "../../report/copies-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, tellAnswers } from "../sessions.ts";
-import { whileReading } from "../live-line.ts";
+import { eachSession, printOutcomes } from "../sessions.ts";
+import { whileReading } from "../status-line.ts";
 
 export interface CopiesOptions extends NodeOptions {
   readonly output: string;
@@ -33,5 +33,5 @@ export async function runCopies(names: readonly string[], options: CopiesOptions
     data: (answer: CopiesResult) => copiesToJson(answer),
     text: (answer: CopiesResult) => renderCopies(answer, io.lang),
   };
-  return tellAnswers(found, forms, io);
+  return printOutcomes(found, forms, io);
 }

@@ -10,9 +10,15 @@ import { parseDuration } from "../durations.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { type NodeOptions, nodeArguments } from "../options.ts";
-import { factsNodeOf, profileChoiceOf } from "../requests.ts";
-import { type Answered, type Answers, eachSession, oneAnswer, tellAnswers } from "../sessions.ts";
-import { whileReading } from "../live-line.ts";
+import { loadFactsNode, parseProfileChoice } from "../requests.ts";
+import {
+  type QueryResult,
+  type ClusterOutcomes,
+  eachSession,
+  singleOutcome,
+  printOutcomes,
+} from "../sessions.ts";
+import { whileReading } from "../status-line.ts";
 
 export interface DiagnoseOptions extends NodeOptions {
   readonly within: string;
@@ -38,14 +44,14 @@ export async function runDiagnose(
     text: (answer: Diagnoses, again: readonly string[]) =>
       renderClusterDiagnoses(answer, { lang, hasColor, width, again }),
   };
-  return tellAnswers(found, forms, io);
+  return printOutcomes(found, forms, io);
 }
 
 async function answersTo(
   files: readonly string[],
   { options, at }: { readonly options: DiagnoseOptions; readonly at: number },
   io: Io,
-): Promise<Answers<Diagnoses>> {
+): Promise<ClusterOutcomes<Diagnoses>> {
   const { file, facts } = options;
   const { usage } = cliMessages(io.lang);
   if (file !== undefined && files.length > 0)
@@ -56,12 +62,12 @@ async function answersTo(
     return eachSession(options, io, async (session) =>
       answered(await whileReading(io, () => diagnosePlaces(session, request, inputs))),
     );
-  const node = await factsNodeOf(facts, io, options);
-  const result = await diagnoseNode(node, { ...request, choice: profileChoiceOf(options) }, inputs);
-  return oneAnswer(answered({ at, cluster: null, nodes: [result], failed: [] }), nodeArguments(options));
+  const node = await loadFactsNode(facts, io, options);
+  const result = await diagnoseNode(node, { ...request, choice: parseProfileChoice(options) }, inputs);
+  return singleOutcome(answered({ at, cluster: null, nodes: [result], failed: [] }), nodeArguments(options));
 }
 
-function answered(answer: Diagnoses): Answered<Diagnoses> {
+function answered(answer: Diagnoses): QueryResult<Diagnoses> {
   const { nodes, failed } = answer;
   const isIll = failed.length > 0 || nodes.some(({ diagnoses }) => needsAttention(diagnoses));
   return { answer, exitCode: isIll ? exitCodes.attention : exitCodes.ok };

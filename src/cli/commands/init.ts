@@ -5,7 +5,7 @@ import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { parseCluster } from "../../app/session/cluster-files.ts";
 import { checkPlaces } from "../../app/check/check-places.ts";
 import { type NamedNode, draftCluster } from "../../app/init/init-cluster.ts";
-import type { ClusterDraft, ClusterSign, DraftNode } from "../../core/model/cluster-draft.ts";
+import type { ClusterDraft, SourcedValue, DraftNode } from "../../core/model/cluster-draft.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { clusterNamePattern } from "../../core/profile/cluster-reader.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
@@ -18,7 +18,7 @@ import { toolCommand } from "../../report/tool-command.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { whileReading } from "../live-line.ts";
+import { whileReading } from "../status-line.ts";
 import type { NodeOptions } from "../options.ts";
 import { defaultWithin, nodeArguments } from "../options.ts";
 import { withSession } from "../sessions.ts";
@@ -66,7 +66,7 @@ export async function runInit(options: InitOptions, io: Io): Promise<number> {
 }
 
 /** Names the cluster after its file (`prod.yaml` is `prod`). kubeadm's default name would make clusters share a run directory. */
-function nameByFile(path: string): ClusterSign | null {
+function nameByFile(path: string): SourcedValue | null {
   const name = basename(path).replace(/\.ya?ml$/i, "");
   if (name === "cluster" || !clusterNamePattern.test(name)) return null;
   return { value: name, source: { kind: "option", option: "--out" } };
@@ -79,13 +79,13 @@ function profileSeenFrom(clusterFile: string, profile: string | null): string | 
   return path.startsWith("../") ? path : `./${path}`;
 }
 
-interface Found {
+interface InitOutcome {
   readonly draft: ClusterDraft;
   /** The next step for the node on which `init` ran. Null if it did not run on a node. */
   readonly next: NextStep | null;
 }
 
-function closing({ draft, next }: Found, options: InitOptions, io: Io): string {
+function closing({ draft, next }: InitOutcome, options: InitOptions, io: Io): string {
   const { nodes, hasNodeList, noMemberList } = draft;
   const isComplete = hasNodeList && noMemberList === null;
   const { init } = cliMessages(io.lang);

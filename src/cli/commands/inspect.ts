@@ -5,7 +5,7 @@ import {
   inspectFile,
   inspectListener,
   type Listener,
-  listenerOf,
+  parseListenerArgument,
 } from "../../app/inspect/inspect.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { InspectResult } from "../../core/model/inspect.ts";
@@ -13,8 +13,8 @@ import { isExpired, isNotYetValid } from "../../core/model/validity.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";
 import { inspectToJson, renderInspect } from "../../report/inspect-text.ts";
-import { parseInstant } from "../durations.ts";
-import { factsNodeOf } from "../requests.ts";
+import { parseTimestampOption } from "../durations.ts";
+import { loadFactsNode } from "../requests.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
@@ -28,11 +28,11 @@ export interface InspectOptions {
 
 /** Runs `inspect`. Returns exit code 3 if an input is empty, damaged or unsupported, or a certificate is not currently valid. */
 export async function runInspect(files: readonly string[], options: InspectOptions, io: Io): Promise<number> {
-  const at = options.at === undefined ? io.now() : parseInstant(options.at);
+  const at = options.at === undefined ? io.now() : parseTimestampOption(options.at);
   if (options.serverName !== undefined && files.every((file) => listenerIn(file, options) === null))
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.serverNameWithoutListener });
   const results: InspectResult[] = [];
-  const collected = options.facts === undefined ? null : await factsNodeOf(options.facts, io, options);
+  const collected = options.facts === undefined ? null : await loadFactsNode(options.facts, io, options);
   for (const file of files) {
     results.push(
       collected ? await inspectCollected(file, at, collected) : await inspectOne(file, { at, options, io }),
@@ -57,7 +57,7 @@ async function inspectOne(
 
 /** Parses an argument as a listener. With `--root` or `--facts`, every argument is a path and this returns null. */
 function listenerIn(word: string, { root, facts }: InspectOptions): Listener | null {
-  return root === "/" && facts === undefined ? listenerOf(word) : null;
+  return root === "/" && facts === undefined ? parseListenerArgument(word) : null;
 }
 
 function asData(results: readonly InspectResult[]): unknown {

@@ -3,14 +3,14 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
 import { apiProfileIds, findProfile, isReadOnly } from "../../app/session/profile-registry.ts";
-import { type ReachedApi, reachApi } from "../../app/session/api-place.ts";
+import { type HostedSession, connectHostedSession } from "../../app/session/api-place.ts";
 import { followJob } from "../../app/job/follow-job.ts";
-import { applyObjects, nameIn, planJob } from "../../app/job/job.ts";
+import { applyObjects, metadataName, planJob } from "../../app/job/job.ts";
 import type { JobManifests } from "../../app/job/job-manifests.ts";
 import { systemTimer } from "../../app/session/live.ts";
 import { closeSession } from "../../app/session/session.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Json } from "../../core/model/foreign-json.ts";
+import type { Json } from "../../core/model/untrusted-json.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderYaml } from "../../report/data-text.ts";
 import { safeText } from "../../report/escape.ts";
@@ -18,7 +18,7 @@ import { shellQuote } from "../../report/shell.ts";
 import { exitCodeOfSignal, exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import { defaultWithin, type NodeOptions } from "../options.ts";
-import { profileChoiceOf, renewRequestOf } from "../requests.ts";
+import { parseProfileChoice, buildRenewRequest } from "../requests.ts";
 import { writeOut } from "../write-out.ts";
 import { programName } from "../../report/program-name.ts";
 
@@ -35,7 +35,7 @@ export interface JobOptions extends NodeOptions {
 export async function runJob(options: JobOptions, io: Io): Promise<number> {
   const { usage } = cliMessages(io.lang);
   const { kustomize, run = false, wait = false, kubeconfig = null, context = null } = options;
-  const choice = profileChoiceOf(options);
+  const choice = parseProfileChoice(options);
   const [id, ids] = [choice.id ?? "", apiProfileIds()];
   if (isProfilePath(id)) throw new AppError("usage", { reason: usage.jobNeedsBuiltinProfile(ids) });
   const found = ids.includes(id) ? await findProfile(id) : null;
@@ -46,7 +46,7 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
   if (run && kustomize !== undefined)
     throw new AppError("usage", { reason: usage.excludes("--run", "--kustomize") });
   const { environment, isMachineClock } = io;
-  const reached = await reachApi(profile, {
+  const reached = await connectHostedSession(profile, {
     environment,
     isMachineClock,
     choice,
@@ -61,11 +61,11 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
       ...options,
       serviceAccount: options.serviceAccount ?? null,
       at: io.now(),
-      request: renewRequestOf([], { ...options, all: true, addSan: [] }),
-      words: wordsFor(reached, { options, io }),
+      request: buildRenewRequest([], { ...options, all: true, addSan: [] }),
+      words: podArguments(reached, { options, io }),
     });
     const how = { options, io, manifests, reached };
-    if (run) return await applied(how);
+    if (run) return await applyAndFollow(how);
     if (kustomize === undefined) {
       io.out(headOf(how));
       io.out(documents(inOrder(manifests)));
@@ -77,8 +77,8 @@ export async function runJob(options: JobOptions, io: Io): Promise<number> {
 }
 
 /** Returns the arguments of every pod: resume any interrupted run, then renew the certificates that are due. */
-function wordsFor(
-  { chosen, session }: ReachedApi,
+function podArguments(
+  { chosen, session }: HostedSession,
   { options: { within }, io }: { readonly options: JobOptions; readonly io: Io },
 ): readonly string[] {
   return [
@@ -94,14 +94,14 @@ function wordsFor(
   ];
 }
 
-interface Made {
+interface JobContext {
   readonly options: JobOptions;
   readonly io: Io;
   readonly manifests: JobManifests;
-  readonly reached: ReachedApi;
+  readonly reached: HostedSession;
 }
 
-function kubectl({ options: { kubeconfig, context } }: Pick<Made, "options">): string {
+function kubectl({ options: { kubeconfig, context } }: Pick<JobContext, "options">): string {
   const given = { kubeconfig, context };
   const words = Object.entries(given).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, value],
@@ -118,10 +118,10 @@ function documents(objects: readonly Json[]): string {
 }
 
 /** Returns the header comment of the manifests, including the command that creates another Job. */
-function headOf({ options, io, manifests }: Made): string {
+function headOf({ options, io, manifests }: JobContext): string {
   const call = `${programName()} ${io.words.map(shellQuote).join(" ")}`;
   const again = `${call} | ${kubectl({ options })} apply -f -`;
-  const words = { job: nameIn(manifests.job), image: safeText(options.image), again };
+  const words = { job: metadataName(manifests.job), image: safeText(options.image), again };
   return cliMessages(io.lang)
     .job.head(words)
     .map((line) => `# ${line}\n`)
@@ -129,7 +129,7 @@ function headOf({ options, io, manifests }: Made): string {
 }
 
 /** Writes the manifests as a kustomize base, overwriting the files of an earlier one. */
-function writeBase(folder: string, { options, io, manifests }: Made): void {
+function writeBase(folder: string, { options, io, manifests }: JobContext): void {
   const { rights, state, cronJob, job } = manifests;
   const files = { rights, state, cronjob: [cronJob], job: [job] };
   try {
@@ -151,11 +151,11 @@ function writeBase(folder: string, { options, io, manifests }: Made): void {
 }
 
 /** Applies the manifests. With `--wait`, it follows the Job and returns the exit code of its last pod. */
-async function applied({ options, io, manifests, reached }: Made): Promise<number> {
+async function applyAndFollow({ options, io, manifests, reached }: JobContext): Promise<number> {
   const words = cliMessages(io.lang).job;
   const { client, chosen } = reached;
   const { job } = manifests;
-  const name = nameIn(job);
+  const name = metadataName(job);
   const inNamespace = `${kubectl({ options })} -n ${chosen.namespace}`;
   const follow = `${inNamespace} logs -f job/${name}`;
   await applyObjects(client, inOrder(manifests));

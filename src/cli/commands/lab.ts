@@ -7,21 +7,21 @@ import { labDown } from "../../lab/down.ts";
 import { labExpire } from "../../lab/expire.ts";
 import { hostsDown } from "../../lab/hosts-down.ts";
 import { hostsExpire } from "../../lab/hosts-expire.ts";
-import { type HostsStatus, hostsStatus, isAllWell as areHostsWell } from "../../lab/hosts-status.ts";
+import { type HostsStatus, hostsStatus, areAllHostsHealthy as areHostsWell } from "../../lab/hosts-status.ts";
 import { hostsUp } from "../../lab/hosts-up.ts";
 import type { LabRuntime } from "../../lab/lab-node.ts";
-import { type Lab, readLabFromOutside } from "../../lab/places.ts";
+import { type Lab, readLabFromOutside } from "../../lab/lab-file.ts";
 import { rehearseUp } from "../../lab/rehearsal/rehearse-up.ts";
-import { runPart } from "../../lab/run-part.ts";
-import { type HostStatus, type PartStatus, labStatus } from "../../lab/status.ts";
+import { runLabComponent } from "../../lab/run-component.ts";
+import { type HostStatus, type LabComponentStatus, labStatus } from "../../lab/status.ts";
 import { labUp } from "../../lab/up.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { reasonText } from "../../report/reason-text.ts";
 import type { Language } from "../../report/language.ts";
-import { madeUpText } from "../../report/rehearsal-text.ts";
+import { renderSubstitutions } from "../../report/rehearsal-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { parseInstant } from "../durations.ts";
+import { parseTimestampOption } from "../durations.ts";
 import { plainTool } from "../../report/tool-command.ts";
 
 export interface LabOptions {
@@ -56,8 +56,8 @@ export interface LabRunOptions extends LabOptions {
 
 /** By default, `lab expire` makes the certificates expire ten days ago. */
 const agoMs = 10 * 86_400_000;
-const mostHosts = 7;
-const mostWorkers = 100;
+const maxHosts = 7;
+const maxWorkers = 100;
 
 export async function runLabUp(options: LabUpOptions, io: Io): Promise<number> {
   const { dir, pace, keyAlgorithm: keySpec, hosts, workers = "0" } = options;
@@ -81,8 +81,8 @@ export async function runLabUp(options: LabUpOptions, io: Io): Promise<number> {
     directory,
     pace: factor,
     keySpec,
-    hosts: wholeNumber(hosts, 1, mostHosts),
-    workers: wholeNumber(workers, 0, mostWorkers),
+    hosts: wholeNumber(hosts, 1, maxHosts),
+    workers: wholeNumber(workers, 0, maxWorkers),
     family: options.ipv6 === true ? "ipv6" : "ipv4",
     hasOldEtcd: options.etcd31 === true,
     isLoopback: options.loopback === true,
@@ -107,7 +107,7 @@ async function rehearse(
   refuseGiven(others, "no --like with it");
   const isFilesOnly = filesOnly === true;
   const { lab, madeUp } = await rehearseUp({ directory, facts, pace, isFilesOnly, now: io.now() });
-  io.out(madeUpText(madeUp, io.lang));
+  io.out(renderSubstitutions(madeUp, io.lang));
   if (isFilesOnly) io.out(`${cliMessages(io.lang).lab.cluster(join(directory, "cluster.yaml"), null)}\n`);
   else await showStatus(lab, "table", io);
   return exitCodes.ok;
@@ -148,14 +148,14 @@ function wholeNumber(text: string, least: number, most: number): number {
 
 export async function runLabExpire({ dir, at, ca }: LabExpireOptions, io: Io): Promise<number> {
   const lab = readLabFromOutside(resolve(dir));
-  const end = at === undefined ? io.now() - agoMs : parseInstant(at);
+  const end = at === undefined ? io.now() - agoMs : parseTimestampOption(at);
   const options = { at: end, authorities: ca ?? false };
   if (lab.network) await hostsExpire(lab, lab.network, options);
   else {
     await labExpire(lab, options);
     // Wait until a component fails. An API server gives up on etcd after twenty seconds.
     const until = performance.now() + 25_000 * lab.pace;
-    while (performance.now() < until && (await isAllWell(lab))) await sleep(200);
+    while (performance.now() < until && (await isLabHealthy(lab))) await sleep(200);
   }
   const { lab: words } = cliMessages(io.lang);
   io.out(`${words.expired(end, lab.network?.kind !== "files")}\n`);
@@ -163,7 +163,7 @@ export async function runLabExpire({ dir, at, ca }: LabExpireOptions, io: Io): P
   return exitCodes.ok;
 }
 
-async function isAllWell(lab: Lab): Promise<boolean> {
+async function isLabHealthy(lab: Lab): Promise<boolean> {
   const hosts = await labStatus(lab);
   return hosts.every(({ parts }) => parts.every(({ ailment }) => ailment === null));
 }
@@ -185,7 +185,7 @@ export async function runLabPart(
   words: readonly string[],
   options: LabRunOptions,
 ): Promise<number> {
-  return runPart(role, { directory: resolve(options.dir), host: options.host, words });
+  return runLabComponent(role, { directory: resolve(options.dir), host: options.host, words });
 }
 
 async function showStatus(lab: Lab, output: string, io: Io): Promise<number> {
@@ -207,7 +207,7 @@ function showOne(hosts: readonly HostStatus[], io: Io): void {
   }
 }
 
-function partsText(parts: readonly PartStatus[], lang: Language): string {
+function partsText(parts: readonly LabComponentStatus[], lang: Language): string {
   const { well } = cliMessages(lang).lab;
   const lines = parts.map(
     ({ name, url, pid, ailment }) =>

@@ -1,7 +1,7 @@
 // Generates the man page from the command definitions, so that it always matches `--help`.
 import type { Command, Option } from "commander";
 import { toolVersion } from "../../app/version.ts";
-import type { Words } from "../command-parts.ts";
+import type { CommandMessages } from "../command-parts.ts";
 
 /** Escapes the characters that are special in roff: backslashes, hyphens, and a leading dot or apostrophe. */
 function safe(text: string): string {
@@ -12,7 +12,7 @@ function safe(text: string): string {
 }
 
 /** Returns the man page in roff format. `program` must have all commands registered. */
-export function manualPage(program: Command, exits: Words["exits"]): string {
+export function manualPage(program: Command, exits: CommandMessages["exits"]): string {
   const help = program.createHelp();
   const commands = help.visibleCommands(program).filter((command) => command.name() !== "help");
   return [

@@ -2,8 +2,8 @@
 // only the local API server.
 import { checkStored, readStored } from "../../app/check/check-places.ts";
 import { mayHaveOtherNodes } from "../../app/check/peers.ts";
-import { diagnosesOf } from "../../app/diagnose/diagnose-places.ts";
-import { factsOf } from "../../app/read/read-places.ts";
+import { diagnoseWithoutLogs } from "../../app/diagnose/diagnose-places.ts";
+import { mergePlaceFacts } from "../../app/read/read-places.ts";
 import type { CheckResult } from "../../core/model/check.ts";
 import type { Diagnosis } from "../../core/model/diagnosis.ts";
 import { memberCountBeyondNode } from "../../core/policy/several-members.ts";
@@ -11,9 +11,9 @@ import { renderOverview } from "../../report/overview-text.ts";
 import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings, exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { whileReading } from "../live-line.ts";
+import { whileReading } from "../status-line.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, tellAnswers } from "../sessions.ts";
+import { eachSession, printOutcomes } from "../sessions.ts";
 
 export interface OverviewCommandOptions extends NodeOptions {
   readonly within: string;
@@ -32,9 +32,9 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
   const request = { at: io.now(), withinMs: parseDuration(options.within) * 1000 };
   const found = await eachSession(options, io, async (session) => {
     const places = await whileReading(io, () => readStored(session, request.at));
-    const facts = factsOf(session, places);
+    const facts = mergePlaceFacts(session, places);
     const result = await checkStored(session, places, request);
-    const diagnoses = diagnosesOf(places, result);
+    const diagnoses = diagnoseWithoutLogs(places, result);
     const isSingleNode = session.cluster === null && facts !== null && !result.runsWorkloads;
     const isWorker = isSingleNode && facts.inventory.nodes.every((node) => node.isWorker === true);
     const hasPeers =
@@ -61,5 +61,5 @@ export async function runOverview(options: OverviewCommandOptions, io: Io): Prom
     text: ({ result, diagnoses, ...cluster }: Overview, again: readonly string[]) =>
       renderOverview(result, diagnoses, { lang, hasColor, width, again, ...cluster }),
   };
-  return tellAnswers(found, forms, io);
+  return printOutcomes(found, forms, io);
 }

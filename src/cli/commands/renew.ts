@@ -3,15 +3,15 @@ import { readFileSync } from "node:fs";
 import { scriptCommands } from "../../report/advice/commands/saved-files.ts";
 import { planCapabilities } from "../../core/model/profile-ref.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
-import { checkWindow, refuseWhileOpen, tryPlan } from "../../app/run/apply.ts";
+import { checkWindow, refuseWhileOpen, dryRunPlan } from "../../app/run/apply.ts";
 import { checkPlaces } from "../../app/check/check-places.ts";
 import { mayHaveOtherNodes } from "../../app/check/peers.ts";
 import { planFor, type PlanRequest } from "../../app/plan/plan.ts";
 import type { Session } from "../../app/session/session.ts";
-import { waitingRequests } from "../../app/plan/signing-requests.ts";
+import { slotsWithPendingCsr } from "../../app/plan/signing-requests.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../core/model/plan.ts";
-import { leftOutOf } from "../../core/plan/left-out.ts";
+import { findSkippedCertificates } from "../../core/plan/skipped-certificates.ts";
 import { hasChanges, installSteps } from "../../core/plan/steps.ts";
 import { parsePlan } from "../../core/plan/parse-plan.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
@@ -23,21 +23,21 @@ import { renderScript } from "../../report/script/render-script.ts";
 import { firstSelection } from "../copies-request.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { tellLeftOut } from "../left-out.ts";
-import { minReadyOf, parseBatch } from "../min-ready.ts";
+import { reportLeftOut } from "../left-out.ts";
+import { parseMinReadyOption, parseBatch } from "../min-ready.ts";
 import { type PrintNext, withNextStepLast } from "../next-step-last.ts";
 import { isDryRun, nodeArguments, type NodeOptions, type PlanningOptions } from "../options.ts";
-import { atRoot, planExitCode, type PlanOptions, showAndApply, tellPlan } from "../plan-output.ts";
-import { archiveOf, renewRequestOf } from "../requests.ts";
+import { withAbsoluteRoot, planExitCode, type PlanOptions, showAndApply, printPlan } from "../plan-output.ts";
+import { parseArchiveOptions, buildRenewRequest } from "../requests.ts";
 import { parseWindow } from "../durations.ts";
 import { withRunSession, withSession } from "../sessions.ts";
 import { writeOut } from "../write-out.ts";
-import { adviceForOutside, runRequests } from "./requests.ts";
+import { externalCaAdvice, runCsrCommand } from "./csr.ts";
 import { resumeFirst } from "./runs.ts";
-import { failingAsData, type RunCommandOptions } from "../run-output.ts";
-import { whileReading } from "../live-line.ts";
+import { withJsonErrors, type RunCommandOptions } from "../run-output.ts";
+import { whileReading } from "../status-line.ts";
 import { isDueCaShared, markSharedCaRefusals } from "../../app/plan/ca-scope.ts";
-import { keysAhead } from "../../app/plan/keys-ahead.ts";
+import { createKeyPregenerator } from "../../app/plan/key-pregenerator.ts";
 import type { NextStep } from "../../core/model/next-step.ts";
 
 export async function runPlanCommand(
@@ -60,11 +60,11 @@ export async function runPlanCommand(
     const isShown = options.output === "table" && options.runbook !== true && options.out === undefined;
     const onNextStep = (step: NextStep): void => void (advice.step = step);
     const plan = await makePlan(names, session, { options, io, ...(isShown && { onNextStep }) });
-    return tellPlan(plan, { options, io, session, ...advice });
+    return printPlan(plan, { options, io, session, ...advice });
   });
 }
 
-interface How<T> {
+interface CommandCall<T> {
   readonly options: T;
   readonly io: Io;
 }
@@ -79,11 +79,11 @@ async function makePlan(
     keys,
     onNextStep,
     onUnwritable,
-  }: How<(PlanOptions | RenewCommandOptions) & PlanningOptions> &
+  }: CommandCall<(PlanOptions | RenewCommandOptions) & PlanningOptions> &
     Pick<PlanRequest, "keys" | "onNextStep" | "onUnwritable">,
 ): Promise<Plan> {
-  const archive = await archiveOf(options);
-  const request = { ...renewRequestOf(names, options), ...(archive ? { archive } : {}) };
+  const archive = await parseArchiveOptions(options);
+  const request = { ...buildRenewRequest(names, options), ...(archive ? { archive } : {}) };
   const { signed, batch } = options;
   if (signed !== undefined) refuseChoice(names, request);
   const plan = await whileReading(io, (onWait) =>
@@ -97,7 +97,7 @@ async function makePlan(
       isByHand: options.script === true || options.runbook === true,
       acceptOutage: options.acceptOutage === true,
       skipsUnreachable: options.skipUnreachable === true,
-      ...minReadyOf(options),
+      ...parseMinReadyOption(options),
       ...(batch === undefined ? {} : { batch: parseBatch(batch) }),
     }),
   );
@@ -123,7 +123,11 @@ function refuseChoice(names: readonly string[], request: RenewRequest): void {
 }
 
 /** Prints the plan as a script, or writes it to an executable file. */
-function writeScript(plan: Plan, { stateDirectory }: Session, { options, io }: How<PlanOptions>): number {
+function writeScript(
+  plan: Plan,
+  { stateDirectory }: Session,
+  { options, io }: CommandCall<PlanOptions>,
+): number {
   const script = renderScript(plan, {
     lang: io.lang,
     again: nodeArguments(options),
@@ -157,8 +161,8 @@ export async function runRenew(
   const selection = firstSelection(options);
   if (csrDir !== undefined && selection !== null)
     throw new AppError("usage", { reason: cliMessages(io.lang).usage.excludes("--csr-dir", selection) });
-  if (csrDir !== undefined) return runRequests(names, { ...options, csrDir }, io);
-  const keys = keysAhead();
+  if (csrDir !== undefined) return runCsrCommand(names, { ...options, csrDir }, io);
+  const keys = createKeyPregenerator();
   const renew = async (session: Session, printNext: PrintNext): Promise<number> => {
     const resumed = options.resume === true ? await resumeFirst(session, options, io) : exitCodes.ok;
     if (resumed !== exitCodes.ok) return resumed;
@@ -168,19 +172,25 @@ export async function runRenew(
     if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
     if (hasChanges(plan)) await refuseWhileOpen(session, plan);
     const code = await showAndApply(plan, { options, io, session, command: "renew", printNext }, keys);
-    if (options.signed !== undefined) return tellUnsettled(plan, code, io);
-    const waiting = (): ReturnType<typeof waitingRequests> => waitingRequests(session);
-    const advice = await adviceForOutside(leftOutOf(plan), waiting, { options, io });
-    const told = { options: atRoot(options, session), io };
+    if (options.signed !== undefined) return reportUnmatchedCertificates(plan, code, io);
+    const waiting = (): ReturnType<typeof slotsWithPendingCsr> => slotsWithPendingCsr(session);
+    const advice = await externalCaAdvice(findSkippedCertificates(plan), waiting, { options, io });
+    const told = { options: withAbsoluteRoot(options, session), io };
     const isCaShared = await isDueCaShared(session, plan, io.now());
-    const exitCode = tellLeftOut(plan, code, { ...told, isPlanSaved: false, advice, unwritable, isCaShared });
+    const exitCode = reportLeftOut(plan, code, {
+      ...told,
+      isPlanSaved: false,
+      advice,
+      unwritable,
+      isCaShared,
+    });
     if (code === exitCodes.ok) await printWorkerNextStep(plan, session, told);
     const isAllClear = exitCode === exitCodes.ok && !hasChanges(plan) && options.output !== "json";
     if (isAllClear && (await mayHaveOtherNodes(session)))
       io.out(`${otherNodesLine(toolCommand(nodeArguments(told.options)), "renew", io.lang)}\n`);
     return exitCode;
   };
-  return failingAsData({ options, io }, () =>
+  return withJsonErrors({ options, io }, () =>
     withNextStepLast(io, (printNext) => withSession(options, io, (session) => renew(session, printNext))),
   ).finally(() => keys.close());
 }
@@ -192,9 +202,9 @@ export async function runRenew(
 async function printWorkerNextStep(
   plan: Plan,
   session: Session,
-  { options, io }: How<NodeOptions>,
+  { options, io }: CommandCall<NodeOptions>,
 ): Promise<void> {
-  if (session.cluster !== null || leftOutOf(plan).length === 0) return;
+  if (session.cluster !== null || findSkippedCertificates(plan).length === 0) return;
   const request = { at: io.now(), withinMs: plan.request.withinSeconds * 1000, skipsProbe: true };
   const result = await checkPlaces(session, request);
   if (result.next?.code !== "use-control-plane") return;
@@ -203,7 +213,7 @@ async function printWorkerNextStep(
 }
 
 /** Returns exit code 3 if signed certificates are missing, unreadable or match no CSR. The plan has already listed them. */
-function tellUnsettled(plan: Plan, code: number, io: Io): number {
+function reportUnmatchedCertificates(plan: Plan, code: number, io: Io): number {
   const isUnsettled = plan.notices.some(
     (notice) =>
       notice.code === "answer-awaited" ||
@@ -223,7 +233,7 @@ export interface ApplyOptions extends RunCommandOptions, NodeOptions {
 }
 
 export function runApply(path: string, options: ApplyOptions, io: Io): Promise<number> {
-  return failingAsData({ options, io }, () => applySaved(path, options, io));
+  return withJsonErrors({ options, io }, () => applySaved(path, options, io));
 }
 
 async function applySaved(path: string, given: ApplyOptions, io: Io): Promise<number> {
@@ -240,14 +250,14 @@ async function applySaved(path: string, given: ApplyOptions, io: Io): Promise<nu
   return withRunSession(isUnneeded ? withoutProfile : options, io, async (session) => {
     if (root !== given.root) io.err(`hint: ${cliMessages(io.lang).planRoot(safeText(root))}\n`);
     if (isDryRun(options)) {
-      await tryPlan(session, plan, { acceptClock: options.acceptClock === true });
-      return tellPlan(plan, { options, io, session });
+      await dryRunPlan(session, plan, { acceptClock: options.acceptClock === true });
+      return printPlan(plan, { options, io, session });
     }
     if (hasChanges(plan)) await refuseWhileOpen(session, plan);
     return withNextStepLast(io, async (printNext) => {
       const code = await showAndApply(plan, { options, io, session, command: "apply", printNext });
-      if (installSteps(plan).length > 0) return tellUnsettled(plan, code, io);
-      return tellLeftOut(plan, code, { options, io, isPlanSaved: true });
+      if (installSteps(plan).length > 0) return reportUnmatchedCertificates(plan, code, io);
+      return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
     });
   });
 }

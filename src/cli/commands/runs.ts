@@ -2,16 +2,16 @@
 import type { RunResult } from "../../app/run/apply.ts";
 import {
   type Resumed,
-  close,
+  closeOpenRun,
   prunableRuns,
   prune,
-  record,
+  readRunRecord,
   resume,
   rollback,
   rollbackOutlook,
   undoableRun,
-  runs,
-  show,
+  listRunSummaries,
+  readRunSummary,
 } from "../../app/run/runs.ts";
 import { clusterRunsOn } from "../../app/check/run-findings.ts";
 import type { Session } from "../../app/session/session.ts";
@@ -19,28 +19,33 @@ import { renderFinding } from "../../report/finding-text.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
 import { renderJson, renderYaml } from "../../report/data-text.ts";
 import { safeText } from "../../report/escape.ts";
-import { renewAuthorities } from "../../report/advice/commands/authorities.ts";
-import { isBackward, renderDown, renderOutlook, wordForExpired } from "../../report/outlook-text.ts";
+import { renewCasCommand } from "../../report/advice/commands/ca-renewal.ts";
+import {
+  rollbackRestoresExpired,
+  renderDownProcesses,
+  renderRollbackPreview,
+  wordForExpired,
+} from "../../report/rollback-preview-text.ts";
 import { renderRunReport } from "../../report/run-report.ts";
 import { renderPrunable, renderRun, renderRuns } from "../../report/runs-text.ts";
 import { toolCommand } from "../../report/tool-command.ts";
 import { commandLine } from "../command-line.ts";
 import { parseDuration } from "../durations.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Outlook } from "../../core/model/outlook.ts";
+import type { RollbackImpact } from "../../core/model/rollback-impact.ts";
 import { confirm } from "../confirm.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
-import { tellLeftOut } from "../left-out.ts";
-import { minReadyOf } from "../min-ready.ts";
+import { reportLeftOut } from "../left-out.ts";
+import { parseMinReadyOption } from "../min-ready.ts";
 import { type NodeOptions, type PlanningOptions, nodeArguments } from "../options.ts";
 import {
   type RunCommandOptions,
-  asData,
-  failingAsData,
+  runResultToJson,
+  withJsonErrors,
   reportRun,
-  toldError,
-  watched,
+  formatRunError,
+  runWithProgress,
 } from "../run-output.ts";
 import { withRunSession } from "../sessions.ts";
 import { writeOut } from "../write-out.ts";
@@ -52,14 +57,14 @@ export async function runResume(
   options: ResumeOptions & PlanningOptions,
   io: Io,
 ): Promise<number> {
-  const overruled = minReadyOf(options);
+  const overruled = parseMinReadyOption(options);
   const action = async (session: Session): Promise<number> => {
-    const resumed = await watched({ options, io, session }, (how) =>
+    const resumed = await runWithProgress({ options, io, session }, (how) =>
       resume(session, run ?? null, { ...how, ...overruled }),
     );
-    return tellResumed(resumed, options, io);
+    return reportResume(resumed, options, io);
   };
-  return failingAsData({ options, io }, () => withRunSession(options, io, action));
+  return withJsonErrors({ options, io }, () => withRunSession(options, io, action));
 }
 
 /** Resumes any interrupted run before a new one starts, and returns the exit code. Prints nothing if there is none. */
@@ -68,12 +73,12 @@ export async function resumeFirst(
   options: NodeOptions & RunCommandOptions & { readonly output: string },
   io: Io,
 ): Promise<number> {
-  const resumed = await watched({ options, io, session }, (how) => resume(session, null, how));
-  return resumed === null ? exitCodes.ok : tellResumed(resumed, options, io);
+  const resumed = await runWithProgress({ options, io, session }, (how) => resume(session, null, how));
+  return resumed === null ? exitCodes.ok : reportResume(resumed, options, io);
 }
 
 /** Prints the result of `resume` and returns its exit code. */
-function tellResumed(resumed: Resumed | null, options: ResumeOptions, io: Io): number {
+function reportResume(resumed: Resumed | null, options: ResumeOptions, io: Io): number {
   const words = cliMessages(io.lang);
   if (resumed === null) {
     io.out(`${words.nothingToResume}\n`);
@@ -87,11 +92,11 @@ function tellResumed(resumed: Resumed | null, options: ResumeOptions, io: Io): n
     return exitCodes.ok;
   }
   const code = reportRun(result, { plan, options, io });
-  return tellLeftOut(plan, code, { options, io, isPlanSaved: true });
+  return reportLeftOut(plan, code, { options, io, isPlanSaved: true });
 }
 
 export function runRollback(run: string, options: ResumeOptions, io: Io): Promise<number> {
-  return failingAsData({ options, io }, () => undoRun(run, options, io));
+  return withJsonErrors({ options, io }, () => undoRun(run, options, io));
 }
 
 async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<number> {
@@ -99,11 +104,11 @@ async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<num
     const id = await undoableRun(session, run);
     const outlook = await rollbackOutlook(session, id);
     await confirmRollback(outlook, options, io);
-    const result = await watched({ options, io, session }, (how) =>
+    const result = await runWithProgress({ options, io, session }, (how) =>
       rollback(session, id, { ...how, acceptExpired: true }),
     );
     const authorities = outlook.ended.flatMap(({ name, isAuthority }) => (isAuthority ? [name] : []));
-    return tellRolledBack(result, { authorities, options, io });
+    return reportRollback(result, { authorities, options, io });
   });
 }
 
@@ -111,12 +116,12 @@ async function undoRun(run: string, options: ResumeOptions, io: Io): Promise<num
  * Prompts before a rollback. If it restores expired certificates, this lists them and requires a different confirmation word.
  * `--yes` skips both prompts.
  */
-async function confirmRollback(outlook: Outlook, options: ResumeOptions, io: Io): Promise<void> {
+async function confirmRollback(outlook: RollbackImpact, options: ResumeOptions, io: Io): Promise<void> {
   const { run } = outlook;
   const isYes = options.yes === true;
   const how = { isYes, command: "rollback", look: `runs show ${run}`, io };
-  if (!isBackward(outlook)) return confirm(cliMessages(io.lang).ask.rollback(run), how);
-  const { text, question } = renderOutlook(outlook, { lang: io.lang });
+  if (!rollbackRestoresExpired(outlook)) return confirm(cliMessages(io.lang).ask.rollback(run), how);
+  const { text, question } = renderRollbackPreview(outlook, { lang: io.lang });
   const canAsk = isYes || io.isInteractive;
   const warning = text.split("\n").flatMap((line) => (line === "" ? [] : [line.trim()]));
   if (canAsk && options.output === "json") io.out(`${JSON.stringify({ type: "outlook", ...outlook })}\n`);
@@ -124,36 +129,40 @@ async function confirmRollback(outlook: Outlook, options: ResumeOptions, io: Io)
   await confirm(question, { ...how, word: wordForExpired, warning });
 }
 
-interface Undone {
+interface RollbackOutputContext {
   /** The expired CAs that the rollback restored. The advised renewal has to include them. */
   readonly authorities: readonly string[];
   readonly options: ResumeOptions;
   readonly io: Io;
 }
 
-function undoneLine({ run, restarted, down }: RunResult, { authorities, options, io }: Undone): string {
+function undoneLine(
+  { run, restarted, down }: RunResult,
+  { authorities, options, io }: RollbackOutputContext,
+): string {
   const again = nodeArguments(options);
   const verify = commandLine(["verify"], again);
-  const renew = renewAuthorities(authorities, toolCommand(again));
+  const renew = renewCasCommand(authorities, toolCommand(again));
   const undone = cliMessages(io.lang).rolledBack(
     run,
     restarted?.map(safeText) ?? null,
     down === null ? verify : null,
   );
-  return [undone, ...renderDown(down ?? [], { lang: io.lang, verify, renew })].join("\n");
+  return [undone, ...renderDownProcesses(down ?? [], { lang: io.lang, verify, renew })].join("\n");
 }
 
 /** Prints the result of a rollback and returns its exit code. */
-function tellRolledBack(result: RunResult, undone: Undone): number {
+function reportRollback(result: RunResult, undone: RollbackOutputContext): number {
   const { options, io } = undone;
   const words = cliMessages(io.lang);
-  if (options.output === "json") io.out(`${JSON.stringify({ type: "result", ...asData(result) })}\n`);
+  if (options.output === "json")
+    io.out(`${JSON.stringify({ type: "result", ...runResultToJson(result) })}\n`);
   for (const object of result.leftAlone) io.err(`hint: ${words.leftAlone(safeText(object))}\n`);
   if (result.outcome === "rolled-back") {
     if (options.output !== "json") io.out(`${undoneLine(result, undone)}\n`);
     return exitCodes.ok;
   }
-  if (result.error) io.err(toldError(result.error, nodeArguments(options), io));
+  if (result.error) io.err(formatRunError(result.error, nodeArguments(options), io));
   io.err(`hint: ${words.resumeWith(commandLine(["resume"], nodeArguments(options)))}\n`);
   return exitCodes.interrupted;
 }
@@ -162,19 +171,19 @@ export type RunsOptions = NodeOptions & { readonly output: string };
 
 export async function runRunsList(options: RunsOptions, io: Io): Promise<number> {
   return withRunSession(options, io, async (session) => {
-    const list = await runs(session);
+    const list = await listRunSummaries(session);
     const { noRuns, noRunsOfCluster } = cliMessages(io.lang);
     if (options.output === "json") io.out(renderJson(list));
     else if (options.output === "yaml") io.out(renderYaml(list));
     else if (list.length > 0) io.out(renderRuns(list, { lang: io.lang }));
     else io.out(`${session.cluster === null ? noRuns : noRunsOfCluster}\n`);
-    if (session.cluster === null) await tellClusterRuns(session, options, io);
+    if (session.cluster === null) await printClusterRuns(session, options, io);
     return exitCodes.ok;
   });
 }
 
 /** Prints the unfinished cluster runs that involve this node, although they are not among its own runs. */
-async function tellClusterRuns(session: Session, options: RunsOptions, io: Io): Promise<void> {
+async function printClusterRuns(session: Session, options: RunsOptions, io: Io): Promise<void> {
   const root = session.places[0]?.root ?? "/";
   const context = { at: io.now(), nodes: [], root, again: nodeArguments(options) };
   for (const finding of await clusterRunsOn(session)) {
@@ -185,7 +194,7 @@ async function tellClusterRuns(session: Session, options: RunsOptions, io: Io): 
 }
 
 export async function runRunsShow(run: string, options: RunsOptions, io: Io): Promise<number> {
-  const summary = await withRunSession(options, io, (session) => show(session, run));
+  const summary = await withRunSession(options, io, (session) => readRunSummary(session, run));
   if (options.output === "json") io.out(renderJson(summary));
   else if (options.output === "yaml") io.out(renderYaml(summary));
   else io.out(renderRun(summary, { lang: io.lang, again: nodeArguments(options) }));
@@ -198,7 +207,7 @@ export type RunsReportOptions = NodeOptions & { readonly format: "md" | "html"; 
 export async function runRunsReport(run: string, options: RunsReportOptions, io: Io): Promise<number> {
   const text = await withRunSession(options, io, async (session) => {
     const { stateDirectory } = session;
-    return renderRunReport(await record(session, run), {
+    return renderRunReport(await readRunRecord(session, run), {
       lang: io.lang,
       format: options.format,
       stateDirectory,
@@ -216,14 +225,14 @@ export function runRunsClose(run: string, options: ResumeOptions, io: Io): Promi
   const words = cliMessages(io.lang);
   const tool = toolCommand(nodeArguments(options));
   return withRunSession(options, io, async (session) => {
-    const { run: id } = await show(session, run);
+    const { run: id } = await readRunSummary(session, run);
     await confirm(words.ask.close(id), {
       isYes: options.yes === true,
       command: "runs close",
       look: `runs show ${id}`,
       io,
     });
-    const away = await watched({ options, io, session }, (how) => close(session, id, how));
+    const away = await runWithProgress({ options, io, session }, (how) => closeOpenRun(session, id, how));
     if (away.length > 0) io.out(`${words.closedWithout(away.map(safeText), tool("resume"))}\n`);
     io.out(`${words.closed(id, tool("renew"))}\n`);
     return exitCodes.ok;

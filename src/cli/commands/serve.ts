@@ -19,7 +19,7 @@ import type { OpenSql } from "../../daemon/store/sql.ts";
 import { openSqlite } from "../../daemon/store/sqlite.ts";
 import { type RulesForm, renderAlertRules } from "../../report/alert-rules.ts";
 import { cliMessages } from "../../report/cli-messages.ts";
-import { serveWords } from "../../report/serve-words.ts";
+import { serveMessages } from "../../report/cluster-status-text.ts";
 import { exitCodes } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 
@@ -34,7 +34,7 @@ export interface ServeOptions {
 }
 
 /** The number of concurrent scans. Each is a child process that mostly waits for other machines. */
-const atOnce = 4;
+const maxConcurrentScans = 4;
 
 export async function runServe(folder: string | undefined, options: ServeOptions, io: Io): Promise<number> {
   if (options.printRules !== undefined) {
@@ -51,23 +51,30 @@ export async function runServe(folder: string | undefined, options: ServeOptions
   const state = resolve(options.stateDir ?? stateDirectory(io.environment));
   const { ending, release } = simulated === undefined ? claim(state) : noClaim;
   try {
-    const what = simulated === undefined ? real(folder, state, options) : invented(simulated, io);
+    const what =
+      simulated === undefined ? realBackends(folder, state, options) : simulatedBackends(simulated, io);
     const log = makeLog((line) => io.err(line), machineClock.now);
     // Read this first, so that an invalid file prevents the daemon from starting.
     const config = options.notify === undefined ? null : await readNotifyConfig(options.notify);
-    const service = await startDaemon({ ...what, clock: machineClock, random: Math.random, atOnce, log });
+    const service = await startDaemon({
+      ...what,
+      clock: machineClock,
+      random: Math.random,
+      atOnce: maxConcurrentScans,
+      log,
+    });
     const memory = simulated === undefined ? join(state, "notified.json") : null;
     const stopNotifying = config && startNotifying(service, { config, clock: machineClock, log, memory });
     try {
       const http = await startHttp(service, {
         listen: options.listen,
-        page: pageFolder(),
+        page: dashboardDirectory(),
         localUser: userInfo().username,
         webConfig: options.webConfig ?? null,
         log,
       });
       // Print to stdout, because stderr carries the machine-readable log.
-      io.out(`${serveWords(io.lang).listening(http.url)}\n`);
+      io.out(`${serveMessages(io.lang).listening(http.url)}\n`);
       await ended(io.signal);
       await http.close();
     } finally {
@@ -82,7 +89,7 @@ export async function runServe(folder: string | undefined, options: ServeOptions
 }
 
 /** Returns the directory of the dashboard's files, next to the loader that started this process. */
-function pageFolder(): string {
+function dashboardDirectory(): string {
   return join(dirname(process.argv[1] ?? ""), "web");
 }
 
@@ -100,13 +107,13 @@ function rulesForm(value: string | true): RulesForm {
   });
 }
 
-type Made = Omit<DaemonOptions, "clock" | "random" | "atOnce">;
+type DaemonBackends = Omit<DaemonOptions, "clock" | "random" | "atOnce">;
 
-function real(
+function realBackends(
   folder: string | undefined,
   state: string,
   { database, webConfig, notify }: ServeOptions,
-): Made {
+): DaemonBackends {
   const clusters = resolve(folder ?? (webConfig === undefined ? "." : dirname(webConfig)));
   return {
     source: clusterFolder(
@@ -129,7 +136,7 @@ function postgresqlIn(path: string): OpenSql {
   return openPostgresql(readSecretFile(path).trim());
 }
 
-function invented(value: string | true, { lang }: Io): Made {
+function simulatedBackends(value: string | true, { lang }: Io): DaemonBackends {
   const count = value === true ? defaultSimulated : Number(value);
   if (!Number.isInteger(count) || count < 0 || count > 10_000)
     throw new AppError("usage", {

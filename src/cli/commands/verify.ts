@@ -6,8 +6,8 @@ import { parseDuration } from "../durations.ts";
 import { exitCodeOfFindings } from "../exit-codes.ts";
 import type { Io } from "../io.ts";
 import type { NodeOptions } from "../options.ts";
-import { eachSession, tellAnswers } from "../sessions.ts";
-import { whileReading } from "../live-line.ts";
+import { eachSession, printOutcomes } from "../sessions.ts";
+import { whileReading } from "../status-line.ts";
 
 export interface VerifyOptions extends NodeOptions {
   readonly within: string;
@@ -42,5 +42,5 @@ export async function runVerify(options: VerifyOptions, io: Io): Promise<number>
     text: (answer: VerifyResult, again: readonly string[]) =>
       renderVerify(answer, { ...text, ...width, again }),
   };
-  return tellAnswers(found, forms, io);
+  return printOutcomes(found, forms, io);
 }

@@ -7,7 +7,7 @@ import { encodePem, type PemBlock, parsePem, replacePemBlocks } from "../pki/pem
 import { withDescription } from "./described-block.ts";
 
 /** Returns the identity of a root CA certificate. Returns null if another CA issued it, because it then has a different chain. */
-export function anchorKeyOf({ issuerDer, subjectDer, spkiDer }: Certificate): string | null {
+export function rootCaIdentity({ issuerDer, subjectDer, spkiDer }: Certificate): string | null {
   return equalBytes(issuerDer, subjectDer) ? authorityIdentity({ subjectDer, spkiDer }) : null;
 }
 
@@ -21,12 +21,12 @@ export function anchorBlocks(pem: Uint8Array): readonly AnchorBlock[] {
   return parsePem(pem).blocks.flatMap((block) => {
     const certificate = block.label === "CERTIFICATE" ? attempt(() => parseCertificate(block.der)) : null;
     if (certificate === null || isAppError(certificate)) return [];
-    const identity = anchorKeyOf(certificate);
+    const identity = rootCaIdentity(certificate);
     return identity === null ? [] : [{ block, certificate, identity }];
   });
 }
 
-/** Replaces root CA certificates in PEM text. `anchors` maps the result of `anchorKeyOf` to the DER of the new certificate. */
+/** Replaces root CA certificates in PEM text. `anchors` maps the result of `rootCaIdentity` to the DER of the new certificate. */
 export function withAnchors(pem: Uint8Array, anchors: ReadonlyMap<string, Uint8Array>): Uint8Array {
   const edits = anchorBlocks(pem).flatMap(({ block, certificate, identity }) => {
     const der = anchors.get(identity);

@@ -61,6 +61,6 @@ export interface Codec<C extends Content = Content> {
   };
 }
 
-export function lacking(step: string, reason: Reason): AppError<"step-failed"> {
+export function stepFailedError(step: string, reason: Reason): AppError<"step-failed"> {
   return new AppError("step-failed", { step, reason });
 }

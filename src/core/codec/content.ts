@@ -3,14 +3,14 @@ import type { SlotId } from "../model/inventory.ts";
 import type { Anchor, Content } from "../model/plan.ts";
 import { makeReason } from "../model/reason.ts";
 import type { Certificate } from "../pki/certificate.ts";
-import { readPublicHalf } from "../pki/public-half.ts";
+import { derivePublicKey } from "../pki/derive-public-key.ts";
 import { withJsonFields } from "../kubeconfig/json-fields.ts";
 import { anchorBlocks, withAnchors } from "./anchors.ts";
 import {
   type Codec,
   type ContentOf,
   type IssuedMaterial,
-  lacking,
+  stepFailedError,
   type Part,
   type StoredPart,
 } from "./codec.ts";
@@ -37,7 +37,7 @@ export function codecOf(content: Content): Codec {
   return content.form === "anchors" ? { pem, kubeconfig }[content.codec] : codecs[content.form];
 }
 
-export function partsOf(content: Content): readonly Part[] {
+export function listContentParts(content: Content): readonly Part[] {
   return content.form === "anchors" ? [] : (codecOf(content).pem?.parts(content) ?? []);
 }
 
@@ -52,31 +52,31 @@ export function anchorsOf(content: Content): readonly Anchor[] {
 
 /** Returns the slots whose certificates or keys are written to the object. */
 export function slotsOfContent(content: Content): readonly SlotId[] {
-  return [...new Set([...partsOf(content), ...anchorsOf(content)].map(({ slot }) => slot))];
+  return [...new Set([...listContentParts(content), ...anchorsOf(content)].map(({ slot }) => slot))];
 }
 
 export function getsCertificate(content: Content, slot: SlotId): boolean {
-  return [...partsOf(content).filter(({ kind }) => kind !== "key"), ...anchorsOf(content)].some(
+  return [...listContentParts(content).filter(({ kind }) => kind !== "key"), ...anchorsOf(content)].some(
     (each) => each.slot === slot,
   );
 }
 
 /** Returns the slot if the object receives only its key or only its certificate; otherwise null. */
-export function halfOf(content: Content): SlotId | null {
-  const [part, ...others] = partsOf(content);
+export function singlePartSlot(content: Content): SlotId | null {
+  const [part, ...others] = listContentParts(content);
   return part === undefined || part.kind === "user" || others.length > 0 ? null : part.slot;
 }
 
 /** Returns the kubeconfig users that receive `slot`, or any slot if it is omitted. */
-export function usersOf(content: Content, slot?: SlotId): readonly string[] {
-  return partsOf(content).flatMap((part) =>
+export function listContentUsers(content: Content, slot?: SlotId): readonly string[] {
+  return listContentParts(content).flatMap((part) =>
     part.kind === "user" && part.slot === (slot ?? part.slot) ? [part.user] : [],
   );
 }
 
 /** Checks whether the replaced object may contain a private key. */
 export function replacesKey(content: Content): boolean {
-  return codecOf(content).hidesKeys ?? partsOf(content).some(({ kind }) => kind !== "certificate");
+  return codecOf(content).hidesKeys ?? listContentParts(content).some(({ kind }) => kind !== "certificate");
 }
 
 export interface ComposeRequest {
@@ -95,7 +95,7 @@ export interface ComposeRequest {
 export function composeObject({ old, content, issued: all, read = noOther }: ComposeRequest): Uint8Array {
   const issued = (slot: SlotId): IssuedMaterial => {
     const material = all.get(slot);
-    if (!material) throw lacking(slot, "nothing was issued for this slot");
+    if (!material) throw stepFailedError(slot, "nothing was issued for this slot");
     return material;
   };
   const codec = codecOf(content);
@@ -109,15 +109,15 @@ export function composeObject({ old, content, issued: all, read = noOther }: Com
 }
 
 function noOther(address: string): never {
-  throw lacking("stage", makeReason("{} was not read", address));
+  throw stepFailedError("stage", makeReason("{} was not read", address));
 }
 
 /** Returns the PEM that an object holds for each part. @throws AppError for a parse error; `step-failed` if a part is missing */
 export function storedParts(bytes: Uint8Array, content: Content): readonly StoredPart[] {
-  return codecOf(content).pem?.read(bytes, partsOf(content)) ?? [];
+  return codecOf(content).pem?.read(bytes, listContentParts(content)) ?? [];
 }
 
-export interface Extract {
+export interface ExtractedPart {
   readonly slot: SlotId;
   /** null for a part that is only the key. */
   readonly certificate: Certificate | null;
@@ -125,10 +125,10 @@ export interface Extract {
   readonly spkiDer: Uint8Array | null;
 }
 
-export function extractSlots(bytes: Uint8Array, content: Content): readonly Extract[] {
+export function extractSlots(bytes: Uint8Array, content: Content): readonly ExtractedPart[] {
   return storedParts(bytes, content).map((stored) => ({
     ...leafOf(stored),
-    spkiDer: stored.key && readPublicHalf(stored.key).spkiDer,
+    spkiDer: stored.key && derivePublicKey(stored.key).spkiDer,
   }));
 }
 
@@ -136,7 +136,7 @@ export function extractSlots(bytes: Uint8Array, content: Content): readonly Extr
 export function extractCertificates(
   bytes: Uint8Array,
   content: Content,
-): readonly Omit<Extract, "spkiDer">[] {
+): readonly Omit<ExtractedPart, "spkiDer">[] {
   return [
     ...storedParts(bytes, content)
       .map(leafOf)
@@ -159,7 +159,7 @@ export function anchorsIn(
     );
 }
 
-function leafOf({ part, certificates }: StoredPart): Omit<Extract, "spkiDer"> {
+function leafOf({ part, certificates }: StoredPart): Omit<ExtractedPart, "spkiDer"> {
   const index = part.kind === "certificate" ? part.index : 0;
   return { slot: part.slot, certificate: certificates && certificateAt(certificates, index) };
 }

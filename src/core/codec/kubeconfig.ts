@@ -8,8 +8,8 @@ import { isSamePublicKey } from "../pki/public-keys.ts";
 import { encodeBase64 } from "../kubeconfig/base64.ts";
 import { type KubeconfigSource, type KubeconfigUser, parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
 import { spliceKubeconfig, type UserEdit } from "../kubeconfig/splice.ts";
-import { type Codec, type ContentOf, type IssuedMaterial, lacking, type Sources } from "./codec.ts";
-import { certificateAt, certificatesAlone, chainPem, withKey, withLeaf } from "./pem.ts";
+import { type Codec, type ContentOf, type IssuedMaterial, stepFailedError, type Sources } from "./codec.ts";
+import { certificateAt, extractCertificatePem, chainPem, withKey, withLeaf } from "./pem.ts";
 
 export const kubeconfig: Codec<ContentOf<"kubeconfig" | "kubeconfig-new">> = {
   name: "kubeconfig",
@@ -19,7 +19,7 @@ export const kubeconfig: Codec<ContentOf<"kubeconfig" | "kubeconfig-new">> = {
     if (content.form === "kubeconfig-new")
       return newKubeconfig(content, issued(content.slot), read(content.authority));
     const start = content.from === undefined ? old : read(content.from);
-    if (start.length === 0) throw lacking("stage", "there are no old bytes to start from");
+    if (start.length === 0) throw stepFailedError("stage", "there are no old bytes to start from");
     return composeKubeconfig(start, content, sources);
   },
   sources(content) {
@@ -74,13 +74,13 @@ function embedded(source: Source): Uint8Array | null {
 
 function chainOf(users: readonly KubeconfigUser[], name: string): Uint8Array {
   const pem = embedded(userOf(users, name).certificate);
-  if (pem === null) throw lacking("read", makeReason("user {} has no embedded certificate", name));
+  if (pem === null) throw stepFailedError("read", makeReason("user {} has no embedded certificate", name));
   return pem;
 }
 
 function userOf(users: readonly KubeconfigUser[], name: string): KubeconfigUser {
   const user = users.find((candidate) => candidate.name === name);
-  if (!user) throw lacking("read", makeReason("there is no user {}", name));
+  if (!user) throw stepFailedError("read", makeReason("there is no user {}", name));
   return user;
 }
 
@@ -117,7 +117,7 @@ function composeKubeconfig(
     }),
     clusters: clusters.map(({ cluster, authority }) => ({
       name: cluster,
-      authorityPem: certificatesAlone(read(authority)),
+      authorityPem: extractCertificatePem(read(authority)),
     })),
   });
 }

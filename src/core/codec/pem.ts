@@ -4,7 +4,7 @@ import { type Certificate, parseCertificate } from "../pki/certificate.ts";
 import { concatBytes } from "../pki/der.ts";
 import { readPrivateKey } from "../pki/keys.ts";
 import { encodePem, parsePem, replacePemBlocks, type PemBlock } from "../pki/pem.ts";
-import { type Codec, type ContentOf, type IssuedMaterial, lacking } from "./codec.ts";
+import { type Codec, type ContentOf, type IssuedMaterial, stepFailedError } from "./codec.ts";
 import { withDescription } from "./described-block.ts";
 import { makeReason } from "../model/reason.ts";
 
@@ -47,7 +47,7 @@ export function certificateAt(bytes: Uint8Array, index: number): Certificate {
 }
 
 /** Returns only the certificates of a PEM file, without other blocks or surrounding text. */
-export function certificatesAlone(bytes: Uint8Array): Uint8Array {
+export function extractCertificatePem(bytes: Uint8Array): Uint8Array {
   const blocks = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE");
   return concatBytes(blocks.map(({ label, der }) => encodePem(label, der)));
 }
@@ -112,13 +112,13 @@ function isCurveOf(parametersDer: Uint8Array, keyPem: Uint8Array): boolean {
 /** Certificate number `index` of a PEM file. @throws AppError `step-failed` */
 function certificateBlock(bytes: Uint8Array, index: number): PemBlock {
   const block = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE")[index];
-  if (!block) throw lacking("stage", makeReason("there is no certificate number {}", index + 1));
+  if (!block) throw stepFailedError("stage", makeReason("there is no certificate number {}", index + 1));
   return block;
 }
 
 /** The first private key of a PEM file: the one that programs read. */
 function keyBlock(bytes: Uint8Array): PemBlock {
   const block = parsePem(bytes).blocks.find(({ label }) => label.endsWith("PRIVATE KEY"));
-  if (!block) throw lacking("stage", "there is no private key to replace");
+  if (!block) throw stepFailedError("stage", "there is no private key to replace");
   return block;
 }

@@ -1,10 +1,10 @@
 // Resolves the server and credentials from one or more kubeconfigs, merged as client-go does (clientcmd/loader.go).
 import { AppError, attempt, isAppError } from "../model/errors.ts";
 import type { KubeconfigFault } from "../model/faults.ts";
-import { reasonOf } from "../model/error-reason.ts";
+import { toReasonWithLine } from "../model/error-reason.ts";
 import type { ReasonOrText } from "../model/reason.ts";
-import { booleanField, mapField, mapsField, textField, wordsField } from "./fields.ts";
-import { entriesOf, type KubeconfigSource, parseKubeconfigTree, readSource } from "./kubeconfig.ts";
+import { booleanField, mapField, mapsField, textField, stringListField } from "./fields.ts";
+import { readNamedEntries, type KubeconfigSource, parseKubeconfigTree, readSource } from "./kubeconfig.ts";
 import { decodeYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
 
@@ -14,7 +14,7 @@ export interface KubeconfigFile {
 }
 
 /** The location of a kubeconfig entry, for messages and for resolving relative paths. */
-export interface EntryPlace {
+export interface EntryLocation {
   readonly path: string;
   /** `users/admin` */
   readonly entry: string;
@@ -30,7 +30,7 @@ export interface ClusterAccess {
 
 /** Absent fields are undefined; paths are as written. */
 export interface ClusterSettings {
-  readonly place: EntryPlace;
+  readonly place: EntryLocation;
   readonly server: string;
   readonly authority: KubeconfigSource | undefined;
   readonly serverName?: string | undefined;
@@ -39,7 +39,7 @@ export interface ClusterSettings {
 }
 
 export interface UserSettings {
-  readonly place: EntryPlace;
+  readonly place: EntryLocation;
   readonly certificate?: KubeconfigSource | undefined;
   readonly key?: KubeconfigSource | undefined;
   readonly token?: string | undefined;
@@ -73,8 +73,8 @@ interface Tree {
   readonly root: YamlMap;
 }
 
-interface Found {
-  readonly place: EntryPlace;
+interface FoundKubeconfigEntry {
+  readonly place: EntryLocation;
   readonly body: YamlMap;
 }
 
@@ -89,17 +89,17 @@ export function readClusterAccess(files: readonly KubeconfigFile[], context: str
   const trees = files.flatMap(treeOf);
   const first = { path: files[0]?.path ?? "", entry: "" };
   const name = context ?? currentContext(trees);
-  if (name === undefined) throw unusable(first, "no-context", namesOf(trees));
+  if (name === undefined) throw kubeconfigUnusable(first, "no-context", namesOf(trees));
   const chosen = find(trees, "contexts", name);
   if (chosen === undefined)
-    throw unusable({ ...first, entry: `contexts/${name}` }, "context-unknown", namesOf(trees));
+    throw kubeconfigUnusable({ ...first, entry: `contexts/${name}` }, "context-unknown", namesOf(trees));
   return within(chosen.place, () => {
     const clusterName = textField(chosen.body, "cluster", chosen.place.entry) ?? "";
     const userName = textField(chosen.body, "user", chosen.place.entry) ?? "";
     const cluster = find(trees, "clusters", clusterName);
-    if (cluster === undefined) throw unusable(chosen.place, "cluster-unknown", clusterName);
-    const user = userName === "" ? nobody(chosen.place) : find(trees, "users", userName);
-    if (user === undefined) throw unusable(chosen.place, "user-unknown", userName);
+    if (cluster === undefined) throw kubeconfigUnusable(chosen.place, "cluster-unknown", clusterName);
+    const user = userName === "" ? anonymousUser(chosen.place) : find(trees, "users", userName);
+    if (user === undefined) throw kubeconfigUnusable(chosen.place, "user-unknown", userName);
     return {
       context: name,
       namespace: textField(chosen.body, "namespace", chosen.place.entry) ?? "default",
@@ -109,8 +109,8 @@ export function readClusterAccess(files: readonly KubeconfigFile[], context: str
   });
 }
 
-export function unusable(
-  { path, entry }: EntryPlace,
+export function kubeconfigUnusable(
+  { path, entry }: EntryLocation,
   fault: KubeconfigFault,
   detail: ReasonOrText,
 ): AppError<"kubeconfig-unusable"> {
@@ -122,7 +122,7 @@ function treeOf({ path, bytes }: KubeconfigFile): readonly Tree[] {
   const root = attempt(() => parseKubeconfigTree(decodeYaml(bytes)));
   if (!isAppError(root)) return [{ path, root }];
   if (isAppError(root, "kubeconfig-malformed") && root.params.reason === "empty") return [];
-  throw unusable({ path, entry: "" }, "malformed", reasonOf(root));
+  throw kubeconfigUnusable({ path, entry: "" }, "malformed", toReasonWithLine(root));
 }
 
 function currentContext(trees: readonly Tree[]): string | undefined {
@@ -132,9 +132,13 @@ function currentContext(trees: readonly Tree[]): string | undefined {
   return given.find((name) => name !== undefined);
 }
 
-function find(trees: readonly Tree[], list: keyof typeof fields, name: string): Found | undefined {
+function find(
+  trees: readonly Tree[],
+  list: keyof typeof fields,
+  name: string,
+): FoundKubeconfigEntry | undefined {
   for (const { path, root } of trees) {
-    const entries = within({ path, entry: list }, () => entriesOf(root, list, fields[list]));
+    const entries = within({ path, entry: list }, () => readNamedEntries(root, list, fields[list]));
     const entry = entries.find((each) => each.name === name);
     if (entry) return { place: { path, entry: `${list}/${name}` }, body: entry.body };
   }
@@ -143,13 +147,13 @@ function find(trees: readonly Tree[], list: keyof typeof fields, name: string): 
 
 function namesOf(trees: readonly Tree[]): string {
   const names = trees.flatMap(({ path, root }) =>
-    within({ path, entry: "contexts" }, () => entriesOf(root, "contexts", "context")),
+    within({ path, entry: "contexts" }, () => readNamedEntries(root, "contexts", "context")),
   );
   return [...new Set(names.map(({ name }) => name))].join(", ");
 }
 
 /** Returns an empty user, because a context without a user is anonymous. */
-function nobody(place: EntryPlace): Found {
+function anonymousUser(place: EntryLocation): FoundKubeconfigEntry {
   return {
     place,
     body: { kind: "map", entries: new Map(), start: 0, end: 0, shared: false, weight: 1 },
@@ -157,13 +161,15 @@ function nobody(place: EntryPlace): Found {
 }
 
 /** Calls `read`, and adds the file and the entry to any parse error. */
-function within<T>(place: EntryPlace, read: () => T): T {
+function within<T>(place: EntryLocation, read: () => T): T {
   const result = attempt(read);
   if (!isAppError(result)) return result;
-  throw isAppError(result, "kubeconfig-unusable") ? result : unusable(place, "malformed", reasonOf(result));
+  throw isAppError(result, "kubeconfig-unusable")
+    ? result
+    : kubeconfigUnusable(place, "malformed", toReasonWithLine(result));
 }
 
-function readCluster({ place, body }: Found): ClusterSettings {
+function readCluster({ place, body }: FoundKubeconfigEntry): ClusterSettings {
   const { entry } = place;
   return {
     place,
@@ -175,11 +181,11 @@ function readCluster({ place, body }: Found): ClusterSettings {
   };
 }
 
-function readUser({ place, body }: Found): UserSettings {
+function readUser({ place, body }: FoundKubeconfigEntry): UserSettings {
   const { entry } = place;
   const plugin = mapField(body, "exec", entry);
   if (child(body, "auth-provider"))
-    throw unusable(
+    throw kubeconfigUnusable(
       place,
       "auth-provider",
       textField(mapField(body, "auth-provider", entry), "name", entry) ?? "",
@@ -197,34 +203,34 @@ function readUser({ place, body }: Found): UserSettings {
   };
 }
 
-function readImpersonation(body: YamlMap, place: EntryPlace): Impersonation | undefined {
+function readImpersonation(body: YamlMap, place: EntryLocation): Impersonation | undefined {
   const { entry } = place;
   const user = textField(body, "as", entry);
   const uid = textField(body, "as-uid", entry);
-  const groups = wordsField(body, "as-groups", entry);
+  const groups = stringListField(body, "as-groups", entry);
   const map = mapField(body, "as-user-extra", entry);
   const extra = new Map(
-    [...(map?.entries.keys() ?? [])].map((key) => [key, wordsField(map, key, `${entry} as-user-extra`)]),
+    [...(map?.entries.keys() ?? [])].map((key) => [key, stringListField(map, key, `${entry} as-user-extra`)]),
   );
   const values = [user ?? [], uid ?? [], groups, ...extra.values()].flat();
   if (values.length === 0) return undefined;
   if (user === undefined)
-    throw unusable(place, "malformed", "as-uid, as-groups and as-user-extra require as");
+    throw kubeconfigUnusable(place, "malformed", "as-uid, as-groups and as-user-extra require as");
   // They are sent as HTTP headers.
   if (values.some((value) => /\p{Cc}/u.test(value)))
-    throw unusable(place, "malformed", "an impersonated name contains a control character");
+    throw kubeconfigUnusable(place, "malformed", "an impersonated name contains a control character");
   return { user, uid, groups, extra };
 }
 
 const pluginVersions = new Set(["client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1"]);
 
-function readPlugin(body: YamlMap, place: EntryPlace): CredentialPlugin {
+function readPlugin(body: YamlMap, place: EntryLocation): CredentialPlugin {
   const at = `${place.entry} exec`;
   const apiVersion = textField(body, "apiVersion", at) ?? "";
-  if (!pluginVersions.has(apiVersion)) throw unusable(place, "plugin-version", apiVersion);
+  if (!pluginVersions.has(apiVersion)) throw kubeconfigUnusable(place, "plugin-version", apiVersion);
   const command = textField(body, "command", at) ?? "";
   if (textField(body, "interactiveMode", at) === "Always")
-    throw unusable(place, "plugin-interactive", command);
+    throw kubeconfigUnusable(place, "plugin-interactive", command);
   const env = mapsField(body, "env", at).map((each) => [
     textField(each, "name", at) ?? "",
     textField(each, "value", at) ?? "",
@@ -232,7 +238,7 @@ function readPlugin(body: YamlMap, place: EntryPlace): CredentialPlugin {
   return {
     apiVersion,
     command,
-    args: wordsField(body, "args", at),
+    args: stringListField(body, "args", at),
     env: Object.fromEntries(env) as Readonly<Record<string, string>>,
     wantsCluster: booleanField(body, "provideClusterInfo", at) ?? false,
     installHint: textField(body, "installHint", at) ?? "",

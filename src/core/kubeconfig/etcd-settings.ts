@@ -2,7 +2,7 @@
 // Rules: etcd-io/etcd server/etcdmain/config.go and server/embed/config.go (configYAML).
 import { malformed, mapField, asMap } from "./fields.ts";
 import type { Environment } from "./service-unit.ts";
-import { readFlags } from "./words.ts";
+import { readFlags } from "./command-line.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
 import { makeReason } from "../model/reason.ts";

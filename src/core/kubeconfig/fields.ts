@@ -36,7 +36,7 @@ export function mapsField(map: YamlMap | undefined, key: string, at: string): re
 }
 
 /** Returns a field that is a list of strings, or an empty list if it is absent. */
-export function wordsField(map: YamlMap | undefined, key: string, at: string): readonly string[] {
+export function stringListField(map: YamlMap | undefined, key: string, at: string): readonly string[] {
   return listField(map, key, at).map((node, index) => {
     if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at}.${key}[${index}]`));
     return node.text;

@@ -9,12 +9,12 @@ export interface JsonField {
 }
 
 export function hasJsonField(bytes: Uint8Array, field: JsonField): boolean {
-  return patternOf(field).test(textOf(bytes));
+  return patternOf(field).test(decodeLatin1(bytes));
 }
 
 /** Returns the JSON file with the replacements applied. @throws AppError `step-failed` if the file is not JSON */
 export function withJsonFields(bytes: Uint8Array, fields: readonly JsonField[]): Uint8Array {
-  const text = textOf(bytes);
+  const text = decodeLatin1(bytes);
   try {
     JSON.parse(text.replace(/^\ufeff/, ""));
   } catch {
@@ -29,7 +29,7 @@ export function withJsonFields(bytes: Uint8Array, fields: readonly JsonField[]):
 }
 
 /** Decodes as Latin-1, so that every byte survives the round trip whatever the file's encoding. */
-function textOf(bytes: Uint8Array): string {
+function decodeLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString("latin1");
 }
 

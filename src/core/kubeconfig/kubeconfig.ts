@@ -64,23 +64,23 @@ export function parseKubeconfigTree(text: string): YamlMap {
   if (root === undefined) throw malformed("empty");
   if (second !== undefined) throw malformed("more than one document");
   const map = asMap(root, "the document");
-  const kind = textOf(map, "kind", "kind");
+  const kind = readTextField(map, "kind", "kind");
   if (kind !== undefined && kind !== "Config") throw malformed("kind is not Config");
   return map;
 }
 
 /** Converts the result of `parseKubeconfigTree` to a `Kubeconfig`. */
 export function readKubeconfig(root: YamlMap): Kubeconfig {
-  const currentContext = textOf(root, "current-context", "current-context");
+  const currentContext = readTextField(root, "current-context", "current-context");
   return {
     ...(currentContext === undefined ? {} : { currentContext }),
-    contexts: entriesOf(root, "contexts", "context").map(({ name, body, at }) => ({
+    contexts: readNamedEntries(root, "contexts", "context").map(({ name, body, at }) => ({
       name,
-      cluster: textOf(body, "cluster", at) ?? "",
-      user: textOf(body, "user", at) ?? "",
+      cluster: readTextField(body, "cluster", at) ?? "",
+      user: readTextField(body, "user", at) ?? "",
     })),
-    clusters: entriesOf(root, "clusters", "cluster").map(readCluster),
-    users: entriesOf(root, "users", "user").map(readUser),
+    clusters: readNamedEntries(root, "clusters", "cluster").map(readCluster),
+    users: readNamedEntries(root, "users", "user").map(readUser),
   };
 }
 
@@ -100,7 +100,7 @@ export interface NamedEntry {
 }
 
 /** Returns the entries of `users`, `clusters` or `contexts`. An entry without the mapping `field` gets an empty body. */
-export function entriesOf(root: YamlMap, list: string, field: string): readonly NamedEntry[] {
+export function readNamedEntries(root: YamlMap, list: string, field: string): readonly NamedEntry[] {
   const node = child(root, list);
   if (node === undefined) return [];
   if (node.kind !== "list") throw malformed(makeReason("{} is not a list", list));
@@ -108,7 +108,7 @@ export function entriesOf(root: YamlMap, list: string, field: string): readonly 
   return node.items.map((item, index) => {
     const at = `${list}[${index}]`;
     const entry = asMap(item, at);
-    const name = textOf(entry, "name", at);
+    const name = readTextField(entry, "name", at);
     if (name === undefined) throw malformed(makeReason("{} has no name", at));
     if (seen.has(name)) throw malformed(makeReason("{} has the name {} twice", list, name));
     seen.add(name);
@@ -125,7 +125,7 @@ export function entriesOf(root: YamlMap, list: string, field: string): readonly 
 const emptyMap: YamlMap = { kind: "map", entries: new Map(), start: 0, end: 0, shared: false, weight: 1 };
 
 function readCluster({ name, body, at }: NamedEntry): KubeconfigCluster {
-  const server = textOf(body, "server", at);
+  const server = readTextField(body, "server", at);
   const authority = readSource(body, "certificate-authority", at) ?? { form: "none" as const };
   return { name, ...(server === undefined ? {} : { server }), authority };
 }
@@ -145,8 +145,8 @@ function isGiven(node: YamlNode | undefined): boolean {
 
 /** Returns the embedded PEM or the path for `certificate-authority`, `client-certificate` or `client-key`. */
 export function readSource(body: YamlMap, field: string, at: string): KubeconfigSource | undefined {
-  const data = textOf(body, `${field}-data`, at);
-  const path = textOf(body, field, at);
+  const data = readTextField(body, `${field}-data`, at);
+  const path = readTextField(body, field, at);
   const pem = data === undefined ? undefined : decodeBase64(data);
   if (data !== undefined && pem === undefined)
     throw malformed(makeReason("{} {}-data is not base64", at, field));
@@ -155,7 +155,7 @@ export function readSource(body: YamlMap, field: string, at: string): Kubeconfig
 }
 
 /** The text of a field, undefined when it is absent, null or empty. */
-function textOf(map: YamlMap, key: string, at: string): string | undefined {
+function readTextField(map: YamlMap, key: string, at: string): string | undefined {
   const node = child(map, key);
   if (node === undefined) return undefined;
   if (node.kind !== "scalar") throw malformed(makeReason("{} is not text", `${at} ${key}`));

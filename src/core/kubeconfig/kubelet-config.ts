@@ -1,6 +1,6 @@
 // Reads the kubelet's configuration file, and the flags it gets from systemd and kubeadm.
 import { asMap, booleanField, malformed, mapField, textField } from "./fields.ts";
-import { readFlags, splitWords } from "./words.ts";
+import { readFlags, splitWords } from "./command-line.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlMap } from "./yaml-tree.ts";
 

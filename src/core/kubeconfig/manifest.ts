@@ -1,6 +1,6 @@
 // Parses static pod manifests: the containers, their flags, and the node paths of their files.
-import { asMap, booleanField, malformed, mapField, mapsField, textField, wordsField } from "./fields.ts";
-import { readFlags, unwrapShell } from "./words.ts";
+import { asMap, booleanField, malformed, mapField, mapsField, textField, stringListField } from "./fields.ts";
+import { readFlags, unwrapShell } from "./command-line.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, toInteger } from "./yaml-tree.ts";
 import type { YamlMap } from "./yaml-tree.ts";
@@ -73,7 +73,7 @@ export function parseManifest(bytes: Uint8Array): StaticPod {
  * Maps a container path to its path on the node, using the longest matching mount. Returns the path unchanged if no mount
  * matches. If `container` is given, only its mounts are considered.
  */
-export function hostPathOf(pod: StaticPod, containerPath: string, container?: string): string {
+export function resolveHostPath(pod: StaticPod, containerPath: string, container?: string): string {
   return mountedPath(pod, containerPath, container) ?? containerPath;
 }
 
@@ -133,8 +133,8 @@ function readLabels(metadata: YamlMap | undefined): ReadonlyMap<string, string> 
 
 function readContainer(container: YamlMap, at: string): StaticContainer {
   const command = unwrapShell([
-    ...wordsField(container, "command", at),
-    ...wordsField(container, "args", at),
+    ...stringListField(container, "command", at),
+    ...stringListField(container, "args", at),
   ]);
   const environment = readEnvironment(container);
   return {
@@ -168,7 +168,8 @@ interface ProbePlace {
 
 function readProbe(container: YamlMap, probe: YamlMap, { kind, at }: ProbePlace): Probe {
   const exec = mapField(probe, "exec", at);
-  if (exec) return { kind, form: "exec", command: unwrapShell(wordsField(exec, "command", `${at}.exec`)) };
+  if (exec)
+    return { kind, form: "exec", command: unwrapShell(stringListField(exec, "command", `${at}.exec`)) };
   const http = mapField(probe, "httpGet", at);
   const target = http ?? mapField(probe, "tcpSocket", at);
   if (!target) return { kind, form: "other" };

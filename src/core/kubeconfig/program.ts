@@ -19,7 +19,7 @@ const hyperkube: Readonly<Record<string, Component>> = {
  * Returns the first component that a command line names, or null. Examples: `/usr/bin/kube-apiserver`, `etcd-v3.5.9`,
  * `entrypoint.sh kube-apiserver ...`, `docker run ... etcd ...`, `hyperkube apiserver`.
  */
-export function programIn(words: readonly string[]): Program | null {
+export function findComponentCommand(words: readonly string[]): Program | null {
   for (const [index, word] of words.entries()) {
     const before = words[index - 1] ?? "";
     // A flag's value is not a program: `--leader-elect-resource-name kube-scheduler`.

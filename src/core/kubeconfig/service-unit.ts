@@ -1,7 +1,7 @@
 // Parses a systemd service: the unit, its drop-ins and environment files, and the resulting command line.
 // Rules: systemd.syntax(7), systemd.service(5) "Command lines", systemd.exec(5) "Environment".
 import { malformed } from "./fields.ts";
-import { splitWords, unwrapShell } from "./words.ts";
+import { splitWords, unwrapShell } from "./command-line.ts";
 import { makeReason } from "../model/reason.ts";
 
 export interface ServiceUnit {
@@ -67,7 +67,7 @@ export function parseEnvironmentFile(text: string): Environment {
 }
 
 /** Returns a unit's command line, with variables expanded and any shell wrapper removed. */
-export function commandOf(
+export function expandUnitCommand(
   { start }: Pick<ServiceUnit, "start">,
   environment: Environment,
 ): readonly string[] {

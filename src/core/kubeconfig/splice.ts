@@ -3,7 +3,7 @@ import { type Reason, makeReason } from "../model/reason.ts";
 import { Buffer } from "node:buffer";
 import { AppError, assertNever } from "../model/errors.ts";
 import { decodeBase64, encodeBase64 } from "./base64.ts";
-import { entriesOf, parseKubeconfigTree, readKubeconfig } from "./kubeconfig.ts";
+import { readNamedEntries, parseKubeconfigTree, readKubeconfig } from "./kubeconfig.ts";
 import { treeDifferences } from "./tree-differences.ts";
 import { decodeYaml } from "./yaml-source.ts";
 import { child } from "./yaml-tree.ts";
@@ -55,8 +55,8 @@ export function spliceKubeconfig(bytes: Uint8Array, edits: KubeconfigEdits): Uin
 }
 
 function planSplices(text: string, root: YamlMap, edits: KubeconfigEdits): readonly Splice[] {
-  const users = entriesOf(root, "users", "user");
-  const clusters = entriesOf(root, "clusters", "cluster");
+  const users = readNamedEntries(root, "users", "user");
+  const clusters = readNamedEntries(root, "clusters", "cluster");
   const wanted = [
     ...(edits.users ?? []).flatMap((edit) => {
       const entry = find(users, "user", edit.name);

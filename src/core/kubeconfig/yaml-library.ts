@@ -5,7 +5,7 @@ import { AppError } from "../model/errors.ts";
 import { malformedYaml } from "./yaml-bounds.ts";
 import { loadYaml } from "./yaml-package.cjs";
 import { asShared, isNull } from "./yaml-tree.ts";
-import { slipNear } from "./yaml-typing.ts";
+import { findYamlTypo } from "./yaml-typos.ts";
 import type { YamlBounds } from "./yaml-bounds.ts";
 import type { Placed, YamlList, YamlMap, YamlNode, YamlScalar, YamlStyle } from "./yaml-tree.ts";
 
@@ -48,7 +48,7 @@ function compose(text: string, bounds: YamlBounds): readonly Document.Parsed[] {
 }
 
 function faultAt(text: string, code: Word<ErrorCode>, line: number): AppError<"yaml-malformed"> {
-  const slip = slipNear(text, line);
+  const slip = findYamlTypo(text, line);
   return slip === null ? malformedYaml(code, line) : malformedYaml(slip.reason, slip.line);
 }
 

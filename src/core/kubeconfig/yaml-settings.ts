@@ -1,5 +1,5 @@
 // Flattens a YAML configuration file into settings, so that its fields can be treated like flags.
-import type { Setting } from "./named-files.ts";
+import type { Setting } from "./file-references.ts";
 import { decodeYaml, parseYaml } from "./yaml-source.ts";
 import { child, type YamlNode } from "./yaml-tree.ts";
 

@@ -23,4 +23,4 @@ export type ClockWitness =
   /** Another machine reported the time `at` when the local clock showed `askedAt`. `endpoint` is a URL. */
   | { readonly kind: "peer"; readonly endpoint: string; readonly at: number; readonly askedAt: number };
 
-export type Unseen = Extract<ClockWitness, { readonly kind: "unseen" }>;
+export type InactivityWitness = Extract<ClockWitness, { readonly kind: "unseen" }>;

@@ -17,14 +17,14 @@ export type ClusterSource =
   /** No source; the default is used. */
   | { readonly kind: "default" };
 
-export interface ClusterSign {
+export interface SourcedValue {
   readonly value: string;
   readonly source: ClusterSource;
 }
 
 export interface DraftNode {
   readonly name: NodeName;
-  readonly address: ClusterSign | null;
+  readonly address: SourcedValue | null;
   readonly roles: readonly NodeRole[];
   /** The source that lists this node. */
   readonly source: ClusterSource;
@@ -33,11 +33,11 @@ export interface DraftNode {
 }
 
 export interface ClusterDraft {
-  readonly name: ClusterSign;
+  readonly name: SourcedValue;
   readonly profile: string | null;
   readonly params: Readonly<Record<string, string>>;
   /** The API server addresses in the kubeconfigs: a load balancer, or another node. */
-  readonly servers: readonly ClusterSign[];
+  readonly servers: readonly SourcedValue[];
   /** The node on which the draft was made comes first, if it belongs to the cluster. */
   readonly nodes: readonly DraftNode[];
   /** False if neither the API nor etcd's database listed the nodes, so that workers may be missing. */

@@ -1,13 +1,13 @@
 // A cluster as the operator describes it in `cluster.yaml`: its nodes and how to connect to each.
 import type { ObjectName } from "./api-object.ts";
-import type { Upkeep } from "./upkeep.ts";
+import type { RenewalPolicy } from "./renewal-policy.ts";
 import type { NodeName } from "./address.ts";
 import type { ReasonOrText } from "./reason.ts";
 
 export type NodeRole = "control-plane" | "etcd" | "worker";
 
 /** How a node is accessed. Paths are on the local machine. */
-export type Reach =
+export type NodeConnection =
   | { readonly kind: "local" }
   /** A directory that holds the node's files. No network connection is made to the node. */
   | { readonly kind: "root"; readonly root: string }
@@ -33,11 +33,11 @@ export interface ClusterNode {
   /** The address that other nodes use for this node; null if unknown. */
   readonly address: string | null;
   readonly roles: readonly NodeRole[];
-  readonly reach: Reach;
+  readonly reach: NodeConnection;
 }
 
 /** The kubeconfig and context of a cluster. null selects kubectl's default. */
-export interface ApiReach {
+export interface KubeconfigSelection {
   readonly kubeconfig: string | null;
   readonly context: string | null;
 }
@@ -51,31 +51,31 @@ export interface Cluster {
   /** Empty if `api` is set. */
   readonly nodes: readonly ClusterNode[];
   /** Set for a control plane that another cluster runs in pods. */
-  readonly api?: ApiReach;
+  readonly api?: KubeconfigSelection;
   /** Objects in the cluster's own API whose copies of certificates are updated with the nodes. */
   readonly copies?: readonly ObjectName[];
   /** The TKEStack cluster that holds the ClusterCredential of this one. */
-  readonly globalCluster?: ApiReach;
+  readonly globalCluster?: KubeconfigSelection;
   /** The lifetime of new certificates, unless `--validity` is given. */
   readonly validitySeconds?: number;
   /** The renewal policy that `perennial serve` applies to this cluster. */
-  readonly upkeep: Upkeep;
+  readonly upkeep: RenewalPolicy;
 }
 
 /** One validation error in a cluster file, or in another file that uses the same reader. */
-export interface ClusterFault {
+export interface ConfigProblem {
   /** The first line is 1. */
   readonly line: number;
   /** `nodes[1].ssh.port`; empty for the file as a whole. */
   readonly at: string;
-  readonly fault: ClusterFaultCode;
+  readonly fault: ConfigProblemCode;
   /** The invalid value. */
   readonly value: string;
   /** Depends on `fault`: the allowed values, the YAML syntax error, or the line of the first duplicate. */
   readonly detail: ReasonOrText;
 }
 
-export type ClusterFaultCode =
+export type ConfigProblemCode =
   | "not-yaml"
   | "several-documents"
   | "unknown-key"

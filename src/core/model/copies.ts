@@ -1,7 +1,7 @@
 // The result of a search for copies: every location of a certificate, its key, or another certificate for that key.
 import type { ReasonOrText } from "./reason.ts";
 
-export interface Holding {
+export interface CopyLocation {
   /** A node, or the cluster whose API holds it. */
   readonly place: string;
   /** The path of a file or object, and the position within it. */
@@ -18,7 +18,7 @@ export interface Holding {
 
 export interface CopiesResult {
   readonly at: number;
-  readonly holdings: readonly Holding[];
+  readonly holdings: readonly CopyLocation[];
   /** The locations that could not be searched. */
   readonly unread: readonly {
     readonly place: string;

@@ -10,8 +10,8 @@ export interface DatabaseLogin extends JdbcUrl {
  * Returns the database URL and credentials in a Java properties file.
  * @throws AppError `input-unreadable` if the file names no supported database; the error never contains the password
  */
-export function loginIn(properties: Uint8Array, path: string): DatabaseLogin {
-  const values = [...propertiesIn(Buffer.from(properties).toString("utf8"))];
+export function parseDatabaseLogin(properties: Uint8Array, path: string): DatabaseLogin {
+  const values = [...parseJavaProperties(Buffer.from(properties).toString("utf8"))];
   const ending = (...names: readonly string[]): string | undefined =>
     values.find(([key]) => names.some((name) => key === name || key.endsWith(`.${name}`)))?.[1];
   const url = values.find(([, value]) => value.startsWith("jdbc:"))?.[1] ?? "";
@@ -23,7 +23,7 @@ export function loginIn(properties: Uint8Array, path: string): DatabaseLogin {
 }
 
 /** Parses properties with the rules of java.util.Properties. */
-function propertiesIn(text: string): ReadonlyMap<string, string> {
+function parseJavaProperties(text: string): ReadonlyMap<string, string> {
   const lines = text.replace(/\\\r?\n[ \t]*/g, "").split(/\r?\n/);
   return new Map(
     lines.flatMap((line): readonly (readonly [string, string])[] => {
@@ -42,7 +42,7 @@ function unescaped(text: string): string {
 }
 
 /** Returns the server's socket path from the contents of `my.cnf`, or null if it is not set. */
-export function socketIn(options: Uint8Array): string | null {
+export function parseMysqlSocket(options: Uint8Array): string | null {
   const [, path] = /^\s*socket\s*=\s*(\S+)/m.exec(Buffer.from(options).toString("utf8")) ?? [];
   return path ?? null;
 }

@@ -1,11 +1,11 @@
 // Types for `diagnose`: the causes that a node's logs and facts indicate, with certainty and evidence. `report` renders them.
 import type { Attribution } from "./attribution.ts";
-import type { Reach } from "./cluster.ts";
+import type { NodeConnection } from "./cluster.ts";
 import type { Explanation, LineFault } from "./explanation.ts";
 import type { FindingCode, FindingParams } from "./finding.ts";
 import type { SlotId } from "./inventory.ts";
 import type { ApiOutage } from "./outage.ts";
-import type { UnreadForm } from "./unread-form.ts";
+import type { UnreadableInput } from "./unreadable-input.ts";
 import type { NextStep, Renewal } from "./next-step.ts";
 import type { ReasonOrText } from "./reason.ts";
 
@@ -100,7 +100,7 @@ export interface Service {
  * - `dialled`: the certificate of a server that it connected to.
  * - `own`: its own client certificate.
  */
-export type MeantSide = "served" | "client" | "dialled" | "own";
+export type CertificateSide = "served" | "client" | "dialled" | "own";
 
 /** Why a token was rejected. `login` means a user's token from an identity provider. */
 export type TokenFault = "expired" | "signature" | "audience" | "gone" | "login" | "unknown";
@@ -123,7 +123,7 @@ export interface SymptomParams {
   /** Name of the hosted mesh, or of the platform component that serves the web page. */
   readonly subject?: string;
   readonly service?: Service;
-  readonly side?: MeantSide;
+  readonly side?: CertificateSide;
   /** The host that the writer connected to. */
   readonly target?: string;
   /** The address of the client that connected to the writer. */
@@ -134,7 +134,7 @@ export interface SymptomParams {
   readonly isUndated?: true;
   /** The line is truncated, so `wanted` may be incomplete. */
   readonly isCut?: true;
-  readonly unread?: UnreadForm;
+  readonly unread?: UnreadableInput;
 }
 
 /** A group of log lines that report the same problem. */
@@ -217,7 +217,7 @@ export type OtherFault =
   | "out-of-memory";
 
 /** The reason that a log line gives for rejecting a certificate. */
-export type Refusal = Extract<
+export type RejectionReason = Extract<
   SymptomCode,
   "expired" | "not-yet-valid" | "unknown-authority" | "wrong-name" | "wrong-usage" | "refused"
 >;
@@ -226,7 +226,7 @@ export type Refusal = Extract<
 export type Certainty = "confirmed" | "likely" | "possible" | "rejected";
 
 /** A certificate that a diagnosis is about. Times are null when nothing could be read. */
-export interface ConcernedCertificate {
+export interface AffectedCertificate {
   readonly slot: SlotId | null;
   readonly name: string;
   readonly path: string;
@@ -289,7 +289,7 @@ export type Evidence =
   | { readonly code: "no-facts" };
 
 /** The functionality that a failure breaks. */
-export type HarmCode =
+export type ImpactCode =
   | "api-refused"
   | "api-down"
   | "etcd-clients"
@@ -320,33 +320,33 @@ export type HarmCode =
   | "unknown";
 
 /** The functionality that a failure does not affect. */
-export type SparedCode = "containers" | "data" | "tokens" | "files" | "mesh-traffic" | "cluster" | "now";
+export type UnaffectedCode = "containers" | "data" | "tokens" | "files" | "mesh-traffic" | "cluster" | "now";
 
 export interface Diagnosis {
   readonly cause: CauseCode;
   readonly certainty: Certainty;
-  readonly certificates: readonly ConcernedCertificate[];
+  readonly certificates: readonly AffectedCertificate[];
   readonly evidence: readonly Evidence[];
-  readonly harms: readonly HarmCode[];
-  readonly spares: readonly SparedCode[];
+  readonly harms: readonly ImpactCode[];
+  readonly spares: readonly UnaffectedCode[];
   /** The affected item other than a certificate: a path, a mesh, a component, or the requested host name. */
   readonly subject: string | null;
   /** Why the certificate was rejected. Set for `service-certificate` and `certificate-refused`. */
-  readonly refusal?: Refusal;
+  readonly refusal?: RejectionReason;
   readonly service?: Service;
   /** The format of the input. Set for `log-unreadable`. */
-  readonly unread?: UnreadForm;
+  readonly unread?: UnreadableInput;
   /** Whose certificate the log lines concern. Absent without a node, and if only the files show the cause. */
   readonly attribution?: Attribution;
   readonly explanation?: Explanation;
   /** Set for a failure that is over. Its certainty is `rejected`. */
   readonly isPast?: true;
   /** The step that fixes or investigates this cause, regardless of other diagnoses. */
-  readonly step: Step;
+  readonly step: DiagnosisStep;
 }
 
 /** The recommended next step. Followed literally on the diagnosed node, it either fixes something or is harmless. */
-export type Step =
+export type DiagnosisStep =
   | { readonly code: "none" }
   /** `slots` lists certificates that are not due and must be named. If it is empty, everything that is due is renewed. */
   | {
@@ -442,7 +442,7 @@ export type Step =
   | { readonly code: "restart-platform"; readonly component: string }
   | { readonly code: "mesh"; readonly mesh: string }
   | { readonly code: "meshes" }
-  | { readonly code: "unpack"; readonly path: string; readonly form: UnreadForm };
+  | { readonly code: "unpack"; readonly path: string; readonly form: UnreadableInput };
 
 export interface DiagnoseResult {
   /** The time of the diagnosis, in ms since the epoch. */
@@ -453,7 +453,7 @@ export interface DiagnoseResult {
   /** The administrator's kubeconfig on the node, where it has one. */
   readonly admin?: string;
   /** The SSH connection to a node of a cluster file, if its logs are not read locally. */
-  readonly reach?: Extract<Reach, { readonly kind: "ssh" }>;
+  readonly reach?: Extract<NodeConnection, { readonly kind: "ssh" }>;
   /** Logs that were read. */
   readonly sources: readonly string[];
   /** Logs that exist but could not be read. */
@@ -461,5 +461,5 @@ export interface DiagnoseResult {
   readonly lines: number;
   /** Ordered by priority, most urgent first. */
   readonly diagnoses: readonly Diagnosis[];
-  readonly next: Step;
+  readonly next: DiagnosisStep;
 }

@@ -8,10 +8,10 @@ import {
   joinReasons,
   makeReason,
 } from "./reason.ts";
-import { codeWords, faultWords } from "./reasons.ts";
+import { errorCodeReasons, faultReasons } from "./reasons.ts";
 
 /** Returns why a runtime, a server or a connection failed, including the other side's message. */
-export function wordsOf(error: AppError): ReasonOrText {
+export function toFailureReason(error: AppError): ReasonOrText {
   const fault = describeFault(error);
   if (fault !== null) return fault;
   const { reason, detail, message } = error.params as Partial<
@@ -19,14 +19,19 @@ export function wordsOf(error: AppError): ReasonOrText {
   >;
   const parts = [reason, detail, message].filter(isReasonOrText).filter((part) => part !== "");
   if (parts.length > 0) return joinReasons(parts, "{}: {}");
-  const known: Partial<Record<ErrorCode, string>> = codeWords;
+  const known: Partial<Record<ErrorCode, string>> = errorCodeReasons;
   return known[error.code] ?? error.code;
 }
 
 /** Returns null unless the error's `reason` is a fault code. */
 function describeFault(error: AppError): Reason | null {
-  const describe = ({ reason, detail }: { reason: keyof typeof faultWords; detail: ReasonOrText }): Reason =>
-    detail === "" ? faultWords[reason] : makeReason("{} ({})", faultWords[reason], detail);
+  const describe = ({
+    reason,
+    detail,
+  }: {
+    reason: keyof typeof faultReasons;
+    detail: ReasonOrText;
+  }): Reason => (detail === "" ? faultReasons[reason] : makeReason("{} ({})", faultReasons[reason], detail));
   if (
     isAppError(error, "endpoint-unreachable") ||
     isAppError(error, "host-unreachable") ||
@@ -37,7 +42,7 @@ function describeFault(error: AppError): Reason | null {
 }
 
 /** Returns {@link reasonWithoutLine}, followed by the line number if the error has one. */
-export function reasonOf(error: AppError): Reason {
+export function toReasonWithLine(error: AppError): Reason {
   const { line } = error.params as { readonly line?: unknown };
   const reason = reasonWithoutLine(error);
   return typeof line === "number" ? makeReason("{} (line {})", reason, line) : reason;

@@ -8,7 +8,7 @@ import type {
   FactsDamage,
   HostFault,
   KubeconfigFault,
-  NotNow,
+  RequestConflict,
   PemFault,
   PlanDifference,
   RecipientProblem,
@@ -16,20 +16,20 @@ import type {
   SnapshotFault,
   StateFault,
   SudoFault,
-  TakenBack,
+  NodeFailureOutcome,
 } from "./faults.ts";
-import type { Supervised } from "./live.ts";
+import type { SupervisorRef } from "./live.ts";
 import type { Owner } from "./owner.ts";
 import type { Refusal } from "./refusal.ts";
 import type { Reason, ReasonOrText } from "./reason.ts";
-import type { ClusterFault } from "./cluster.ts";
-import type { EtcdClient, Objection } from "./quorum.ts";
-import type { SilentNode } from "./readiness.ts";
+import type { ConfigProblem } from "./cluster.ts";
+import type { EtcdClient, EtcdGateProblem } from "./quorum.ts";
+import type { UnreadyNode } from "./readiness.ts";
 import type { RunState } from "./run.ts";
-import type { ForeignForm } from "./unread-form.ts";
+import type { UnsupportedFormat } from "./unreadable-input.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 
-export interface WayByHand {
+export interface ManualSshArgs {
   /** The `ssh` arguments with which the operator can connect to the host in the same way. */
   readonly ssh?: readonly string[];
 }
@@ -83,7 +83,7 @@ export interface ErrorParams {
 
   // --- cluster.yaml
   /** `faults` lists every error in the file, in line order; never empty. */
-  "cluster-invalid": { readonly path: string; readonly faults: readonly ClusterFault[] };
+  "cluster-invalid": { readonly path: string; readonly faults: readonly ConfigProblem[] };
   /** This kind of node access is not supported here. */
   "reach-unsupported": { readonly node: string; readonly reach: string };
   /** The files accessed as `node` belong to another node, `found`. */
@@ -187,7 +187,7 @@ export interface ErrorParams {
   "probe-needed": { readonly run: string };
   "step-failed": { readonly step: string; readonly reason: Reason };
   /** A process did not recover after a restart. `stage` is the check that failed; `where` names the endpoint or the consumer. */
-  "bounce-failed": Supervised & {
+  "bounce-failed": SupervisorRef & {
     readonly consumer: string;
     readonly stage: "return" | "health" | "served";
     readonly where: string;
@@ -197,7 +197,7 @@ export interface ErrorParams {
   "gate-refused": {
     readonly step: string;
     readonly node: string;
-    readonly objections: readonly Objection[];
+    readonly objections: readonly EtcdGateProblem[];
     readonly client?: EtcdClient;
   };
   /**
@@ -206,7 +206,7 @@ export interface ErrorParams {
   "node-failed": {
     readonly step: string;
     readonly node: string;
-    readonly outcome: TakenBack;
+    readonly outcome: NodeFailureOutcome;
     readonly done: readonly string[];
   };
   /** Too few nodes are Ready. `problem` says why the API server could not be queried, or is empty. */
@@ -215,7 +215,7 @@ export interface ErrorParams {
     readonly ready: number;
     readonly of: number;
     readonly needed: number;
-    readonly silent: readonly SilentNode[];
+    readonly silent: readonly UnreadyNode[];
     readonly problem: ReasonOrText;
   };
   /** Some of the `of` workers failed. `left` lists those that were skipped because too many had failed. */
@@ -224,7 +224,7 @@ export interface ErrorParams {
       readonly node: string;
       readonly code: string;
       readonly reason: ReasonOrText;
-      readonly outcome: TakenBack;
+      readonly outcome: NodeFailureOutcome;
     }[];
     readonly of: number;
     readonly left: readonly string[];
@@ -246,7 +246,10 @@ export interface ErrorParams {
   };
   /** The old files are restored, but these processes did not recover. `failures` is never empty. */
   "rebounce-failed": {
-    readonly failures: readonly (Supervised & { readonly consumer: string; readonly reason: ReasonOrText })[];
+    readonly failures: readonly (SupervisorRef & {
+      readonly consumer: string;
+      readonly reason: ReasonOrText;
+    })[];
   };
   /** `isAlone`: etcd is running and the plan has a single node, so etcd may be waiting for members outside the plan. */
   "snapshot-failed": { readonly step: string; readonly reason: ReasonOrText; readonly isAlone?: true };
@@ -345,14 +348,14 @@ export interface ErrorParams {
   // --- remote hosts (drivers/exec). `host` is the operator's name for the host, `detail` the message of ssh or the remote side.
   "ssh-missing": { readonly host: string; readonly program: string };
   /** `address` is in the form that `ssh-keygen -R` accepts: a name, or `[name]:port`. Nothing was sent to the host. */
-  "host-key-unknown": WayByHand & {
+  "host-key-unknown": ManualSshArgs & {
     readonly host: string;
     readonly address: string;
     readonly keyType: string;
     readonly fingerprint: string;
   };
   /** `file` and `line` locate the previously known key; they are null and 0 if ssh does not report them. */
-  "host-key-changed": WayByHand & {
+  "host-key-changed": ManualSshArgs & {
     readonly host: string;
     readonly address: string;
     readonly keyType: string;
@@ -361,19 +364,19 @@ export interface ErrorParams {
     readonly line: number;
   };
   /** `methods` lists the authentication methods that the server still offers. */
-  "login-refused": WayByHand & {
+  "login-refused": ManualSshArgs & {
     readonly host: string;
     readonly methods: readonly string[];
     readonly detail: ReasonOrText;
   };
-  "host-unreachable": WayByHand & {
+  "host-unreachable": ManualSshArgs & {
     readonly host: string;
     readonly reason: HostFault;
     readonly detail: ReasonOrText;
   };
   /** The host lacks programs that this tool needs, such as `sh`. */
   "host-unfit": { readonly host: string; readonly missing: readonly string[]; readonly detail: ReasonOrText };
-  "sudo-refused": WayByHand & {
+  "sudo-refused": ManualSshArgs & {
     readonly host: string;
     readonly reason: SudoFault;
     readonly detail: ReasonOrText;
@@ -388,7 +391,7 @@ export interface ErrorParams {
   "settings-invalid": {
     readonly path: string;
     readonly of: "web" | "notify";
-    readonly faults: readonly ClusterFault[];
+    readonly faults: readonly ConfigProblem[];
   };
   /** `cause` is OpenSSL's message. */
   "web-pair-unusable": { readonly certificate: string; readonly key: string; readonly cause: string };
@@ -397,7 +400,7 @@ export interface ErrorParams {
   /** Enabling or disabling TLS requires a restart. `path` is the web config file. */
   "web-restart-needed": { readonly path: string };
   /** The current state does not allow the request. `detail` names the cluster, the plan or the run. */
-  "not-now": { readonly why: NotNow; readonly detail: string; readonly path?: string };
+  "not-now": { readonly why: RequestConflict; readonly detail: string; readonly path?: string };
   /**
    * A command that the daemon started has failed. `error` is the error that it reported; without one, `said` quotes its stderr.
    */
@@ -450,7 +453,7 @@ export interface ErrorParams {
   "not-collected": { readonly path: string; readonly known: readonly string[] };
   "no-password": Readonly<Record<string, never>>;
   /** The input is packed in a format that another program has to convert to text first. */
-  "input-packed": { readonly path: string; readonly form: ForeignForm };
+  "input-packed": { readonly path: string; readonly form: UnsupportedFormat };
   "facts-damaged": { readonly path: string; readonly damages: readonly FactsDamage[] };
   refused: { readonly refusals: readonly Refusal[] };
   /** The `--out` file could not be written. `cause` is the system error code. */
@@ -529,6 +532,6 @@ export function attempt<T>(parse: () => T): T | AppError {
 }
 
 /** Returns the message of any thrown value. */
-export function messageOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -4,18 +4,18 @@ import type { ObjectRef } from "./api-object.ts";
 import type { Workload } from "./ca-copies.ts";
 import type { ReasonOrText } from "./reason.ts";
 import type { Stage } from "./stage.ts";
-import type { TakenBack } from "./faults.ts";
+import type { NodeFailureOutcome } from "./faults.ts";
 import type { PhaseId, Step } from "./plan.ts";
 import type { ReadyCount } from "./readiness.ts";
-import type { Archive, Issued, RunId, RunOutcome, Snapshot } from "./run.ts";
+import type { Archive, IssuedCertificateInfo, RunId, RunOutcome, Snapshot } from "./run.ts";
 
 export type RunEvent =
   | { readonly type: "run-started"; readonly run: RunId; readonly steps: number }
   | { readonly type: "run-resumed"; readonly run: RunId }
   | { readonly type: "phase-started"; readonly phase: PhaseId; readonly steps: number }
   | { readonly type: "step-done"; readonly phase: PhaseId; readonly step: Step; readonly changed: boolean }
-  | { readonly type: "issued"; readonly name: string; readonly issued: Issued }
-  | { readonly type: "proved"; readonly name: string; readonly issued: Issued }
+  | { readonly type: "issued"; readonly name: string; readonly issued: IssuedCertificateInfo }
+  | { readonly type: "proved"; readonly name: string; readonly issued: IssuedCertificateInfo }
   /** `node` is the node of the etcd member, in a multi-node plan. */
   | { readonly type: "snapshot-taken"; readonly snapshot: Snapshot; readonly node?: NodeName }
   | { readonly type: "archived"; readonly archive: Archive; readonly recipients: number }
@@ -43,7 +43,7 @@ export type RunEvent =
       readonly type: "worker-failed";
       readonly node: NodeName;
       readonly code: string;
-      readonly outcome: TakenBack;
+      readonly outcome: NodeFailureOutcome;
     }
   | { readonly type: "leader-moved"; readonly from: NodeName; readonly to: NodeName }
   /**

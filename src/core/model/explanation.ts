@@ -1,7 +1,7 @@
 // What a log line shows about its cause and remedy when no stored file confirms it. `report` makes the sentences.
 
 /** The party that presented the certificate or credentials. */
-export type Holder =
+export type CertificatePresenter =
   | "api-server"
   | "etcd-server"
   | "etcd-peer"
@@ -88,7 +88,7 @@ export type ExplanationCode =
 
 export interface Explanation {
   readonly code: ExplanationCode;
-  readonly holder: Holder;
+  readonly holder: CertificatePresenter;
   /** The holder's address, if the line has it. */
   readonly address: string | null;
   /** The missing name, the user, the CA or the file that the line names. */

@@ -40,7 +40,7 @@ export type FactsFault =
  * The state of a node that failed. `untouched`: nothing was replaced or stopped. `rolled-back`: its previous files are restored.
  * `left`: it was not rolled back, because its previous certificates have expired. `stuck`: the rollback failed too.
  */
-export type TakenBack = "untouched" | "rolled-back" | "left" | "stuck";
+export type NodeFailureOutcome = "untouched" | "rolled-back" | "left" | "stuck";
 
 /**
  * Why a state directory is refused. `not-opened`: it could not be read. `of-root`: it belongs to root, and the caller is not
@@ -92,7 +92,7 @@ export type EndpointFault =
   | "not-forwarded";
 
 /** Why the current state does not allow a request to the daemon. */
-export type NotNow =
+export type RequestConflict =
   /** The plan has already been approved or rejected, or a newer plan has replaced it. */
   | "answered"
   /** A bare digest matches the plans of several clusters. */

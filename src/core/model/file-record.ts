@@ -39,7 +39,7 @@ type Stored<T extends Permissions> =
   | { readonly [Field in keyof T]?: never };
 
 export type GuardedRecord = Stored<Permissions>;
-export type KeptRecord = Stored<Attributes>;
+export type BackupMetadata = Stored<Attributes>;
 
 export interface PlannedRecord {
   /** The mode as octal text. Owner and labels are taken from the old file. */
@@ -96,30 +96,30 @@ export function guardedValues(
 }
 
 /** The record that format v1 stores for an object that did not exist. */
-export const absentRecord: KeptRecord = { mode: "0000", uid: 0, gid: 0, mtimeMs: 0, xattrs: {} };
+export const absentRecord: BackupMetadata = { mode: "0000", uid: 0, gid: 0, mtimeMs: 0, xattrs: {} };
 
-export function keptRecord(file: Attributes | undefined): KeptRecord {
+export function toBackupMetadata(file: Attributes | undefined): BackupMetadata {
   return file ? { ...file, mode: octal(file.mode) } : {};
 }
 
-export function keptAttributes(kept: KeptRecord): Attributes | undefined {
+export function fromBackupMetadata(kept: BackupMetadata): Attributes | undefined {
   if (kept.mode === undefined) return undefined;
   const { mode, uid, gid, mtimeMs, xattrs } = kept;
   return { mode: Number.parseInt(mode, 8), uid, gid, mtimeMs, xattrs };
 }
 
 /** Checks whether a file has the metadata recorded for its backup. Times may differ by under 1 ms, as file systems round them. */
-export function isAsKept(file: Attributes | undefined, record: KeptRecord): boolean {
-  const kept = keptAttributes(record);
+export function matchesBackupMetadata(file: Attributes | undefined, record: BackupMetadata): boolean {
+  const kept = fromBackupMetadata(record);
   if (!file || !kept) return true;
   return (
     Math.abs(file.mtimeMs - kept.mtimeMs) < 1 &&
     Object.keys(file.xattrs).length === Object.keys(kept.xattrs).length &&
-    isAsWanted(file, { ...kept, mtimeMs: file.mtimeMs })
+    matchesWantedAttributes(file, { ...kept, mtimeMs: file.mtimeMs })
   );
 }
 
-export function isAsWanted(
+export function matchesWantedAttributes(
   file: Attributes,
   { mode, uid, gid, mtimeMs, xattrs = {} }: WantedAttributes,
 ): boolean {

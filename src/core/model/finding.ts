@@ -1,13 +1,13 @@
 // Findings: the problems that checks report, each a code with typed parameters. `report` renders the messages.
 import type { Address, NodeName } from "./address.ts";
-import type { Unseen } from "./clock.ts";
-import type { NodeRole, Reach } from "./cluster.ts";
+import type { InactivityWitness } from "./clock.ts";
+import type { NodeRole, NodeConnection } from "./cluster.ts";
 import type { CodedError } from "./errors.ts";
 import type { SlotId } from "./inventory.ts";
-import type { HeldReason, Supervised } from "./live.ts";
+import type { StaleProcessReason, SupervisorRef } from "./live.ts";
 import type { Owner } from "./owner.ts";
-import type { EtcdClient, Objection } from "./quorum.ts";
-import type { LeftAlone, PlatformFacts } from "./platform.ts";
+import type { EtcdClient, EtcdGateProblem } from "./quorum.ts";
+import type { PlatformSkipReason, PlatformFacts } from "./platform.ts";
 import type { NamedCluster } from "./named-cluster.ts";
 import type { ObjectOwner } from "./api-object.ts";
 import type { DueLeaf, StaleCopy } from "./stage.ts";
@@ -73,7 +73,7 @@ export interface FindingParams {
   // --- time
   /** `seenAt` is the machine's last recorded time before a period with no activity (see `ClockWitness`). */
   "clock-ahead": {
-    readonly by: Unseen["by"];
+    readonly by: InactivityWitness["by"];
     readonly path: string;
     readonly seenAt: number;
     readonly now: number;
@@ -260,7 +260,7 @@ export interface FindingParams {
     /** The platform's name for the cluster, and the file that contains it. */
     readonly cluster: PlatformFacts["cluster"];
   };
-  "platform-left-alone": { readonly platform: PlatformFacts["id"]; readonly why: LeftAlone };
+  "platform-left-alone": { readonly platform: PlatformFacts["id"]; readonly why: PlatformSkipReason };
   /** The distribution has a node that distributes certificates, and that node was not read. */
   "manager-unread": { readonly profile: string };
   "token-kubeconfig-left": { readonly platform: PlatformFacts["id"]; readonly path: string };
@@ -288,13 +288,13 @@ export interface FindingParams {
     /** The tool that renews it instead of this one. */
     readonly owner?: Owner;
   };
-  "endpoint-unreachable": Supervised & {
+  "endpoint-unreachable": SupervisorRef & {
     readonly endpoint: string;
     readonly consumer: string;
     readonly reason: ReasonOrText;
   };
   /** `detail` says why the process is unhealthy; it is empty in the other states. */
-  "process-down": Supervised & {
+  "process-down": SupervisorRef & {
     readonly consumer: string;
     readonly state: "exited" | "absent" | "off" | "unwell";
     readonly detail: ReasonOrText;
@@ -303,11 +303,11 @@ export interface FindingParams {
   };
   /** It is unknown whether the process is running. */
   "process-unseen": { readonly consumer: string; readonly through: string };
-  "process-holds-old": Supervised & {
+  "process-holds-old": SupervisorRef & {
     readonly consumer: string;
     /** null when it is not known. */
     readonly startedAt: number | null;
-    readonly because: HeldReason;
+    readonly because: StaleProcessReason;
     /** The slot that is newer on disk, or the endpoint that shows it. */
     readonly what: string;
     readonly isContainer: boolean;
@@ -321,7 +321,7 @@ export interface FindingParams {
     readonly isManual?: true;
   };
   /** `detail` is the reason, the alarm type or etcd's own message. It is empty for `no-leader`. */
-  "etcd-unwell": Supervised & {
+  "etcd-unwell": SupervisorRef & {
     readonly problem: "no-read" | "alarm" | "no-leader" | "errors" | "no-status";
     readonly client?: EtcdClient;
     readonly detail: ReasonOrText;
@@ -372,7 +372,7 @@ export interface FindingParams {
   };
   /** Part of the cluster-wide check failed, so a lack of findings there means nothing. `path` is the kubeconfig that was used. */
   "sweep-incomplete": {
-    readonly what: SweptPart;
+    readonly what: ClusterScanPart;
     readonly reason: ReasonOrText;
     readonly path?: string;
     /** `NAMESPACE/NAME` of the pod whose log could not be read. */
@@ -386,7 +386,7 @@ export interface FindingParams {
   "named-cluster": NamedCluster;
   /** `where` is the target, such as `ops@10.0.0.12` or `/mnt/m2`; empty for the local machine. */
   "node-unreachable": {
-    readonly reach: Reach["kind"];
+    readonly reach: NodeConnection["kind"];
     readonly where: string;
     readonly roles: readonly NodeRole[];
     readonly error: CodedError;
@@ -394,7 +394,7 @@ export interface FindingParams {
   /** `others`: nodes that agree with one another, and not with this one. */
   "authority-differs-between-nodes": { readonly path: string; readonly others: readonly NodeName[] };
   /** etcd problems that show only when the members are compared (`verify` only). */
-  "etcd-cluster-unwell": { readonly objections: readonly Objection[]; readonly client?: EtcdClient };
+  "etcd-cluster-unwell": { readonly objections: readonly EtcdGateProblem[]; readonly client?: EtcdClient };
   // --- runs
   /**
    * An unfinished run of the node or the cluster. For a cluster's run, the finding's `node` has the newest journal, and is empty
@@ -405,7 +405,7 @@ export interface FindingParams {
    */
   "run-unfinished": {
     readonly run: string;
-    readonly own?: NodePlace;
+    readonly own?: NodeTarget;
     readonly cluster?: RunOfCluster;
     readonly needsProbe?: true;
     /** The run was interrupted before it changed anything. The next renewal closes it. */
@@ -416,7 +416,7 @@ export interface FindingParams {
   /** An unfinished run whose lock is held by a process that is, or may be, alive. */
   "run-locked": {
     readonly run: string;
-    readonly own?: NodePlace;
+    readonly own?: NodeTarget;
     readonly cluster?: RunOfCluster;
     readonly needsProbe?: true;
     /** The command that holds the lock: `renew` or `rollback`. The timestamps below are from the holder's clock. */
@@ -427,22 +427,22 @@ export interface FindingParams {
     readonly sinceAt: number;
     /** The time of the newest journal entry, or else the time at which the lock was taken. */
     readonly heardAt: number;
-    readonly life: HolderLife;
+    readonly life: LockHolderState;
   };
   /** The stored runs could not be read, so an interrupted run may be hidden. `node` is empty for the operator's machine. */
   "runs-unreadable": { readonly error: CodedError };
   /** A run's journal is unreadable or damaged. `isEnded`: intact copies of it show that the run has finished. */
   "journal-unreadable": {
     readonly run: string;
-    readonly own?: NodePlace;
+    readonly own?: NodeTarget;
     readonly error: CodedError;
     readonly isEnded: boolean;
   };
 }
 
 /** How a node is accessed. `where` is the target, such as `ops@10.0.0.12` or `/mnt/m2`; empty for the local machine. */
-export interface NodePlace {
-  readonly reach: Reach["kind"];
+export interface NodeTarget {
+  readonly reach: NodeConnection["kind"];
   readonly where: string;
 }
 
@@ -458,9 +458,9 @@ export interface RunOfCluster {
  * The state of a lock's holder. `alive`: its process was seen. `heard`: it cannot be looked up from here, but was recently
  * active. `silent`: it cannot be looked up, and shows no recent activity.
  */
-export type HolderLife = "alive" | "heard" | "silent";
+export type LockHolderState = "alive" | "heard" | "silent";
 
-export type SweptPart = "nodes" | "pods" | "logs" | "apiservices" | "ca-copies";
+export type ClusterScanPart = "nodes" | "pods" | "logs" | "apiservices" | "ca-copies";
 
 export type FindingCode = keyof FindingParams;
 

@@ -3,8 +3,8 @@ import type { Capabilities } from "./capabilities.ts";
 import type { ProfileRef } from "./profile-ref.ts";
 import type { Address, NodeName } from "./address.ts";
 import type { ApiCopy, PlatformFacts } from "./platform.ts";
-import type { Owner, OwnerWay } from "./owner.ts";
-import type { NamingProcess } from "./processes.ts";
+import type { Owner, OwnerProcedure } from "./owner.ts";
+import type { ConfiguredProcess } from "./processes.ts";
 import type { StoredMember } from "./quorum.ts";
 import type { ReasonOrText } from "./reason.ts";
 
@@ -107,7 +107,7 @@ export interface CertificateSlot {
   /** A renewed certificate gets the same lifetime as the old one. */
   readonly keepsValidity?: true;
   /** Set if the usual procedure of the distribution that owns it does not renew it. Empty if no procedure is known. */
-  readonly ownerWays?: readonly OwnerWay[];
+  readonly ownerWays?: readonly OwnerProcedure[];
   /** A missing optional slot is no finding (super-admin.conf, ~/.kube/config). */
   readonly optional: boolean;
   /** The kubeconfig that names these files, and its entry below `clusters:`. */
@@ -234,7 +234,7 @@ export interface NodeInventory extends Capabilities {
   readonly consumers: readonly Consumer[];
   readonly notes: readonly DiscoveryNote[];
   /** The processes in the node's configuration, with every file that they refer to, including files without a slot. */
-  readonly processes?: readonly NamingProcess[];
+  readonly processes?: readonly ConfiguredProcess[];
   readonly missingManifests?: readonly MissingManifest[];
   /** Files in the manifest directory that define the same pod again. The kubelet may run either. */
   readonly copiedManifests?: readonly { readonly path: string; readonly original: string }[];

@@ -34,7 +34,7 @@ export interface SnapshotStep {
  * The certificate that an endpoint must present: the one issued for `slot`, or else the one with the hash `sha256`. If both are
  * null, the endpoint only has to respond.
  */
-export interface ServedDemand {
+export interface ServedExpectation {
   readonly id: string;
   readonly endpoint: Endpoint;
   readonly slot: SlotId | null;
@@ -42,7 +42,7 @@ export interface ServedDemand {
 }
 
 /** Restarts a process, and waits until the new one is healthy and presents the expected certificates. */
-export interface BounceStep {
+export interface RestartStep {
   readonly kind: "bounce";
   readonly id: string;
   readonly consumer: string;
@@ -64,7 +64,7 @@ export interface BounceStep {
   /** Seconds allowed from the stop until the new process is healthy and presents the expected certificates. */
   readonly timeoutSeconds: number;
   readonly health: HealthCheck;
-  readonly demands: readonly ServedDemand[];
+  readonly demands: readonly ServedExpectation[];
   /** Set for etcd, whose health check is a quorum read. */
   readonly access: EtcdAccess | null;
   /** The operator's custom commands; absent if only the defaults are used. */
@@ -78,10 +78,10 @@ export interface BounceStep {
 }
 
 /** Verifies the running node: checks every served certificate, reads from etcd and writes to the API. */
-export interface ProveLiveStep {
+export interface VerifyLiveStep {
   readonly kind: "prove-live";
   readonly id: string;
-  readonly demands: readonly ServedDemand[];
+  readonly demands: readonly ServedExpectation[];
   readonly access: EtcdAccess | null;
   /** Ready checks, by consumer. */
   readonly health: readonly { readonly consumer: string; readonly check: HealthCheck }[];

@@ -20,7 +20,7 @@ export function urlHost(host: string): string {
   return host.includes(":") ? `[${host}]` : host;
 }
 
-export function urlOf(endpoint: Endpoint): string {
+export function formatEndpointUrl(endpoint: Endpoint): string {
   return `${endpoint.scheme}://${hostPort(endpoint)}`;
 }
 
@@ -166,7 +166,7 @@ export interface Container {
 /**
  * What runs a process, used to suggest commands. If no field is set, the process is the kubelet or a static pod of its own name.
  */
-export interface Supervised {
+export interface SupervisorRef {
   readonly unit?: string;
   /** Path of the workload whose pods run it. */
   readonly workload?: string;
@@ -230,7 +230,7 @@ export type RestartReason =
   | { readonly code: "loopback-certificate"; readonly startedAt: number; readonly notAfter?: number };
 
 /** The restart reasons that mean that a process still uses a certificate that is no longer on disk. */
-export type HeldReason = Extract<
+export type StaleProcessReason = Extract<
   RestartReason["code"],
   "started-before" | "serves-other" | "loopback-certificate"
 >;

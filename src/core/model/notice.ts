@@ -2,7 +2,7 @@
 import type { FindingParams } from "./finding.ts";
 import type { Refusal } from "./refusal.ts";
 import type { ApiPod, SlotId } from "./inventory.ts";
-import type { Correction } from "./making-step.ts";
+import type { Correction } from "./certificate-step.ts";
 import type { ValiditySource } from "./plan.ts";
 import type { PlatformFacts } from "./platform.ts";
 import type { ReasonOrText } from "./reason.ts";

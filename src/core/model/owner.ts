@@ -16,13 +16,13 @@ export interface Owner {
   /** A directory with the certificates of a server that is no longer set up on this agent. They are not read. */
   readonly leftover?: string | undefined;
   /** The renewal procedures, most useful first. */
-  readonly ways: readonly OwnerWay[];
+  readonly ways: readonly OwnerProcedure[];
   readonly order?: "servers-first" | "one-at-a-time" | undefined;
   /** What the procedure does not update: files, or `Secret NAMESPACE/NAME`. */
   readonly stale: readonly string[];
 }
 
-export interface OwnerWay {
+export interface OwnerProcedure {
   /**
    * The purpose of the procedure:
    * - `all`: renews everything that is expiring.
@@ -56,6 +56,6 @@ export interface OwnerWay {
   readonly run: readonly string[];
 }
 
-export function replacesAuthority(way: OwnerWay): boolean {
+export function replacesAuthority(way: OwnerProcedure): boolean {
   return way.for === "new-authority" || way.for === "rotate-authority" || way.for === "regenerate-authority";
 }

@@ -6,14 +6,19 @@ import type { Refusal } from "./refusal.ts";
 import type { SlotId } from "./inventory.ts";
 import type { CommandsByProcess, RestartDecision } from "./live.ts";
 import type {
-  BounceStep,
+  RestartStep,
   GateStep,
   PlanCluster,
-  ProveLiveStep,
+  VerifyLiveStep,
   ReadyStep,
   SnapshotStep,
 } from "./live-step.ts";
-import type { ForgetStep, InstallStep, IssueStep, TakeStep } from "./making-step.ts";
+import type {
+  RemovePendingKeyStep,
+  InstallStep,
+  IssueStep,
+  ReuseCertificateStep,
+} from "./certificate-step.ts";
 import type { Notice } from "./notice.ts";
 import type { ManualStep } from "./platform.ts";
 import type { ObjectName } from "./api-object.ts";
@@ -169,7 +174,7 @@ export interface SwapStep {
   readonly isKept?: true;
 }
 
-export interface ProveStep {
+export interface VerifyStoredStep {
   readonly kind: "prove";
   readonly id: string;
   readonly slot: SlotId;
@@ -195,17 +200,17 @@ export type Step =
   | GateStep
   | IssueStep
   | InstallStep
-  | TakeStep
+  | ReuseCertificateStep
   | SnapshotStep
   | BackUpStep
   | ArchiveStep
   | StageStep
   | SwapStep
-  | ProveStep
-  | ForgetStep
-  | BounceStep
+  | VerifyStoredStep
+  | RemovePendingKeyStep
+  | RestartStep
   | ReadyStep
-  | ProveLiveStep;
+  | VerifyLiveStep;
 
 /** Steps of any stage. Those in an API occur only in later stages, so no saved plan has them. */
 export type AnyStep = Step | UpdateObjectStep | RestartWorkloadStep;

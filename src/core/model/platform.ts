@@ -13,12 +13,12 @@ export interface PlatformFacts {
   /** The platform's name for the cluster, and the file that contains it. */
   readonly cluster: { readonly name: string; readonly source: string } | null;
   /** Why this tool does not modify the node; null if it does. */
-  readonly leftAlone: LeftAlone | null;
+  readonly leftAlone: PlatformSkipReason | null;
   /** Kubeconfigs in which the platform keeps a token. */
   readonly tokenKubeconfigs: readonly string[];
 }
 
-export type LeftAlone =
+export type PlatformSkipReason =
   /** The platform is older than the runbook supports. `version` is from the operator; `path` is the file that shows the age. */
   | { readonly code: "too-old"; readonly version: string | null; readonly path: string | null }
   /** The node has no files of the platform. It belongs to an imported or unrelated cluster. */

@@ -39,7 +39,7 @@ export interface NamedFile {
 }
 
 /** A file that a process refers to and that could not be read. */
-export interface UnreadName {
+export interface UnreadableReference {
   readonly path: string;
   readonly source: string;
   readonly field: string;
@@ -64,7 +64,7 @@ export interface RunningCommand {
 
 export type RunBy = "static-pod" | "unit" | "arguments-file" | "container" | "process" | "cron";
 
-export interface NamingProcess {
+export interface ConfiguredProcess {
   readonly node: NodeName;
   /** The name of its pod, unit, container or program. */
   readonly name: string;
@@ -76,5 +76,5 @@ export interface NamingProcess {
   /** The user of a unit that does not run as root. */
   readonly user?: string;
   readonly files: readonly NamedFile[];
-  readonly unread: readonly UnreadName[];
+  readonly unread: readonly UnreadableReference[];
 }

@@ -44,7 +44,7 @@ export interface EtcdClient {
 }
 
 /** A reason why etcd fails a health gate. IDs and indexes are as in {@link MemberStatus}. */
-export type Objection =
+export type EtcdGateProblem =
   | { readonly code: "member-unreachable"; readonly node: NodeName; readonly reason: ReasonOrText }
   | { readonly code: "member-unhealthy"; readonly node: NodeName; readonly reason: ReasonOrText }
   | { readonly code: "no-leader"; readonly node: NodeName }

@@ -20,7 +20,7 @@ export interface NodeReport {
 }
 
 /** A node that does not count as ready. `no-heartbeat`: its kubelet has not reported since the first poll. */
-export interface SilentNode {
+export interface UnreadyNode {
   readonly node: string;
   readonly why: "not-ready" | "no-heartbeat" | "no-such-node";
   /** The condition's reason; empty when it has none. */
@@ -30,7 +30,7 @@ export interface SilentNode {
 /** The result of one poll of all nodes. */
 export interface Readiness {
   readonly ready: readonly string[];
-  readonly silent: readonly SilentNode[];
+  readonly silent: readonly UnreadyNode[];
 }
 
 /** The readiness counts that the journal and the report record. */
@@ -39,5 +39,5 @@ export interface ReadyCount {
   readonly of: number;
   /** null if no minimum was requested. */
   readonly needed: number | null;
-  readonly silent: readonly SilentNode[];
+  readonly silent: readonly UnreadyNode[];
 }

@@ -4,7 +4,7 @@
 import type { ErrorCode } from "./errors.ts";
 import type { EndpointFault, HostFault, SnapshotFault, SudoFault } from "./faults.ts";
 
-export const faultWords = {
+export const faultReasons = {
   refused: "nothing listens there",
   "no-socket": "there is no such socket, or it may not be opened",
   "no-such-host": "the name has no address",
@@ -36,7 +36,7 @@ export const faultWords = {
 } as const satisfies Readonly<Record<EndpointFault | HostFault | SudoFault | SnapshotFault, string>>;
 
 /** The reasons for errors whose parameters may contain no reason. */
-export const codeWords = {
+export const errorCodeReasons = {
   "ssh-missing": "there is no ssh on this machine",
   "host-key-unknown": "its host key is not known here",
   "host-key-changed": "its host key is not the one known here",
@@ -53,9 +53,9 @@ export const codeWords = {
 } as const satisfies Partial<Record<ErrorCode, string>>;
 
 const serverWords: readonly (
-  | (typeof faultWords)[keyof typeof faultWords]
-  | (typeof codeWords)[keyof typeof codeWords]
-)[] = [...Object.values(faultWords), ...Object.values(codeWords)];
+  | (typeof faultReasons)[keyof typeof faultReasons]
+  | (typeof errorCodeReasons)[keyof typeof errorCodeReasons]
+)[] = [...Object.values(faultReasons), ...Object.values(errorCodeReasons)];
 
 export const reasonTemplates = [
   // --- file contents (DER, keys, PEM, YAML, kubeconfigs, manifests) and issuing

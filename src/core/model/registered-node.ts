@@ -1,5 +1,5 @@
 // A node as the cluster has registered it: the parts of a Node object that a cluster file needs.
-import { arrayOf, type Json, objectOf, textOf } from "./foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "./untrusted-json.ts";
 
 export interface RegisteredNode {
   readonly name: string;
@@ -32,12 +32,14 @@ export function registeredNode({ name, labels, addresses }: NodeFields): Registe
 }
 
 export function registeredNodeFromJson(node: Json): RegisteredNode {
-  const metadata = objectOf(node["metadata"]);
+  const metadata = objectOrEmpty(node["metadata"]);
   return registeredNode({
-    name: textOf(metadata["name"]),
-    labels: new Map(Object.entries(objectOf(metadata["labels"])).map(([key, value]) => [key, textOf(value)])),
-    addresses: arrayOf(objectOf(node["status"])["addresses"])
-      .map(objectOf)
-      .map((each) => [textOf(each["type"]), textOf(each["address"])]),
+    name: stringOrEmpty(metadata["name"]),
+    labels: new Map(
+      Object.entries(objectOrEmpty(metadata["labels"])).map(([key, value]) => [key, stringOrEmpty(value)]),
+    ),
+    addresses: arrayOrEmpty(objectOrEmpty(node["status"])["addresses"])
+      .map(objectOrEmpty)
+      .map((each) => [stringOrEmpty(each["type"]), stringOrEmpty(each["address"])]),
   });
 }

@@ -5,7 +5,7 @@ import type { MinReady, ReadyCount } from "./readiness.ts";
 import type { SlotId } from "./inventory.ts";
 import type { StagePlan } from "./plan.ts";
 import type { Stage } from "./stage.ts";
-import type { KeptRecord } from "./file-record.ts";
+import type { BackupMetadata } from "./file-record.ts";
 
 /** A run's ID, such as `20261122T160000Z-3f9a1c`: the start time in UTC and six random hex digits. IDs sort by time. */
 export type RunId = string;
@@ -23,7 +23,7 @@ export interface Actor {
 }
 
 /** A complete, synced temporary file next to its target, which it has not replaced yet. */
-export interface Staged {
+export interface StagedFile {
   /** formatAddress of the object it will replace. */
   readonly object: string;
   /** Path of the temporary file on the node. */
@@ -37,7 +37,7 @@ export interface Staged {
 }
 
 /** The backup of one object in the run's directory. It is enough for a rollback, and readable without this tool. */
-export type BeforeImage = KeptRecord & {
+export type ObjectBackup = BackupMetadata & {
   readonly object: string;
   /** Path relative to the run's directory, `before/NODE/etc/kubernetes/...`; null if the object did not exist. */
   readonly file: string | null;
@@ -72,7 +72,7 @@ export interface Archive {
 }
 
 /** Public facts of an issued certificate. */
-export interface Issued {
+export interface IssuedCertificateInfo {
   readonly slot: SlotId;
   readonly serialHex: string;
   readonly notBefore: number;
@@ -105,9 +105,9 @@ type EntryBody =
       readonly approvesCopies?: true;
     }
   | { readonly type: "intent"; readonly step: string }
-  | { readonly type: "before-image"; readonly step: string; readonly image: BeforeImage }
-  | { readonly type: "issued"; readonly step: string; readonly issued: Issued }
-  | { readonly type: "staged"; readonly step: string; readonly staged: Staged }
+  | { readonly type: "before-image"; readonly step: string; readonly image: ObjectBackup }
+  | { readonly type: "issued"; readonly step: string; readonly issued: IssuedCertificateInfo }
+  | { readonly type: "staged"; readonly step: string; readonly staged: StagedFile }
   | { readonly type: "all-staged" }
   | { readonly type: "snapshot"; readonly step: string; readonly snapshot: Snapshot }
   /** The archive is written and verified. From now on, a file at that path with this hash belongs to this run. */
@@ -173,7 +173,7 @@ export interface RunSummary {
   readonly steps: readonly RunStepSummary[];
   /** The last failure, unless the run has since succeeded or been resumed. */
   readonly failure?: RunFailure;
-  readonly issued: readonly Issued[];
+  readonly issued: readonly IssuedCertificateInfo[];
   /** sha256 (hex) or `absent`; `after` is null when the object was not written. */
   readonly objects: readonly {
     readonly object: string;

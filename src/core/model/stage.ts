@@ -4,7 +4,7 @@ import type { FieldRef, ObjectName, ObjectOwner, ObjectRef, Resource } from "./a
 import type { Workload } from "./ca-copies.ts";
 import type { SlotId } from "./inventory.ts";
 import type { ApiAccess } from "./live-step.ts";
-import type { Template } from "./making-step.ts";
+import type { Template } from "./certificate-step.ts";
 import type { ReasonOrText } from "./reason.ts";
 
 export const copiesModes = ["known", "all", "none"] as const;
@@ -28,7 +28,7 @@ export interface ObjectSelector extends Resource {
 }
 
 /** The certificate that the first stage replaces. */
-export interface Replaced {
+export interface ReplacedCertificate {
   readonly sha256: string;
   readonly notAfter: number;
 }
@@ -41,14 +41,14 @@ export interface RuleAuthority {
   readonly identity: string;
   /** False if it only identifies leaf certificates, and its own copies are not selected. */
   readonly isSource: boolean;
-  readonly replaces?: Replaced;
+  readonly replaces?: ReplacedCertificate;
 }
 
 export interface RuleLeaf {
   readonly slot: SlotId;
   readonly name: string;
   readonly template: Template;
-  readonly replaces?: Replaced;
+  readonly replaces?: ReplacedCertificate;
 }
 
 export interface WorkloadRule {
@@ -138,7 +138,7 @@ export interface StaleWorkload {
   readonly verdict: "restart" | "not-selected" | "needs-naming" | "not-published";
 }
 
-export interface Unchecked {
+export interface UncheckedItem {
   /** A resource, an object or a server. */
   readonly what: string;
   readonly reason: ReasonOrText;
@@ -155,7 +155,7 @@ export interface Survey {
   readonly isReached: boolean;
   readonly copies: readonly StaleCopy[];
   readonly workloads: readonly StaleWorkload[];
-  readonly unchecked: readonly Unchecked[];
+  readonly unchecked: readonly UncheckedItem[];
   /** Absent if there are none. */
   readonly dueLeaves?: readonly DueLeaf[];
   /** How many more objects and workloads are outdated. They are not changed, and too many to record. */

@@ -20,13 +20,13 @@ export function isNotYetValid({ notBefore }: Begins, at: number): boolean {
 }
 
 /** Checks whether a certificate expires within `ms` after `at`, or has already expired. */
-export function endsWithin({ notAfter }: Ends, at: number, ms: number): boolean {
+export function expiresWithin({ notAfter }: Ends, at: number, ms: number): boolean {
   return notAfter - at < ms;
 }
 
 const decadesMs = 20 * 365 * 86_400_000;
 
 /** Checks whether a certificate is valid for more than 20 years. */
-export function isForDecades({ notBefore, notAfter }: Begins & Ends): boolean {
+export function isValidForDecades({ notBefore, notAfter }: Begins & Ends): boolean {
   return notAfter - notBefore > decadesMs;
 }

@@ -7,17 +7,17 @@ import type { EtcdClient } from "./quorum.ts";
 import type { ReasonOrText } from "./reason.ts";
 
 /** The result of one query: its value, or why there is none. */
-export type Looked<T> =
+export type ObservationResult<T> =
   | { readonly state: "seen"; readonly value: T }
   /** The query does not apply to this node, or the operator disabled it. */
-  | { readonly state: "skipped"; readonly because?: SkippedBecause }
+  | { readonly state: "skipped"; readonly because?: SkipReason }
   | { readonly state: "failed"; readonly reason: ReasonOrText };
 
 /**
  * Why a check was skipped. `read-only`: the operator disabled writes. `no-identity`: no available credentials are allowed to run
  * it. `pod-ip-only`: a port-forward cannot reach the endpoint.
  */
-export type SkippedBecause = "read-only" | "no-identity" | "pod-ip-only" | "no-global-cluster";
+export type SkipReason = "read-only" | "no-identity" | "pod-ip-only" | "no-global-cluster";
 
 /** The status of the node's etcd member. `readFailure` is null if a linearizable read succeeded, which shows a quorum. */
 export interface EtcdReport {
@@ -30,7 +30,7 @@ export interface EtcdReport {
   readonly readFailure: ReasonOrText | null;
 }
 
-export interface SweptNode {
+export interface ScannedNode {
   readonly name: string;
   readonly isReady: boolean;
   /** The reason of the `Ready` condition, such as `KubeletNotReady` or `NodeStatusUnknown`. */
@@ -39,7 +39,7 @@ export interface SweptNode {
   readonly since: number | null;
 }
 
-export interface SweptContainer {
+export interface ScannedContainer {
   /** `NAMESPACE/NAME`. */
   readonly pod: string;
   readonly container: string;
@@ -49,7 +49,7 @@ export interface SweptContainer {
 }
 
 /** The log lines of one container that report an authentication failure. */
-export interface SweptLog {
+export interface ScannedLog {
   readonly pod: string;
   readonly container: string;
   readonly node: string;
@@ -60,7 +60,7 @@ export interface SweptLog {
 }
 
 /** A pod that backs an APIService. */
-export interface SweptBackend {
+export interface ScannedBackend {
   /** `NAMESPACE/NAME`. */
   readonly pod: string;
   readonly node: string;
@@ -73,42 +73,42 @@ export interface SweptBackend {
 }
 
 /** The state of the rest of the cluster, as read from the API. */
-export interface Sweep {
-  readonly nodes: Looked<readonly SweptNode[]>;
-  readonly containers: Looked<readonly SweptContainer[]>;
+export interface ClusterScan {
+  readonly nodes: ObservationResult<readonly ScannedNode[]>;
+  readonly containers: ObservationResult<readonly ScannedContainer[]>;
   /** After a failure, `pod` (`NAMESPACE/NAME`) is the one whose log could not be read. */
-  readonly logs: Looked<readonly SweptLog[]> & { readonly pod?: string };
+  readonly logs: ObservationResult<readonly ScannedLog[]> & { readonly pod?: string };
   /** The number of pods whose recent log lines were read. */
   readonly logsRead: number;
   /** The running pods that back APIServices. */
-  readonly apiBackends: Looked<readonly SweptBackend[]>;
+  readonly apiBackends: ObservationResult<readonly ScannedBackend[]>;
 }
 
 export interface RunningState {
   readonly live: LiveFacts;
   /** The restart decisions of a plan that changes no files. */
   readonly restarts: readonly RestartDecision[];
-  readonly etcd: Looked<EtcdReport>;
+  readonly etcd: ObservationResult<EtcdReport>;
   /** `seen`: an object was created and deleted. */
-  readonly write: Looked<true>;
-  readonly sweep: Looked<Sweep>;
+  readonly write: ObservationResult<true>;
+  readonly sweep: ObservationResult<ClusterScan>;
   /** The kubeconfig and API server URL for suggested kubectl commands. `client` serves the same purpose for etcdctl. */
   readonly admin?: { readonly path: string; readonly server: string } | undefined;
   readonly client?: EtcdClient;
 }
 
 /** The result of one verification. `subject` is an endpoint's id, a consumer, or the name of the query. */
-export interface Proof {
+export interface VerificationResult {
   /** The node, if several were verified; absent for a cluster-wide result. */
   readonly node?: NodeName;
   readonly kind: "served" | "process" | "etcd" | "members" | "write" | "nodes" | "pods" | "logs" | "copies";
   readonly subject: string;
   readonly outcome: "proved" | "failed" | "skipped";
-  readonly evidence: ProofEvidence;
+  readonly evidence: VerificationEvidence;
 }
 
 /** What a verification observed. Timestamps are ms since the epoch. */
-export type ProofEvidence =
+export type VerificationEvidence =
   | {
       readonly code: "serves";
       readonly serialHex: string;
@@ -131,4 +131,4 @@ export type ProofEvidence =
   /** Objects in the API and workloads that hold an outdated certificate. */
   | { readonly code: "outdated"; readonly objects: number; readonly workloads: number }
   | { readonly code: "reason"; readonly reason: ReasonOrText }
-  | { readonly code: "not-asked"; readonly because?: SkippedBecause };
+  | { readonly code: "not-asked"; readonly because?: SkipReason };

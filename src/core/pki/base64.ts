@@ -2,14 +2,14 @@
 // decoding, because a JavaScript loop costs several milliseconds at start-up. Errors that it tolerates are checked separately.
 
 const blanks = /[ \t\r\n]+/g;
-const stranger = /[^A-Za-z0-9+/]/;
+const nonBase64Character = /[^A-Za-z0-9+/]/;
 
 /** Decodes the range of ASCII bytes; undefined when it is not base64 (RFC 4648 section 4). */
 export function decodeBase64(bytes: Uint8Array, start: number, end: number): Uint8Array | undefined {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start)
     .toString("latin1")
     .replace(blanks, "");
-  if (text.length % 4 !== 0 || !endsWell(text)) return undefined;
+  if (text.length % 4 !== 0 || !hasValidAlphabet(text)) return undefined;
   const decoded = Buffer.from(text, "base64");
   // The padding bits must be zero, so encoding the last group again must reproduce the input.
   const tail = decoded.subarray(Math.floor((decoded.length - 1) / 3) * 3);
@@ -18,7 +18,7 @@ export function decodeBase64(bytes: Uint8Array, start: number, end: number): Uin
 }
 
 /** Checks that the text has only base64 characters, followed by at most two `=`. */
-function endsWell(text: string): boolean {
-  const at = text.search(stranger);
+function hasValidAlphabet(text: string): boolean {
+  const at = text.search(nonBase64Character);
   return at === -1 || (at >= text.length - 2 && /^={1,2}$/.test(text.slice(at)));
 }

@@ -85,7 +85,7 @@ export function isSelfSignedRequest(request: CertificationRequest): boolean {
 }
 
 /** Checks whether a CSR has exactly this subject and these extensions. The key is ignored. */
-export function asksTheSame(
+export function matchesCsrContent(
   request: CertificationRequest,
   { subjectDer, extensionsDer }: Pick<CsrRequest, "subjectDer" | "extensionsDer">,
 ): boolean {

@@ -28,7 +28,7 @@ export function authorityIdentity({
  * Returns the key identifier of RFC 5280 section 4.2.1.2, method 1: the 20-byte SHA-1 of the public key's bits.
  * @throws AppError der-malformed
  */
-export function keyIdOfSpki(spkiDer: Uint8Array): Uint8Array {
+export function computeKeyId(spkiDer: Uint8Array): Uint8Array {
   const [, key] = readChildren(spkiDer, readWhole(spkiDer, tags.sequence));
   if (!key) throw derMalformed("public key missing", 0);
   const { bytes } = decodeBitString(spkiDer, key);

@@ -7,12 +7,12 @@ import { encodeSequence, encodeTlv, equalBytes } from "./der.ts";
 import { encodeTime } from "./der-time.ts";
 import { encodeBitString, encodeInteger, encodeUnsignedInteger } from "./der-values.ts";
 import { basicConstraints, keyUsage, subjectKeyId, type SanEntry, type SanInput } from "./extensions.ts";
-import { keyIdOfSpki } from "./fingerprints.ts";
+import { computeKeyId } from "./fingerprints.ts";
 import { type PrivateKey } from "./keys.ts";
 import { isSamePublicKey } from "./public-keys.ts";
-import { withSoundStrings } from "./names.ts";
+import { repairNameStrings } from "./names.ts";
 import {
-  derOfName,
+  toGeneralNameDer,
   type IssuerIdentity,
   renewExtensions,
   type RequestCorrection,
@@ -154,22 +154,22 @@ export function renewCertificate(request: RenewRequest): Uint8Array {
   if (!isAnew) checkOld(old);
   checkPositive(request.serial);
   const identity: IssuerIdentity = {
-    keyId: subjectKeyId(issuer) ?? keyIdOfSpki(issuer.spkiDer),
+    keyId: subjectKeyId(issuer) ?? computeKeyId(issuer.spkiDer),
     issuerDer: issuer.issuerDer,
     serial: issuer.serial,
   };
   return issueCertificate({
     serial: request.serial,
     issuerDer: issuer.subjectDer,
-    subjectDer: subjectDer ?? withSoundStrings(old.subjectDer),
+    subjectDer: subjectDer ?? repairNameStrings(old.subjectDer),
     notBefore: request.notBefore,
     notAfter: request.notAfter,
     spkiDer: publicKeySpki,
     extensionsDer: renewExtensions(old, {
       spkiDer: publicKeySpki,
       issuer: identity,
-      addSans: addSans.map(derOfName),
-      withoutSans: withoutSans.map(derOfName),
+      addSans: addSans.map(toGeneralNameDer),
+      withoutSans: withoutSans.map(toGeneralNameDer),
       correction: { ...extensions, isAnew },
     }),
     issuerKey,
@@ -195,7 +195,7 @@ export function renewAuthority(request: RenewAuthorityRequest): Uint8Array {
   // Keep the exact bytes, because their hash pins the CA (kubeadm's --discovery-token-ca-cert-hash).
   const spkiDer = isSameKey ? old.spkiDer : key.spkiDer;
   const identity: IssuerIdentity = {
-    keyId: keptId ?? keyIdOfSpki(key.spkiDer),
+    keyId: keptId ?? computeKeyId(key.spkiDer),
     issuerDer: old.subjectDer,
     serial: encodeSerial(serial).subarray(2),
   };

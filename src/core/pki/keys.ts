@@ -21,7 +21,7 @@ import {
   readIntegerBytes,
 } from "./der-values.ts";
 import { parsePem, type PemBlock } from "./pem.ts";
-import { keyAlgorithms, namedCurves, spkiOf } from "./public-keys.ts";
+import { keyAlgorithms, namedCurves, exportSpki } from "./public-keys.ts";
 
 export type KeySpec =
   | { readonly kind: "rsa"; readonly bits: number }
@@ -51,7 +51,7 @@ function modulusBits(rsaPublicKey: Uint8Array): number {
  * @param spkiDer SubjectPublicKeyInfo (RFC 5280 section 4.1)
  * @throws AppError key-unsupported for DSA, RSA-PSS, other curves; der-malformed
  */
-export function keySpecOfSpki(spkiDer: Uint8Array): KeySpec {
+export function readKeySpec(spkiDer: Uint8Array): KeySpec {
   const [algorithm, key] = readChildren(spkiDer, readWhole(spkiDer, tags.sequence));
   if (!algorithm || !key) throw derMalformed("public key without its two parts", 0);
   const [oidTlv, parameters] = readChildren(spkiDer, expectTag(algorithm, tags.sequence));
@@ -109,8 +109,8 @@ export function formatFor(spec: KeySpec, format: KeyFormat): KeyFormat {
 /** Wraps a freshly made private key; `format` is how it will be stored (kubeadm's: PKCS#1 for RSA, SEC1 for EC). */
 export function asPrivateKey(keyObject: KeyObject, format: KeyFormat = "pkcs1"): PrivateKey {
   if (keyObject.type !== "private") throw new TypeError("not a private key");
-  const spkiDer = spkiOf(createPublicKey(keyObject));
-  const spec = keySpecOfSpki(spkiDer);
+  const spkiDer = exportSpki(createPublicKey(keyObject));
+  const spec = readKeySpec(spkiDer);
   return { keyObject, spec, format: formatFor(spec, format), spkiDer };
 }
 

@@ -12,7 +12,7 @@ import {
   type Tlv,
 } from "./der.ts";
 import { decodeOid, encodeOid } from "./der-values.ts";
-import { utf8 } from "../model/foreign-bytes.ts";
+import { utf8 } from "../model/file-name-encoding.ts";
 
 export interface NameAttribute {
   readonly oid: string;
@@ -123,7 +123,7 @@ function readRdns(der: Uint8Array): AttributeTlv[][] {
 }
 
 /** Re-encodes the strings of a Name that Go rejects as UTF8String, and keeps all others. @throws AppError der-malformed */
-export function withSoundStrings(der: Uint8Array): Uint8Array {
+export function repairNameStrings(der: Uint8Array): Uint8Array {
   if (nameStringFaults(der).length === 0) return der;
   const attribute = ({ oid, value }: AttributeTlv): Uint8Array => {
     const isSound = stringFault(der, value) === undefined;

@@ -188,7 +188,7 @@ export function encodePem(label: string, der: Uint8Array): Uint8Array {
 }
 
 /** Adapts a replacement to the old block: it uses the same line ending, and omits the final newline if the file had none. */
-function inMannerOf(bytes: Buffer, block: PemBlock, replacement: Uint8Array): Uint8Array {
+function matchLineEndings(bytes: Buffer, block: PemBlock, replacement: Uint8Array): Uint8Array {
   const old = bytes.subarray(block.start, block.end);
   const firstLf = old.indexOf(lf);
   let text = plainBuffer(replacement);
@@ -212,7 +212,7 @@ export function replacePemBlocks(
   let at = 0;
   for (const [block, replacement] of [...replacements].sort(([a], [b]) => a.start - b.start)) {
     if (block.start < at || block.end > bytes.length) throw new TypeError("block of another file");
-    parts.push(bytes.subarray(at, block.start), inMannerOf(buffer, block, replacement));
+    parts.push(bytes.subarray(at, block.start), matchLineEndings(buffer, block, replacement));
     at = block.end;
   }
   return concatBytes([...parts, bytes.subarray(at)]);

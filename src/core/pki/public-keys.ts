@@ -23,14 +23,14 @@ const rsaAlgorithm = encodeSequence(encodeOid(keyAlgorithms.rsa), encodeTlv(tags
  * Never export through a JWK: Node.js 20 locks the key while it creates the strings, and deadlocks if that triggers garbage
  * collection of the job that generated the key.
  */
-export function spkiOf(publicKey: KeyObject): Uint8Array {
+export function exportSpki(publicKey: KeyObject): Uint8Array {
   if (publicKey.asymmetricKeyType === "rsa")
-    return spkiOfRsa(publicKey.export({ type: "pkcs1", format: "der" }));
+    return wrapRsaPublicKey(publicKey.export({ type: "pkcs1", format: "der" }));
   return new Uint8Array(publicKey.export({ type: "spki", format: "der" }));
 }
 
 /** Wraps an RSAPublicKey (RFC 8017 appendix A.1.1) in a SubjectPublicKeyInfo with NULL parameters (RFC 3279 section 2.3.1). */
-export function spkiOfRsa(publicKey: Uint8Array): Uint8Array {
+export function wrapRsaPublicKey(publicKey: Uint8Array): Uint8Array {
   return encodeSequence(rsaAlgorithm, encodeBitString(publicKey));
 }
 

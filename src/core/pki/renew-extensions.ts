@@ -17,7 +17,7 @@ import {
   type SanEntry,
   type SanInput,
 } from "./extensions.ts";
-import { keyIdOfSpki } from "./fingerprints.ts";
+import { computeKeyId } from "./fingerprints.ts";
 import { isSamePublicKey } from "./public-keys.ts";
 
 /** Re-encodes an extension with another value. It stays critical unless Go would reject that. */
@@ -26,7 +26,7 @@ function withValue({ oid, critical }: Extension, valueDer: Uint8Array): Uint8Arr
 }
 
 /** Returns the extension's DER, with its `critical` flag corrected if parsers would reject it. */
-function sound(extension: Extension): Uint8Array {
+function repairCriticalFlag(extension: Extension): Uint8Array {
   const { oid, critical, isCriticalEncoded, valueDer, der } = extension;
   const isFaulty = critical ? neverCritical.has(oid) : isCriticalEncoded;
   return isFaulty ? withValue(extension, valueDer) : der;
@@ -47,15 +47,15 @@ function renewAuthorityKeyId(old: Certificate, extension: Extension, issuer: Iss
     ...(had.issuerDer && { issuerDer: encodeTlv(0xa4, issuer.issuerDer) }),
     ...(had.serial && { serial: issuer.serial }),
   });
-  return equalBytes(value, extension.valueDer) ? sound(extension) : withValue(extension, value);
+  return equalBytes(value, extension.valueDer) ? repairCriticalFlag(extension) : withValue(extension, value);
 }
 
 function renewSubjectKeyId(old: Certificate, extension: Extension, spkiDer: Uint8Array): Uint8Array {
-  if (isSamePublicKey(old.spkiDer, spkiDer)) return sound(extension);
-  return withValue(extension, encodeOctetString(keyIdOfSpki(spkiDer)));
+  if (isSamePublicKey(old.spkiDer, spkiDer)) return repairCriticalFlag(extension);
+  return withValue(extension, encodeOctetString(computeKeyId(spkiDer)));
 }
 
-export function derOfName(name: SanInput | SanEntry): Uint8Array {
+export function toGeneralNameDer(name: SanInput | SanEntry): Uint8Array {
   return "der" in name ? name.der : encodeGeneralName(name);
 }
 
@@ -76,7 +76,7 @@ function renewSans(extension: Extension, { addSans, withoutSans = [] }: NameChan
   const present = all.filter((name) => !withoutSans.some((other) => equalBytes(other, name)));
   const missing = missingNames(present, addSans);
   return missing.length === 0 && present.length === all.length
-    ? sound(extension)
+    ? repairCriticalFlag(extension)
     : withValue(extension, encodeSequence(...present, ...missing));
 }
 
@@ -130,7 +130,7 @@ function asRequested(extension: Extension, names: NameChanges, { usages }: Exten
   if (extension.oid === extensionOids.subjectAltName) return renewSans(extension, names);
   if (extension.oid === extensionOids.extendedKeyUsage && usages)
     return encodeExtendedKeyUsages(usages, extension.critical);
-  return sound(extension);
+  return repairCriticalFlag(extension);
 }
 
 /** Usages for a certificate that has no such extension. */
@@ -165,7 +165,7 @@ export function requestedExtensions(
   addSans: readonly (SanInput | SanEntry)[] = [],
   { withoutSans = [], ...correction }: RequestCorrection = {},
 ): readonly Uint8Array[] {
-  const names = { addSans: addSans.map(derOfName), withoutSans: withoutSans.map(derOfName) };
+  const names = { addSans: addSans.map(toGeneralNameDer), withoutSans: withoutSans.map(toGeneralNameDer) };
   const isAnew = correction.isAnew === true;
   const kept = old.extensions.filter(
     ({ oid }) => requestedOids.has(oid) && (!isAnew || oid === extensionOids.subjectAltName),

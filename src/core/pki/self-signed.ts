@@ -2,11 +2,11 @@
 import { encodeUnsignedInteger } from "./der-values.ts";
 import type { Certificate } from "./certificate.ts";
 import type { SanInput } from "./extensions.ts";
-import { keyIdOfSpki } from "./fingerprints.ts";
+import { computeKeyId } from "./fingerprints.ts";
 import { checkPositive, issueCertificate } from "./issue.ts";
 import type { PrivateKey } from "./keys.ts";
-import { withSoundStrings } from "./names.ts";
-import { derOfName, renewExtensions } from "./renew-extensions.ts";
+import { repairNameStrings } from "./names.ts";
+import { toGeneralNameDer, renewExtensions } from "./renew-extensions.ts";
 
 export interface SelfSignedRequest {
   readonly old: Certificate;
@@ -24,7 +24,7 @@ export interface SelfSignedRequest {
  */
 export function renewSelfSigned({ old, key, addSans, ...rest }: SelfSignedRequest): Uint8Array {
   checkPositive(rest.serial);
-  const subjectDer = withSoundStrings(old.subjectDer);
+  const subjectDer = repairNameStrings(old.subjectDer);
   const { spkiDer } = key;
   const serial = encodeUnsignedInteger(rest.serial).subarray(2);
   return issueCertificate({
@@ -34,8 +34,8 @@ export function renewSelfSigned({ old, key, addSans, ...rest }: SelfSignedReques
     spkiDer,
     extensionsDer: renewExtensions(old, {
       spkiDer,
-      issuer: { keyId: keyIdOfSpki(spkiDer), issuerDer: subjectDer, serial },
-      addSans: addSans.map(derOfName),
+      issuer: { keyId: computeKeyId(spkiDer), issuerDer: subjectDer, serial },
+      addSans: addSans.map(toGeneralNameDer),
     }),
     issuerKey: key,
     preferredAlgorithm: old.signatureAlgorithm,

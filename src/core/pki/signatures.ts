@@ -81,10 +81,10 @@ export function signAs(oid: string, tbsDer: Uint8Array, key: PrivateKey): Uint8A
 }
 
 /** The fields that signature verification needs. Both certificates and CSRs have them. */
-export type Signed = Pick<Certificate, "der" | "tbsDer" | "signatureAlgorithm" | "signature">;
+export type SignedData = Pick<Certificate, "der" | "tbsDer" | "signatureAlgorithm" | "signature">;
 
 /** Verifies RSA-PSS and other algorithms through OpenSSL. Returns false if OpenSSL does not support the algorithm. */
-function isVerifiedByOpenssl(certificate: Signed, key: KeyObject): boolean {
+function isVerifiedByOpenssl(certificate: SignedData, key: KeyObject): boolean {
   try {
     return new X509Certificate(certificate.der).verify(key);
   } catch {
@@ -93,7 +93,7 @@ function isVerifiedByOpenssl(certificate: Signed, key: KeyObject): boolean {
 }
 
 /** Checks the signature against a public key. Names and dates are ignored. */
-export function isSignedByKey(certificate: Signed, key: KeyObject | undefined): boolean {
+export function isSignedByKey(certificate: SignedData, key: KeyObject | undefined): boolean {
   if (!key) return false;
   const algorithm = algorithms[certificate.signatureAlgorithm];
   if (!algorithm) return isVerifiedByOpenssl(certificate, key);

@@ -53,7 +53,7 @@ export function isSignedBy(certificate: Certificate, issuer: Certificate): boole
  * Checks whether a certificate is signed by this CA and OpenSSL would select the CA as its issuer: any key identifier or serial
  * in the AKI must be the CA's (X509_check_akid). Dates are ignored.
  */
-export function holdsUnder(certificate: Certificate, authority: Certificate): boolean {
+export function verifiesAgainstCa(certificate: Certificate, authority: Certificate): boolean {
   const { keyId, serial } = authorityKeyId(certificate) ?? {};
   const own = subjectKeyId(authority);
   const isKey = keyId === undefined || own === undefined || equalBytes(keyId, own);
@@ -122,7 +122,10 @@ function hasUnhandledExtension({ extensions }: Certificate): boolean {
   return extensions.some(({ critical, oid }) => critical && !handledExtensions.includes(oid));
 }
 
-function judge(path: readonly Certificate[], { atMs, ignoreTime = false }: ChainRequest): ChainResult {
+function validateChain(
+  path: readonly Certificate[],
+  { atMs, ignoreTime = false }: ChainRequest,
+): ChainResult {
   for (const [index, certificate] of path.entries()) {
     const reason =
       (ignoreTime ? undefined : timeFault(certificate, atMs)) ??
@@ -138,7 +141,7 @@ function judge(path: readonly Certificate[], { atMs, ignoreTime = false }: Chain
  * valid chain if there is one, or else the error of the first chain found.
  */
 export function verifyChain(request: ChainRequest): ChainResult {
-  const results = findPaths(request).map((path) => judge(path, request));
+  const results = findPaths(request).map((path) => validateChain(path, request));
   return results.find(({ ok }) => ok) ?? results[0] ?? { ok: false, reason: "no-path" };
 }
 

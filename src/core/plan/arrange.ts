@@ -8,35 +8,35 @@
 //   single   swap, prove, restarts
 //   last     verify the running processes on all control-plane nodes ─▶ count ready nodes, if workers were changed
 //   workers  in batches: swap, prove, restart the kubelet, verify, wait until the node is ready
-import { inOrderOfStarts, judge, kindOf } from "../policy/consumers.ts";
+import { sortByRestartOrder, controllerManagerConsumer, findConsumerKind } from "../policy/consumers.ts";
 import type { NodeName } from "../model/address.ts";
 import type { CodedError } from "../model/errors.ts";
 import type { LiveFacts, LiveInventory, ProcessSlot } from "../model/live.ts";
-import type { BounceStep, GateMember, GateStep, PlanCluster } from "../model/live-step.ts";
+import type { RestartStep, GateMember, GateStep, PlanCluster } from "../model/live-step.ts";
 import type { Phase, PhaseId, Step } from "../model/plan.ts";
 import type { MemberReading, OutsideMember } from "../model/quorum.ts";
 import type { BatchSize, MinReady } from "../model/readiness.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 import { type Facts, isSlotRefused } from "../policy/facts.ts";
-import { quorumLack, quorumOf } from "../policy/quorum.ts";
-import { heldBack, isHeld } from "./held-back.ts";
+import { checkEtcdQuorum, quorumSize } from "../policy/quorum.ts";
+import { findDelayedKubeconfigs, isDelayedStep } from "./delayed-kubeconfigs.ts";
 import { etcdAccess } from "./etcd-access.ts";
 import type { LiveSteps } from "./live-steps.ts";
 import { isUnverified } from "./steps.ts";
-import type { Install } from "./pair-answers.ts";
-import { type FileSteps, phaseOf } from "./phase-of.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
+import { type FileSteps, buildPhase } from "./build-phase.ts";
 import {
-  type Apis,
-  batchOf,
+  type ReadinessApis,
+  resolveBatchSize,
   clusterReady,
   defaultBatch,
   defaultMinReady,
-  toleratedOf,
+  countToleratedFailures,
   nodeReady,
 } from "./readiness.ts";
 
 /** The planner's input other than stored files: running processes, etcd's state, and the operator's cluster options. */
-export interface ManyPart {
+export interface ClusterPlanInput {
   /** True for a single-node plan: nothing is known about other nodes, and etcd's health is not checked before it is stopped. */
   readonly isAlone?: true;
   /** The running processes of each node that may be probed. */
@@ -67,7 +67,11 @@ export interface ManyPart {
 const gateSeconds = 90;
 
 /** Returns the cluster section of a plan: the rolling or outage order, and the etcd members that its gates query. */
-export function clusterOf(facts: Facts, part: ManyPart, installs: readonly Install[] = []): PlanCluster {
+export function buildPlanCluster(
+  facts: Facts,
+  part: ClusterPlanInput,
+  installs: readonly SignedInstall[] = [],
+): PlanCluster {
   const members = part.live.flatMap((live): readonly GateMember[] => {
     const access = etcdAccess(facts, live, installs);
     return access === null ? [] : [{ node: live.inventory.node, access }];
@@ -77,52 +81,53 @@ export function clusterOf(facts: Facts, part: ManyPart, installs: readonly Insta
 }
 
 /** Returns the batch size and the number of tolerated failures for workers, or an empty object if no worker has steps. */
-export function batchesOf(
-  { batch = defaultBatch }: ManyPart,
+export function planWorkerBatches(
+  { batch = defaultBatch }: ClusterPlanInput,
   phases: readonly Phase[],
 ): Pick<PlanCluster, "workers"> {
   const workers = phases.filter(({ id }) => id === "workers").flatMap(({ nodes }) => nodes).length;
   if (workers === 0) return {};
-  return { workers: { batch: batchOf(batch, workers), tolerated: toleratedOf(workers) } };
+  return { workers: { batch: resolveBatchSize(batch, workers), tolerated: countToleratedFailures(workers) } };
 }
 
 /** Checks whether etcd has no quorum, or would lose it on reconnecting because too few members have valid certificates. */
-function needsOutage(facts: Facts, { live, members }: ManyPart): boolean {
-  if (members.length > 0 && quorumLack(members).length > 0) return true;
+function needsOutage(facts: Facts, { live, members }: ClusterPlanInput): boolean {
+  if (members.length > 0 && checkEtcdQuorum(members).length > 0) return true;
   const etcds = live.flatMap(({ inventory }) =>
     inventory.processes.filter((each) => each.consumer === "etcd"),
   );
   const valid = etcds.filter(({ reads }) => !reads.some((slot) => isSlotRefused(facts, slot)));
-  return etcds.length > 0 && valid.length < quorumOf(etcds.length);
+  return etcds.length > 0 && valid.length < quorumSize(etcds.length);
 }
 
 /** The steps and facts that `arrange` puts in order. */
-export interface Parts {
+export interface ArrangeInput {
   readonly facts: Facts;
   /** The phases that change files. Their step IDs begin with the node name. */
   readonly files: readonly Phase[];
   readonly live: ReadonlyMap<NodeName, LiveSteps>;
   readonly cluster: PlanCluster;
-  readonly part: ManyPart;
+  readonly part: ClusterPlanInput;
   /** API servers that can be queried for node readiness. */
-  readonly apis: Apis["apis"];
+  readonly apis: ReadinessApis["apis"];
 }
 
 /** Returns all phases of a plan in execution order. */
-export function arrange(parts: Parts): readonly Phase[] {
+export function arrange(parts: ArrangeInput): readonly Phase[] {
   const { facts, files, live, cluster, part } = parts;
-  const order = orderOf(facts);
+  const order = orderNodes(facts);
   const sources = sourcesOf(facts, part);
-  const workers = workersOf(part, order).filter((node) => !sources.includes(node));
+  const workers = findWorkerNodes(part, order).filter((node) => !sources.includes(node));
   const masters = order.filter((node) => !workers.includes(node) && !sources.includes(node));
   const of = (id: PhaseId): ReadonlyMap<NodeName, readonly Step[]> =>
     new Map(files.find((each) => each.id === id)?.nodes.map(({ node, steps }) => [node, steps]) ?? []);
-  const everywhere = (id: PhaseId): readonly Phase[] => phaseOf(id, order, (node) => of(id).get(node) ?? []);
+  const everywhere = (id: PhaseId): readonly Phase[] =>
+    buildPhase(id, order, (node) => of(id).get(node) ?? []);
   const steps = { swaps: of("swap"), proofs: of("prove") };
   const bounces = (node: NodeName): readonly Step[] => live.get(node)?.bounces ?? [];
-  const repaired = batches(parts, workers, steps);
+  const repaired = buildWorkerPhases(parts, workers, steps);
   const changes = part.isAlone
-    ? [...everywhere("swap"), ...everywhere("prove"), ...phaseOf("restart", order, bounces)]
+    ? [...everywhere("swap"), ...everywhere("prove"), ...buildPhase("restart", order, bounces)]
     : cluster.order === "rolling"
       ? [...rolling(parts, masters, steps), ...repaired]
       : outage(parts, masters, { ...steps, workers: repaired });
@@ -132,16 +137,16 @@ export function arrange(parts: Parts): readonly Phase[] {
     ...everywhere("archive"),
     ...everywhere("issue"),
     ...everywhere("stage"),
-    ...phaseOf("swap", sources, (node) => steps.swaps.get(node) ?? []),
-    ...phaseOf("prove", sources, (node) => steps.proofs.get(node) ?? []),
+    ...buildPhase("swap", sources, (node) => steps.swaps.get(node) ?? []),
+    ...buildPhase("prove", sources, (node) => steps.proofs.get(node) ?? []),
     ...changes,
-    ...phaseOf("prove-live", masters, (node) => live.get(node)?.proof ?? []),
-    ...(repaired.length === 0 ? [] : counted(parts, masters, { need: null, name: "count" })),
+    ...buildPhase("prove-live", masters, (node) => live.get(node)?.proof ?? []),
+    ...(repaired.length === 0 ? [] : buildReadinessPhase(parts, masters, { need: null, name: "count" })),
   ];
 }
 
 /** Returns the nodes that distribute certificates and run no process that might need a restart. */
-function sourcesOf({ inventory }: Facts, { isAlone, live }: ManyPart): readonly NodeName[] {
+function sourcesOf({ inventory }: Facts, { isAlone, live }: ClusterPlanInput): readonly NodeName[] {
   if (isAlone) return [];
   const isQuiet = (node: NodeName): boolean =>
     live.every((each) => each.inventory.node !== node || each.inventory.processes.length === 0);
@@ -149,7 +154,7 @@ function sourcesOf({ inventory }: Facts, { isAlone, live }: ManyPart): readonly 
 }
 
 /** Returns the nodes in cluster file order, with dedicated etcd nodes first because API servers depend on them. */
-export function orderOf(facts: Facts): readonly NodeName[] {
+export function orderNodes(facts: Facts): readonly NodeName[] {
   const nodes = facts.inventory.nodes.map(({ node }) => node);
   const hosts = new Set(etcdHosts(facts));
   return [...nodes.filter((node) => hosts.has(node)), ...nodes.filter((node) => !hosts.has(node))];
@@ -164,18 +169,20 @@ function etcdHosts(facts: Facts): readonly NodeName[] {
 }
 
 /** Returns a phase that counts ready nodes, run on the first node with an API server. Empty if no API server can be queried. */
-function counted(
-  { apis, facts, part }: Parts,
+function buildReadinessPhase(
+  { apis, facts, part }: ArrangeInput,
   nodes: readonly NodeName[],
   how: { readonly need: MinReady | null; readonly name: string },
 ): readonly Phase[] {
   const hosts = new Set(etcdHosts(facts));
   const first = nodes.find((node) => !hosts.has(node));
   if (first === undefined || apis.length === 0) return [];
-  return phaseOf("ready", [first], (node) => [clusterReady(node, { apis, without: skipped(part), ...how })]);
+  return buildPhase("ready", [first], (node) => [
+    clusterReady(node, { apis, without: skipped(part), ...how }),
+  ]);
 }
 
-function skipped({ unreachable, skipsUnreachable }: ManyPart): readonly NodeName[] {
+function skipped({ unreachable, skipsUnreachable }: ClusterPlanInput): readonly NodeName[] {
   return skipsUnreachable ? unreachable.map(({ node }) => node) : [];
 }
 
@@ -184,7 +191,7 @@ function skipped({ unreachable, skipsUnreachable }: ManyPart): readonly NodeName
  * queried, then any running member, then a stopped one. Returns undefined if no node has a snapshot step.
  */
 export function snapshotNode(
-  { live, part }: Pick<Parts, "live" | "part">,
+  { live, part }: Pick<ArrangeInput, "live" | "part">,
   order: readonly NodeName[],
 ): NodeName | undefined {
   const able = order.filter((node) => (live.get(node)?.snapshot ?? []).length > 0);
@@ -195,14 +202,14 @@ export function snapshotNode(
   return askable ?? running[0] ?? able[0];
 }
 
-function snapshot({ live, part }: Parts, order: readonly NodeName[]): readonly Phase[] {
+function snapshot({ live, part }: ArrangeInput, order: readonly NodeName[]): readonly Phase[] {
   const chosen = snapshotNode({ live, part }, order);
   if (chosen === undefined) return [];
-  return phaseOf("snapshot", [chosen], (node) => live.get(node)?.snapshot ?? []);
+  return buildPhase("snapshot", [chosen], (node) => live.get(node)?.snapshot ?? []);
 }
 
 /** Returns the rolling phases: all dedicated etcd nodes first, then the nodes with API servers. */
-function rolling(parts: Parts, order: readonly NodeName[], steps: FileSteps): readonly Phase[] {
+function rolling(parts: ArrangeInput, order: readonly NodeName[], steps: FileSteps): readonly Phase[] {
   const hosts = new Set(etcdHosts(parts.facts));
   return [
     ...rollOf(
@@ -219,7 +226,7 @@ function rolling(parts: Parts, order: readonly NodeName[], steps: FileSteps): re
 }
 
 function rollOf(
-  { live, cluster, part }: Parts,
+  { live, cluster, part }: ArrangeInput,
   order: readonly NodeName[],
   { swaps, proofs }: FileSteps,
 ): readonly Phase[] {
@@ -227,7 +234,7 @@ function rollOf(
   // With an unreachable control-plane node, not all members can be healthy. The gate then requires only a quorum.
   const away = part.unreachable.filter(({ node }) => part.workers?.includes(node) !== true);
   const demand = away.length > 0 ? "quorum" : "stable";
-  return phaseOf("roll", order, (node) => {
+  return buildPhase("roll", order, (node) => {
     const work = [
       ...(swaps.get(node) ?? []),
       ...(proofs.get(node) ?? []),
@@ -243,38 +250,41 @@ function gate(node: NodeName, when: string, demand: GateStep["demand"]): GateSte
 }
 
 function outage(
-  parts: Parts,
+  parts: ArrangeInput,
   order: readonly NodeName[],
   { swaps, proofs, workers }: FileSteps & { readonly workers: readonly Phase[] },
 ): readonly Phase[] {
   const { live, cluster, part } = parts;
   // A healthy kubelet is not the first process restarted on its node; see `inRestartOrder`.
-  const isDeferred = (step: BounceStep, index: number): boolean => step.consumer === "kubelet" && index > 0;
+  const isDeferred = (step: RestartStep, index: number): boolean => step.consumer === "kubelet" && index > 0;
   const restarts = (fits: typeof isDeferred): readonly Phase[] =>
-    phaseOf("restart", order, (node) => (live.get(node)?.bounces ?? []).filter(fits).map(unattended));
+    buildPhase("restart", order, (node) =>
+      (live.get(node)?.bounces ?? []).filter(fits).map(withoutEtcdHealthCheck),
+    );
   const bounces = (consumer: string): readonly Phase[] =>
     restarts((step, index) => step.consumer === consumer && !isDeferred(step, index));
   const stopped = [...live.values()].flatMap((each) =>
     each.bounces.map((step) => ({ name: step.consumer, order: step.order })),
   );
   // etcd is always in the order, because the quorum gate follows it even if it is not restarted.
-  const before = inOrderOfStarts([...new Set(["etcd", ...stopped.map(({ name }) => name)])], stopped).filter(
-    (name) => name !== judge,
-  );
+  const before = sortByRestartOrder(
+    [...new Set(["etcd", ...stopped.map(({ name }) => name)])],
+    stopped,
+  ).filter((name) => name !== controllerManagerConsumer);
   const { minReady = defaultMinReady } = part;
-  const isJudging = bounces(judge).length > 0 && minReady !== null;
-  const enough = isJudging ? counted(parts, order, { need: minReady, name: "enough" }) : [];
-  const held = enough.length === 0 ? new Set<string>() : heldBack(parts.facts, part.live);
+  const isJudging = bounces(controllerManagerConsumer).length > 0 && minReady !== null;
+  const enough = isJudging ? buildReadinessPhase(parts, order, { need: minReady, name: "enough" }) : [];
+  const held = enough.length === 0 ? new Set<string>() : findDelayedKubeconfigs(parts.facts, part.live);
   const files = (isLate: boolean): readonly Phase[] => [
-    ...phaseOf("swap", order, (node) =>
-      (swaps.get(node) ?? []).filter((step) => isHeld(held, step) === isLate),
+    ...buildPhase("swap", order, (node) =>
+      (swaps.get(node) ?? []).filter((step) => isDelayedStep(held, step) === isLate),
     ),
-    ...phaseOf("prove", order, (node) =>
-      (proofs.get(node) ?? []).filter((step) => isHeld(held, step) === isLate),
+    ...buildPhase("prove", order, (node) =>
+      (proofs.get(node) ?? []).filter((step) => isDelayedStep(held, step) === isLate),
     ),
   ];
   const [first] = cluster.members;
-  const quorum = first ? phaseOf("gate", [first.node], (node) => [gate(node, "quorum", "quorum")]) : [];
+  const quorum = first ? buildPhase("gate", [first.node], (node) => [gate(node, "quorum", "quorum")]) : [];
   return [
     ...files(false),
     ...before.flatMap((consumer) => [...bounces(consumer), ...(consumer === "etcd" ? quorum : [])]),
@@ -282,22 +292,22 @@ function outage(
     ...workers,
     ...enough,
     ...files(true),
-    ...bounces(judge),
+    ...bounces(controllerManagerConsumer),
   ];
 }
 
 /**
  * Removes the health check from an etcd restart and keeps the certificate check. A member is unhealthy until its peers return.
  */
-function unattended(step: BounceStep): BounceStep {
+function withoutEtcdHealthCheck(step: RestartStep): RestartStep {
   return step.consumer === "etcd" ? { ...step, health: { form: "none" }, access: null } : step;
 }
 
 /** Returns the nodes whose etcd member the plan stops at the cost of the quorum. Empty if the plan causes no such outage. */
 export function outageMembers(phases: readonly Phase[], { members, part }: OutageCase): readonly NodeName[] {
   // A quorum that is already lost cannot be lost by the plan.
-  if (part.members.length > 0 && quorumLack(part.members).length > 0) return [];
-  const tolerance = members.length - quorumOf(members.length);
+  if (part.members.length > 0 && checkEtcdQuorum(part.members).length > 0) return [];
+  const tolerance = members.length - quorumSize(members.length);
   const stopped = phases.flatMap(({ nodes }) =>
     nodes.filter(({ steps }) =>
       steps.some((step) => step.kind === "bounce" && step.consumer === "etcd" && step.when === "always"),
@@ -308,14 +318,17 @@ export function outageMembers(phases: readonly Phase[], { members, part }: Outag
 
 interface OutageCase {
   readonly members: PlanCluster["members"];
-  readonly part: ManyPart;
+  readonly part: ClusterPlanInput;
 }
 
 /**
  * Returns the nodes that no other node depends on. The running processes decide, because a node listed as a worker may have
  * joined the control plane since. The cluster file is used only for nodes whose processes are unknown.
  */
-export function workersOf({ live, workers = [] }: ManyPart, order: readonly NodeName[]): readonly NodeName[] {
+export function findWorkerNodes(
+  { live, workers = [] }: ClusterPlanInput,
+  order: readonly NodeName[],
+): readonly NodeName[] {
   return order.filter((node) => {
     const seen = live.find(({ inventory }) => inventory.node === node)?.inventory;
     if (seen === undefined || seen.processes.length === 0) return workers.includes(node);
@@ -329,12 +342,12 @@ export function workersOf({ live, workers = [] }: ManyPart, order: readonly Node
 /** A profile's own consumer does not turn a worker into a control-plane node. Hosts without a kubelet are restarted one at a time. */
 function isAddOn({ consumer, declared }: ProcessSlot, { processes }: LiveInventory): boolean {
   const hasKubelet = processes.some((one) => one.consumer === "kubelet");
-  return declared !== undefined && kindOf(consumer) === undefined && hasKubelet;
+  return declared !== undefined && findConsumerKind(consumer) === undefined && hasKubelet;
 }
 
 /** Returns one phase for each batch of workers. Workers without steps are omitted. */
-export function batches(
-  { live, apis, part: { batch = defaultBatch } }: Parts,
+export function buildWorkerPhases(
+  { live, apis, part: { batch = defaultBatch } }: ArrangeInput,
   workers: readonly NodeName[],
   { swaps, proofs }: FileSteps,
 ): readonly Phase[] {
@@ -347,8 +360,8 @@ export function batches(
     return reports ? [...work, nodeReady(node, { apis, without: [] })] : work;
   };
   const busy = workers.filter((node) => stepsOf(node).length > 0);
-  const size = batchOf(batch, busy.length);
+  const size = resolveBatchSize(batch, busy.length);
   return Array.from({ length: Math.ceil(busy.length / size) }, (_, index) =>
-    phaseOf("workers", busy.slice(index * size, (index + 1) * size), stepsOf),
+    buildPhase("workers", busy.slice(index * size, (index + 1) * size), stepsOf),
   ).flat();
 }

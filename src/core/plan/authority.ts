@@ -3,7 +3,7 @@ import { parseAddress } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
-import type { IssueStep, MakingStep } from "../model/making-step.ts";
+import type { IssueStep, CertificateStep } from "../model/certificate-step.ts";
 import { parseCertificate, type Certificate } from "../pki/certificate.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import { parsePem } from "../pki/pem.ts";
@@ -22,7 +22,7 @@ export function authoritySlotOf(step: Pick<IssueStep, "authority" | "authorityCe
  */
 export function findAuthority(
   bytes: Uint8Array,
-  step: Pick<MakingStep, "id" | "authority" | "authoritySerialHex" | "authoritySha256">,
+  step: Pick<CertificateStep, "id" | "authority" | "authoritySerialHex" | "authoritySha256">,
 ): Certificate {
   const blocks = parsePem(bytes).blocks.filter(({ label }) => label === "CERTIFICATE");
   const found = blocks.find(({ der }) => sha256Hex(der) === step.authoritySha256);

@@ -1,58 +1,67 @@
 // Builds a plan from facts and a request: decisions, refusals, guards, and the steps of each phase. Pure.
 import type { Decision } from "../model/decision.ts";
 import type { Refusal } from "../model/refusal.ts";
-import type { IssueStep } from "../model/making-step.ts";
+import type { IssueStep } from "../model/certificate-step.ts";
 import type { Notice } from "../model/notice.ts";
 import type { Plan, RenewRequest } from "../model/plan.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "../policy/facts.ts";
 import { clockAhead } from "../policy/clock-ahead.ts";
 import { digestOfPlan } from "./digest.ts";
-import { clockRefusals } from "./clock-doubts.ts";
+import { clockRefusals } from "./clock-refusals.ts";
 import { externalEtcdNotices } from "./external-etcd.ts";
 import { filePhases } from "./file-phases.ts";
-import { guardsOf } from "./guards.ts";
-import type { ManyPart } from "./arrange.ts";
-import { planMany } from "./plan-many.ts";
-import type { LivePart, LiveSteps } from "./live-steps.ts";
+import { buildGuards } from "./guards.ts";
+import type { ClusterPlanInput } from "./arrange.ts";
+import { planNodePhases } from "./plan-nodes.ts";
+import type { LiveNodeInput, LiveSteps } from "./live-steps.ts";
 import { hardLinkNotices, podRestartNotices, unknownReaderNotices } from "./left-behind.ts";
 import { sansFor } from "./named.ts";
-import { manifestRefusals, returnedManifests } from "./manifest-missing.ts";
+import { manifestRefusals, planManifestRestores } from "./manifest-missing.ts";
 import { manualSteps, platformNotices, platformRefusals } from "./manual.ts";
-import { lackingNotices, withNodesLacking } from "./nodes-lacking.ts";
-import { noticesOf, renewedAuthorities } from "./notices.ts";
-import type { Pairing } from "./pair-answers.ts";
-import { joined, type PreparedAuthorities, recreateAuthorities } from "./recreate/authorities.ts";
+import { reportOmittedNodes, adjustForOmittedNodes } from "./omitted-nodes.ts";
+import { buildRenewalNotices, renewedAuthorities } from "./notices.ts";
+import type { SignedMatchResult } from "./match-signed-certificates.ts";
+import {
+  mergePreparedAuthorities,
+  type PreparedAuthorities,
+  recreateAuthorities,
+} from "./recreate/authorities.ts";
 import { isLost } from "./recreate/decide.ts";
 import { recreationNotices } from "./recreate/notices.ts";
 import { recreate } from "./recreate/recreate.ts";
-import { refusalsOf, withCapabilities } from "./refusals.ts";
+import { findSelectionRefusals, withCapabilities } from "./refusals.ts";
 import { authorityNotices } from "./renew-authority/notices.ts";
-import { settingNotices, settingsWith } from "./renew-authority/settings.ts";
+import { settingNotices, planSettingWrites } from "./renew-authority/settings.ts";
 import { linkedAnchors, withAnchors } from "./renew-authority/places.ts";
 import { renewAuthorities } from "./renew-authority/renew.ts";
 import { select } from "./select.ts";
-import { unsharedRefusals } from "./shared-leafs.ts";
-import { judgedByRenewed, renewedWith } from "./shared-files.ts";
+import { unsharedRefusals } from "./shared-leaves.ts";
+import { substituteRenewedSlots, mapSharedFileSlots } from "./shared-files.ts";
 import { selectSigned, signedRefusals, sourceObjects } from "./signed-plan.ts";
 import { unprovenIdentities, type WorkerScope } from "./worker-identities.ts";
-import type { Written } from "./written.ts";
+import type { PlannedWrite } from "./planned-write.ts";
 import { wrongSharedFiles } from "./wrong-shared-files.ts";
-import { writtenObjects } from "./written-objects.ts";
+import { planObjectWrites } from "./written-objects.ts";
 
 export interface PlanFrame {
   readonly toolVersion: string;
   readonly root: string;
   /** The running processes of a single node. Absent if only files are read. */
-  readonly live?: LivePart;
+  readonly live?: LiveNodeInput;
   /** The state of all nodes in a `cluster.yaml`. If set, `live` is absent. */
-  readonly many?: ManyPart;
+  readonly many?: ClusterPlanInput;
 }
 
 /**
  * Builds the complete plan. A plan with refusals has no steps and cannot be applied. With `signed`, the plan installs
  * certificates signed by an external CA and issues none.
  */
-export function buildPlan(given: Facts, request: RenewRequest, frame: PlanFrame, signed?: Pairing): Plan {
+export function buildPlan(
+  given: Facts,
+  request: RenewRequest,
+  frame: PlanFrame,
+  signed?: SignedMatchResult,
+): Plan {
   const draft = { request, frame, part: partOf(frame), signed };
   const { plan, late } = draftPlan(given, { ...draft, known: [] });
   return late.length === 0 ? plan : draftPlan(given, { ...draft, known: late }).plan;
@@ -61,14 +70,14 @@ export function buildPlan(given: Facts, request: RenewRequest, frame: PlanFrame,
 interface Draft {
   readonly request: RenewRequest;
   readonly frame: PlanFrame;
-  readonly part: ManyPart;
-  readonly signed: Pairing | undefined;
+  readonly part: ClusterPlanInput;
+  readonly signed: SignedMatchResult | undefined;
   /** Refusals found by a first draft, such as an unsafe restart order or a process that cannot be started. */
   readonly known: readonly Refusal[];
 }
 
 /** Returns the cluster input. A single node is treated as a cluster whose other nodes are unknown. */
-function partOf({ live, many }: PlanFrame): ManyPart {
+function partOf({ live, many }: PlanFrame): ClusterPlanInput {
   return (
     many ?? {
       isAlone: true,
@@ -89,7 +98,7 @@ function draftPlan(
   { request, frame, part: givenPart, signed, known }: Draft,
 ): { readonly plan: Plan; readonly late: readonly Refusal[] } {
   const recreated = recreateAuthorities(given, request);
-  const authorities = joined(recreated, renewAuthorities(recreated.facts, request));
+  const authorities = mergePreparedAuthorities(recreated, renewAuthorities(recreated.facts, request));
   const { facts } = authorities;
   const { workers = [] } = givenPart;
   const decisions = signed ? selectSigned(facts, request, signed) : select(facts, request, workers);
@@ -99,8 +108,8 @@ function draftPlan(
     ...known,
   ];
   const isPossible = refusals.length === 0;
-  const shared = renewedWith(facts, decisions);
-  const part = { ...givenPart, live: givenPart.live.map((each) => judgedByRenewed(each, shared)) };
+  const shared = mapSharedFileSlots(facts, decisions);
+  const part = { ...givenPart, live: givenPart.live.map((each) => substituteRenewedSlots(each, shared)) };
   const changed = new Set([
     ...slotsOf(facts, decisions, "renew").map(({ slot }) => slot.id),
     ...shared.keys(),
@@ -111,12 +120,12 @@ function draftPlan(
   const following = isPossible ? slotsOf(facts, decisions, "follow") : [];
   const installs = renewed.flatMap((slot) => signed?.installs.get(slot.slot.id) ?? []);
   const made = isPossible ? madeAgain(facts, authorities, { renewed, request }) : nothingMade;
-  const returned = returnedManifests(isPossible && givenPart.live.length > 0 ? facts : {});
+  const returned = planManifestRestores(isPossible && givenPart.live.length > 0 ? facts : {});
   const written = withAnchors(isPossible ? facts : given, [
     ...returned.written,
     ...made.written,
-    ...writtenObjects(facts, renewed, following, { ...request, installs }),
-    ...(isPossible ? settingsWith(facts) : []),
+    ...planObjectWrites(facts, renewed, following, { ...request, installs }),
+    ...(isPossible ? planSettingWrites(facts) : []),
   ]);
   const { issues } = made;
   const isCluster = part.isAlone !== true;
@@ -124,7 +133,7 @@ function draftPlan(
   const renewedUntil = signed
     ? Math.max(facts.at, ...installs.map(({ answer }) => answer.certificate.notAfter))
     : facts.at + request.validitySeconds * 1000;
-  const whole = planMany(facts, { part, files, changed, installs, renewedUntil, isPossible, commands });
+  const whole = planNodePhases(facts, { part, files, changed, installs, renewedUntil, isPossible, commands });
   const { live, cluster, phases } = whole;
   const manual = manualSteps(facts, renewed);
   const base = {
@@ -144,13 +153,13 @@ function draftPlan(
       ...hardLinkNotices(written),
       ...podRestartNotices(facts, [...renewed, ...following], live.restarts),
       ...unknownReaderNotices(facts, [...renewed, ...following]),
-      ...(written.length > 0 ? lackingNotices(facts, part) : []),
+      ...(written.length > 0 ? reportOmittedNodes(facts, part) : []),
       ...authorityNotices(facts, { request, isAlone: part.isAlone === true }),
       ...whole.notices,
       ...noticesOfDraft(facts, { renewed, following, request, issues, live, signed }),
     ],
-    refusals: withNodesLacking(withCapabilities(refusals, facts), facts, part),
-    guards: guardsOf(facts, {
+    refusals: adjustForOmittedNodes(withCapabilities(refusals, facts), facts, part),
+    guards: buildGuards(facts, {
       changed: [...renewed, ...following],
       written,
       read: [...live.reads, ...made.read, ...returned.read, ...sourceObjects(installs)],
@@ -190,7 +199,7 @@ function refusalsOfDraft(
       ? signedRefusals(facts, { decisions, request, pairing: signed })
       : [
           ...authorities.refusals,
-          ...refusalsOf(facts, decisions, request),
+          ...findSelectionRefusals(facts, decisions, request),
           ...unsharedRefusals(facts, decisions),
           ...wrongSharedFiles(facts, decisions),
           ...unprovenIdentities(facts, decisions, { request, workers }),
@@ -220,7 +229,7 @@ function noticesOfDraft(
   return [
     ...platformNotices(facts, renewed),
     ...externalEtcdNotices(facts, renewed),
-    ...noticesOf(facts, {
+    ...buildRenewalNotices(facts, {
       renewed,
       following,
       request,
@@ -245,7 +254,7 @@ function slotsOf(
 
 interface Made {
   readonly issues: readonly IssueStep[];
-  readonly written: readonly Written[];
+  readonly written: readonly PlannedWrite[];
   readonly read: readonly ObjectFacts[];
 }
 

@@ -3,7 +3,7 @@ import { type ReasonOrText, makeReason } from "../model/reason.ts";
 import type { CertificateFacts, Stored } from "../policy/facts.ts";
 
 /** Returns the reason why a certificate is unreadable. For a truncated file it adds an explanation to the bare size. */
-export function damageOf(
+export function describeCertificateDamage(
   stored: Extract<Stored<CertificateFacts>, { readonly reason: ReasonOrText }>,
 ): ReasonOrText {
   if (stored.state !== "broken" || stored.fault !== "truncated") return stored.reason;

@@ -1,23 +1,23 @@
 // Determines how to connect to a node's etcd member: endpoints, trusted CA and client identity.
 import { formatAddress, type NodeName, parseAddress } from "../model/address.ts";
-import { type Container, type LiveFacts, urlOf } from "../model/live.ts";
+import { type Container, type LiveFacts, formatEndpointUrl } from "../model/live.ts";
 import type { EtcdClient } from "../model/quorum.ts";
 import type { EtcdAccess } from "../model/live-step.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
-import { type AuthorityFacts, type Facts, type SlotFacts, authorityOf } from "../policy/facts.ts";
+import { type AuthorityFacts, type Facts, type SlotFacts, findSigningAuthority } from "../policy/facts.ts";
 import { hasMatchingKey } from "../policy/issuer-checks.ts";
-import type { Install } from "./pair-answers.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
 
 /** Returns the connection details of the node's etcd member, or null if there is no member or its CA is unknown. */
 export function etcdAccess(
   facts: Facts,
   { inventory }: LiveFacts,
-  installs: readonly Install[] = [],
+  installs: readonly SignedInstall[] = [],
 ): EtcdAccess | null {
   const { etcd } = inventory;
   if (etcd === null) return null;
   const server = facts.slots.get(etcd.server);
-  const authority = server && authorityOf(facts, server.slot);
+  const authority = server && findSigningAuthority(facts, server.slot);
   if (!server || !authority) return null;
   const client = etcd.client === null ? undefined : facts.slots.get(etcd.client);
   const install = installs.find(({ slot }) => slot.slot.id === etcd.client);
@@ -46,7 +46,7 @@ export function etcdClient(
     client: {
       node,
       ...(container && { container }),
-      url: urlOf(endpoint),
+      url: formatEndpointUrl(endpoint),
       authority: parseAddress(access.authorityCertificate).path,
       certificate: parseAddress(access.client.certificate).path,
       key: parseAddress(access.client.key).path,
@@ -72,7 +72,7 @@ function storedPair({ slot: { holder }, certificate }: SlotFacts): EtcdAccess["c
  * Returns an externally signed client certificate and its key, which work before they are installed. Returns null if the
  * certificate is not the first in its file or needs intermediates.
  */
-function signedPair({ slot, answer, chain, pending }: Install): EtcdAccess["client"] {
+function signedPair({ slot, answer, chain, pending }: SignedInstall): EtcdAccess["client"] {
   const { holder } = slot.slot;
   const key = pending?.key.address ?? (holder.form === "pem" ? holder.key : null);
   if (key === null || answer.index !== 0 || chain.length > 0) return null;

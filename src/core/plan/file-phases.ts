@@ -4,30 +4,35 @@ import type {
   ArchiveStep,
   BackUpStep,
   Phase,
-  ProveStep,
+  VerifyStoredStep,
   RenewRequest,
   StageStep,
   Step,
   SwapStep,
 } from "../model/plan.ts";
 import type { SlotId } from "../model/inventory.ts";
-import type { Correction, IssueStep, MakingStep, TakeStep } from "../model/making-step.ts";
-import { type Facts, type SlotFacts, authorityOf } from "../policy/facts.ts";
-import { plainClient, isRotatedName } from "../policy/kubeconfig-checks.ts";
+import type {
+  Correction,
+  IssueStep,
+  CertificateStep,
+  ReuseCertificateStep,
+} from "../model/certificate-step.ts";
+import { type Facts, type SlotFacts, findSigningAuthority } from "../policy/facts.ts";
+import { findUnlinkedKubeletClient, isRotatedName } from "../policy/kubeconfig-checks.ts";
 import type { Certificate } from "../pki/certificate.ts";
-import { formatKeySpec, keySpecOfSpki, parseKeySpec } from "../pki/keys.ts";
+import { formatKeySpec, readKeySpec, parseKeySpec } from "../pki/keys.ts";
 import { formatName, parseName } from "../pki/names.ts";
-import { keepsKey, validityOf } from "./as-before.ts";
+import { keepsKey, chooseValiditySeconds } from "./preserved-properties.ts";
 import { issuedHere } from "./authority.ts";
-import { namesToAdd, pkiCorrection, withCorrection } from "./corrected.ts";
+import { namesToAdd, toPkiCorrection, withCorrection } from "./corrections.ts";
 import { isAuthorityStep } from "./steps.ts";
-import type { Install } from "./pair-answers.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
 import { isLost, originalSlot } from "./recreate/decide.ts";
 import { authorityFields } from "./recreate/recreate.ts";
 import { installStep } from "./signed-plan.ts";
-import { madeFor } from "./shared-leafs.ts";
-import { templateOf } from "./template-of.ts";
-import type { Written } from "./written.ts";
+import { findIssuingSlot } from "./shared-leaves.ts";
+import { buildSlotTemplate } from "./slot-template.ts";
+import type { PlannedWrite } from "./planned-write.ts";
 import { replacesKey } from "../codec/content.ts";
 import { plannedRecord } from "../model/file-record.ts";
 
@@ -36,9 +41,9 @@ export interface FileParts {
   readonly issues: readonly IssueStep[];
   readonly renewed: readonly SlotFacts[];
   readonly following: readonly SlotFacts[];
-  readonly written: readonly Written[];
+  readonly written: readonly PlannedWrite[];
   readonly request: RenewRequest;
-  readonly installs: readonly Install[];
+  readonly installs: readonly SignedInstall[];
   /** True if the nodes come from a `cluster.yaml`, even if it lists only one. */
   readonly isCluster: boolean;
 }
@@ -50,7 +55,9 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
   const archived = archiveSteps(facts, parts);
   const plain = new Set(
     renewed.flatMap((slot) =>
-      plainClient(slot, facts.at) === null ? [] : slot.objects.map(({ address }) => formatAddress(address)),
+      findUnlinkedKubeletClient(slot, facts.at) === null
+        ? []
+        : slot.objects.map(({ address }) => formatAddress(address)),
     ),
   );
   const steps = {
@@ -96,7 +103,7 @@ export function filePhases(facts: Facts, parts: FileParts): readonly Phase[] {
     .map((id) => ({ id, nodes: byNode(steps[id], nodes) }));
 }
 
-function proveStep(node: NodeName, slot: SlotId, name: string): ProveStep {
+function proveStep(node: NodeName, slot: SlotId, name: string): VerifyStoredStep {
   return { kind: "prove", id: `${node}/prove/${name}`, slot, name };
 }
 
@@ -123,7 +130,7 @@ function archiveSteps(
 }
 
 /** Checks whether an existing private key is replaced. A file that does not exist yet has no backup. */
-function leavesWithKey({ facts, content }: Written): boolean {
+function leavesWithKey({ facts, content }: PlannedWrite): boolean {
   return facts.sha256 !== "absent" && replacesKey(content);
 }
 
@@ -148,15 +155,19 @@ function stepId(kind: string, address: Address): string {
   return `${address.node}/${kind}${address.path}`;
 }
 
-function makingStep(facts: Facts, slot: SlotFacts, { request, installs, renewed }: FileParts): MakingStep {
+function makingStep(
+  facts: Facts,
+  slot: SlotFacts,
+  { request, installs, renewed }: FileParts,
+): CertificateStep {
   const install = installs.find((each) => each.slot === slot);
-  if (install) return installStep(facts, install, templateOf(slot));
-  const sameAs = madeFor(facts, slot, renewed);
+  if (install) return installStep(facts, install, buildSlotTemplate(slot));
+  const sameAs = findIssuingSlot(facts, slot, renewed);
   return { ...issueStep(facts, slot, request), ...(sameAs === undefined ? {} : { sameAs }) };
 }
 
 function issueStep(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueStep {
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (slot.certificate.state !== "present" || (!authority && slot.slot.isSelfSigned !== true)) {
     throw new TypeError(`${slot.slot.id} was planned without a certificate or an authority`);
   }
@@ -168,7 +179,7 @@ function issueStep(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueS
       ? parseKeySpec(request.keyAlgorithm)
       : isKept && slot.key.state === "present"
         ? slot.key.value.spec
-        : keySpecOfSpki(leaf.spkiDer),
+        : readKeySpec(leaf.spkiDer),
   );
   return {
     kind: "issue",
@@ -177,10 +188,10 @@ function issueStep(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueS
     name: slot.slot.name,
     subject: subjectAfter(leaf, correction),
     ...(authority ? authorityFields(facts, authority) : selfSignedFields(slot.slot)),
-    template: templateOf(slot),
+    template: buildSlotTemplate(slot),
     old: { serialHex: leaf.serialHex, notBefore: leaf.notBefore, notAfter: leaf.notAfter },
     key: isKept ? { mode: "keep", algorithm } : { mode: "generate", algorithm },
-    validitySeconds: validityOf(slot, request),
+    validitySeconds: chooseValiditySeconds(slot, request),
     addSans: namesToAdd(facts, slot, request),
     ...(correction === undefined ? {} : { correction }),
   };
@@ -206,14 +217,21 @@ function selfSignedFields({
 }
 
 function subjectAfter(leaf: Certificate, correction: Correction | undefined): string {
-  const { subjectDer = leaf.subjectDer } = pkiCorrection(correction);
+  const { subjectDer = leaf.subjectDer } = toPkiCorrection(correction);
   return formatName(parseName(subjectDer));
 }
 
-function takeStep(slot: SlotFacts): TakeStep {
+function takeStep(slot: SlotFacts): ReuseCertificateStep {
   if (slot.certificate.state !== "present")
     throw new TypeError(`${slot.slot.id} is followed without a certificate`);
   const { serialHex } = slot.certificate.value.leaf;
   const { id, name, node } = slot.slot;
-  return { kind: "take", id: `${node}/take/${name}`, slot: id, name, template: templateOf(slot), serialHex };
+  return {
+    kind: "take",
+    id: `${node}/take/${name}`,
+    slot: id,
+    name,
+    template: buildSlotTemplate(slot),
+    serialHex,
+  };
 }

@@ -1,14 +1,14 @@
 // Builds a plan's guards: the objects that must be unchanged when the plan runs.
 import { formatAddress } from "../model/address.ts";
 import type { Guard } from "../model/plan.ts";
-import { type Facts, type ObjectFacts, type SlotFacts, authorityOf } from "../policy/facts.ts";
-import { originalOf } from "../policy/originals.ts";
+import { type Facts, type ObjectFacts, type SlotFacts, findSigningAuthority } from "../policy/facts.ts";
+import { findOriginalSlot } from "../policy/originals.ts";
 import { trustObjects } from "./trust.ts";
-import type { Written } from "./written.ts";
+import type { PlannedWrite } from "./planned-write.ts";
 import { guardedRecord } from "../model/file-record.ts";
 
 /** Returns a guard for each written object and for each input needed to write it: CAs, templates and kept keys. */
-export function guardsOf(
+export function buildGuards(
   facts: Facts,
   {
     changed,
@@ -16,7 +16,7 @@ export function guardsOf(
     read,
   }: {
     readonly changed: readonly SlotFacts[];
-    readonly written: readonly Written[];
+    readonly written: readonly PlannedWrite[];
     readonly read: readonly ObjectFacts[];
   },
 ): readonly Guard[] {
@@ -24,7 +24,7 @@ export function guardsOf(
   const originals = changed
     .filter(({ slot }) => slot.management === "copy")
     .flatMap((copy) => {
-      const original = originalOf(facts, copy);
+      const original = findOriginalSlot(facts, copy);
       return original ? (facts.slots.get(original.slot.id) ?? []) : [];
     });
   const issuing = changed.filter(({ slot }) => slot.management !== "copy");
@@ -32,7 +32,7 @@ export function guardsOf(
     ...read,
     ...[...changed, ...originals].flatMap((slot) => slot.objects),
     ...issuing.flatMap((slot) => {
-      const authority = authorityOf(facts, slot.slot);
+      const authority = findSigningAuthority(facts, slot.slot);
       return [...(authority?.objects ?? []), ...(authority?.signingAt ? [authority.signingAt] : [])];
     }),
     ...trustObjects(facts, changed),

@@ -1,5 +1,5 @@
 // Determines which of its two client certificates a kubelet uses.
-import { kindOf } from "../policy/consumers.ts";
+import { findConsumerKind } from "../policy/consumers.ts";
 import type { SlotId } from "../model/inventory.ts";
 
 /**
@@ -11,7 +11,7 @@ export function loadedSlots(
   slots: readonly SlotId[],
   isUsed: (rotated: SlotId) => boolean,
 ): readonly SlotId[] {
-  if (kindOf(consumer)?.rotates !== true) return slots;
+  if (findConsumerKind(consumer)?.rotates !== true) return slots;
   const rotated = slots.find((slot) => slot.endsWith("/kubelet-client"));
   return rotated !== undefined && isUsed(rotated)
     ? slots.filter((slot) => !slot.endsWith("/kubelet.conf"))

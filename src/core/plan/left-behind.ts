@@ -3,12 +3,12 @@ import type { RestartDecision } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import type { Facts, SlotFacts } from "../policy/facts.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
-import type { Outcome } from "./still-expired.ts";
-import type { Written } from "./written.ts";
+import type { PlannedNodeState } from "./still-expired.ts";
+import type { PlannedWrite } from "./planned-write.ts";
 
 /** Reports hard links that keep the old content or become separate files. A file is replaced by a rename, which does not affect its other names. */
-export function hardLinkNotices(written: readonly Written[]): readonly Notice[] {
-  const inodes = new Map<string, { readonly first: Written["facts"]; readonly paths: Set<string> }>();
+export function hardLinkNotices(written: readonly PlannedWrite[]): readonly Notice[] {
+  const inodes = new Map<string, { readonly first: PlannedWrite["facts"]; readonly paths: Set<string> }>();
   for (const { facts } of written) {
     if (facts.hardLinks === undefined) continue;
     // The hash distinguishes equal inode numbers on different file systems.
@@ -89,7 +89,7 @@ function hasKnownReaders({ holder }: SlotFacts["slot"]): boolean {
 }
 
 /** Reports the failed units that no profile lists and that read a certificate which the plan renews. */
-export function failedUnitNotices({ live, changed }: Outcome): readonly Notice[] {
+export function failedUnitNotices({ live, changed }: PlannedNodeState): readonly Notice[] {
   return live.inventory.processes
     .filter(({ isOther, reads }) => isOther === true && reads.some((slot) => changed.has(slot)))
     .filter(({ consumer }) => live.processes.get(consumer)?.hasFailed === true)

@@ -1,8 +1,8 @@
 // Reports certificates whose lifetime a renewal changes.
 import type { Notice } from "../model/notice.ts";
 import type { RenewRequest } from "../model/plan.ts";
-import { authorityOf, type Facts, plannedExpiry, type SlotFacts } from "../policy/facts.ts";
-import { validityOf } from "./as-before.ts";
+import { findSigningAuthority, type Facts, plannedExpiry, type SlotFacts } from "../policy/facts.ts";
+import { chooseValiditySeconds } from "./preserved-properties.ts";
 
 type LifetimeChange = Extract<Notice, { readonly code: "lifetime-changes" }>;
 
@@ -18,10 +18,10 @@ export function lifetimeNotices(
 ): readonly LifetimeChange[] {
   const groups = new Map<string, LifetimeChange>();
   const source = request.validityIsExplicit ? ({ kind: "flag" } as const) : request.validitySource;
-  const expiries = renewed.flatMap(({ slot }) => plannedExpiry(authorityOf(facts, slot)) ?? []);
+  const expiries = renewed.flatMap(({ slot }) => plannedExpiry(findSigningAuthority(facts, slot)) ?? []);
   const maxDays = Math.floor((Math.min(...expiries) - facts.at) / 1000 / daySeconds);
   for (const slot of renewed) {
-    const newSeconds = validityOf(slot, request);
+    const newSeconds = chooseValiditySeconds(slot, request);
     const old = findOldLifetime(facts, slot);
     if (old === null) continue;
     const difference = old.seconds - newSeconds;
@@ -53,7 +53,7 @@ function findOldLifetime(
   if (certificate.state !== "present") return null;
   const { notBefore, notAfter } = certificate.value.leaf;
   if (notAfter <= notBefore) return null;
-  const authority = authorityOf(facts, slot);
+  const authority = findSigningAuthority(facts, slot);
   const isBackdated =
     authority?.slot.isOutsideKubeadm !== true && authority?.signing?.notBefore === notBefore;
   if (!isBackdated) return { seconds: (notAfter - notBefore) / 1000, isLowerBound: false };

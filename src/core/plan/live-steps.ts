@@ -12,22 +12,22 @@ import type {
 import type { OutsideMember } from "../model/quorum.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type {
-  BounceStep,
+  RestartStep,
   EtcdAccess,
-  ProveLiveStep,
-  ServedDemand,
+  VerifyLiveStep,
+  ServedExpectation,
   SnapshotStep,
 } from "../model/live-step.ts";
 import type { Notice } from "../model/notice.ts";
-import { type Facts, type ObjectFacts, authorityOf, isSlotRefused } from "../policy/facts.ts";
-import type { Install } from "./pair-answers.ts";
+import { type Facts, type ObjectFacts, findSigningAuthority, isSlotRefused } from "../policy/facts.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
 import { findPodLogins } from "./mounted-copies.ts";
 import { canSign, etcdAccess } from "./etcd-access.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
-import { kindOf } from "../policy/consumers.ts";
+import { findConsumerKind } from "../policy/consumers.ts";
 import { refusesServer } from "../policy/issuer-checks.ts";
 import { isLost } from "./recreate/decide.ts";
-import { userToBe } from "./recreate/recreate.ts";
+import { findRecreatedUser } from "./recreate/recreate.ts";
 import { signingRefusals } from "./signing-bundle.ts";
 import { failedUnitNotices } from "./left-behind.ts";
 import { loopbackNotices } from "./loopback.ts";
@@ -35,14 +35,14 @@ import { decideRestarts, dependsOnLocalEtcd } from "./restarts.ts";
 import {
   findUnusableSlot,
   isHealthy,
-  type Outcome,
+  type PlannedNodeState,
   staysExpired,
-  staysUnwell,
+  staysUnhealthy,
   vitalSlots,
 } from "./still-expired.ts";
 
 /** The running processes of one node, and the options for restarting them. */
-export interface LivePart {
+export interface LiveNodeInput {
   readonly facts: LiveFacts;
   /** False with `--no-snapshot`. */
   readonly takesSnapshot: boolean;
@@ -57,8 +57,8 @@ export interface LivePart {
 export interface LiveSteps {
   readonly restarts: readonly RestartDecision[];
   readonly snapshot: readonly SnapshotStep[];
-  readonly bounces: readonly BounceStep[];
-  readonly proof: readonly ProveLiveStep[];
+  readonly bounces: readonly RestartStep[];
+  readonly proof: readonly VerifyLiveStep[];
   /** The objects that these steps read: the etcd CA or client certificate, and the kubeconfig used for verification. */
   readonly reads: readonly ObjectFacts[];
   readonly notices: readonly Notice[];
@@ -77,10 +77,10 @@ export const noLiveSteps: LiveSteps = {
 };
 
 /** The slots that a plan changes, and the externally signed certificates that it installs. */
-export interface Changing {
+export interface PlannedSlotChanges {
   readonly changed: ReadonlySet<SlotId>;
-  readonly installs?: readonly Install[];
-  readonly renewedUntil?: Outcome["renewedUntil"];
+  readonly installs?: readonly SignedInstall[];
+  readonly renewedUntil?: PlannedNodeState["renewedUntil"];
 }
 
 /** The restart timeout in seconds for processes that are not Kubernetes components. */
@@ -89,8 +89,8 @@ const defaultTimeout = 90;
 /** Returns a node's snapshot, restart and verification steps. There are none if no slot changes and no restart is needed. */
 export function liveSteps(
   facts: Facts,
-  part: LivePart,
-  { changed, installs = [], renewedUntil }: Changing,
+  part: LiveNodeInput,
+  { changed, installs = [], renewedUntil }: PlannedSlotChanges,
 ): LiveSteps {
   const live = part.facts;
   const outcome = { facts, live, changed, renewedUntil };
@@ -145,7 +145,7 @@ export function liveSteps(
 }
 
 /** Cancels the restart of a process that could not load its files. While it runs, it still has the previous ones in memory. */
-function keepIfUnstartable(outcome: Outcome, decision: RestartDecision): RestartDecision {
+function keepIfUnstartable(outcome: PlannedNodeState, decision: RestartDecision): RestartDecision {
   const component = outcome.live.inventory.processes.find(({ consumer }) => consumer === decision.consumer);
   const slot = component && decision.action !== "keep" ? findUnusableSlot(outcome, component) : undefined;
   return slot === undefined
@@ -157,7 +157,10 @@ function keepIfUnstartable(outcome: Outcome, decision: RestartDecision): Restart
  * Moves a healthy kubelet after the static pods. A restarted kubelet must reach the API server before it starts a static pod, and
  * blocks for minutes if that API server is waiting for the etcd pod that the kubelet has to start.
  */
-function inRestartOrder(outcome: Outcome, processes: readonly ProcessSlot[]): readonly ProcessSlot[] {
+function inRestartOrder(
+  outcome: PlannedNodeState,
+  processes: readonly ProcessSlot[],
+): readonly ProcessSlot[] {
   const isWorkingKubelet = (component: ProcessSlot): boolean =>
     component.consumer === "kubelet" &&
     isHealthy(outcome, component) &&
@@ -170,7 +173,7 @@ function bounceId({ node, consumer }: ProcessSlot): string {
 }
 
 /** Reports the certificates that stay expired and the processes that therefore cannot be verified. */
-function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): readonly Notice[] {
+function staysExpiredNotice(outcome: PlannedNodeState, known: readonly ProcessSlot[]): readonly Notice[] {
   // A copy that differs from its original has its own decision and reason.
   const { node } = outcome.live.inventory;
   const slots = [...outcome.facts.slots.values()]
@@ -179,7 +182,9 @@ function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): re
     .filter(({ slot }) => slot.management !== "observe" || (slot.origin.kind !== "scan" && !slot.isUntraced))
     .map(({ slot }) => slot.id);
   if (slots.length === 0) return [];
-  const unproven = known.filter((component) => component.isOther !== true && staysUnwell(outcome, component));
+  const unproven = known.filter(
+    (component) => component.isOther !== true && staysUnhealthy(outcome, component),
+  );
   return [
     {
       code: "stays-expired",
@@ -195,7 +200,7 @@ function staysExpiredNotice(outcome: Outcome, known: readonly ProcessSlot[]): re
  * local CA key, one signed externally for this plan, or a valid stored one. A stopped member's files are copied instead.
  */
 function snapshotRefusals(
-  { facts, live }: Outcome,
+  { facts, live }: PlannedNodeState,
   { authorityKey, client }: EtcdAccess,
 ): readonly Refusal[] {
   const { etcd } = live.inventory;
@@ -203,7 +208,7 @@ function snapshotRefusals(
   const stored = etcd?.client == null ? undefined : facts.slots.get(etcd.client);
   if (authorityKey !== null || seen?.state !== "running" || !stored) return [];
   const { holder, id } = stored.slot;
-  const authority = authorityOf(facts, stored.slot);
+  const authority = findSigningAuthority(facts, stored.slot);
   const isStored =
     client !== null && holder.form === "pem" && client.certificate === formatAddress(holder.certificate);
   const end = stored.certificate.state === "present" ? stored.certificate.value.leaf.notAfter : null;
@@ -228,12 +233,12 @@ interface BounceParts {
 }
 
 function bounceStep(
-  outcome: Outcome,
+  outcome: PlannedNodeState,
   component: ProcessSlot,
   { decision: { action }, access, commands }: BounceParts,
-): BounceStep {
+): RestartStep {
   const { consumer, graceSeconds, unit, manifest, pod, container, isInPod, reads, endpoints } = component;
-  const [kind, declared] = [kindOf(consumer), component.declared ?? {}];
+  const [kind, declared] = [findConsumerKind(consumer), component.declared ?? {}];
   const isOutOfService =
     consumer === "kube-apiserver" &&
     isInPod !== true &&
@@ -267,16 +272,16 @@ function bounceStep(
   };
 }
 
-function healthOf(outcome: Outcome, component: ProcessSlot): HealthCheck {
-  return staysUnwell(outcome, component) ? { form: "none" } : component.health;
+function healthOf(outcome: PlannedNodeState, component: ProcessSlot): HealthCheck {
+  return staysUnhealthy(outcome, component) ? { form: "none" } : component.health;
 }
 
 /** Returns the certificate that each listener must serve after the run: the new one, the stored one, or any valid one. */
-function demands(outcome: Outcome, component: ProcessSlot): readonly ServedDemand[] {
+function demands(outcome: PlannedNodeState, component: ProcessSlot): readonly ServedExpectation[] {
   const { facts, changed } = outcome;
   const asked = component.endpoints.filter(({ slot }) => slot === null || !staysExpired(outcome, slot));
   // A process that stays unhealthy may not be listening.
-  return (staysUnwell(outcome, component) ? [] : asked).map(({ id, endpoint, slot }) => {
+  return (staysUnhealthy(outcome, component) ? [] : asked).map(({ id, endpoint, slot }) => {
     const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;
     const isIssued = slot !== null && changed.has(slot);
     const sha256 = !isIssued && stored?.state === "present" ? sha256Hex(stored.value.leaf.der) : null;
@@ -285,10 +290,10 @@ function demands(outcome: Outcome, component: ProcessSlot): readonly ServedDeman
 }
 
 function proveStep(
-  outcome: Outcome,
+  outcome: PlannedNodeState,
   known: readonly ProcessSlot[],
   access: EtcdAccess | null,
-): ProveLiveStep {
+): VerifyLiveStep {
   const { node } = outcome.live.inventory;
   return {
     kind: "prove-live",
@@ -306,24 +311,24 @@ function proveStep(
 }
 
 /** Returns the access for the API write test, or null if the node has no working API server or no admin kubeconfig. */
-function writeOf(outcome: Outcome, known: readonly ProcessSlot[]): ProveLiveStep["api"] {
+function writeOf(outcome: PlannedNodeState, known: readonly ProcessSlot[]): VerifyLiveStep["api"] {
   const apiserver = known.find(
-    (component) => component.consumer === "kube-apiserver" && !staysUnwell(outcome, component),
+    (component) => component.consumer === "kube-apiserver" && !staysUnhealthy(outcome, component),
   );
-  const admin = adminOf(outcome);
+  const admin = findAdminKubeconfig(outcome);
   const [endpoint] = apiserver?.endpoints ?? [];
   if (!endpoint || !admin) return null;
   return { kubeconfig: formatAddress(admin.file), user: admin.user, endpoint: endpoint.endpoint };
 }
 
-export interface Admin {
+export interface AdminKubeconfig {
   readonly file: Address;
   readonly user: string;
   readonly objects: readonly ObjectFacts[];
 }
 
 /** Returns the node's admin kubeconfig, the only identity there with write access. Returns null if none will be valid. */
-export function adminOf(outcome: Outcome): Admin | null {
+export function findAdminKubeconfig(outcome: PlannedNodeState): AdminKubeconfig | null {
   const { facts, live, changed } = outcome;
   const usual = ["admin.conf", "super-admin.conf"].map((name) => `${live.inventory.node}/${name}`);
   for (const id of [...usual, ...findPodLogins(facts, live)]) {
@@ -333,19 +338,23 @@ export function adminOf(outcome: Outcome): Admin | null {
     // A kubeconfig that trusts a different or expired CA would reject the API server.
     if (refusesServer(facts, found) && !changed.has(id)) continue;
     const { file } = found.slot.holder;
-    const user = isLost(found) ? userToBe(facts, found) : found.slot.holder.user;
+    const user = isLost(found) ? findRecreatedUser(facts, found) : found.slot.holder.user;
     if (user !== null) return { file, user, objects: found.objects };
   }
   return null;
 }
 
-function readsOf(outcome: Outcome): readonly ObjectFacts[] {
+function readsOf(outcome: PlannedNodeState): readonly ObjectFacts[] {
   const { facts, live } = outcome;
   const { etcd } = live.inventory;
   const server = etcd && facts.slots.get(etcd.server);
-  const authority = server && authorityOf(facts, server.slot);
+  const authority = server && findSigningAuthority(facts, server.slot);
   // The stored client certificate is used if there is no CA key to sign a new one.
   const isSigned = authority != null && canSign(authority);
   const client = isSigned || !etcd || etcd.client === null ? undefined : facts.slots.get(etcd.client);
-  return [...(authority?.objects ?? []), ...(client?.objects ?? []), ...(adminOf(outcome)?.objects ?? [])];
+  return [
+    ...(authority?.objects ?? []),
+    ...(client?.objects ?? []),
+    ...(findAdminKubeconfig(outcome)?.objects ?? []),
+  ];
 }

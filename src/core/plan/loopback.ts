@@ -3,7 +3,7 @@
 import type { ProcessFacts, ProcessSlot, RestartReason } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import { isAtLeast } from "../policy/reloads.ts";
-import type { Outcome } from "./still-expired.ts";
+import type { PlannedNodeState } from "./still-expired.ts";
 
 const dayMs = 86_400_000;
 /** The lifetime of the loopback certificate before Kubernetes 1.33 (kubernetes/kubernetes#86552). */
@@ -12,7 +12,7 @@ const dueWithinMs = 30 * dayMs;
 
 /** Returns a restart reason if an API server's loopback certificate is due or would expire before its renewed certificates. */
 export function loopbackReasons(
-  outcome: Outcome,
+  outcome: PlannedNodeState,
   component: ProcessSlot,
   running: ProcessFacts,
 ): readonly RestartReason[] {
@@ -23,7 +23,7 @@ export function loopbackReasons(
 }
 
 /** Warns if even the loopback certificate of a restarted API server expires before the new certificates. */
-export function loopbackNotices(outcome: Outcome, component: ProcessSlot): readonly Notice[] {
+export function loopbackNotices(outcome: PlannedNodeState, component: ProcessSlot): readonly Notice[] {
   const running = outcome.live.processes.get(component.consumer);
   if (running === undefined || component.consumer !== "kube-apiserver") return [];
   const current = loopbackExpiry(outcome, component, running);
@@ -34,7 +34,11 @@ export function loopbackNotices(outcome: Outcome, component: ProcessSlot): reado
 }
 
 /** Checks whether `notAfter` is over a day before the new certificates expire. A smaller difference is not worth a restart. */
-function expiresFirst({ changed, renewedUntil }: Outcome, { reads }: ProcessSlot, notAfter: number): boolean {
+function expiresFirst(
+  { changed, renewedUntil }: PlannedNodeState,
+  { reads }: ProcessSlot,
+  notAfter: number,
+): boolean {
   return (
     renewedUntil !== undefined && notAfter + dayMs < renewedUntil && reads.some((slot) => changed.has(slot))
   );
@@ -45,7 +49,7 @@ function expiresFirst({ changed, renewedUntil }: Outcome, { reads }: ProcessSlot
  * version.
  */
 function loopbackExpiry(
-  { live }: Outcome,
+  { live }: PlannedNodeState,
   component: ProcessSlot,
   { startedAt }: ProcessFacts,
 ): number | null {

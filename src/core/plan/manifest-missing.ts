@@ -4,15 +4,15 @@ import type { LiveFacts } from "../model/live.ts";
 import type { Notice } from "../model/notice.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { Facts, ObjectFacts } from "../policy/facts.ts";
-import { absentObject, type Written } from "./written.ts";
+import { absentObject, type PlannedWrite } from "./planned-write.ts";
 
 /**
  * Returns the writes and notices that restore moved manifests. A pod without a manifest may run for hours while its kubelet
  * cannot reach an API server, and is stopped once it can (kubernetes/kubernetes#88402). Without this, etcd could disappear right
  * after a verified renewal.
  */
-export function returnedManifests({ movedManifests = [] }: Pick<Facts, "movedManifests">): {
-  readonly written: readonly Written[];
+export function planManifestRestores({ movedManifests = [] }: Pick<Facts, "movedManifests">): {
+  readonly written: readonly PlannedWrite[];
   readonly read: readonly ObjectFacts[];
   readonly notices: readonly Notice[];
 } {

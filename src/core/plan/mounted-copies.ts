@@ -4,7 +4,7 @@ import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Phase } from "../model/plan.ts";
 import type { Facts } from "../policy/facts.ts";
-import { originalOf } from "../policy/originals.ts";
+import { findOriginalSlot } from "../policy/originals.ts";
 
 /** Returns the copies that a pod reads and that the file phases replace. */
 export function findWrittenCopies(
@@ -31,6 +31,6 @@ export function findWrittenCopies(
 export function findPodLogins(facts: Facts, { inventory }: LiveFacts): readonly SlotId[] {
   if (!inventory.processes.some(({ isInPod }) => isInPod)) return [];
   return [...facts.slots.values()]
-    .filter((copy) => copy.slot.holder.form === "kubeconfig" && originalOf(facts, copy) !== null)
+    .filter((copy) => copy.slot.holder.form === "kubeconfig" && findOriginalSlot(facts, copy) !== null)
     .map(({ slot }) => slot.id);
 }

@@ -5,8 +5,8 @@ import type { FileRepair, NextStep, Peers, Renewal } from "../model/next-step.ts
 import type { ApiOutage } from "../model/outage.ts";
 import type { Facts } from "../policy/facts.ts";
 import { isEtcdFull } from "../policy/api-outage.ts";
-import { isMendedByRenewal, obstacleOf } from "../policy/mended-by-renewal.ts";
-import { isUnreadableForUs } from "../policy/unreadable.ts";
+import { isFixedByRenewal, getObstacleCode } from "../policy/fixed-by-renewal.ts";
+import { isPermissionFinding } from "../policy/unreadable.ts";
 import { repairSharedFiles, replacedAuthorities } from "./shared-file-repairs.ts";
 import { findRemedies } from "./copies/remedies.ts";
 import { hasChanges } from "./steps.ts";
@@ -59,7 +59,7 @@ function blockingStep(findings: readonly AnyFinding[]): NextStep | null {
   );
   return (
     withCode("run-locked") ??
-    (findings.some(isUnreadableForUs) ? { code: "run-as-root" } : null) ??
+    (findings.some(isPermissionFinding) ? { code: "run-as-root" } : null) ??
     (own === undefined ? null : { code: "resume", needsProbe: own.params.needsProbe === true }) ??
     // A renewal under a renamed CA would sign certificates that the other nodes reject.
     withCode("run-unfinished", "journal-unreadable", "authority-renamed")
@@ -99,7 +99,7 @@ function recoveryStep(situation: Known): NextStep {
   if (isWorkerAlone && findings.some((one) => repairOf(one) !== null)) return workerStep(findings);
   if (lost.length > 0 && !hasOldCopy) return { code: "restore-lost-files", files: lost };
   const external = externalAuthorities(findings);
-  const owned = resolve(findings.find((one) => isMendedByRenewal(one) && obstacleOf(one) === "owned"));
+  const owned = resolve(findings.find((one) => isFixedByRenewal(one) && getObstacleCode(one) === "owned"));
   if (isWorkerAlone) return owned ?? workerStep(findings);
   return (
     renewal ??
@@ -169,7 +169,7 @@ function repairOf({ code, params }: AnyFinding): TruncationRepair["code"] | null
 function needsControlPlane(finding: AnyFinding): boolean {
   const { unwritten } = finding;
   if (repairOf(finding) === "renew-from-control-plane") return true;
-  return isMendedByRenewal(finding) && unwritten?.code === "observed" && unwritten.needsControlPlane === true;
+  return isFixedByRenewal(finding) && unwritten?.code === "observed" && unwritten.needsControlPlane === true;
 }
 
 /** Returns the renewal that adds missing names. It selects only those certificates, so it comes after everything that is due. */
@@ -221,7 +221,7 @@ function isDueAuthority(
 
 function externalAuthorities(findings: readonly AnyFinding[]): readonly string[] {
   const obstacles = findings
-    .filter(isMendedByRenewal)
+    .filter(isFixedByRenewal)
     .flatMap(({ params }) => ("obstacle" in params ? (params.obstacle ?? []) : []));
   return [
     ...new Set(
@@ -322,7 +322,7 @@ function candidates({ findings, withinSeconds }: Known): readonly Renewal[] {
 function callsForRenewal(finding: AnyFinding): boolean {
   const { code } = finding;
   return (
-    isMendedByRenewal(finding) ||
+    isFixedByRenewal(finding) ||
     holdsOldCertificate(finding) ||
     isDueAuthority(finding) ||
     ["authority-missing", "certificate-not-yet-valid", "usage-missing"].includes(code)

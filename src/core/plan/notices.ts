@@ -7,19 +7,19 @@ import {
   type AuthorityFacts,
   type Facts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
   type ObjectFacts,
   plannedExpiry,
 } from "../policy/facts.ts";
-import { keepsKey, validityOf } from "./as-before.ts";
-import { withCorrection } from "./corrected.ts";
+import { keepsKey, chooseValiditySeconds } from "./preserved-properties.ts";
+import { withCorrection } from "./corrections.ts";
 import { lifetimeNotices } from "./lifetimes.ts";
-import { plainClient } from "../policy/kubeconfig-checks.ts";
+import { findUnlinkedKubeletClient } from "../policy/kubeconfig-checks.ts";
 import { signingBundle } from "./signing-bundle.ts";
-import { membersExpiredApart } from "../policy/several-members.ts";
-import { inOrderOfStarts } from "../policy/consumers.ts";
+import { countMembersIfExpired } from "../policy/several-members.ts";
+import { sortByRestartOrder } from "../policy/consumers.ts";
 import { kubeletVerification } from "../policy/kubelet-serving.ts";
-import { holdsAuthority } from "../policy/holders.ts";
+import { holdsAuthority } from "../policy/authority-holders.ts";
 
 interface Changed {
   readonly renewed: readonly SlotFacts[];
@@ -32,12 +32,12 @@ interface Changed {
 }
 
 /** Returns the notices about the side effects of renewing the selected certificates. */
-export function noticesOf(facts: Facts, changed: Changed): readonly Notice[] {
+export function buildRenewalNotices(facts: Facts, changed: Changed): readonly Notice[] {
   return [
     ...corrections(facts, changed),
     ...copiedManifests(facts, changed),
     ...copiesElsewhere(facts, changed),
-    ...nearerEnds(facts, changed),
+    ...reportEarlierExpiry(facts, changed),
     ...caps(facts, changed),
     ...windows(facts, changed),
     ...together(facts, changed),
@@ -89,19 +89,22 @@ function untrustedKubelets({ inventory }: Facts, { renewed }: Changed): readonly
 /** Reports kubelet client certificates that are regular files. The kubelet rotates its certificate only through a symlink. */
 function plainClients({ at }: Facts, { renewed }: Changed): readonly Notice[] {
   return renewed.flatMap((slot): readonly Notice[] => {
-    const found = plainClient(slot, at);
+    const found = findUnlinkedKubeletClient(slot, at);
     return found === null ? [] : [{ code: "client-is-no-link", node: slot.slot.node, path: found.path }];
   });
 }
 
 /** Warns if a renewed certificate would expire earlier than the one it replaces. */
-function nearerEnds(facts: Facts, { renewed, request, isSigned = false }: Changed): readonly Notice[] {
+function reportEarlierExpiry(
+  facts: Facts,
+  { renewed, request, isSigned = false }: Changed,
+): readonly Notice[] {
   if (isSigned) return [];
   const nearer = renewed.flatMap((slot) => {
     if (slot.certificate.state !== "present") return [];
     const { notAfter } = slot.certificate.value.leaf;
-    const cap = plannedExpiry(authorityOf(facts, slot.slot)) ?? Infinity;
-    const newNotAfter = Math.min(facts.at + validityOf(slot, request) * 1000, cap);
+    const cap = plannedExpiry(findSigningAuthority(facts, slot.slot)) ?? Infinity;
+    const newNotAfter = Math.min(facts.at + chooseValiditySeconds(slot, request) * 1000, cap);
     return newNotAfter < notAfter && notAfter > facts.at ? [{ id: slot.slot.id, notAfter, newNotAfter }] : [];
   });
   if (nearer.length === 0) return [];
@@ -118,9 +121,10 @@ function nearerEnds(facts: Facts, { renewed, request, isSigned = false }: Change
 function caps(facts: Facts, { renewed, request, isSigned = false }: Changed): readonly Notice[] {
   if (isSigned) return [];
   return renewed.flatMap((slot): readonly Notice[] => {
-    const authority = authorityOf(facts, slot.slot);
+    const authority = findSigningAuthority(facts, slot.slot);
     const cap = plannedExpiry(authority);
-    if (!authority || cap === undefined || facts.at + validityOf(slot, request) * 1000 <= cap) return [];
+    if (!authority || cap === undefined || facts.at + chooseValiditySeconds(slot, request) * 1000 <= cap)
+      return [];
     return [{ code: "validity-capped", slot: slot.slot.id, authority: authority.slot.name, notAfter: cap }];
   });
 }
@@ -171,7 +175,7 @@ function restarts(facts: Facts, { renewed, following, handled }: Changed): reado
   return [
     {
       code: "restart-needed",
-      consumers: inOrderOfStarts(all, consumersOf(facts)),
+      consumers: sortByRestartOrder(all, consumersOf(facts)),
       ...(isTogether ? { isTogether } : {}),
     },
   ];
@@ -209,7 +213,7 @@ function signers(facts: Facts, { renewed }: Changed): readonly Notice[] {
 }
 
 function together(facts: Facts, { renewed }: Pick<Changed, "renewed">): readonly Notice[] {
-  const members = renewed.length === 0 ? null : membersExpiredApart(facts);
+  const members = renewed.length === 0 ? null : countMembersIfExpired(facts);
   if (members === null) return [];
   const authorities = renewedAuthorities(facts).map(({ slot }) => slot.name);
   return [{ code: "members-together", members, ...(authorities.length === 0 ? {} : { authorities }) }];
@@ -222,7 +226,7 @@ function consumersOf(facts: Facts): Facts["inventory"]["nodes"][number]["consume
 function bundles(facts: Facts, { renewed }: Changed): readonly Notice[] {
   const names = new Set(
     renewed.flatMap((slot) => {
-      const authority = authorityOf(facts, slot.slot);
+      const authority = findSigningAuthority(facts, slot.slot);
       return authority?.certificate.state === "present" && authority.certificate.value.certificates.length > 1
         ? [authority.slot.name]
         : [];

@@ -4,7 +4,7 @@ import type { PendingRequest } from "../model/pending.ts";
 import { isSelfSignedRequest, parseRequest, type CertificationRequest } from "../pki/csr.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import { parsePem } from "../pki/pem.ts";
-import { jsonIn } from "../model/foreign-json.ts";
+import { tryParseJsonBytes } from "../model/untrusted-json.ts";
 
 export interface ParsedPending {
   readonly record: PendingRequest;
@@ -17,7 +17,7 @@ const texts = ["node", "slot", "name", "algorithm", "spkiSha256", "createdAt", "
  * Parses a pending CSR record. Returns null if it is truncated, has another format, or its CSR does not match the recorded key.
  */
 export function parsePending(bytes: Uint8Array): ParsedPending | null {
-  const data = jsonIn(bytes);
+  const data = tryParseJsonBytes(bytes);
   if (typeof data !== "object" || data === null || !isRecord(data)) return null;
   const request = readRequest(data.csrPem);
   if (request === null || sha256Hex(request.spkiDer) !== data.spkiSha256) return null;

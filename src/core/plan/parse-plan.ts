@@ -4,9 +4,9 @@ import type { StoredPlan } from "../model/encode-records.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { AppError } from "../model/errors.ts";
 import type { Plan } from "../model/plan.ts";
-import { isObject } from "../model/foreign-json.ts";
+import { isObject } from "../model/untrusted-json.ts";
 import { isIntact } from "./digest.ts";
-import { textOf } from "../policy/text-form.ts";
+import { decodeTextFile } from "../policy/text-form.ts";
 
 const limitBytes = 4 * 1024 * 1024;
 const lists = ["decisions", "notices", "refusals", "guards", "phases"] as const;
@@ -36,7 +36,7 @@ export function parsePlan(path: string, bytes: Uint8Array): Plan {
 
 function parseJson(bytes: Uint8Array): unknown {
   try {
-    return JSON.parse((textOf(bytes) ?? "").replace(/^\ufeff/, ""));
+    return JSON.parse((decodeTextFile(bytes) ?? "").replace(/^\ufeff/, ""));
   } catch {
     return null;
   }

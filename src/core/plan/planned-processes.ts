@@ -2,12 +2,12 @@
 // manifest is gone. Pure.
 import type { NodeName } from "../model/address.ts";
 import type { LiveInventory, ProcessSlot } from "../model/live.ts";
-import type { BounceStep } from "../model/live-step.ts";
+import type { RestartStep } from "../model/live-step.ts";
 import type { Plan } from "../model/plan.ts";
 import { bounceSteps, nodesOfSteps } from "./steps.ts";
 
 /** Returns the inventory plus the processes that the plan restarts on the node but that discovery did not find. */
-export function withPlanned(inventory: LiveInventory, plan: Plan, node: NodeName): LiveInventory {
+export function withPlannedProcesses(inventory: LiveInventory, plan: Plan, node: NodeName): LiveInventory {
   const nodes = nodesOfSteps(plan);
   const known = new Set(inventory.processes.map(({ consumer }) => consumer));
   const gone = bounceSteps(plan).filter(({ id, consumer }) => nodes.get(id) === node && !known.has(consumer));
@@ -15,7 +15,7 @@ export function withPlanned(inventory: LiveInventory, plan: Plan, node: NodeName
   return { ...inventory, processes: [...inventory.processes, ...gone.map((step) => slotOf(node, step))] };
 }
 
-function slotOf(node: NodeName, step: BounceStep): ProcessSlot {
+function slotOf(node: NodeName, step: RestartStep): ProcessSlot {
   const { consumer, unit, pod, workload, health, graceSeconds } = step;
   return {
     node,

@@ -4,10 +4,10 @@ import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { ApiAccess, ReadyStep } from "../model/live-step.ts";
 import type { BatchSize, MinReady } from "../model/readiness.ts";
-import { neededOf } from "../policy/readiness.ts";
+import { countRequiredNodes } from "../policy/readiness.ts";
 import type { Facts, ObjectFacts } from "../policy/facts.ts";
-import { adminOf } from "./live-steps.ts";
-import { staysUnwell } from "./still-expired.ts";
+import { findAdminKubeconfig } from "./live-steps.ts";
+import { staysUnhealthy } from "./still-expired.ts";
 
 /**
  * The share of nodes that must be ready before controller-managers start. A controller-manager slows or stops evictions only when
@@ -30,21 +30,25 @@ const nodeSeconds = 120;
 const toleratedPercent = 10;
 
 /** The API servers that readiness steps can query. */
-export interface Apis {
+export interface ReadinessApis {
   readonly apis: readonly ApiAccess[];
   /** The kubeconfigs in use, which the plan guards against changes. */
   readonly reads: readonly ObjectFacts[];
 }
 
 /** Returns the API servers that will be healthy and have an admin kubeconfig on their node, in node order. */
-export function apisOf(facts: Facts, live: readonly LiveFacts[], changed: ReadonlySet<SlotId>): Apis {
+export function findReadinessApis(
+  facts: Facts,
+  live: readonly LiveFacts[],
+  changed: ReadonlySet<SlotId>,
+): ReadinessApis {
   const found = live.flatMap((each) => {
     const outcome = { facts, live: each, changed };
     const apiserver = each.inventory.processes.find(({ consumer }) => consumer === "kube-apiserver");
     const [first] = apiserver?.endpoints ?? [];
     const isThere = each.processes.get("kube-apiserver")?.state !== "unknown";
-    const admin = adminOf(outcome);
-    if (!apiserver || !first || !isThere || !admin || staysUnwell(outcome, apiserver)) return [];
+    const admin = findAdminKubeconfig(outcome);
+    if (!apiserver || !first || !isThere || !admin || staysUnhealthy(outcome, apiserver)) return [];
     const { user, file, objects } = admin;
     const { node } = each.inventory;
     return [{ api: { node, kubeconfig: formatAddress(file), user, endpoint: first.endpoint }, objects }];
@@ -92,11 +96,11 @@ export function clusterReady(
 }
 
 /** Returns the number of workers in one batch, at least one. */
-export function batchOf(size: BatchSize, workers: number): number {
-  return Math.max(1, neededOf(size, workers));
+export function resolveBatchSize(size: BatchSize, workers: number): number {
+  return Math.max(1, countRequiredNodes(size, workers));
 }
 
 /** Returns the number of workers that may fail before the run stops. */
-export function toleratedOf(workers: number): number {
+export function countToleratedFailures(workers: number): number {
   return Math.max(1, Math.floor((workers * toleratedPercent) / 100));
 }

@@ -9,27 +9,27 @@ import type { Certificate } from "../pki/certificate.ts";
 import { keyUsage } from "../pki/extensions.ts";
 import { isAuthority } from "../pki/verify.ts";
 import { hasMatchingKey } from "../policy/issuer-checks.ts";
-import { keepsKey } from "./as-before.ts";
-import { ownerWay } from "../policy/owner-way.ts";
-import { hiddenOriginal, originalOf } from "../policy/originals.ts";
-import { membersExpiredApart } from "../policy/several-members.ts";
+import { keepsKey } from "./preserved-properties.ts";
+import { formatOwnerProcedure } from "../policy/format-owner-procedure.ts";
+import { findUnreadableOriginal, findOriginalSlot } from "../policy/originals.ts";
+import { countMembersIfExpired } from "../policy/several-members.ts";
 import {
   type AuthorityFacts,
   type Facts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
 } from "../policy/facts.ts";
 import { decideMissing } from "./recreate/decide.ts";
 import { missingAuthorities, missingAuthority } from "./recreate/refusals.ts";
-import { damageOf } from "./damage.ts";
-import { noTemplate, noTemplateNow } from "./no-template.ts";
+import { describeCertificateDamage } from "./damage.ts";
+import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
 import { isNamed } from "./named.ts";
-import { endsWithin, isExpired } from "../model/validity.ts";
+import { expiresWithin, isExpired } from "../model/validity.ts";
 import { isIssued } from "../model/inventory.ts";
 
 /** Returns the reasons why the selected renewals must not be carried out. */
-export function refusalsOf(
+export function findSelectionRefusals(
   facts: Facts,
   decisions: readonly Decision[],
   request: RenewRequest,
@@ -58,7 +58,10 @@ function withOneLimit(refusals: readonly Refusal[]): readonly Refusal[] {
 }
 
 /** Returns the fields that name the slot in a refusal. `address` defaults to the file of its certificate. */
-export function slotAt(slot: SlotFacts["slot"] | AuthorityFacts["slot"], address?: string): SlotsAt {
+export function locateRefusedSlot(
+  slot: SlotFacts["slot"] | AuthorityFacts["slot"],
+  address?: string,
+): SlotsAt {
   const own =
     "holder" in slot
       ? slot.holder.form === "kubeconfig"
@@ -74,7 +77,7 @@ function namedButImpossible(facts: Facts, request: RenewRequest): readonly Refus
     .filter(({ slot }) => request.names.includes(slot.name))
     .map(({ slot }): Refusal => ({
       code: "authority-not-renewable",
-      ...slotAt(slot),
+      ...locateRefusedSlot(slot),
       name: slot.name,
       isServiceAccountKey: false,
     }));
@@ -100,37 +103,37 @@ function impossible(facts: Facts, slot: SlotFacts, request: RenewRequest): reado
     if (decideMissing(facts, slot, { request, isAsked: true }).action === "renew") return [];
     const isOurs = isIssued(slot.slot);
     const code = stored.state === "broken" && isOurs ? "certificate-damaged" : "certificate-not-usable";
-    return [{ code, ...slotAt(slot.slot), reason: damageOf(stored) }];
+    return [{ code, ...locateRefusedSlot(slot.slot), reason: describeCertificateDamage(stored) }];
   }
-  const reason = noTemplate(facts, slot, stored.value) ?? noTemplateNow(facts, slot, request);
+  const reason = findTemplateDefect(facts, slot, stored.value) ?? findReissueObstacle(facts, slot, request);
   if (reason !== null && isIssued(slot.slot))
-    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason }];
-  if (slot.slot.management === "copy" && !originalOf(facts, slot)) {
-    const hidden = hiddenOriginal(facts, slot);
+    return [{ code: "certificate-not-usable", ...locateRefusedSlot(slot.slot), reason }];
+  if (slot.slot.management === "copy" && !findOriginalSlot(facts, slot)) {
+    const hidden = findUnreadableOriginal(facts, slot);
     const why: Reason =
       hidden === null
         ? "no certificate of this node is its original"
         : makeReason("its original {} cannot be read", hidden.slot.name);
-    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: why }];
+    return [{ code: "certificate-not-usable", ...locateRefusedSlot(slot.slot), reason: why }];
   }
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (authority && isExternallyManaged(authority)) {
     return [
       {
         code: "externally-managed",
-        ...slotAt(slot.slot, formatAddress(authority.slot.key)),
+        ...locateRefusedSlot(slot.slot, formatAddress(authority.slot.key)),
         authority: authority.slot.name,
       },
     ];
   }
   if (slot.slot.management !== "observe") return [];
   if (slot.slot.isRotatedByKubelet)
-    return [{ code: "kubelet-managed", ...slotAt(slot.slot), name: slot.slot.name }];
+    return [{ code: "kubelet-managed", ...locateRefusedSlot(slot.slot), name: slot.slot.name }];
   return [
     {
       code: "renewed-elsewhere",
-      ...slotAt(slot.slot),
-      procedure: ownerWay(facts.inventory, slot.slot.node) || null,
+      ...locateRefusedSlot(slot.slot),
+      procedure: formatOwnerProcedure(facts.inventory, slot.slot.node) || null,
     },
   ];
 }
@@ -140,19 +143,19 @@ function impossibleToMake(facts: Facts, slot: SlotFacts, request: RenewRequest):
   const decision = slot.slot.optional ? null : decideMissing(facts, slot, { request, isAsked: true });
   if (decision?.action === "renew") return [];
   const [reason] = decision?.action === "keep" ? decision.reasons : [];
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (reason?.code === "externally-managed" && authority)
     return [
       {
         code: "externally-managed",
-        ...slotAt(slot.slot, formatAddress(authority.slot.key)),
+        ...locateRefusedSlot(slot.slot, formatAddress(authority.slot.key)),
         authority: authority.slot.name,
       },
     ];
   if (reason?.code === "authority-missing" && authority) return missingAuthority(authority, reason.found);
   const { certificate } = slot;
   const path = certificate.state === "missing" ? certificate.address.path : slot.slot.name;
-  return [{ code: "missing-not-recreated", ...slotAt(slot.slot), path }];
+  return [{ code: "missing-not-recreated", ...locateRefusedSlot(slot.slot), path }];
 }
 
 /** Records the capabilities of the place, which are needed to decode the address of a refusal. */
@@ -173,7 +176,7 @@ export function linkRefusals(
     )
     .map((object): Refusal => ({
       code: "link-leaves-tree",
-      ...slotAt(slot.slot, formatAddress(object.address)),
+      ...locateRefusedSlot(slot.slot, formatAddress(object.address)),
       target: object.link ?? "",
     }));
 }
@@ -184,12 +187,12 @@ function isBelow(path: string, prefix: string): boolean {
 
 /** Returns the reasons why one certificate must not be renewed. */
 export function renewalRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (!authority && slot.slot.isSelfSigned !== true)
     return [
       {
         code: "authority-not-usable",
-        ...slotAt(slot.slot),
+        ...locateRefusedSlot(slot.slot),
         reason: "no authority is known for it" satisfies Reason,
       },
     ];
@@ -214,7 +217,7 @@ function authorityRefusals(
     return [
       {
         code: "authority-not-usable",
-        ...slotAt(slot.slot, address),
+        ...locateRefusedSlot(slot.slot, address),
         reason: makeReason("{}: {}", authority.slot.name, certificate.state),
       },
     ];
@@ -224,49 +227,65 @@ function authorityRefusals(
     return [
       {
         code: "authority-not-usable",
-        ...slotAt(slot.slot, address),
+        ...locateRefusedSlot(slot.slot, address),
         reason: makeReason("{}: {}", authority.slot.name, unable),
       },
     ];
   if (isExpired(signing, facts.at)) {
-    const members = membersExpiredApart(facts);
-    const authorities = endingAuthorities(facts, request);
+    const members = countMembersIfExpired(facts);
+    const authorities = listExpiringAuthorities(facts, request);
     return [
       {
         code: "authority-expired",
-        ...slotAt(slot.slot, address),
+        ...locateRefusedSlot(slot.slot, address),
         at: signing.notAfter,
         authorities,
         ...(members === null ? {} : { members }),
       },
     ];
   }
-  if (endsWithin(signing, facts.at, request.withinSeconds * 1000)) {
-    const authorities = endingAuthorities(facts, request);
-    return [{ code: "authority-ending", ...slotAt(slot.slot, address), at: signing.notAfter, authorities }];
+  if (expiresWithin(signing, facts.at, request.withinSeconds * 1000)) {
+    const authorities = listExpiringAuthorities(facts, request);
+    return [
+      {
+        code: "authority-ending",
+        ...locateRefusedSlot(slot.slot, address),
+        at: signing.notAfter,
+        authorities,
+      },
+    ];
   }
   const tooLong = outlives(facts, slot, { notAfter: signing.notAfter, address, request });
   if (tooLong.length > 0) return tooLong;
   if (key.state !== "present") {
     if (key.state === "broken" && key.fault === "encrypted")
-      return [{ code: "key-encrypted", ...slotAt(slot.slot, keyAt), format: key.reason }];
+      return [{ code: "key-encrypted", ...locateRefusedSlot(slot.slot, keyAt), format: key.reason }];
     return [
       {
         code: "authority-not-usable",
-        ...slotAt(slot.slot, keyAt),
+        ...locateRefusedSlot(slot.slot, keyAt),
         reason: makeReason("{} key: {}", authority.slot.name, key.state),
       },
     ];
   }
   return hasMatchingKey(signing, key)
     ? []
-    : [{ code: "authority-key-mismatch", ...slotAt(slot.slot, keyAt), authority: authority.slot.name }];
+    : [
+        {
+          code: "authority-key-mismatch",
+          ...locateRefusedSlot(slot.slot, keyAt),
+          authority: authority.slot.name,
+        },
+      ];
 }
 
 /** Returns the names of all expired or expiring CAs, so that the advised command renews them together. */
-function endingAuthorities({ authorities, at }: Facts, { withinSeconds }: RenewRequest): readonly string[] {
+function listExpiringAuthorities(
+  { authorities, at }: Facts,
+  { withinSeconds }: RenewRequest,
+): readonly string[] {
   const ending = [...authorities.values()].filter(
-    ({ signing }) => signing !== null && endsWithin(signing, at, withinSeconds * 1000),
+    ({ signing }) => signing !== null && expiresWithin(signing, at, withinSeconds * 1000),
   );
   return [...new Set(ending.map(({ slot }) => slot.name))];
 }
@@ -285,7 +304,7 @@ function outlives(
 ): readonly Refusal[] {
   if (!request.validityIsExplicit || facts.at + request.validitySeconds * 1000 <= notAfter) return [];
   const atMostDays = Math.floor((notAfter - facts.at) / 86_400_000);
-  return [{ code: "outlives-authority", ...slotAt(slot, address), at: notAfter, atMostDays }];
+  return [{ code: "outlives-authority", ...locateRefusedSlot(slot, address), at: notAfter, atMostDays }];
 }
 
 /** Returns the reason why `renewCertificate` would reject this CA, or null. A version 1 root is accepted without CA:TRUE. */
@@ -311,7 +330,7 @@ export function sharedKeyRefusals(facts: Facts, slot: SlotFacts, request: RenewR
     ? [
         {
           code: "key-not-usable",
-          ...slotAt(slot.slot, key),
+          ...locateRefusedSlot(slot.slot, key),
           reason: makeReason("{} uses the same key; keep it: --keep-key", other.slot.name),
         },
       ]
@@ -324,21 +343,33 @@ export function keyRefusals(slot: SlotFacts, request: RenewRequest): readonly Re
   // A missing certificate is recreated with a new key.
   if (certificate.state === "missing" && slot.slot.signsTokens === true) {
     const reason: Reason = "it signs service-account tokens, and its certificate is missing";
-    return [{ code: "key-not-usable", ...slotAt(slot.slot, tokenKeyAddress(slot)), reason }];
+    return [{ code: "key-not-usable", ...locateRefusedSlot(slot.slot, tokenKeyAddress(slot)), reason }];
   }
   if (certificate.state !== "present") return [];
   if (key.state === "broken" && key.fault === "encrypted") {
-    return [{ code: "key-encrypted", ...slotAt(slot.slot, formatAddress(key.address)), format: key.reason }];
+    return [
+      {
+        code: "key-encrypted",
+        ...locateRefusedSlot(slot.slot, formatAddress(key.address)),
+        format: key.reason,
+      },
+    ];
   }
   if (!keepsKey(slot.slot, request)) return [];
   if (key.state !== "present")
-    return [{ code: "key-not-usable", ...slotAt(slot.slot, formatAddress(key.address)), reason: key.state }];
+    return [
+      {
+        code: "key-not-usable",
+        ...locateRefusedSlot(slot.slot, formatAddress(key.address)),
+        reason: key.state,
+      },
+    ];
   return hasMatchingKey(certificate.value.leaf, key)
     ? []
     : [
         {
           code: "key-not-usable",
-          ...slotAt(slot.slot, formatAddress(key.value.address)),
+          ...locateRefusedSlot(slot.slot, formatAddress(key.value.address)),
           reason: "it does not belong to the certificate" satisfies Reason,
         },
       ];

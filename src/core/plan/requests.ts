@@ -5,15 +5,15 @@ import type { RenewRequest } from "../model/plan.ts";
 import { requestedExtensions } from "../pki/renew-extensions.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { Reason } from "../model/reason.ts";
-import { formatKeySpec, keySpecOfSpki, parseKeySpec } from "../pki/keys.ts";
-import { authorityOf, isExternallyManaged, type Facts, type SlotFacts } from "../policy/facts.ts";
-import { withSoundStrings } from "../pki/names.ts";
-import { namesToAdd, pkiCorrection, withCorrection } from "./corrected.ts";
-import { noTemplateNow } from "./no-template.ts";
+import { formatKeySpec, readKeySpec, parseKeySpec } from "../pki/keys.ts";
+import { findSigningAuthority, isExternallyManaged, type Facts, type SlotFacts } from "../policy/facts.ts";
+import { repairNameStrings } from "../pki/names.ts";
+import { namesToAdd, toPkiCorrection, withCorrection } from "./corrections.ts";
+import { findReissueObstacle } from "./template-obstacles.ts";
 import {
   keyRefusals,
-  slotAt,
-  refusalsOf,
+  locateRefusedSlot,
+  findSelectionRefusals,
   sharedKeyRefusals,
   tokenKeyAddress,
   withCapabilities,
@@ -23,7 +23,7 @@ import { select } from "./select.ts";
 import { isIssued } from "../model/inventory.ts";
 
 /** The content of a CSR to create for one slot. */
-export interface Wanted {
+export interface PlannedCsr {
   readonly slot: SlotFacts;
   /** The existing certificate that the CSR is meant to replace. */
   readonly leaf: Certificate;
@@ -34,8 +34,8 @@ export interface Wanted {
   readonly extensionsDer: readonly Uint8Array[];
 }
 
-export interface WantedRequests {
-  readonly wanted: readonly Wanted[];
+export interface CsrPlan {
+  readonly wanted: readonly PlannedCsr[];
   readonly refusals: readonly Refusal[];
   /** The slots skipped because they have no certificate to base a CSR on. A named one is also refused. */
   readonly leftOut: readonly Decision[];
@@ -45,7 +45,7 @@ export interface WantedRequests {
  * Returns the CSRs for the selected certificates whose CA key is not available.
  * @throws AppError `name-unknown` or `value-invalid`
  */
-export function wantedRequests(facts: Facts, request: RenewRequest): WantedRequests {
+export function planCsrs(facts: Facts, request: RenewRequest): CsrPlan {
   const selected = select(facts, request)
     .filter(({ reasons }) => reasons.some(({ code }) => code === "externally-managed"))
     .flatMap(({ slot }) => facts.slots.get(slot) ?? []);
@@ -55,7 +55,7 @@ export function wantedRequests(facts: Facts, request: RenewRequest): WantedReque
     wanted: slots.flatMap((slot) => wantedFor(facts, slot, request)),
     refusals: withCapabilities(
       [
-        ...refusalsOf(facts, [], request).filter(({ code }) => code !== "externally-managed"),
+        ...findSelectionRefusals(facts, [], request).filter(({ code }) => code !== "externally-managed"),
         ...namedWithKeyHere(facts, request),
         ...missing.flatMap((slot) => namedButMissing(slot, request)),
         ...slots.flatMap((slot) => [
@@ -75,12 +75,12 @@ export function wantedRequests(facts: Facts, request: RenewRequest): WantedReque
 function tokenKeyRefusals(slot: SlotFacts, { keepKey }: RenewRequest): readonly Refusal[] {
   if (slot.slot.signsTokens !== true || keepKey) return [];
   const reason: Reason = "it signs service-account tokens; keep it: --keep-key";
-  return [{ code: "key-not-usable", ...slotAt(slot.slot, tokenKeyAddress(slot)), reason }];
+  return [{ code: "key-not-usable", ...locateRefusedSlot(slot.slot, tokenKeyAddress(slot)), reason }];
 }
 
 function namedButMissing({ slot, certificate }: SlotFacts, request: RenewRequest): readonly Refusal[] {
   if (certificate.state !== "missing" || !isNamed(slot, request)) return [];
-  return [{ code: "missing-not-requested", ...slotAt(slot), path: certificate.address.path }];
+  return [{ code: "missing-not-requested", ...locateRefusedSlot(slot), path: certificate.address.path }];
 }
 
 /** Removes slots that share their files with an earlier slot, because they need only one CSR. */
@@ -93,31 +93,31 @@ function distinctPlaces(slots: readonly SlotFacts[]): readonly SlotFacts[] {
 /** Refuses a CSR for a named certificate whose CA key is available locally. */
 function namedWithKeyHere(facts: Facts, request: RenewRequest): readonly Refusal[] {
   return [...facts.slots.values()].flatMap((slot) => {
-    const authority = authorityOf(facts, slot.slot);
+    const authority = findSigningAuthority(facts, slot.slot);
     const isOurs = isIssued(slot.slot);
     if (!isOurs || !isNamed(slot.slot, request) || !authority || isExternallyManaged(authority)) return [];
-    return [{ code: "authority-key-here", ...slotAt(slot.slot), authority: authority.slot.name }];
+    return [{ code: "authority-key-here", ...locateRefusedSlot(slot.slot), authority: authority.slot.name }];
   });
 }
 
 function templateRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
-  const reason = noTemplateNow(facts, slot, request);
-  return reason === null ? [] : [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason }];
+  const reason = findReissueObstacle(facts, slot, request);
+  return reason === null ? [] : [{ code: "certificate-not-usable", ...locateRefusedSlot(slot.slot), reason }];
 }
 
-function wantedFor(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Wanted[] {
+function wantedFor(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly PlannedCsr[] {
   if (slot.certificate.state !== "present" || templateRefusals(facts, slot, request).length > 0) return [];
   const { leaf } = slot.certificate.value;
-  const { subjectDer = withSoundStrings(leaf.subjectDer), ...corrected } = pkiCorrection(
+  const { subjectDer = repairNameStrings(leaf.subjectDer), ...corrected } = toPkiCorrection(
     withCorrection(facts, slot).correction,
   );
   return [
     {
       slot,
       leaf,
-      authority: authorityOf(facts, slot.slot)?.slot.name ?? "",
+      authority: findSigningAuthority(facts, slot.slot)?.slot.name ?? "",
       algorithm: formatKeySpec(
-        request.keyAlgorithm === null ? keySpecOfSpki(leaf.spkiDer) : parseKeySpec(request.keyAlgorithm),
+        request.keyAlgorithm === null ? readKeySpec(leaf.spkiDer) : parseKeySpec(request.keyAlgorithm),
       ),
       subjectDer,
       extensionsDer: requestedExtensions(leaf, namesToAdd(facts, slot, request), corrected),

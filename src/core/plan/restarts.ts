@@ -1,13 +1,13 @@
 // Decides which processes are restarted and why. A process of unknown version is assumed not to reload its certificates. Pure.
-import { kindOf } from "../policy/consumers.ts";
+import { findConsumerKind } from "../policy/consumers.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { ProcessFacts, ProcessSlot, RestartDecision, RestartReason } from "../model/live.ts";
 import { type Facts, isSlotExpired } from "../policy/facts.ts";
-import { holdsAuthority } from "../policy/holders.ts";
-import { reloadOf, reloadsPromptly } from "../policy/reloads.ts";
+import { holdsAuthority } from "../policy/authority-holders.ts";
+import { findReloadSupport, reloadsPromptly } from "../policy/reloads.ts";
 import { loopbackReasons } from "./loopback.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
-import { type Outcome } from "./still-expired.ts";
+import { type PlannedNodeState } from "./still-expired.ts";
 import { trustToCorrect } from "./trust.ts";
 import { hasReason } from "../model/reason.ts";
 
@@ -15,7 +15,7 @@ import { hasReason } from "../model/reason.ts";
  * Returns one decision per process, in restart order. `isGated` means that the run checks etcd's quorum before it stops a member;
  * without it, a running member of a multi-member etcd is normally not restarted.
  */
-export function decideRestarts(outcome: Outcome, isGated = false): readonly RestartDecision[] {
+export function decideRestarts(outcome: PlannedNodeState, isGated = false): readonly RestartDecision[] {
   const { processes } = outcome.live.inventory;
   const decisions = processes.map((component) => decide(outcome, component, isGated));
   const isEtcdRestarted = decisions.some(
@@ -45,7 +45,7 @@ function isSamePod(one: ProcessSlot, other: ProcessSlot | undefined): boolean {
   return one.isInPod === true && one.manifest === other?.manifest;
 }
 
-function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): RestartDecision {
+function decide(outcome: PlannedNodeState, component: ProcessSlot, isGated: boolean): RestartDecision {
   const { consumer } = component;
   const running = outcome.live.processes.get(consumer);
   if (running === undefined || running.state === "unknown") {
@@ -72,11 +72,11 @@ function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): Res
   // A process with expired certificates is probed with a short timeout, so a timeout says nothing about its health.
   const isOnlyLate = held.length > 0 && hasReason(running.ailment ?? "", "no answer in time");
   const mayRecover = held.length === 0 && mayRecoverByReload(outcome, component, running);
-  const reasons = [...(isOnlyLate || mayRecover ? [] : bodily(running)), ...held];
+  const reasons = [...(isOnlyLate || mayRecover ? [] : healthRestartReasons(running)), ...held];
   const isInPlace = running.startability?.state === "can" && running.startability.method === "in-place";
   if (reasons.length > 0)
     return { consumer, action: "bounce", reasons: isInPlace ? [...reasons, { code: "in-place" }] : reasons };
-  const reload = reloadOf(component);
+  const reload = findReloadSupport(component);
   if (!changesOf(outcome, component) || reload === null)
     return { consumer, action: "keep", reasons: [{ code: "nothing-changes" }] };
   return { consumer, action: "await", reasons: [reload] };
@@ -86,7 +86,11 @@ function decide(outcome: Outcome, component: ProcessSlot, isGated: boolean): Res
  * Decides for a process that the profile does not list. It may be stopped on purpose or fail for unrelated reasons, and neither
  * must block a run.
  */
-function decideOther(outcome: Outcome, component: ProcessSlot, running: ProcessFacts): RestartDecision {
+function decideOther(
+  outcome: PlannedNodeState,
+  component: ProcessSlot,
+  running: ProcessFacts,
+): RestartDecision {
   const { consumer } = component;
   if (running.state !== "running") return { consumer, action: "keep", reasons: [{ code: "not-running" }] };
   const reasons = [...heldAuthorities(outcome, component), ...heldInMemory(outcome, component, running)];
@@ -108,7 +112,7 @@ function decideOther(outcome: Outcome, component: ProcessSlot, running: ProcessF
  * restart. If it started before they expired, one failed probe is ignored, because its step checks it again.
  */
 function mayRecoverByReload(
-  { facts, changed }: Outcome,
+  { facts, changed }: PlannedNodeState,
   component: ProcessSlot,
   running: ProcessFacts,
 ): boolean {
@@ -122,12 +126,12 @@ function mayRecoverByReload(
   return ailment === null || (startedAt !== null && startedAt < Math.min(...expiries));
 }
 
-function bodily({ state, ailment }: ProcessFacts): readonly RestartReason[] {
+function healthRestartReasons({ state, ailment }: ProcessFacts): readonly RestartReason[] {
   if (state === "exited" || state === "absent") return [{ code: "dead", state }];
   return ailment === null ? [] : [{ code: "unwell", ailment }];
 }
 
-function changesOf(outcome: Outcome, component: ProcessSlot): boolean {
+function changesOf(outcome: PlannedNodeState, component: ProcessSlot): boolean {
   return loaded(outcome, component).some((slot) => outcome.changed.has(slot));
 }
 
@@ -135,7 +139,7 @@ function changesOf(outcome: Outcome, component: ProcessSlot): boolean {
  * Returns the slots that a process loads. A kubelet ignores the certificate in kubelet.conf if its rotated one is valid and
  * unchanged, but it always uses the CA in that file.
  */
-function loaded({ facts, changed }: Outcome, { consumer, reads }: ProcessSlot): readonly SlotId[] {
+function loaded({ facts, changed }: PlannedNodeState, { consumer, reads }: ProcessSlot): readonly SlotId[] {
   const isTrustCorrected = reads.some((id) => {
     const slot = facts.slots.get(id);
     return changed.has(id) && slot !== undefined && trustToCorrect(facts, slot) !== null;
@@ -152,14 +156,14 @@ function loaded({ facts, changed }: Outcome, { consumer, reads }: ProcessSlot): 
  * started.
  */
 function heldInMemory(
-  outcome: Outcome,
+  outcome: PlannedNodeState,
   component: ProcessSlot,
   running: ProcessFacts,
 ): readonly RestartReason[] {
   const { facts, changed } = outcome;
   const slots = loaded(outcome, component);
-  const { promptReload, rotates } = kindOf(component.consumer) ?? {};
-  const reloads = reloadOf(component) !== null;
+  const { promptReload, rotates } = findConsumerKind(component.consumer) ?? {};
+  const reloads = findReloadSupport(component) !== null;
   if (slots.some((slot) => changed.has(slot))) {
     // Reloading is known to work only for the files that the profile lists.
     const isUnlisted = slots.some((slot) => changed.has(slot) && facts.slots.get(slot)?.slot.isAdopted);
@@ -187,7 +191,10 @@ function changedAt(facts: Facts, id: SlotId): number | undefined {
 }
 
 /** Returns a restart reason if the process holds a renewed CA. etcd never reloads CAs, nor does the API server's etcd client. */
-function heldAuthorities({ facts, changed }: Outcome, component: ProcessSlot): readonly RestartReason[] {
+function heldAuthorities(
+  { facts, changed }: PlannedNodeState,
+  component: ProcessSlot,
+): readonly RestartReason[] {
   const renewed = [...facts.authorities.values()].filter(
     ({ slot, toBeMade }) =>
       toBeMade?.isRenewed === true && slot.node === component.node && changed.has(slot.id),
@@ -203,20 +210,23 @@ function heldAuthorities({ facts, changed }: Outcome, component: ProcessSlot): r
  * they still hold the previous CA and lose their peers when that expires.
  */
 function olderThanAuthority(
-  { facts, live, changed }: Outcome,
+  { facts, live, changed }: PlannedNodeState,
   { consumer }: ProcessSlot,
   { startedAt }: ProcessFacts,
 ): readonly RestartReason[] {
   const slot = live.inventory.etcd?.authority;
   const signing = slot === undefined ? undefined : facts.authorities.get(slot)?.signing;
-  const isReader = consumer === "etcd" || kindOf(consumer)?.needs === "etcd";
+  const isReader = consumer === "etcd" || findConsumerKind(consumer)?.needs === "etcd";
   if (slot === undefined || changed.has(slot) || !isReader || startedAt === null) return [];
   return signing != null && signing.notBefore > startedAt
     ? [{ code: "started-before", slot, startedAt }]
     : [];
 }
 
-function servesOther({ facts, live, changed }: Outcome, component: ProcessSlot): readonly RestartReason[] {
+function servesOther(
+  { facts, live, changed }: PlannedNodeState,
+  component: ProcessSlot,
+): readonly RestartReason[] {
   return component.endpoints.flatMap(({ id, slot }): readonly RestartReason[] => {
     const served = live.served.get(id);
     const stored = slot === null ? undefined : facts.slots.get(slot)?.certificate;

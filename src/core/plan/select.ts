@@ -3,19 +3,19 @@ import type { NodeName } from "../model/address.ts";
 import { AppError } from "../model/errors.ts";
 import type { Decision, KeepReason, RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
-import { hasMatchingKey, hasPath } from "../policy/issuer-checks.ts";
+import { hasMatchingKey, chainsToAnchor } from "../policy/issuer-checks.ts";
 import { adoptUntraced } from "../policy/adoption.ts";
 import { isWorkersOnly } from "../policy/obstacle.ts";
-import { ownerWay } from "../policy/owner-way.ts";
+import { formatOwnerProcedure } from "../policy/format-owner-procedure.ts";
 import { isKubeletServer } from "../policy/kubelet-serving.ts";
-import { isRotationOverdue, rotatesItself } from "../policy/rotation.ts";
-import { type Original, hiddenOriginal, originalOf } from "../policy/originals.ts";
+import { isRotationOverdue, isRotatingAutomatically } from "../policy/rotation.ts";
+import { type Original, findUnreadableOriginal, findOriginalSlot } from "../policy/originals.ts";
 import { isNamed, sansFor } from "./named.ts";
-import { damageOf } from "./damage.ts";
+import { describeCertificateDamage } from "./damage.ts";
 import { decideMissing, isMissing, oldAuthorityPath, recreatedOriginal } from "./recreate/decide.ts";
-import { noTemplate, noTemplateNow } from "./no-template.ts";
-import { placeOf, setAside } from "./set-aside.ts";
-import { renewedTogether } from "./shared-leafs.ts";
+import { findTemplateDefect, findReissueObstacle } from "./template-obstacles.ts";
+import { slotStorageKey, skipUnsignable } from "./skip-unsignable.ts";
+import { extendToSharedSlots } from "./shared-leaves.ts";
 import { trustReasons } from "./trust.ts";
 import { withoutLinkedLeaves } from "./linked-leaves.ts";
 import { withoutUnprovenIdentities } from "./worker-identities.ts";
@@ -25,10 +25,10 @@ import {
   type CertificateFacts,
   type Facts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
 } from "../policy/facts.ts";
-import { endsWithin, isExpired, isNotYetValid } from "../model/validity.ts";
+import { expiresWithin, isExpired, isNotYetValid } from "../model/validity.ts";
 
 /**
  * Returns one decision per slot, in inventory order. Missing optional slots are omitted.
@@ -47,8 +47,14 @@ export function select(
   const own = slots
     .filter((slot) => slot.slot.management !== "copy")
     .map((slot) => decide(facts, slot, { request, isAsked: asked.has(slot.slot.id) }));
-  const together = renewedTogether(facts, withoutLinkedLeaves(facts, setAside(facts, own, request), request));
-  const first = sharingFiles(facts, withoutUnprovenIdentities(facts, together, { request, workers }));
+  const together = extendToSharedSlots(
+    facts,
+    withoutLinkedLeaves(facts, skipUnsignable(facts, own, request), request),
+  );
+  const first = mergeSharedFileRenewals(
+    facts,
+    withoutUnprovenIdentities(facts, together, { request, workers }),
+  );
   const renewed = new Set(
     first.filter((decision) => decision.action === "renew").map((decision) => decision.slot),
   );
@@ -84,15 +90,15 @@ function askedThroughCopies(facts: Facts, request: RenewRequest): ReadonlySet<st
   );
   return new Set(
     named.flatMap((copy) => {
-      const original = originalOf(facts, copy);
+      const original = findOriginalSlot(facts, copy);
       return original && !wouldFollow(facts, copy, original) ? [original.slot.id] : [];
     }),
   );
 }
 
 /** Merges the renewals of slots that share a file, such as etcd's server and peer certificates. Later slots follow the first. */
-export function sharingFiles(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
-  const place = (id: string): string => placeOf(facts, id);
+export function mergeSharedFileRenewals(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
+  const place = (id: string): string => slotStorageKey(facts, id);
   const renewed = new Map<string, string>();
   for (const { slot, action } of decisions)
     if (action === "renew" && !renewed.has(place(slot))) renewed.set(place(slot), slot);
@@ -104,13 +110,13 @@ export function sharingFiles(facts: Facts, decisions: readonly Decision[]): read
   });
 }
 
-interface Asked {
+interface SlotSelection {
   readonly request: RenewRequest;
   /** True if the slot is selected because the operator named one of its copies. */
   readonly isAsked: boolean;
 }
 
-function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }: Asked): Decision {
+function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }: SlotSelection): Decision {
   const id = slot.slot.id;
   const keep = (reason: KeepReason): Decision => ({ slot: id, action: "keep", reasons: [reason] });
   if (slot.slot.management === "observe")
@@ -119,9 +125,9 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
   if (stored.state !== "present") {
     const lost = decideMissing(facts, slot, { request, isAsked: isAskedFor || isNamed(slot.slot, request) });
     if (stored.state === "missing" || lost.action === "renew") return lost;
-    return keep({ code: "unreadable", reason: damageOf(stored) });
+    return keep({ code: "unreadable", reason: describeCertificateDamage(stored) });
   }
-  const never = noTemplate(facts, slot, stored.value);
+  const never = findTemplateDefect(facts, slot, stored.value);
   if (never !== null) return keep({ code: "not-usable", reason: never });
   const selecting = request.names.length > 0 || request.all || request.addSans.length > 0;
   const reasons = reasonsFor(facts, slot, stored.value, request);
@@ -133,7 +139,7 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
   ];
   // Naming certificates narrows the selection. A selected one still lists the reasons why it is due.
   const all = selecting && !isAsked && added.length === 0 && !request.all ? [] : [...reasons, ...asked];
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (all.length > 0 && authority && isExternallyManaged(authority)) {
     return keep({ code: "externally-managed", authority: authority.slot.name });
   }
@@ -142,13 +148,15 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
     const found = oldAuthorityPath(facts, authority);
     return keep({ code: "authority-missing", authority: authority.slot.name, found, isThere: true });
   }
-  const now = all.length > 0 ? noTemplateNow(facts, slot, request) : null;
+  const now = all.length > 0 ? findReissueObstacle(facts, slot, request) : null;
   if (now !== null) return keep({ code: "not-usable", reason: now });
   if (all.length > 0) return { slot: id, action: "renew", reasons: all };
   if (reasons.length > 0) return keep({ code: "not-selected" });
   const { notAfter } = stored.value.leaf;
   return keep(
-    rotatesItself(slot, facts.at) ? { code: "kubelet-rotates", notAfter } : { code: "not-due", notAfter },
+    isRotatingAutomatically(slot, facts.at)
+      ? { code: "kubelet-rotates", notAfter }
+      : { code: "not-due", notAfter },
   );
 }
 
@@ -156,7 +164,7 @@ function decide(facts: Facts, slot: SlotFacts, { request, isAsked: isAskedFor }:
 function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): KeepReason | null {
   if (slot.slot.isUntraced !== true || slot.certificate.state !== "present") return null;
   const { notAfter } = slot.certificate.value.leaf;
-  if (!endsWithin({ notAfter }, facts.at, request.withinSeconds * 1000)) return null;
+  if (!expiresWithin({ notAfter }, facts.at, request.withinSeconds * 1000)) return null;
   if (isWorkersOnly(facts)) return { code: "untraced", notAfter, needsControlPlane: true };
   // An expired or external CA is reported when the certificate is named, and this plan may renew the CA.
   return adoptUntraced(facts, slot) === null ? null : { code: "untraced", notAfter };
@@ -167,20 +175,24 @@ function whyUntraced(facts: Facts, slot: SlotFacts, request: RenewRequest): Keep
  */
 function whyObserved(facts: Facts, { slot, certificate }: SlotFacts, request: RenewRequest): KeepReason {
   const leaf = certificate.state === "present" ? certificate.value.leaf : null;
-  const isDue = leaf !== null && endsWithin(leaf, facts.at, request.withinSeconds * 1000);
+  const isDue = leaf !== null && expiresWithin(leaf, facts.at, request.withinSeconds * 1000);
   if (slot.isRotatedByKubelet && leaf !== null) {
     const code = isRotationOverdue(leaf, facts.at) ? "kubelet-request-overdue" : "kubelet-rotates";
     return { code, notAfter: leaf.notAfter };
   }
   if (!isDue || (slot.optional && !isKubeletServer(slot))) return { code: "observed-only" };
-  return { code: "renewed-elsewhere", notAfter: leaf.notAfter, way: ownerWay(facts.inventory, slot.node) };
+  return {
+    code: "renewed-elsewhere",
+    notAfter: leaf.notAfter,
+    way: formatOwnerProcedure(facts.inventory, slot.node),
+  };
 }
 
 /** Checks whether `--all` selects a slot. A certificate that kubeadm does not manage is excluded if its CA key is unavailable. */
 function isKubeadms(facts: Facts, { slot }: SlotFacts): boolean {
   if (slot.management !== "renew") return false;
   if (slot.isSelfSigned) return true;
-  const authority = authorityOf(facts, slot);
+  const authority = findSigningAuthority(facts, slot);
   return slot.isOutsideKubeadm !== true || (authority !== null && !isExternallyManaged(authority));
 }
 
@@ -194,15 +206,17 @@ function reasonsFor(
   const hasEnded = isExpired(leaf, facts.at);
   // The kubelet rotates a symlinked certificate automatically while it is valid.
   const isExpiring =
-    !hasEnded && endsWithin(leaf, facts.at, request.withinSeconds * 1000) && !rotatesItself(slot, facts.at);
-  const authority = authorityOf(facts, slot.slot);
+    !hasEnded &&
+    expiresWithin(leaf, facts.at, request.withinSeconds * 1000) &&
+    !isRotatingAutomatically(slot, facts.at);
+  const authority = findSigningAuthority(facts, slot.slot);
   const anchors =
     authority?.certificate.state === "present" ? authority.certificate.value.certificates : null;
   const others = stored.certificates.filter((certificate) => certificate !== leaf);
   const isForeign =
     authority !== null &&
     ((authority.toBeMade !== undefined && authority.toBeMade.isRenewed !== true) ||
-      (anchors !== null && !hasPath(leaf, others, anchors)));
+      (anchors !== null && !chainsToAnchor(leaf, others, anchors)));
   return [
     ...(hasEnded ? [{ code: "expired", notAfter: leaf.notAfter } as const] : []),
     ...(isExpiring ? [{ code: "expiring", notAfter: leaf.notAfter } as const] : []),
@@ -252,26 +266,26 @@ function wouldFollow(facts: Facts, copy: SlotFacts, original: Original): boolean
 }
 
 /** The request and the slots that it renews, on which the decision about a copy depends. */
-export interface Course {
+export interface CopyDecisionInput {
   readonly renewed: ReadonlySet<string>;
   readonly request: RenewRequest;
 }
 
 /** Decides whether a copy is updated from its original or kept. */
-export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: Course): Decision {
+export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: CopyDecisionInput): Decision {
   const id = copy.slot.id;
   const keep = (reason: KeepReason): Decision => ({ slot: id, action: "keep", reasons: [reason] });
   if (copy.certificate.state === "missing") return keep({ code: "no-certificate" });
   if (copy.certificate.state !== "present")
     return keep({ code: "unreadable", reason: copy.certificate.reason });
-  const original = originalOf(facts, copy);
+  const original = findOriginalSlot(facts, copy);
   if (!original) {
     const missing = recreatedOriginal(facts, copy)?.id;
     if (missing !== undefined && renewed.has(missing)) {
       const reason: RenewReason = { code: "follows", original: missing, because: "same-identity" };
       return { slot: id, action: "follow", reasons: [reason] };
     }
-    const hidden = hiddenOriginal(facts, copy);
+    const hidden = findUnreadableOriginal(facts, copy);
     return keep(
       hidden === null
         ? (whyUntraced(facts, copy, request) ?? { code: "other-identity" })
@@ -282,7 +296,7 @@ export function decideCopy(facts: Facts, copy: SlotFacts, { renewed, request }: 
     const selecting = !request.all && (request.names.length > 0 || request.addSans.length > 0);
     const { notAfter } = copy.certificate.value.leaf;
     const isStale = wouldFollow(facts, copy, original) || trustReasons(facts, copy, request).length > 0;
-    if (!isStale && !endsWithin({ notAfter }, facts.at, request.withinSeconds * 1000))
+    if (!isStale && !expiresWithin({ notAfter }, facts.at, request.withinSeconds * 1000))
       return keep({ code: "not-due", notAfter });
     // A stale copy is kept if only other certificates were named.
     if (selecting && !isNamed(copy.slot, request)) return keep({ code: "not-selected" });

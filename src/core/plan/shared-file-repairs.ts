@@ -15,7 +15,7 @@ import {
 } from "../policy/facts.ts";
 
 /** A repair, or a file of which no node has a usable copy. */
-export type Outcome = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
+export type SharedFileRepair = FileRepair | { readonly code: "lost"; readonly file: NodeFile };
 
 const damageCodes: ReadonlySet<AnyFinding["code"]> = new Set([
   "authority-missing",
@@ -30,7 +30,10 @@ const damageCodes: ReadonlySet<AnyFinding["code"]> = new Set([
 ] as const);
 
 /** Returns the repairs for the CAs and service account keys that the findings report as damaged. */
-export function repairSharedFiles(facts: Facts, findings: readonly AnyFinding[]): readonly Outcome[] {
+export function repairSharedFiles(
+  facts: Facts,
+  findings: readonly AnyFinding[],
+): readonly SharedFileRepair[] {
   return repairNamed(
     facts,
     new Set(findings.flatMap(({ code, name }) => (damageCodes.has(code) ? name : []))),
@@ -38,7 +41,7 @@ export function repairSharedFiles(facts: Facts, findings: readonly AnyFinding[])
 }
 
 /** Returns the repairs for the CAs and key pairs whose names are in `damaged`. */
-export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonly Outcome[] {
+export function repairNamed(facts: Facts, damaged: ReadonlySet<string>): readonly SharedFileRepair[] {
   const authorities = [...facts.authorities.values()].filter(({ slot }) => damaged.has(slot.name));
   const pairs = facts.keyPairs.filter(({ slot }) => damaged.has(slot.name));
   return [
@@ -105,7 +108,7 @@ interface Candidate {
 }
 
 /** Returns the repairs for one CA. `copies` has an entry for each node that should hold it. */
-function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): readonly Outcome[] {
+function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): readonly SharedFileRepair[] {
   const right = rightCertificate(copies, facts);
   if (right === undefined)
     return copies.flatMap(({ slot, signing }) =>
@@ -113,8 +116,8 @@ function repairAuthority(copies: readonly AuthorityFacts[], facts: Facts): reado
     );
   const { spkiDer } = right.certificate;
   const keyHolder = copies.find(({ key }) => isKeyOf(spkiDer, key));
-  return copies.flatMap(({ slot, certificate, key }): readonly Outcome[] => {
-    const outcomes: Outcome[] = [];
+  return copies.flatMap(({ slot, certificate, key }): readonly SharedFileRepair[] => {
+    const outcomes: SharedFileRepair[] = [];
     const isTrusted =
       certificate.state === "present" &&
       certificate.value.certificates.some((one) => isSamePublicKey(one.spkiDer, spkiDer));
@@ -176,7 +179,7 @@ function rightCertificate(copies: readonly AuthorityFacts[], facts: Facts): Cand
 }
 
 /** Returns the repairs for one service account key pair. `copies` has an entry for each node that should hold it. */
-function repairKeyPair(copies: readonly KeyPairFacts[]): readonly Outcome[] {
+function repairKeyPair(copies: readonly KeyPairFacts[]): readonly SharedFileRepair[] {
   const trusts = ({ publicKeys }: KeyPairFacts, spkiDer: Uint8Array): boolean =>
     publicKeys.state === "present" && publicKeys.value.some((one) => isSamePublicKey(one, spkiDer));
   const keys = copies
@@ -196,10 +199,10 @@ function repairKeyPair(copies: readonly KeyPairFacts[]): readonly Outcome[] {
     return copies.flatMap(({ slot, privateKey }) =>
       isReplaceable(privateKey) ? { code: "lost", file: fileAt(slot.privateKey) } : [],
     );
-  return copies.flatMap((copy): readonly Outcome[] => {
+  return copies.flatMap((copy): readonly SharedFileRepair[] => {
     const { slot, privateKey, publicKeys } = copy;
     const own = fileAt(slot.privateKey);
-    const outcomes: Outcome[] = [];
+    const outcomes: SharedFileRepair[] = [];
     if (!isKeyOf(right, privateKey)) {
       if (!isReplaceable(privateKey)) return [];
       outcomes.push({

@@ -4,23 +4,28 @@ import type { Decision } from "../model/decision.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { LiveFacts } from "../model/live.ts";
 import type { Facts } from "../policy/facts.ts";
-import { placeOf } from "./set-aside.ts";
+import { slotStorageKey } from "./skip-unsignable.ts";
 
 /** Maps each slot that changes only because it shares its files to the slot that is renewed. */
-export function renewedWith(facts: Facts, decisions: readonly Decision[]): ReadonlyMap<SlotId, SlotId> {
+export function mapSharedFileSlots(
+  facts: Facts,
+  decisions: readonly Decision[],
+): ReadonlyMap<SlotId, SlotId> {
   const renewed = new Map(
-    decisions.flatMap(({ slot, action }) => (action === "renew" ? [[placeOf(facts, slot), slot]] : [])),
+    decisions.flatMap(({ slot, action }) =>
+      action === "renew" ? [[slotStorageKey(facts, slot), slot]] : [],
+    ),
   );
   return new Map(
     decisions.flatMap(({ slot, action }): readonly (readonly [SlotId, SlotId])[] => {
-      const original = renewed.get(placeOf(facts, slot));
+      const original = renewed.get(slotStorageKey(facts, slot));
       return action === "follow" && original !== undefined ? [[slot, original]] : [];
     }),
   );
 }
 
 /** Returns the live facts with each slot in `shared` replaced by the renewed slot whose files it shares. */
-export function judgedByRenewed(live: LiveFacts, shared: ReadonlyMap<SlotId, SlotId>): LiveFacts {
+export function substituteRenewedSlots(live: LiveFacts, shared: ReadonlyMap<SlotId, SlotId>): LiveFacts {
   if (shared.size === 0) return live;
   const real = (slot: SlotId): SlotId => shared.get(slot) ?? slot;
   const orNull = (slot: SlotId | null): SlotId | null => (slot === null ? null : real(slot));

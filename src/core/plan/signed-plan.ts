@@ -3,28 +3,33 @@ import { formatAddress } from "../model/address.ts";
 import type { Refusal } from "../model/refusal.ts";
 import type { SlotId } from "../model/inventory.ts";
 import type { Decision } from "../model/decision.ts";
-import type { AnswerPlace, ForgetStep, InstallStep, Template } from "../model/making-step.ts";
+import type {
+  SignedCertificateRef,
+  RemovePendingKeyStep,
+  InstallStep,
+  Template,
+} from "../model/certificate-step.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
-import { formatKeySpec, keySpecOfSpki } from "../pki/keys.ts";
-import { authorityOf, type Facts, type ObjectFacts, type SlotFacts } from "../policy/facts.ts";
-import { withCorrection } from "./corrected.ts";
-import { subjectText } from "./identity-lost.ts";
-import type { Answer, Install, Pairing } from "./pair-answers.ts";
-import { keyRefusals, linkRefusals, slotAt, sharedKeyRefusals } from "./refusals.ts";
-import { decideCopy, sharingFiles } from "./select.ts";
+import { formatKeySpec, readKeySpec } from "../pki/keys.ts";
+import { findSigningAuthority, type Facts, type ObjectFacts, type SlotFacts } from "../policy/facts.ts";
+import { withCorrection } from "./corrections.ts";
+import { subjectText } from "./identity-difference.ts";
+import type { SignedCertificate, SignedInstall, SignedMatchResult } from "./match-signed-certificates.ts";
+import { keyRefusals, linkRefusals, locateRefusedSlot, sharedKeyRefusals } from "./refusals.ts";
+import { decideCopy, mergeSharedFileRenewals } from "./select.ts";
 
 /** Selects the slots that have a signed certificate, and their copies. All other slots are kept. */
 export function selectSigned(
   facts: Facts,
   request: RenewRequest,
-  { installs }: Pairing,
+  { installs }: SignedMatchResult,
 ): readonly Decision[] {
   const slots = [...facts.slots.values()].filter(
     ({ slot, certificate }) => !(slot.optional && certificate.state === "missing"),
   );
   const own = slots.filter(({ slot }) => slot.management !== "copy");
-  const first = sharingFiles(
+  const first = mergeSharedFileRenewals(
     facts,
     own.map(({ slot }) => decide(slot.id, installs.get(slot.id))),
   );
@@ -36,7 +41,7 @@ export function selectSigned(
   return slots.flatMap(({ slot }) => byId.get(slot.id) ?? []);
 }
 
-function decide(slot: SlotId, install: Install | undefined): Decision {
+function decide(slot: SlotId, install: SignedInstall | undefined): Decision {
   if (!install) return { slot, action: "keep", reasons: [{ code: "not-selected" }] };
   const { file, certificate } = install.answer;
   const { notAfter } = certificate;
@@ -62,7 +67,7 @@ export function signedRefusals(
   }: {
     readonly decisions: readonly Decision[];
     readonly request: RenewRequest;
-    readonly pairing: Pairing;
+    readonly pairing: SignedMatchResult;
   },
 ): readonly Refusal[] {
   const written = decisions.flatMap(({ slot, action }) => {
@@ -82,20 +87,22 @@ export function signedRefusals(
 function placeRefusals(facts: Facts, slot: SlotFacts, request: RenewRequest): readonly Refusal[] {
   const { certificate } = slot;
   if (certificate.state === "missing")
-    return [{ code: "missing-not-requested", ...slotAt(slot.slot), path: certificate.address.path }];
+    return [
+      { code: "missing-not-requested", ...locateRefusedSlot(slot.slot), path: certificate.address.path },
+    ];
   if (certificate.state !== "present")
-    return [{ code: "certificate-not-usable", ...slotAt(slot.slot), reason: certificate.reason }];
+    return [{ code: "certificate-not-usable", ...locateRefusedSlot(slot.slot), reason: certificate.reason }];
   return [...keyRefusals(slot, request), ...sharedKeyRefusals(facts, slot, request)];
 }
 
-export function installStep(facts: Facts, install: Install, template: Template): InstallStep {
+export function installStep(facts: Facts, install: SignedInstall, template: Template): InstallStep {
   const { slot, answer, chain, anchor, pending } = install;
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (slot.certificate.state !== "present" || !authority)
     throw new TypeError(`${slot.slot.id} was planned without a certificate or an authority`);
   const { leaf } = slot.certificate.value;
   const { certificate } = answer;
-  const algorithm = formatKeySpec(keySpecOfSpki(certificate.spkiDer));
+  const algorithm = formatKeySpec(readKeySpec(certificate.spkiDer));
   return {
     kind: "install",
     id: `${slot.slot.node}/install/${slot.slot.name}`,
@@ -111,8 +118,8 @@ export function installStep(facts: Facts, install: Install, template: Template):
     key: pending
       ? { mode: "pending", file: formatAddress(pending.key.address), algorithm }
       : { mode: "keep", algorithm },
-    answer: placeOf(answer),
-    chain: chain.map(placeOf),
+    answer: locateSignedCertificate(answer),
+    chain: chain.map(locateSignedCertificate),
     serialHex: certificate.serialHex,
     notBefore: certificate.notBefore,
     notAfter: certificate.notAfter,
@@ -120,13 +127,13 @@ export function installStep(facts: Facts, install: Install, template: Template):
   };
 }
 
-function placeOf({ file, index, certificate }: Answer): AnswerPlace {
+function locateSignedCertificate({ file, index, certificate }: SignedCertificate): SignedCertificateRef {
   return { file: formatAddress(file.address), index, sha256: sha256Hex(certificate.der) };
 }
 
 /** Returns the steps that delete pending keys from the state directory once they are installed and verified. */
-export function forgetStepsOf(installs: readonly Install[]): readonly ForgetStep[] {
-  return installs.flatMap(({ slot: { slot }, pending }): readonly ForgetStep[] => {
+export function buildForgetSteps(installs: readonly SignedInstall[]): readonly RemovePendingKeyStep[] {
+  return installs.flatMap(({ slot: { slot }, pending }): readonly RemovePendingKeyStep[] => {
     if (pending === null) return [];
     const file = formatAddress(pending.key.address);
     return [{ kind: "forget", id: `${slot.node}/forget/${slot.name}`, slot: slot.id, name: slot.name, file }];
@@ -134,7 +141,7 @@ export function forgetStepsOf(installs: readonly Install[]): readonly ForgetStep
 }
 
 /** Returns the signed certificate files and pending keys that the plan reads. */
-export function sourceObjects(installs: readonly Install[]): readonly ObjectFacts[] {
+export function sourceObjects(installs: readonly SignedInstall[]): readonly ObjectFacts[] {
   return installs.flatMap(({ answer, chain, pending }) => [
     answer.file,
     ...chain.map(({ file }) => file),

@@ -1,24 +1,24 @@
 // Functions that select and group the steps of a plan.
 import { type NodeName, parseAddress } from "../model/address.ts";
 import type { CommandsByProcess } from "../model/live.ts";
-import type { BounceStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
+import type { RestartStep, EtcdAccess, SnapshotStep } from "../model/live-step.ts";
 import type { ArchiveStep, Plan, StageStep, Step, SwapStep } from "../model/plan.ts";
 import type {
-  ForgetStep,
+  RemovePendingKeyStep,
   InstallStep,
   IssueStep,
   IssueTemplate,
-  MakingStep,
+  CertificateStep,
   RenewedAuthority,
-  TakeStep,
-} from "../model/making-step.ts";
+  ReuseCertificateStep,
+} from "../model/certificate-step.ts";
 import type { Stage } from "../model/stage.ts";
-import { halfOf, slotsOfContent } from "../codec/content.ts";
+import { singlePartSlot, slotsOfContent } from "../codec/content.ts";
 
 /** A step that renews a CA certificate. */
 export type AuthorityStep = IssueStep & { readonly template: RenewedAuthority };
 
-export function isAuthorityStep(step: MakingStep): step is AuthorityStep {
+export function isAuthorityStep(step: CertificateStep): step is AuthorityStep {
   return step.template.form === "renewed-authority";
 }
 
@@ -45,7 +45,7 @@ export function installSteps(plan: Plan): readonly InstallStep[] {
   return allSteps(plan).filter((step) => step.kind === "install");
 }
 
-export function forgetSteps(plan: Plan): readonly ForgetStep[] {
+export function forgetSteps(plan: Plan): readonly RemovePendingKeyStep[] {
   return allSteps(plan).filter((step) => step.kind === "forget");
 }
 
@@ -58,12 +58,12 @@ export function snapshotSteps(plan: Plan): readonly SnapshotStep[] {
 }
 
 /** Returns the addresses that an install step reads. They are needed only until everything is staged. */
-export function sourcesOf({ answer, chain, key }: InstallStep): readonly string[] {
+export function listInstallSources({ answer, chain, key }: InstallStep): readonly string[] {
   const pending = key.mode === "pending" ? [key.file] : [];
   return [answer.file, ...chain.map(({ file }) => file), ...pending];
 }
 
-export function bounceSteps(plan: Plan): readonly BounceStep[] {
+export function bounceSteps(plan: Plan): readonly RestartStep[] {
   return allSteps(plan).filter((step) => step.kind === "bounce");
 }
 
@@ -74,7 +74,7 @@ export function commandsInPlan(plan: Plan): CommandsByProcess {
   );
 }
 
-export function takeSteps(plan: Plan): readonly TakeStep[] {
+export function takeSteps(plan: Plan): readonly ReuseCertificateStep[] {
   return allSteps(plan).filter((step) => step.kind === "take");
 }
 
@@ -179,7 +179,7 @@ export function swapGroups(
   for (const { node, step } of placedSwaps(plan)) {
     if (!wanted.has(step.id)) continue;
     const content = contents.get(step.object);
-    const half = content === undefined ? null : halfOf(content);
+    const half = content === undefined ? null : singlePartSlot(content);
     const slot = half === null ? `${node}\n\n${step.id}` : `${node}\n${half}`;
     const group = groups.find(({ slots }) => slots.has(slot));
     if (group) group.steps.push(step);
@@ -197,6 +197,6 @@ function placedSwaps(plan: Plan): readonly { readonly node: string; readonly ste
 }
 
 /** Checks whether a restart step requires neither a health check nor a served certificate from the new process. */
-export function isUnverified({ health, demands }: BounceStep): boolean {
+export function isUnverified({ health, demands }: RestartStep): boolean {
   return health.form === "none" && demands.length === 0;
 }

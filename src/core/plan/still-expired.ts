@@ -8,10 +8,10 @@ import { hasMatchingKey } from "../policy/issuer-checks.ts";
 import { isReplacedByDirectory } from "../policy/truncated-certificate.ts";
 import { isLost } from "./recreate/decide.ts";
 import { loadedSlots } from "./kubelet-pair.ts";
-import { anchorKeyOf } from "../codec/anchors.ts";
+import { rootCaIdentity } from "../codec/anchors.ts";
 
 /** Certificates whose expiry does not fail the health check of the process that loads them. */
-export const harmless: readonly string[] = [
+export const nonVitalSlotNames: readonly string[] = [
   "kubelet-server",
   "etcd-healthcheck-client",
   "apiserver-kubelet-client",
@@ -19,7 +19,7 @@ export const harmless: readonly string[] = [
 ];
 
 /** The current state of a node and the changes that a plan makes to it. */
-export interface Outcome {
+export interface PlannedNodeState {
   readonly facts: Facts;
   readonly live: LiveFacts;
   /** Slots whose stored bytes the plan changes. */
@@ -29,23 +29,23 @@ export interface Outcome {
 }
 
 /** Checks whether a slot's certificate has expired and the plan does not replace it. */
-export function staysExpired({ facts, changed }: Outcome, slot: SlotId): boolean {
+export function staysExpired({ facts, changed }: PlannedNodeState, slot: SlotId): boolean {
   return !changed.has(slot) && isSlotExpired(facts, slot) && !isRenewedAuthority(facts, slot);
 }
 
 /** Checks whether a slot holds a copy of a renewed CA's certificate, which is replaced together with the CA. */
 function isRenewedAuthority({ slots, authorities }: Facts, id: SlotId): boolean {
   const certificate = slots.get(id)?.certificate;
-  const key = certificate?.state === "present" ? anchorKeyOf(certificate.value.leaf) : null;
+  const key = certificate?.state === "present" ? rootCaIdentity(certificate.value.leaf) : null;
   if (key === null) return false;
   return [...authorities.values()].some(
     ({ signing, toBeMade }) =>
-      toBeMade?.isRenewed === true && signing !== null && anchorKeyOf(signing) === key,
+      toBeMade?.isRenewed === true && signing !== null && rootCaIdentity(signing) === key,
   );
 }
 
 /** Returns a slot that the process loads at its start, and that has no usable certificate and key even after the plan. */
-export function findUnusableSlot(outcome: Outcome, component: ProcessSlot): SlotId | undefined {
+export function findUnusableSlot(outcome: PlannedNodeState, component: ProcessSlot): SlotId | undefined {
   const { facts, changed } = outcome;
   return component.reads.find((id) => {
     const found = facts.slots.get(id);
@@ -63,22 +63,22 @@ export function findUnusableSlot(outcome: Outcome, component: ProcessSlot): Slot
 
 /** Returns the slots without which the process is unhealthy. */
 export function vitalSlots({ reads }: ProcessSlot): readonly SlotId[] {
-  return reads.filter((slot) => !harmless.some((name) => slot.endsWith(`/${name}`)));
+  return reads.filter((slot) => !nonVitalSlotNames.some((name) => slot.endsWith(`/${name}`)));
 }
 
 /** Checks whether a process, or one that it depends on, will still be unhealthy after the plan. */
-export function staysUnwell(outcome: Outcome, component: ProcessSlot): boolean {
+export function staysUnhealthy(outcome: PlannedNodeState, component: ProcessSlot): boolean {
   if (findUnusableSlot(outcome, component) !== undefined && !isHealthy(outcome, component)) return true;
   const matters = vitalSlots(component);
   const isUsed = (rotated: SlotId): boolean => !staysExpired(outcome, rotated);
   if (loadedSlots(component.consumer, matters, isUsed).some((slot) => staysExpired(outcome, slot)))
     return true;
   const needed = outcome.live.inventory.processes.find(({ consumer }) => consumer === neededBy(component));
-  return needed !== undefined && staysUnwell(outcome, needed);
+  return needed !== undefined && staysUnhealthy(outcome, needed);
 }
 
 /** Returns true if the process runs and passed its health check when the plan was made. */
-export function isHealthy({ live }: Outcome, { consumer }: ProcessSlot): boolean {
+export function isHealthy({ live }: PlannedNodeState, { consumer }: ProcessSlot): boolean {
   const running = live.processes.get(consumer);
   return running?.state === "running" && running.ailment === null;
 }

@@ -6,12 +6,12 @@ import { type Renewal, type NodeFile } from "../model/next-step.ts";
 import { defaultValiditySeconds, type Plan, type RenewRequest } from "../model/plan.ts";
 import { adoptNamed } from "../policy/adoption.ts";
 import { type Facts, type SlotFacts, type Stored } from "../policy/facts.ts";
-import type { ManyPart } from "./arrange.ts";
+import type { ClusterPlanInput } from "./arrange.ts";
 import { buildPlan } from "./build.ts";
 import type { Address } from "../model/address.ts";
 
 /** The planner's input from a cluster file: the workers and the unreachable nodes. */
-export type ClusterScope = Pick<ManyPart, "unreachable" | "workers">;
+export type ClusterScope = Pick<ClusterPlanInput, "unreachable" | "workers">;
 
 /** A function that plans a renewal, or returns null if it is invalid. The files in `removed` are treated as missing. */
 export type Planner = (renewal: Renewal, removed?: readonly NodeFile[]) => Plan | null;

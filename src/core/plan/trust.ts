@@ -3,15 +3,15 @@
 import { formatAddress } from "../model/address.ts";
 import type { RenewReason } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
-import { endsWithin } from "../model/validity.ts";
+import { expiresWithin } from "../model/validity.ts";
 import {
   type AuthorityFacts,
   type Facts,
   type ObjectFacts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
 } from "../policy/facts.ts";
-import { olderTrust, refusesServer } from "../policy/issuer-checks.ts";
+import { findOutdatedTrust, refusesServer } from "../policy/issuer-checks.ts";
 
 export interface TrustToCorrect {
   readonly object: ObjectFacts;
@@ -24,9 +24,9 @@ export interface TrustToCorrect {
  * Returns the correction for a kubeconfig's embedded CA. Null if the CA is correct or is referenced by path instead of embedded.
  */
 export function trustToCorrect(facts: Facts, slot: SlotFacts): TrustToCorrect | null {
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (!slot.cluster?.isEmbedded || authority === null) return null;
-  if (!refusesServer(facts, slot) && olderTrust(facts, slot) === null) return null;
+  if (!refusesServer(facts, slot) && findOutdatedTrust(facts, slot) === null) return null;
   const { object, name } = slot.cluster;
   return { object, cluster: name, authority: formatAddress(authority.slot.certificate) };
 }
@@ -42,9 +42,9 @@ export function trustReasons(
 ): readonly RenewReason[] {
   if (trustToCorrect(facts, slot) === null) return [];
   const reason = { code: "trusts-another", authority: slot.slot.authority ?? "" } as const;
-  const old = olderTrust(facts, slot);
+  const old = findOutdatedTrust(facts, slot);
   if (old === null || refusesServer(facts, slot)) return [reason];
-  return endsWithin(old, facts.at, request.withinSeconds * 1000)
+  return expiresWithin(old, facts.at, request.withinSeconds * 1000)
     ? [{ ...reason, notAfter: old.notAfter }]
     : [];
 }
@@ -52,7 +52,7 @@ export function trustReasons(
 /** Returns the CA certificate files that the corrections of these slots read. */
 export function trustObjects(facts: Facts, slots: readonly SlotFacts[]): readonly ObjectFacts[] {
   const authorities = slots.flatMap((slot): readonly AuthorityFacts[] => {
-    const authority = trustToCorrect(facts, slot) === null ? null : authorityOf(facts, slot.slot);
+    const authority = trustToCorrect(facts, slot) === null ? null : findSigningAuthority(facts, slot.slot);
     return authority === null ? [] : [authority];
   });
   return authorities.flatMap(({ objects, slot }) =>

@@ -2,12 +2,12 @@
 import { AppError } from "../model/errors.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import type { Content } from "../model/plan.ts";
-import type { InstallStep } from "../model/making-step.ts";
+import type { InstallStep } from "../model/certificate-step.ts";
 import { parseCertificate, type Certificate } from "../pki/certificate.ts";
 import { parsePem } from "../pki/pem.ts";
 import { verifyChain } from "../pki/verify.ts";
 import { findAuthority } from "./authority.ts";
-import { lostOfOld } from "./identity-lost.ts";
+import { compareWithOldIdentity } from "./identity-difference.ts";
 import { storedParts } from "../codec/content.ts";
 
 export interface InstalledObject {
@@ -57,7 +57,7 @@ function chainsOf({ bytes, content }: InstalledObject, slot: string): readonly (
  * @throws AppError `proof-failed`
  */
 export function verifyIdentityKept(step: InstallStep, old: Certificate, installed: Certificate): void {
-  const lost = lostOfOld(old, step.correction, installed);
+  const lost = compareWithOldIdentity(old, step.correction, installed);
   if (lost.subject !== null) throw failed(step, "the subject differs from the old one");
   const missing = [...lost.sans, ...lost.usages, ...lost.keyUsages];
   if (missing.length > 0) throw failed(step, makeReason("a name is lost: {}", missing.join(", ")));

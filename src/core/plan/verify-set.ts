@@ -1,20 +1,20 @@
 // Verifies the objects of a plan as one consistent set, both before the swap and as stored afterwards.
-import { reasonOf } from "../model/error-reason.ts";
+import { toReasonWithLine } from "../model/error-reason.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { equalBytes } from "../pki/der.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { extendedKeyUsages, type SanEntry, subjectAltNames } from "../pki/extensions.ts";
-import { withSoundStrings } from "../pki/names.ts";
-import { readPublicHalf } from "../pki/public-half.ts";
-import { subjectOf } from "../pki/issue-anew.ts";
+import { repairNameStrings } from "../pki/names.ts";
+import { derivePublicKey } from "../pki/derive-public-key.ts";
+import { encodeLeafSubject } from "../pki/issue-from-scratch.ts";
 import { isSignedBy, keyMatches } from "../pki/verify.ts";
 import { parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
 import { AppError } from "../model/errors.ts";
 import type { SlotId } from "../model/inventory.ts";
-import type { IssueStep, MakingStep, TakeStep } from "../model/making-step.ts";
+import type { IssueStep, CertificateStep, ReuseCertificateStep } from "../model/certificate-step.ts";
 import type { Plan, StageStep } from "../model/plan.ts";
-import type { Issued } from "../model/run.ts";
-import { pkiCorrection } from "./corrected.ts";
+import type { IssuedCertificateInfo } from "../model/run.ts";
+import { toPkiCorrection } from "./corrections.ts";
 import { authoritySlotOf, findAuthority, issuedHere } from "./authority.ts";
 import { sha256Hex } from "../pki/fingerprints.ts";
 import {
@@ -25,24 +25,24 @@ import {
   stageSteps,
   takeSteps,
 } from "./steps.ts";
-import { isTemplate } from "./template-of.ts";
+import { isTemplate } from "./slot-template.ts";
 import { verifyIdentityKept, verifyInstalled, type InstalledObject } from "./verify-installed.ts";
 import {
-  type Extract,
+  type ExtractedPart,
   anchorsIn,
   anchorsOf,
   extractSlots,
   getsCertificate,
   slotsOfContent,
 } from "../codec/content.ts";
-import { certificateAt, certificatesAlone } from "../codec/pem.ts";
+import { certificateAt, extractCertificatePem } from "../codec/pem.ts";
 import { embeddedCertificate } from "../codec/kubeconfig.ts";
 
 export interface SetToVerify {
   readonly plan: Plan;
   /** The new content of written objects and the current content of read objects, by formatted address. */
   readonly objects: ReadonlyMap<string, Uint8Array>;
-  readonly issued: ReadonlyMap<SlotId, Issued>;
+  readonly issued: ReadonlyMap<SlotId, IssuedCertificateInfo>;
   /** The content before the run. If given, verification also requires that no name or usage of an old certificate is lost. */
   readonly before?: ReadonlyMap<string, Uint8Array>;
 }
@@ -80,17 +80,17 @@ function verifyTrust({ objects }: SetToVerify, { object, content }: StageStep): 
     const { clusters } = wrapped(object, () => parseKubeconfig(bytesOf(objects, object)));
     const found = clusters.find(({ name }) => name === cluster)?.authority;
     const isRight =
-      found?.form === "embedded" && equalBytes(found.pem, certificatesAlone(bytesOf(objects, authority)));
+      found?.form === "embedded" && equalBytes(found.pem, extractCertificatePem(bytesOf(objects, authority)));
     if (!isRight) throw failed(object, "the kubeconfig does not trust the authority on the disk");
   }
 }
 
-function extractFrom({ objects }: SetToVerify, step: StageStep): readonly Extract[] {
+function extractFrom({ objects }: SetToVerify, step: StageStep): readonly ExtractedPart[] {
   const [slot = step.object] = slotsOfContent(step.content);
   return wrapped(slot, () => extractSlots(bytesOf(objects, step.object), step.content));
 }
 
-function verifySlot(set: SetToVerify, step: MakingStep, extracts: readonly Extract[]): void {
+function verifySlot(set: SetToVerify, step: CertificateStep, extracts: readonly ExtractedPart[]): void {
   if (isAuthorityStep(step)) return verifyAuthority(set, step);
   const { slot } = step;
   const own = extracts.filter((extract) => extract.slot === slot);
@@ -126,7 +126,11 @@ function verifyAuthority(set: SetToVerify, step: AuthorityStep): void {
 }
 
 /** Verifies that the copies of an unchanged original hold its exact certificate and a matching key. */
-function verifyTaken({ objects }: SetToVerify, step: TakeStep, extracts: readonly Extract[]): void {
+function verifyTaken(
+  { objects }: SetToVerify,
+  step: ReuseCertificateStep,
+  extracts: readonly ExtractedPart[],
+): void {
   const { slot, serialHex } = step;
   const original = oldCertificate(objects, step);
   if (original.serialHex !== serialHex) throw failed(slot, "the original is not the one that was planned");
@@ -147,13 +151,13 @@ function verifyIsIssued({ issued }: SetToVerify, slot: SlotId, certificate: Cert
 }
 
 /** Returns the public key of a kept private key, which is not among the written objects. */
-function keptKey({ objects }: SetToVerify, { slot, key, template }: MakingStep): readonly Uint8Array[] {
+function keptKey({ objects }: SetToVerify, { slot, key, template }: CertificateStep): readonly Uint8Array[] {
   if (key.mode !== "keep" || template.form !== "pem" || template.key === null) return [];
   const bytes = bytesOf(objects, template.key);
-  return [wrapped(slot, () => readPublicHalf(bytes).spkiDer)];
+  return [wrapped(slot, () => derivePublicKey(bytes).spkiDer)];
 }
 
-function verifyIssuer(set: SetToVerify, step: MakingStep, certificate: Certificate): void {
+function verifyIssuer(set: SetToVerify, step: CertificateStep, certificate: Certificate): void {
   const { objects, issued } = set;
   const { slot } = step;
   if (step.kind === "install") {
@@ -188,7 +192,7 @@ function verifyIdentity(
   const { template, slot } = step;
   if (template.form === "profile") {
     const organizations = [...template.organizations];
-    if (!equalBytes(subjectOf({ ...template, organizations }), certificate.subjectDer))
+    if (!equalBytes(encodeLeafSubject({ ...template, organizations }), certificate.subjectDer))
       throw failed(slot, "the subject is not the planned one");
   } else if (isTemplate(template)) {
     verifyNothingLost(step, oldCertificate(before, { slot, template }), certificate);
@@ -200,7 +204,7 @@ function verifyNothingLost(
   old: Certificate,
   renewed: Certificate,
 ): void {
-  const { subjectDer = withSoundStrings(old.subjectDer) } = pkiCorrection(correction);
+  const { subjectDer = repairNameStrings(old.subjectDer) } = toPkiCorrection(correction);
   if (!equalBytes(subjectDer, renewed.subjectDer)) throw failed(slot, "the subject differs from the old one");
   const names = subjectAltNames(renewed);
   const isMeant = ({ kind, value }: SanEntry): boolean =>
@@ -220,7 +224,7 @@ function verifyNothingLost(
 /** Returns the certificate that a step renews or copies, parsed from the content before the run. */
 export function oldCertificate(
   before: ReadonlyMap<string, Uint8Array>,
-  { slot, template }: Pick<TakeStep, "slot" | "template">,
+  { slot, template }: Pick<ReuseCertificateStep, "slot" | "template">,
 ): Certificate {
   return wrapped(slot, () => {
     if (template.form === "pem") return certificateAt(bytesOf(before, template.certificate), template.index);
@@ -239,7 +243,7 @@ function wrapped<T>(slot: SlotId, read: () => T): T {
     return read();
   } catch (cause) {
     if (!(cause instanceof AppError) || cause.code === "proof-failed") throw cause;
-    throw new AppError("proof-failed", { slot, reason: reasonOf(cause) }, { cause });
+    throw new AppError("proof-failed", { slot, reason: toReasonWithLine(cause) }, { cause });
   }
 }
 

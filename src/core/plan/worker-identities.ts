@@ -7,15 +7,15 @@ import type { Decision } from "../model/decision.ts";
 import type { RenewRequest } from "../model/plan.ts";
 import type { Refusal } from "../model/refusal.ts";
 import { subjectAltNames } from "../pki/extensions.ts";
-import { subjectOf } from "../pki/issue-anew.ts";
+import { encodeLeafSubject } from "../pki/issue-from-scratch.ts";
 import { commonName, formatName, organizations, parseName } from "../pki/names.ts";
-import { correctionOf } from "../policy/correction.ts";
-import { type AuthorityFacts, authorityOf, type Facts, type SlotFacts } from "../policy/facts.ts";
-import { hasMatchingKey, hasPath } from "../policy/issuer-checks.ts";
-import { namesToAdd } from "./corrected.ts";
+import { findCorrections } from "../policy/correction.ts";
+import { type AuthorityFacts, findSigningAuthority, type Facts, type SlotFacts } from "../policy/facts.ts";
+import { hasMatchingKey, chainsToAnchor } from "../policy/issuer-checks.ts";
+import { namesToAdd } from "./corrections.ts";
 import { isNamed } from "./named.ts";
-import { identityOf } from "./recreate/identity.ts";
-import { slotAt } from "./refusals.ts";
+import { resolveMissingIdentity } from "./recreate/identity.ts";
+import { locateRefusedSlot } from "./refusals.ts";
 
 export interface WorkerScope {
   readonly request: RenewRequest;
@@ -53,13 +53,17 @@ export function unprovenIdentities(
   return decisions.flatMap(({ slot: id, action }): readonly Refusal[] => {
     const slot = facts.slots.get(id);
     if (action !== "renew" || slot === undefined || !workers.includes(slot.slot.node)) return [];
-    const signer = authorityOf(facts, slot.slot);
+    const signer = findSigningAuthority(facts, slot.slot);
     if (slot.slot.isSelfSigned || signer === null || signer.slot.node === slot.slot.node) return [];
     const next = nextIdentity(facts, slot, request);
     if (next === null || (next.isUnchanged && isProven(slot, signer))) return [];
     if (signer.slot.name === "ca" && isOwnKubelet(next, slot.slot.node)) return [];
     return [
-      { code: "identity-unproven", ...slotAt(slot.slot), subject: formatName(parseName(next.subjectDer)) },
+      {
+        code: "identity-unproven",
+        ...locateRefusedSlot(slot.slot),
+        subject: formatName(parseName(next.subjectDer)),
+      },
     ];
   });
 }
@@ -74,18 +78,18 @@ interface NextIdentity {
 /** Returns the identity of the certificate that the plan would issue, or null if it cannot issue one. */
 function nextIdentity(facts: Facts, slot: SlotFacts, request: RenewRequest): NextIdentity | null {
   if (slot.certificate.state !== "present") {
-    const result = identityOf(facts, slot);
+    const result = resolveMissingIdentity(facts, slot);
     if (result.state !== "known") return null;
     const { subjectDer, names } = result.identity;
     return { subjectDer, hasNames: names.length > 0, isUnchanged: false };
   }
   const { leaf } = slot.certificate.value;
-  const subject = correctionOf(facts, slot, leaf).correction?.subject;
+  const subject = findCorrections(facts, slot, leaf).correction?.subject;
   const added = namesToAdd(facts, slot, { ...request, addSans: [] });
   // A certificate that all nodes share has the names of all of them.
   const gainsNames = added.length > 0 && slot.slot.sharing !== "shared";
   return {
-    subjectDer: subject === undefined ? leaf.subjectDer : subjectOf(subject),
+    subjectDer: subject === undefined ? leaf.subjectDer : encodeLeafSubject(subject),
     hasNames: added.length > 0 || subjectAltNames(leaf).length > 0,
     isUnchanged: subject === undefined && !gainsNames,
   };
@@ -99,7 +103,7 @@ function isProven({ certificate, key }: SlotFacts, signer: AuthorityFacts): bool
   if (certificate.state !== "present" || signer.certificate.state !== "present") return false;
   const { leaf, certificates } = certificate.value;
   const chain = certificates.filter((one) => one !== leaf);
-  return hasMatchingKey(leaf, key) && hasPath(leaf, chain, signer.certificate.value.certificates);
+  return hasMatchingKey(leaf, key) && chainsToAnchor(leaf, chain, signer.certificate.value.certificates);
 }
 
 function isOwnKubelet({ subjectDer, hasNames }: NextIdentity, node: NodeName): boolean {

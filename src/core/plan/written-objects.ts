@@ -3,21 +3,23 @@ import { formatAddress } from "../model/address.ts";
 import type { CertificateSlot, SlotId } from "../model/inventory.ts";
 import type { Content, RenewRequest } from "../model/plan.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "../policy/facts.ts";
-import { keepsKey } from "./as-before.ts";
-import type { Install } from "./pair-answers.ts";
+import { keepsKey } from "./preserved-properties.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
 import { trustReasons, trustToCorrect } from "./trust.ts";
 import { isLost, originalSlot } from "./recreate/decide.ts";
-import { type Written, absentObject } from "./written.ts";
+import { type PlannedWrite, absentObject } from "./planned-write.ts";
 
 /** The options that affect how keys and certificates are written. */
-type Manner = Pick<RenewRequest, "keepKey" | "withinSeconds"> & { readonly installs: readonly Install[] };
+type WriteOptions = Pick<RenewRequest, "keepKey" | "withinSeconds"> & {
+  readonly installs: readonly SignedInstall[];
+};
 
-export function writtenObjects(
+export function planObjectWrites(
   facts: Facts,
   renewed: readonly SlotFacts[],
   following: readonly SlotFacts[],
-  manner: Manner,
-): readonly Written[] {
+  manner: WriteOptions,
+): readonly PlannedWrite[] {
   const pem = renewed.flatMap((slot) => pemObjects(slot, manner));
   const copies = following.flatMap((slot) => {
     const original = originalSlot(facts, slot);
@@ -37,16 +39,16 @@ export function writtenObjects(
  */
 function pemObjects(
   slot: SlotFacts,
-  { installs, isTaken = false, ...manner }: Manner & { readonly isTaken?: boolean },
+  { installs, isTaken = false, ...manner }: WriteOptions & { readonly isTaken?: boolean },
   source: CertificateSlot = slot.slot,
-): readonly Written[] {
+): readonly PlannedWrite[] {
   const { holder } = slot.slot;
   if (holder.form !== "pem" || slot.certificate.state !== "present") return [];
   // An externally signed chain replaces the whole file, with its leaf first.
   const index = installs.some((install) => install.slot === slot) ? 0 : slot.certificate.value.leafIndex;
   const certificate = formatAddress(holder.certificate);
   const key = holder.key === null ? certificate : formatAddress(holder.key);
-  const write = (address: string, content: Content, isKey: boolean): readonly Written[] => {
+  const write = (address: string, content: Content, isKey: boolean): readonly PlannedWrite[] => {
     const facts = slot.objects.find((object) => formatAddress(object.address) === address);
     if (facts) return [{ address, facts, content, isKey }];
     return isKey && slot.key.state === "missing"
@@ -67,7 +69,11 @@ interface KubeconfigWrite {
 }
 
 /** Returns one write per kubeconfig, which covers all its changed users and its embedded CAs. */
-function kubeconfigObjects(facts: Facts, slots: readonly SlotFacts[], manner: Manner): readonly Written[] {
+function kubeconfigObjects(
+  facts: Facts,
+  slots: readonly SlotFacts[],
+  manner: WriteOptions,
+): readonly PlannedWrite[] {
   const byFile = new Map<string, KubeconfigWrite>();
   const entryOf = (object: ObjectFacts): KubeconfigWrite => {
     const address = formatAddress(object.address);

@@ -2,7 +2,7 @@
 import type { AuthoritySlot, CertificateSlot } from "../model/inventory.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { AuthorityFacts, Facts, SlotFacts } from "./facts.ts";
-import { hasMatchingKey, hasPath } from "./issuer-checks.ts";
+import { hasMatchingKey, chainsToAnchor } from "./issuer-checks.ts";
 
 export interface Signer {
   readonly authority: AuthoritySlot;
@@ -84,6 +84,6 @@ function adoptBySigner(orphan: SlotFacts, signers: readonly Signer[]): SlotFacts
   // Certificates are public. Without this check, a node could have another's identity issued for itself.
   if (!hasMatchingKey(leaf, orphan.key)) return null;
   const chain = certificates.filter((certificate) => certificate !== leaf);
-  const signer = signers.find(({ anchors }) => hasPath(leaf, chain, anchors));
+  const signer = signers.find(({ anchors }) => chainsToAnchor(leaf, chain, anchors));
   return signer === undefined ? null : { ...orphan, slot: adoptedSlot(orphan.slot, leaf, signer) };
 }

@@ -1,17 +1,17 @@
 // Checks a stored CA: its dates, its key and its structure. Pure.
-import { membersExpiredApart } from "./several-members.ts";
+import { countMembersIfExpired } from "./several-members.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import { publicKeyFingerprint } from "../pki/fingerprints.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { isAuthority, isSignedBy } from "../pki/verify.ts";
-import { type AuthorityFacts, type Facts, twinWithKey, workerFlag } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { type AuthorityFacts, type Facts, findAuthorityWithKey, workerFlag } from "./facts.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
 import { objectFindings } from "./object-checks.ts";
 import type { CheckOptions } from "./readable-slot.ts";
 import { authorityRenamed } from "./renamed-authority.ts";
-import { endsWithin, isExpired, isForDecades, isNotYetValid } from "../model/validity.ts";
+import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../model/validity.ts";
 
 export function checkAuthority(
   authority: AuthorityFacts,
@@ -19,7 +19,7 @@ export function checkAuthority(
   options: CheckOptions,
 ): readonly AnyFinding[] {
   const { slot, certificate: stored } = authority;
-  const report = findingOf(slot, slot.certificate);
+  const report = createFindingFactory(slot, slot.certificate);
   const { path } = slot.certificate;
   switch (stored.state) {
     case "missing":
@@ -58,13 +58,13 @@ function authorityDates(
   facts: Facts,
   options: CheckOptions,
 ): readonly AnyFinding[] {
-  const report = findingOf(authority.slot, authority.slot.certificate);
+  const report = createFindingFactory(authority.slot, authority.slot.certificate);
   const { signing } = authority;
   if (!signing) return [];
   if (isNotYetValid(signing, facts.at))
     return [report("authority-not-yet-valid", "critical", { notBefore: signing.notBefore })];
   if (isExpired(signing, facts.at)) {
-    const members = membersExpiredApart(facts);
+    const members = countMembersIfExpired(facts);
     return [
       report("authority-expired", "critical", {
         notAfter: signing.notAfter,
@@ -73,7 +73,7 @@ function authorityDates(
       }),
     ];
   }
-  if (endsWithin(signing, facts.at, options.withinMs)) {
+  if (expiresWithin(signing, facts.at, options.withinMs)) {
     return [
       report("authority-expiring", "critical", {
         notAfter: signing.notAfter,
@@ -82,20 +82,22 @@ function authorityDates(
       }),
     ];
   }
-  return isForDecades(signing) ? [report("lives-for-decades", "info", { notAfter: signing.notAfter })] : [];
+  return isValidForDecades(signing)
+    ? [report("lives-for-decades", "info", { notAfter: signing.notAfter })]
+    : [];
 }
 
 /** Returns the key path of a root CA that can be renewed, because its key is on this or another node of the cluster. */
 function ownKey(facts: Facts, authority: AuthorityFacts): { readonly key?: string } {
   const { key, signing, slot } = authority;
   if (signing === null || !isSignedBy(signing, signing)) return {};
-  const isHere = hasMatchingKey(signing, key) || twinWithKey(facts, authority) !== undefined;
+  const isHere = hasMatchingKey(signing, key) || findAuthorityWithKey(facts, authority) !== undefined;
   return isHere ? { key: slot.key.path } : {};
 }
 
 function authorityKey(authority: AuthorityFacts): readonly AnyFinding[] {
   const { key, slot, signing } = authority;
-  const report = findingOf(slot, slot.key);
+  const report = createFindingFactory(slot, slot.key);
   const { path } = slot.key;
   if (key.state === "unreadable")
     return [report("object-unreadable", "critical", { path, reason: key.reason })];
@@ -122,7 +124,7 @@ function authorityKey(authority: AuthorityFacts): readonly AnyFinding[] {
 
 function authorityShape(authority: AuthorityFacts): readonly AnyFinding[] {
   if (authority.certificate.state !== "present" || !authority.signing) return [];
-  const report = findingOf(authority.slot, authority.slot.certificate);
+  const report = createFindingFactory(authority.slot, authority.slot.certificate);
   const { certificates, leafIndex, truncatedAtLine } = authority.certificate.value;
   const signing = authority.key.state === "present" ? leafIndex + 1 : null;
   return [

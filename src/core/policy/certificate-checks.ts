@@ -3,14 +3,14 @@ import type { AnyFinding, Severity } from "../model/finding.ts";
 import {
   type Facts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
   namedAuthority,
-  twinWithKey,
+  findAuthorityWithKey,
   workerFlag,
 } from "./facts.ts";
 import { truncationRepair } from "./truncated-certificate.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 import {
   anomalies,
   commonNameUnexpected,
@@ -25,24 +25,24 @@ import {
 import {
   keyDoesNotMatch,
   kubeconfigAuthorityDiffers,
-  trustEndsSoon,
+  checkExpiringTrust,
   wrongIssuer,
   isOfOtherCluster,
   trustedFileDiffers,
 } from "./issuer-checks.ts";
-import { clientIsNoLink, ofOlderCluster, olderClusterOf } from "./kubeconfig-checks.ts";
-import { type Check, type CheckContext, addressOf, type Readable } from "./readable-slot.ts";
+import { clientIsNoLink, checkPreviousCluster, detectPreviousCluster } from "./kubeconfig-checks.ts";
+import { type SlotCheck, type CheckContext, addressOf, type ReadableSlot } from "./readable-slot.ts";
 import { withObstacle } from "./obstacle.ts";
 import { absentOrUnusable, keyProblems, truncated } from "./stored-checks.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
 import { formatName, parseName } from "../pki/names.ts";
-import { hiddenOriginal, originalOf } from "./originals.ts";
+import { findUnreadableOriginal, findOriginalSlot } from "./originals.ts";
 import { isKubeletServer, isWithheldOnExpiry, kubeletVerification } from "./kubelet-serving.ts";
-import { isRotationOverdue, rotatesItself } from "./rotation.ts";
-import { endsWithin, isExpired, isForDecades, isNotYetValid } from "../model/validity.ts";
+import { isRotationOverdue, isRotatingAutomatically } from "./rotation.ts";
+import { expiresWithin, isExpired, isValidForDecades, isNotYetValid } from "../model/validity.ts";
 
-const checks: readonly Check[] = [
+const checks: readonly SlotCheck[] = [
   expired,
   notYetValid,
   outlivesAuthority,
@@ -58,10 +58,10 @@ const checks: readonly Check[] = [
   truncated,
   anomalies,
   kubeconfigAuthorityDiffers,
-  trustEndsSoon,
+  checkExpiringTrust,
   copyOfNothing,
   replicaDiffers,
-  ofOlderCluster,
+  checkPreviousCluster,
   clientIsNoLink,
   holdsSystemMasters,
   livesForDecades,
@@ -72,7 +72,7 @@ const checks: readonly Check[] = [
 
 /** Returns all findings for a slot. A slot whose certificate cannot be read gets only the finding that explains why. */
 export function checkSlot(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
-  const findings = judged(facts, context).map((finding) => withRepair(finding, facts, context));
+  const findings = runSlotChecks(facts, context).map((finding) => withRepair(finding, facts, context));
   if (isWritten(facts, context)) return findings;
   const { obstacle } = withObstacle(facts, context);
   return obstacle === undefined ? findings : findings.map((finding) => ({ ...finding, unwritten: obstacle }));
@@ -86,13 +86,16 @@ function withRepair(finding: AnyFinding, slot: SlotFacts, { facts }: CheckContex
 
 function isWritten({ slot }: SlotFacts, { facts }: CheckContext): boolean {
   if (slot.isSelfSigned) return true;
-  return slot.management === "copy" || (slot.management !== "observe" && authorityOf(facts, slot) !== null);
+  return (
+    slot.management === "copy" ||
+    (slot.management !== "observe" && findSigningAuthority(facts, slot) !== null)
+  );
 }
 
-function judged(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
+function runSlotChecks(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] {
   const stored = facts.certificate;
   if (stored.state !== "present") return absentOrUnusable(facts, stored, context);
-  const report = findingOf(facts.slot, addressOf(facts));
+  const report = createFindingFactory(facts.slot, addressOf(facts));
   const readable = { facts, stored: stored.value, leaf: stored.value.leaf, report, context };
   return checks.flatMap((check) => check(readable));
 }
@@ -100,10 +103,10 @@ function judged(facts: SlotFacts, context: CheckContext): readonly AnyFinding[] 
 /** Reports the CAs whose key is on no node of the cluster. */
 export function externallyManaged(facts: Facts): readonly AnyFinding[] {
   const external = [...facts.authorities.values()].filter(
-    (authority) => isExternallyManaged(authority) && !twinWithKey(facts, authority),
+    (authority) => isExternallyManaged(authority) && !findAuthorityWithKey(facts, authority),
   );
   return external.map((authority) =>
-    findingOf(authority.slot, authority.slot.certificate)("externally-managed", "info", {
+    createFindingFactory(authority.slot, authority.slot.certificate)("externally-managed", "info", {
       authority: authority.slot.name,
       ...workerFlag(facts, authority.slot.node),
     }),
@@ -112,17 +115,17 @@ export function externallyManaged(facts: Facts): readonly AnyFinding[] {
 
 // Checks of copies: whether they have an original, and whether they still match it.
 
-function copyOfNothing({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
-  if (facts.slot.management !== "copy" || originalOf(context.facts, facts)) return [];
+function copyOfNothing({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
+  if (facts.slot.management !== "copy" || findOriginalSlot(context.facts, facts)) return [];
   // The unreadable original has its own finding. The copy cannot be matched until that is fixed.
-  if (hiddenOriginal(context.facts, facts) !== null) return [];
-  if (olderClusterOf(context.facts, facts) !== null) return [];
+  if (findUnreadableOriginal(context.facts, facts) !== null) return [];
+  if (detectPreviousCluster(context.facts, facts) !== null) return [];
   return [report("copy-of-nothing", "info", { subject: formatName(parseName(leaf.subjectDer)) })];
 }
 
-function replicaDiffers({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
+function replicaDiffers({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   if (facts.slot.management !== "copy") return [];
-  const original = originalOf(context.facts, facts);
+  const original = findOriginalSlot(context.facts, facts);
   if (!original) return [];
   if (Buffer.compare(original.leaf.der, leaf.der) === 0) return [];
   return [
@@ -137,7 +140,7 @@ function replicaDiffers({ facts, leaf, report, context }: Readable): readonly An
 }
 
 /** Reports a private key in a database row or a ConfigMap. */
-function keyInClear({ facts, report }: Readable): readonly AnyFinding[] {
+function keyInClear({ facts, report }: ReadableSlot): readonly AnyFinding[] {
   const { holder } = facts.slot;
   const key = holder.form === "kubeconfig" ? holder.file : holder.key;
   if (key?.kind === "row") return [report("key-in-clear", "info", { path: key.path, store: "database" })];
@@ -148,7 +151,7 @@ function keyInClear({ facts, report }: Readable): readonly AnyFinding[] {
 
 // Checks of the validity period: expired, expiring, not yet valid, or outliving the CA.
 
-export function expired({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
+export function expired({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   const { notAfter } = leaf;
   if (isAuthoritysOwn(facts, leaf, context.facts)) return [];
   const { at } = context.facts;
@@ -162,10 +165,11 @@ export function expired({ facts, leaf, report, context }: Readable): readonly An
       report("certificate-expired", severityOfExpiry(facts, context), { notAfter, ...obstacle, ...effect }),
     ];
   }
-  if (!endsWithin(leaf, at, context.withinMs) || isOfOtherCluster(facts, context)) return [];
+  if (!expiresWithin(leaf, at, context.withinMs) || isOfOtherCluster(facts, context)) return [];
   // The kubelet rotates a symlinked certificate automatically while it is valid.
   const rotates =
-    rotatesItself(facts, at) || (facts.slot.isRotatedByKubelet === true && !isRotationOverdue(leaf, at));
+    isRotatingAutomatically(facts, at) ||
+    (facts.slot.isRotatedByKubelet === true && !isRotationOverdue(leaf, at));
   return [
     report("certificate-expiring", rotates ? "info" : "warning", {
       notAfter,
@@ -196,19 +200,19 @@ function severityOfExpiry(facts: SlotFacts, context: CheckContext): Severity {
   if (isWithheldOnExpiry(facts.slot)) return "critical";
   if (isKubeletServer(facts.slot))
     return kubeletVerification(context.facts.inventory) === "verified" ? "critical" : "warning";
-  if (management === "copy") return originalOf(context.facts, facts) ? "critical" : "warning";
+  if (management === "copy") return findOriginalSlot(context.facts, facts) ? "critical" : "warning";
   // A certificate that a process refers to must be valid, even if Perennial does not renew it.
   return management === "observe" && facts.slot.optional ? "warning" : "critical";
 }
 
-function notYetValid({ leaf, report, context }: Readable): readonly AnyFinding[] {
+function notYetValid({ leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   const { notBefore } = leaf;
   return isNotYetValid(leaf, context.facts.at)
     ? [report("certificate-not-yet-valid", "critical", { notBefore })]
     : [];
 }
 
-function outlivesAuthority({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
+function outlivesAuthority({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   // Use the node's own copy of the CA. The copy next to the key, on another node, may have a different expiry date.
   const authority = namedAuthority(context.facts, facts.slot);
   if (!authority?.signing || leaf.notAfter <= authority.signing.notAfter) return [];
@@ -221,8 +225,8 @@ function outlivesAuthority({ facts, leaf, report, context }: Readable): readonly
   ];
 }
 
-function livesForDecades({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
-  if (!isForDecades(leaf) || isExpired(leaf, context.facts.at)) return [];
+function livesForDecades({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
+  if (!isValidForDecades(leaf) || isExpired(leaf, context.facts.at)) return [];
   return facts.slot.management === "copy"
     ? []
     : [report("lives-for-decades", "info", { notAfter: leaf.notAfter })];

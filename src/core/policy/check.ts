@@ -6,14 +6,14 @@ import { isSamePublicKey } from "../pki/public-keys.ts";
 import { checkAuthority } from "./authority-checks.ts";
 import { checkSlot, externallyManaged } from "./certificate-checks.ts";
 import { clockFindings } from "./clock-ahead.ts";
-import { coverFindings } from "./cover.ts";
+import { checkCoverage } from "./coverage-checks.ts";
 import type { CheckOptions } from "./readable-slot.ts";
 import type { Facts, KeyPairFacts, Stored } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 import { formerAddresses } from "./kubeconfig-checks.ts";
 import { nodeDifferences } from "./node-differences.ts";
 import { fileFindings, objectFindings } from "./object-checks.ts";
-import { isForbidden, isUnreadableForUs } from "./unreadable.ts";
+import { isForbidden, isPermissionFinding } from "./unreadable.ts";
 import { platformFindings, managerFindings } from "./platform-checks.ts";
 
 const rank: Readonly<Record<Severity, number>> = { critical: 0, warning: 1, info: 2 };
@@ -35,7 +35,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
     ...facts.inventory.nodes.flatMap((node) => [
       ...notesBesides(node).flatMap(noteFinding),
       ...platformFindings(node),
-      ...coverFindings(node, context),
+      ...checkCoverage(node, context),
     ]),
   ];
   const order = (a: AnyFinding, b: AnyFinding): number =>
@@ -48,7 +48,7 @@ export function check(facts: Facts, options: CheckOptions): readonly AnyFinding[
 
 /** Raises a finding to critical if the current user cannot read the file, because the file may hide any problem. */
 function asUnread(finding: AnyFinding): AnyFinding {
-  return isUnreadableForUs(finding) ? { ...finding, severity: "critical" } : finding;
+  return isPermissionFinding(finding) ? { ...finding, severity: "critical" } : finding;
 }
 
 /** Drops `common-name-unexpected` findings for nodes whose name is uncertain because access to a manifest was denied. */
@@ -68,7 +68,7 @@ export function worstFirst(findings: readonly AnyFinding[]): readonly AnyFinding
   return findings.toSorted((a, b) => rank[a.severity] - rank[b.severity]);
 }
 
-export function worstOf(findings: readonly AnyFinding[]): Severity | null {
+export function findWorstSeverity(findings: readonly AnyFinding[]): Severity | null {
   return findings.reduce<Severity | null>(
     (worst, finding) => (worst === null || rank[finding.severity] < rank[worst] ? finding.severity : worst),
     null,
@@ -77,7 +77,7 @@ export function worstOf(findings: readonly AnyFinding[]): Severity | null {
 
 function checkKeyPair(pair: KeyPairFacts, facts: Facts): readonly AnyFinding[] {
   const { slot, privateKey, publicKeys } = pair;
-  const report = findingOf(slot, slot.privateKey);
+  const report = createFindingFactory(slot, slot.privateKey);
   const differs =
     privateKey.state === "present" &&
     publicKeys.state === "present" &&
@@ -94,7 +94,7 @@ function checkKeyPair(pair: KeyPairFacts, facts: Facts): readonly AnyFinding[] {
 function halfFindings(slot: KeyPairFacts["slot"], half: Stored<unknown>): readonly AnyFinding[] {
   if (half.state === "present") return [];
   const { path } = half.address;
-  const report = findingOf(slot, half.address);
+  const report = createFindingFactory(slot, half.address);
   if (half.state === "unreadable")
     return [report("object-unreadable", "critical", { path, reason: half.reason })];
   if (half.state === "missing") {
@@ -119,7 +119,7 @@ function notesBesides({ notes, platform }: NodeInventory): readonly DiscoveryNot
 
 function noteFinding(note: DiscoveryNote): readonly AnyFinding[] {
   const subject = { id: formatAddress(note.address), node: note.address.node, name: note.address.path };
-  const report = findingOf(subject, note.address);
+  const report = createFindingFactory(subject, note.address);
   const { path } = note.address;
   switch (note.code) {
     case "manifest-unreadable":

@@ -1,11 +1,11 @@
 // Detects a clock that is far ahead, which makes valid certificates look expired, from the last time the machine recorded. Pure.
 import { addressAt } from "../model/address.ts";
-import type { Unseen } from "../model/clock.ts";
+import type { InactivityWitness } from "../model/clock.ts";
 import type { AnyFinding, FindingParams } from "../model/finding.ts";
 import { isExpired } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { Facts } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 
 /** Shorter gaps are normal: a recent copy, a machine that was off for a few days, or a hardware clock in local time. */
 const shortestMs = 7 * 86_400_000;
@@ -21,12 +21,12 @@ export function clockAhead({ at: now, clock = [], slots, authorities }: Facts): 
     ...[...authorities.values()].flatMap(({ signing }) => signing ?? []),
   ];
   const unseen = clock
-    .filter((witness): witness is Unseen => witness.kind === "unseen")
+    .filter((witness): witness is InactivityWitness => witness.kind === "unseen")
     .find((one) => one.until - one.at > shortestMs && certificates.some((each) => hasEndedIn(each, one)));
   return unseen === undefined ? null : { by: unseen.by, path: unseen.path, seenAt: unseen.at, now };
 }
 
-function hasEndedIn(certificate: Certificate, { at, until }: Unseen): boolean {
+function hasEndedIn(certificate: Certificate, { at, until }: InactivityWitness): boolean {
   return certificate.notBefore <= at && !isExpired(certificate, at) && isExpired(certificate, until);
 }
 
@@ -36,6 +36,9 @@ export function clockFindings(facts: Facts): readonly AnyFinding[] {
   if (ahead === null) return [];
   const [place = { node: "" }] = facts.inventory.nodes;
   const { node } = place;
-  const report = findingOf({ id: `${node}/clock`, node, name: "clock" }, addressAt(place, ahead.path));
+  const report = createFindingFactory(
+    { id: `${node}/clock`, node, name: "clock" },
+    addressAt(place, ahead.path),
+  );
   return [report("clock-ahead", "critical", ahead)];
 }

@@ -10,7 +10,7 @@ export type CollectedKey =
   | { readonly state: "unread" };
 
 /** Returns the first key placeholder in PEM content, or null if there is none. */
-export function collectedKeyOf(bytes: Uint8Array): CollectedKey | null {
+export function parseCollectedKey(bytes: Uint8Array): CollectedKey | null {
   for (const { label, der } of parsePem(bytes).blocks) {
     switch (label) {
       case "PERENNIAL PUBLIC HALF":

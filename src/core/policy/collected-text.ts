@@ -9,7 +9,7 @@
 //   === perennial facts end 54 ===          number of sections
 import { AppError } from "../model/errors.ts";
 import type { FactsDamage } from "../model/faults.ts";
-import { textOf } from "./text-form.ts";
+import { decodeTextFile } from "./text-form.ts";
 
 export interface CollectedSection {
   readonly number: number;
@@ -22,7 +22,7 @@ export interface CollectedSection {
  * @throws AppError `facts-damaged` with a list of all damage
  */
 export function parseCollectedText(text: Uint8Array, path: string): readonly CollectedSection[] {
-  const found = scan((textOf(text) ?? "").split(/\r\n|\r|\n/));
+  const found = scan((decodeTextFile(text) ?? "").split(/\r\n|\r|\n/));
   const damages = damagesOf(found);
   if (damages.length > 0) throw new AppError("facts-damaged", { path, damages });
   return [...found.whole.values()].sort((a, b) => a.number - b.number);

@@ -28,18 +28,18 @@ export type CollectedFile =
   | { readonly state: "irregular"; readonly path: string; readonly type: string }
   | { readonly state: "large"; readonly path: string; readonly size: number };
 
-export type CollectedFolder =
+export type CollectedDirectory =
   | { readonly state: "found"; readonly names: readonly string[] }
   | { readonly state: "absent" }
   | { readonly state: "unreadable"; readonly reason: ReasonOrText };
 
-export interface Collected {
+export interface CollectedNodeData {
   /** The node's time at collection, in ms since the epoch. */
   readonly at: number;
   /** The host name, or null if the facts were collected from a directory instead of a running node. */
   readonly hostName: string | null;
   readonly files: ReadonlyMap<string, CollectedFile>;
-  readonly folders: ReadonlyMap<string, CollectedFolder>;
+  readonly folders: ReadonlyMap<string, CollectedDirectory>;
   readonly logs: readonly CollectedLog[];
   /** The control-plane programs that ran outside containers. */
   readonly running: readonly RunningCommand[];
@@ -57,9 +57,9 @@ export interface CollectedLog {
  * Parses the output of `perennial collect`. `path` names its source in errors.
  * @throws AppError `facts-damaged`
  */
-export function parseCollected(text: Uint8Array, path: string): Collected {
+export function parseCollected(text: Uint8Array, path: string): CollectedNodeData {
   const files = new Map<string, CollectedFile>();
-  const folders = new Map<string, CollectedFolder>();
+  const folders = new Map<string, CollectedDirectory>();
   const logs: CollectedLog[] = [];
   const served = new Map<string, Uint8Array>();
   let running: readonly RunningCommand[] = [];
@@ -71,7 +71,7 @@ export function parseCollected(text: Uint8Array, path: string): Collected {
     if (of === undefined || kind === undefined) throw notUnderstood(section, path);
     if (kind === "node") node = fieldsOf(Buffer.from(content).toString("utf8"));
     if (kind === "file") files.set(of, fileOf(of, fields, content));
-    if (kind === "folder") folders.set(of, folderOf(fields, content));
+    if (kind === "folder") folders.set(of, parseDirectorySection(fields, content));
     if (kind === "served") served.set(of, content);
     if (kind === "processes") running = parseRunning(Buffer.from(content).toString("utf8"));
     if (kind === "log") {
@@ -140,7 +140,7 @@ function contentOf(content: Uint8Array, size: number): Uint8Array {
   return content.length === 0 && size > 0 ? Buffer.from(`${size} bytes left out\n`) : content;
 }
 
-function folderOf(fields: Fields, content: Uint8Array): CollectedFolder {
+function parseDirectorySection(fields: Fields, content: Uint8Array): CollectedDirectory {
   switch (fields.get("state") ?? "") {
     case "found": {
       const names = Buffer.from(content).toString("utf8").split("\n");

@@ -102,15 +102,15 @@ export const restartOrder: readonly string[] = [...componentOrder.keys()];
 /**
  * The controller-manager's name. It evicts pods from nodes that do not report, so it starts only after enough nodes are ready.
  */
-export const judge = "kube-controller-manager";
+export const controllerManagerConsumer = "kube-controller-manager";
 
 /** Returns the defaults of a Kubernetes component, or undefined for any other consumer. */
-export function kindOf(consumer: string): ConsumerKind | undefined {
+export function findConsumerKind(consumer: string): ConsumerKind | undefined {
   return byName.get(consumer);
 }
 
 /** The components that serve TLS on some port, and whose logs and start times are therefore relevant to certificates. */
-export const servers: readonly string[] = kinds
+export const tlsComponents: readonly string[] = kinds
   .filter((kind) => portsOf(kind).length > 0)
   .map(({ name }) => name);
 
@@ -124,7 +124,7 @@ function portsOf({ port, scheme, otherPorts = [] }: ConsumerKind): readonly numb
 }
 
 /** Sorts names into the restart order. `declared` holds the positions that a profile gives to its own consumers. */
-export function inOrderOfStarts(
+export function sortByRestartOrder(
   consumers: readonly string[],
   declared: readonly { readonly name: string; readonly order?: number | undefined }[] = [],
 ): readonly string[] {
@@ -135,17 +135,17 @@ export function inOrderOfStarts(
 
 /** Returns the name of the consumer whose health is part of this one's. */
 export function neededBy({ consumer, declared }: ProcessSlot): string | undefined {
-  return declared?.needs ?? kindOf(consumer)?.needs;
+  return declared?.needs ?? findConsumerKind(consumer)?.needs;
 }
 
 /**
  * Checks whether a consumer is restarted on one node at a time: API servers, and non-Kubernetes processes such as network agents.
  */
-export function isOneByOne(consumer: string): boolean {
-  return consumer === "kube-apiserver" || kindOf(consumer) === undefined;
+export function restartsSerially(consumer: string): boolean {
+  return consumer === "kube-apiserver" || findConsumerKind(consumer) === undefined;
 }
 
 /** Checks whether a consumer depends on the API server and has no dependents. Such consumers are restarted in parallel. */
 export function isClient(consumer: string): boolean {
-  return kindOf(consumer)?.needs === "kube-apiserver";
+  return findConsumerKind(consumer)?.needs === "kube-apiserver";
 }

@@ -1,6 +1,6 @@
 // Finds the properties of an old certificate that contradict its role, which a renewal corrects instead of copying. Pure.
 import type { ExpectedIdentity } from "../model/inventory.ts";
-import type { Correction } from "../model/making-step.ts";
+import type { Correction } from "../model/certificate-step.ts";
 import { attempt, isAppError } from "../model/errors.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import { equalBytes } from "../pki/der.ts";
@@ -13,24 +13,24 @@ import {
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../pki/names.ts";
 import type { Facts, SlotFacts } from "./facts.ts";
 
-export interface Name {
+export interface SanValue {
   readonly kind: "dns" | "ip";
   readonly value: string;
 }
 
 /** The changes that a renewal makes to the old certificate's identity. */
-export interface Corrected {
+export interface CorrectionResult {
   /** The correction, or null if the old certificate fits its role. */
   readonly correction: Correction | null;
   /** The SANs that flags and kubeconfigs require and the old certificate lacks. */
-  readonly addSans: readonly Name[];
+  readonly addSans: readonly SanValue[];
 }
 
 /** Returns the corrections for a renewal. `leaf` is the slot's old certificate, or the template for a missing one. */
-export function correctionOf(facts: Facts, slot: SlotFacts, leaf: Certificate): Corrected {
+export function findCorrections(facts: Facts, slot: SlotFacts, leaf: Certificate): CorrectionResult {
   const { expected } = slot.slot;
   const subject = subjectOfRole(facts, slot, leaf);
-  const anew = whyAnew(leaf, expected);
+  const anew = findRebuildReason(leaf, expected);
   const usages = usagesOfRole(leaf, expected, subject !== undefined || anew !== undefined);
   const isByRole = subject !== undefined || (anew !== undefined && subjectAltNames(leaf).length === 0);
   const kept = isByRole ? namesElsewhere(facts, slot) : [];
@@ -57,7 +57,7 @@ function isOfEncoding(anomaly: string): boolean {
 }
 
 /** Returns the reason to rebuild the extensions, if any. Except for an old X.509 version, that requires a known role. */
-function whyAnew(leaf: Certificate, { usages }: ExpectedIdentity): Correction["anew"] {
+function findRebuildReason(leaf: Certificate, { usages }: ExpectedIdentity): Correction["anew"] {
   if (leaf.version < 3) return "old-version";
   if (usages.length === 0) return undefined;
   if (leaf.anomalies.includes("duplicate-extension")) return "extension-twice";
@@ -91,7 +91,7 @@ function subjectOfRole(facts: Facts, slot: SlotFacts, leaf: Certificate): Correc
   const isWrong = isOwn
     ? lacksItsGroup(sets, groups)
     : basicConstraints(leaf)?.isCa === true ||
-      (isSomebodyElses(facts, slot, { leaf, name }) && !isOtherAdministrator(slot, groups));
+      (isForeignIdentity(facts, slot, { leaf, name }) && !isOtherAdministrator(slot, groups));
   if (!isWrong) return undefined;
   const role = facts.remains?.roles.get(slot.slot.id);
   return {
@@ -123,7 +123,7 @@ interface Held {
 }
 
 /** Checks whether the common name belongs to another role or host. A name that belongs to neither may be intentional. */
-function isSomebodyElses(facts: Facts, slot: SlotFacts, { leaf, name }: Held): boolean {
+function isForeignIdentity(facts: Facts, slot: SlotFacts, { leaf, name }: Held): boolean {
   const { id, management } = slot.slot;
   const isOfOther = [...facts.slots.values()].some(
     (other) => other.slot.id !== id && other.slot.expected.commonNames?.includes(name) === true,
@@ -165,13 +165,13 @@ function isOtherNode(facts: Facts, { slot: { node } }: SlotFacts, name: string):
 }
 
 /** Returns all SANs of the role if the certificate is rebuilt, and otherwise those that the current flags require. */
-function namesOfRole(facts: Facts, { slot }: SlotFacts, isAnew: boolean): readonly Name[] {
+function namesOfRole(facts: Facts, { slot }: SlotFacts, isAnew: boolean): readonly SanValue[] {
   const whole = isAnew ? facts.remains?.roles.get(slot.id)?.names : undefined;
   return whole ?? slot.expected.sans;
 }
 
 /** Returns the SANs of this role's certificate if it is stored in another slot, as happens when two files were swapped. */
-function namesElsewhere(facts: Facts, { slot }: SlotFacts): readonly Name[] {
+function namesElsewhere(facts: Facts, { slot }: SlotFacts): readonly SanValue[] {
   const { commonNames, sans } = slot.expected;
   if (sans.length === 0 || commonNames === null) return [];
   return [...facts.slots.values()].flatMap(({ slot: other, certificate }) => {
@@ -185,7 +185,7 @@ function namesElsewhere(facts: Facts, { slot }: SlotFacts): readonly Name[] {
   });
 }
 
-function missingNames(leaf: Certificate, wanted: readonly Name[]): readonly Name[] {
+function missingNames(leaf: Certificate, wanted: readonly SanValue[]): readonly SanValue[] {
   const present = subjectAltNames(leaf);
   const distinct = [...new Map(wanted.map((name) => [`${name.kind}:${name.value}`, name])).values()];
   return distinct
@@ -197,10 +197,10 @@ function missingNames(leaf: Certificate, wanted: readonly Name[]): readonly Name
 }
 
 /** Returns the other host's name and IP addresses, to be removed. Shared DNS names, such as a load balancer's, are kept. */
-function namesOfOtherHost(leaf: Certificate, own: readonly Name[]): readonly Name[] {
+function namesOfOtherHost(leaf: Certificate, own: readonly SanValue[]): readonly SanValue[] {
   const host = commonName(parseName(leaf.subjectDer));
   const wanted = new Set(own.map(({ value }) => value));
-  return subjectAltNames(leaf).flatMap(({ kind, value }): readonly Name[] => {
+  return subjectAltNames(leaf).flatMap(({ kind, value }): readonly SanValue[] => {
     if (kind !== "dns" && kind !== "ip") return [];
     const isTheirs = kind === "dns" ? value === host : !isLoopback(value);
     return isTheirs && !wanted.has(value) ? [{ kind, value }] : [];

@@ -154,11 +154,11 @@ export interface Facts {
   /** The static pod manifests that were moved away, and where each was found. */
   readonly movedManifests?: readonly MovedManifest[];
   /** The backups and defaults from which missing files can be recreated. Collected only for planning. */
-  readonly remains?: Remains;
+  readonly remains?: RecreationSources;
   /** Independent evidence of the current time. Absent if the clock was not checked. */
   readonly clock?: readonly ClockWitness[];
   /** The CA key that the operator supplied as a file. */
-  readonly authorityKey?: GivenKey;
+  readonly authorityKey?: SuppliedAuthorityKey;
 }
 
 export interface MovedManifest {
@@ -172,7 +172,7 @@ export interface SettingFacts {
   readonly object: ObjectFacts;
 }
 
-export interface GivenKey {
+export interface SuppliedAuthorityKey {
   readonly key: Stored<KeyFacts>;
   /** The key file, or null if it does not exist. */
   readonly object: ObjectFacts | null;
@@ -182,10 +182,10 @@ export interface GivenKey {
  * Returns the CA that signs a slot. If the slot's node lacks the CA key, as workers do, returns the same CA from a node that has
  * it.
  */
-export function authorityOf(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
+export function findSigningAuthority(facts: Facts, slot: CertificateSlot): AuthorityFacts | null {
   const own = namedAuthority(facts, slot);
   if (own === null || !isExternallyManaged(own)) return own;
-  return twinWithKey(facts, own) ?? own;
+  return findAuthorityWithKey(facts, own) ?? own;
 }
 
 /** Returns the CA that a slot names, whether or not its key is stored with it. */
@@ -200,7 +200,7 @@ export function plannedExpiry(authority: AuthorityFacts | null): number | undefi
 }
 
 /** Returns the same CA on another node that has its key, or undefined. */
-export function twinWithKey(facts: Facts, own: AuthorityFacts): AuthorityFacts | undefined {
+export function findAuthorityWithKey(facts: Facts, own: AuthorityFacts): AuthorityFacts | undefined {
   return [...facts.authorities.values()].find((other) => isTwinWithKey(other, own));
 }
 
@@ -227,7 +227,7 @@ export function workerFlag({ inventory }: Facts, node: NodeName): { readonly isW
 /** Checks whether peers reject a slot's certificate because it or its CA has expired. */
 export function isSlotRefused(facts: Facts, slot: SlotId): boolean {
   const found = facts.slots.get(slot);
-  const signing = found ? authorityOf(facts, found.slot)?.signing : undefined;
+  const signing = found ? findSigningAuthority(facts, found.slot)?.signing : undefined;
   return isSlotExpired(facts, slot) || (signing != null && isExpired(signing, facts.at));
 }
 
@@ -238,7 +238,7 @@ export function isSlotExpired({ slots, at }: Facts, slot: SlotId): boolean {
 }
 
 /** A file found in a backup or copy location. */
-export interface Remain {
+export interface BackupFile {
   readonly address: Address;
   readonly bytes: Uint8Array;
   readonly facts: ObjectFacts;
@@ -255,18 +255,18 @@ export interface RoleDefaults {
 }
 
 /** An old copy of a CA certificate, with its key if that was found. */
-export interface AuthorityRemains {
-  readonly certificate: Remain;
-  readonly key: Remain | null;
+export interface AuthorityBackup {
+  readonly certificate: BackupFile;
+  readonly key: BackupFile | null;
 }
 
 /** The backups and defaults from which missing files can be recreated. */
-export interface Remains {
+export interface RecreationSources {
   readonly roles: ReadonlyMap<SlotId, RoleDefaults>;
   /** The files that may hold an old certificate or kubeconfig of each slot, best location first. */
-  readonly certificates: ReadonlyMap<SlotId, readonly Remain[]>;
+  readonly certificates: ReadonlyMap<SlotId, readonly BackupFile[]>;
   /** The old copies of each CA, by `NODE/NAME`. */
-  readonly authorities: ReadonlyMap<SlotId, readonly AuthorityRemains[]>;
+  readonly authorities: ReadonlyMap<SlotId, readonly AuthorityBackup[]>;
   /** The paths of old service account private keys, by slot ID. */
   readonly keyPairs: ReadonlyMap<SlotId, readonly string[]>;
   /** The CAs that `--recreate-authority` may create, as a map from name to common name. */

@@ -1,30 +1,30 @@
 // Checks the content of a certificate: names, usages, structure, and the permissions that it grants.
 import type { AnyFinding } from "../model/finding.ts";
-import type { Correction } from "../model/making-step.ts";
+import type { Correction } from "../model/certificate-step.ts";
 import { basicConstraints, extendedKeyUsages, subjectAltNames } from "../pki/extensions.ts";
 import { commonName, formatName, nameStringFaults, organizations, parseName } from "../pki/names.ts";
 import { isSignedBy } from "../pki/verify.ts";
-import { correctionOf } from "./correction.ts";
-import type { Readable } from "./readable-slot.ts";
+import { findCorrections } from "./correction.ts";
+import type { ReadableSlot } from "./readable-slot.ts";
 import { isExpired } from "../model/validity.ts";
 
 /** Returns `{ isCorrected: true }` if a renewal corrects this part of the certificate. Only then is a renewal advised. */
 function ifCorrected(
-  { facts, leaf, context }: Readable,
+  { facts, leaf, context }: ReadableSlot,
   part: keyof Correction,
 ): { readonly isCorrected?: true } {
   const { management } = facts.slot;
   if (management !== "renew" && management !== "kubelet") return {};
-  const { correction } = correctionOf(context.facts, facts, leaf);
+  const { correction } = findCorrections(context.facts, facts, leaf);
   return correction?.[part] === undefined ? {} : { isCorrected: true };
 }
 
 /** Checks for a serving-only slot. Clients verify only its SANs, so its subject and extra usages are not reported. */
-function isServerOnly({ slot }: Readable["facts"]): boolean {
+function isServerOnly({ slot }: ReadableSlot["facts"]): boolean {
   return slot.expected.usages.length === 1 && slot.expected.usages[0] === "serverAuth";
 }
 
-export function commonNameUnexpected(readable: Readable): readonly AnyFinding[] {
+export function commonNameUnexpected(readable: ReadableSlot): readonly AnyFinding[] {
   const { facts, leaf, report } = readable;
   if (isServerOnly(facts)) return [];
   const expected = facts.slot.expected.commonNames;
@@ -34,7 +34,7 @@ export function commonNameUnexpected(readable: Readable): readonly AnyFinding[] 
   return [report("common-name-unexpected", "warning", { expected, found, ...corrected })];
 }
 
-export function organizationUnexpected(readable: Readable): readonly AnyFinding[] {
+export function organizationUnexpected(readable: ReadableSlot): readonly AnyFinding[] {
   const { facts, leaf, report } = readable;
   const expected = facts.slot.expected.organizations;
   if (expected === null || isServerOnly(facts)) return [];
@@ -52,7 +52,7 @@ export function organizationUnexpected(readable: Readable): readonly AnyFinding[
   ];
 }
 
-export function sanMissing({ facts, leaf, report }: Readable): readonly AnyFinding[] {
+export function sanMissing({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
   if (facts.slot.expected.sans.length === 0) return [];
   const present = new Set(subjectAltNames(leaf).map((san) => `${san.kind}:${san.value.toLowerCase()}`));
   const missing = facts.slot.expected.sans.filter(
@@ -61,7 +61,7 @@ export function sanMissing({ facts, leaf, report }: Readable): readonly AnyFindi
   return missing.length === 0 ? [] : [report("san-missing", "warning", { missing })];
 }
 
-export function usageDiffers({ facts, leaf, report }: Readable): readonly AnyFinding[] {
+export function usageDiffers({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
   const { usages: expected, organizations: known } = facts.slot.expected;
   if (expected.length === 0) return [];
   const found = extendedKeyUsages(leaf)?.usages;
@@ -80,13 +80,13 @@ export function usageDiffers({ facts, leaf, report }: Readable): readonly AnyFin
 }
 
 /** Reports a CA certificate stored where a leaf certificate belongs. */
-export function isAuthorityItself(readable: Readable): readonly AnyFinding[] {
+export function isAuthorityItself(readable: ReadableSlot): readonly AnyFinding[] {
   const { leaf, report, facts } = readable;
   if (facts.slot.management === "observe" || basicConstraints(leaf)?.isCa !== true) return [];
   return [report("is-authority", "critical", ifCorrected(readable, "anew"))];
 }
 
-export function moreThanOneCertificate({ stored, leaf, report, facts }: Readable): readonly AnyFinding[] {
+export function moreThanOneCertificate({ stored, leaf, report, facts }: ReadableSlot): readonly AnyFinding[] {
   const { certificates, leafIndex } = stored;
   if (facts.slot.management === "observe") return [];
   if (leafIndex > 0) return [report("leaf-not-first", "warning", { position: leafIndex + 1 })];
@@ -98,7 +98,7 @@ export function moreThanOneCertificate({ stored, leaf, report, facts }: Readable
     : [report("more-than-one-certificate", "warning", { count: certificates.length })];
 }
 
-export function anomalies({ leaf, report, facts }: Readable): readonly AnyFinding[] {
+export function anomalies({ leaf, report, facts }: ReadableSlot): readonly AnyFinding[] {
   const subject = parseName(leaf.subjectDer);
   const hasNul = subject.rdns.flat().some(({ value }) => value.includes("\0"));
   // kubeadm gives its CAs serial number 0, and a process may refer to such a CA.
@@ -113,13 +113,13 @@ export function anomalies({ leaf, report, facts }: Readable): readonly AnyFindin
   });
 }
 
-export function holdsSystemMasters({ leaf, report, context }: Readable): readonly AnyFinding[] {
+export function holdsSystemMasters({ leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   const subject = parseName(leaf.subjectDer);
   if (!organizations(subject).includes("system:masters") || isExpired(leaf, context.facts.at)) return [];
   return [report("holds-system-masters", "info", { subject: formatName(subject), notAfter: leaf.notAfter })];
 }
 
-export function kubeletEmbedded({ facts, leaf, report, context }: Readable): readonly AnyFinding[] {
+export function kubeletEmbedded({ facts, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
   if (facts.slot.management !== "kubelet" || facts.slot.holder.form !== "kubeconfig") return [];
   const { path } = facts.slot.holder.file;
   return [

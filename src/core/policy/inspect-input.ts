@@ -1,26 +1,26 @@
 // Prepares a file for `inspect`: converts text to UTF-8, passes DER through, and identifies other formats. Pure.
 import { Buffer } from "node:buffer";
 import { decodeBase64 } from "../kubeconfig/base64.ts";
-import type { ForeignForm } from "../model/unread-form.ts";
-import { textFormOf, textOf, formHeadBytes } from "./text-form.ts";
+import type { UnsupportedFormat } from "../model/unreadable-input.ts";
+import { detectTextForm, decodeTextFile, formHeadBytes } from "./text-form.ts";
 
 /** A format that must be opened or unpacked with another program. */
-export type ClosedForm = ForeignForm | "pkcs12" | "java-keystore" | "gzip";
+export type OpaqueFormat = UnsupportedFormat | "pkcs12" | "java-keystore" | "gzip";
 
 export type InspectInput =
   | { readonly state: "open"; readonly bytes: Uint8Array }
-  | { readonly state: "closed"; readonly form: ClosedForm };
+  | { readonly state: "closed"; readonly form: OpaqueFormat };
 
 /** Returns a file's content as UTF-8 text or DER, or the name of its format if another program has to open it. */
-export function inputOf(bytes: Uint8Array): InspectInput {
+export function decodeInspectInput(bytes: Uint8Array): InspectInput {
   if (isPkcs12(bytes)) return { state: "closed", form: "pkcs12" };
   if (bytes[0] === 0x30) return { state: "open", bytes };
   if (isJavaKeystore(bytes)) return { state: "closed", form: "java-keystore" };
-  const form = textFormOf(bytes.subarray(0, formHeadBytes));
+  const form = detectTextForm(bytes.subarray(0, formHeadBytes));
   if (form.kind === "gzip") return { state: "closed", form: "gzip" };
   if (form.kind === "foreign") return { state: "closed", form: form.form };
   const isPlain = form.encoding === "utf-8" && form.markBytes === 0;
-  return { state: "open", bytes: isPlain ? bytes : Buffer.from(textOf(bytes) ?? "", "utf8") };
+  return { state: "open", bytes: isPlain ? bytes : Buffer.from(decodeTextFile(bytes) ?? "", "utf8") };
 }
 
 /** Detects PKCS#12: SEQUENCE { INTEGER 3, SEQUENCE ... } (RFC 7292, section 4). */
@@ -38,7 +38,7 @@ function isJavaKeystore(bytes: Uint8Array): boolean {
 }
 
 /** Decodes a Secret value that was copied as base64. Returns null unless the input is base64 of text or DER. */
-export function unwrapped(bytes: Uint8Array): Uint8Array | null {
+export function decodePastedBase64(bytes: Uint8Array): Uint8Array | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("latin1");
   const digits = text
     .replace(/^\s*(?:[\w.-]+\s*:\s*)?["']?/, "")
@@ -47,13 +47,13 @@ export function unwrapped(bytes: Uint8Array): Uint8Array | null {
   if (digits.length < 64) return null;
   const inner = decodeBase64(digits);
   if (inner === undefined) return null;
-  return inner[0] === 0x30 || textOf(inner) !== null ? inner : null;
+  return inner[0] === 0x30 || decodeTextFile(inner) !== null ? inner : null;
 }
 
 /**
  * Removes what chats, web pages and editors add to text: code fences, special spaces and CR line breaks. Null if nothing changes.
  */
-export function tidied(bytes: Uint8Array): Uint8Array | null {
+export function cleanPastedText(bytes: Uint8Array): Uint8Array | null {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
   const clean = text
     .replace(/\r\n?/g, "\n")

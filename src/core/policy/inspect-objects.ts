@@ -1,6 +1,6 @@
 // Extracts the values of Secrets and ConfigMaps from kubectl's YAML or JSON output, for single objects and lists. Pure.
 import { attempt, isAppError } from "../model/errors.ts";
-import { type Json, arrayOf, objectOf, textOf } from "../model/foreign-json.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../model/untrusted-json.ts";
 import { decodeBase64 } from "../kubeconfig/base64.ts";
 import { parseYaml } from "../kubeconfig/yaml-source.ts";
 import { isNull, type YamlNode } from "../kubeconfig/yaml-tree.ts";
@@ -36,7 +36,7 @@ export function objectValues(bytes: Uint8Array): FoundObjects | null {
   const { documents, isCut } = documentsOf(text);
   const objects = documents
     .flatMap(membersOf)
-    .filter((object) => Object.hasOwn(plurals, textOf(object["kind"])));
+    .filter((object) => Object.hasOwn(plurals, stringOrEmpty(object["kind"])));
   if (objects.length === 0) return null;
   // kubectl prints a list's kind after its items, so a missing kind indicates truncation.
   const isOpen = isCut || documents.some((one) => one["kind"] === undefined && one["items"] !== undefined);
@@ -64,12 +64,12 @@ function documentsOf(text: string): Documents {
 
 function yamlOf(text: string): readonly Json[] | null {
   const nodes = attempt(() => parseYaml(text, limits));
-  return isAppError(nodes) ? null : nodes.map((node) => objectOf(plainOf(node)));
+  return isAppError(nodes) ? null : nodes.map((node) => objectOrEmpty(plainOf(node)));
 }
 
 function jsonOf(text: string): Json | null {
   try {
-    return objectOf(JSON.parse(text));
+    return objectOrEmpty(JSON.parse(text));
   } catch {
     return null;
   }
@@ -100,27 +100,27 @@ function closedJson(text: string): string {
 /** Returns the items of a list, or the object itself. */
 function membersOf(object: Json): readonly Json[] {
   // A Secret that a Go program has written to a file has no kind.
-  if (object["kind"] === undefined && "tls.crt" in objectOf(object["data"]))
+  if (object["kind"] === undefined && "tls.crt" in objectOrEmpty(object["data"]))
     return [{ ...object, kind: "Secret" }];
-  const isList = textOf(object["kind"]).endsWith("List") || object["kind"] === undefined;
+  const isList = stringOrEmpty(object["kind"]).endsWith("List") || object["kind"] === undefined;
   if (!isList) return [object];
   // A SecretList of the API does not repeat the kind in each of its items.
-  const kind = textOf(object["kind"]).replace(/List$/, "");
-  return arrayOf(object["items"]).map((item): Json => ({
+  const kind = stringOrEmpty(object["kind"]).replace(/List$/, "");
+  return arrayOrEmpty(object["items"]).map((item): Json => ({
     ...(kind === "" ? {} : { kind }),
-    ...objectOf(item),
+    ...objectOrEmpty(item),
   }));
 }
 
 function valuesOf(object: Json): readonly ObjectValue[] {
-  const metadata = objectOf(object["metadata"]);
-  const kind = textOf(object["kind"]);
-  const path = [plurals[kind] ?? kind, textOf(metadata["namespace"]), textOf(metadata["name"])];
+  const metadata = objectOrEmpty(object["metadata"]);
+  const kind = stringOrEmpty(object["kind"]);
+  const path = [plurals[kind] ?? kind, stringOrEmpty(metadata["namespace"]), stringOrEmpty(metadata["name"])];
   const at = path.filter((part) => part !== "").join("/");
   const values = (field: string, decode: (text: string) => Uint8Array | null): readonly ObjectValue[] =>
-    Object.entries(objectOf(object[field])).map(([key, value]) => ({
+    Object.entries(objectOrEmpty(object[field])).map(([key, value]) => ({
       where: `${at}/${key}`,
-      bytes: decode(textOf(value)),
+      bytes: decode(stringOrEmpty(value)),
     }));
   const base64 = (text: string): Uint8Array | null => decodeBase64(text) ?? null;
   const plain = (text: string): Uint8Array => Buffer.from(text, "utf8");

@@ -1,7 +1,7 @@
 // Lists everything in a file, with positions, for `inspect`. Pure. Damage is reported in the result and never thrown.
 import { type AppError, attempt, isAppError } from "../model/errors.ts";
 import type { InspectResult, InspectedItem } from "../model/inspect.ts";
-import { reasonOf } from "../model/error-reason.ts";
+import { toReasonWithLine } from "../model/error-reason.ts";
 import type { Reason } from "../model/reason.ts";
 import { type Kubeconfig, parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
@@ -15,38 +15,38 @@ import {
   subjectKeyId,
 } from "../pki/extensions.ts";
 import { publicKeyFingerprint, sha256Hex } from "../pki/fingerprints.ts";
-import { formatKeySpec, keySpecOfSpki, readPrivateKey } from "../pki/keys.ts";
+import { formatKeySpec, readKeySpec, readPrivateKey } from "../pki/keys.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { type PemBlock, encodePem, parsePem } from "../pki/pem.ts";
-import { inputOf, tidied, unwrapped } from "./inspect-input.ts";
+import { decodeInspectInput, cleanPastedText, decodePastedBase64 } from "./inspect-input.ts";
 import { type ObjectValue, objectValues } from "./inspect-objects.ts";
 
-type Found = Omit<InspectResult, "at" | "path">;
+type InspectedContent = Omit<InspectResult, "at" | "path">;
 type CertificateItem = Extract<InspectedItem, { kind: "certificate" }>;
 type KeyItem = Extract<InspectedItem, { kind: "private-key" }>;
 
 /**
  * Lists the content of a file. Detects Kubernetes objects, PEM, DER and kubeconfigs by content, in any supported text encoding.
  */
-export function inspect(saved: Uint8Array): Found {
-  const input = inputOf(saved);
+export function inspect(saved: Uint8Array): InspectedContent {
+  const input = decodeInspectInput(saved);
   if (input.state === "closed")
     return { form: "closed", items: [{ kind: "closed", where: "file", form: input.form }], faults: [] };
   const found = inspectPlain(input.bytes);
   if (hasSense(found)) return found;
-  const clean = tidied(input.bytes);
+  const clean = cleanPastedText(input.bytes);
   const again = clean === null ? found : inspectPlain(clean);
   if (hasSense(again)) return again;
-  const inner = unwrapped(clean ?? input.bytes);
+  const inner = decodePastedBase64(clean ?? input.bytes);
   const copied = inner === null ? found : inspect(inner);
   return hasSense(copied) ? { ...copied, isBase64: true } : found;
 }
 
-function hasSense({ items }: Found): boolean {
+function hasSense({ items }: InspectedContent): boolean {
   return items.some(({ kind }) => kind !== "broken" && kind !== "closed");
 }
 
-function inspectPlain(bytes: Uint8Array): Found {
+function inspectPlain(bytes: Uint8Array): InspectedContent {
   const objects = objectValues(bytes);
   if (objects) {
     const { values, cutAt } = objects;
@@ -63,7 +63,7 @@ function inspectPlain(bytes: Uint8Array): Found {
 }
 
 /** Lists the certificates from a TLS handshake. `chain` holds them in DER, the leaf first. */
-export function inspectHandshake(chain: readonly Uint8Array[]): Found {
+export function inspectHandshake(chain: readonly Uint8Array[]): InspectedContent {
   const items = chain.map((der, index) => certificateItem(der, `handshake ${index + 1}`));
   return { form: "handshake", items, faults: [] };
 }
@@ -98,7 +98,7 @@ function pemItems(bytes: Uint8Array, where: string): readonly InspectedItem[] {
   ];
 }
 
-function inspectPem(bytes: Uint8Array): Pick<Found, "items" | "faults"> {
+function inspectPem(bytes: Uint8Array): Pick<InspectedContent, "items" | "faults"> {
   const pem = parsePem(bytes);
   return {
     items: pem.blocks.map((block) => inspectBlock(block, `line ${block.line}`)),
@@ -172,7 +172,7 @@ function describe(certificate: Certificate, where: string): CertificateItem {
 }
 
 function keyAlgorithmOf(spkiDer: Uint8Array): string {
-  const spec = attempt(() => keySpecOfSpki(spkiDer));
+  const spec = attempt(() => readKeySpec(spkiDer));
   return isAppError(spec) ? "unknown" : formatKeySpec(spec);
 }
 
@@ -212,7 +212,7 @@ function kubeconfigItems(kubeconfig: Kubeconfig): readonly InspectedItem[] {
     if (source.form === "file") return [{ kind: "other", where, label: `file ${source.path}` }];
     const found = pemItems(source.pem, where);
     if (found.length > 0) return found;
-    const inner = unwrapped(source.pem);
+    const inner = decodePastedBase64(source.pem);
     const isTwice = inner !== null && pemItems(inner, where).length > 0;
     const reason = isTwice ? "it is in base64 twice, and is decoded once" : "no PEM block in the data";
     return [{ kind: "broken", where, code: "pem-malformed", reason }];
@@ -220,7 +220,7 @@ function kubeconfigItems(kubeconfig: Kubeconfig): readonly InspectedItem[] {
 }
 
 /** Links each certificate to its private key, and each key to the certificates that it matches. */
-function paired(found: Found): Found {
+function paired(found: InspectedContent): InspectedContent {
   const keys = found.items.filter((item): item is KeyItem => item.kind === "private-key");
   const certificates = found.items.filter((item): item is CertificateItem => item.kind === "certificate");
   const items = found.items.map((item): InspectedItem => {
@@ -237,5 +237,5 @@ function paired(found: Found): Found {
 }
 
 function brokenItem(where: string, error: AppError): InspectedItem {
-  return { kind: "broken", where, code: error.code, reason: reasonOf(error) };
+  return { kind: "broken", where, code: error.code, reason: toReasonWithLine(error) };
 }

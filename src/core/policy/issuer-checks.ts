@@ -6,22 +6,22 @@ import { publicKeyFingerprint } from "../pki/fingerprints.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { isAuthority, isSignedBy } from "../pki/verify.ts";
-import { endsWithin, isExpired } from "../model/validity.ts";
+import { expiresWithin, isExpired } from "../model/validity.ts";
 import {
   type AuthorityFacts,
   type Facts,
   type KeyFacts,
   type SlotFacts,
   type Stored,
-  authorityOf,
+  findSigningAuthority,
 } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
-import { originalOf } from "./originals.ts";
-import type { CheckContext, Readable } from "./readable-slot.ts";
+import { createFindingFactory } from "./finding-factory.ts";
+import { findOriginalSlot } from "./originals.ts";
+import type { CheckContext, ReadableSlot } from "./readable-slot.ts";
 import { isRenamed } from "./renamed-authority.ts";
 import { isIssued } from "../model/inventory.ts";
 
-export function keyDoesNotMatch({ facts, leaf, report }: Readable): readonly AnyFinding[] {
+export function keyDoesNotMatch({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
   if (facts.key.state !== "present") return [];
   if (isSamePublicKey(leaf.spkiDer, facts.key.value.spkiDer)) return [];
   const certificateSpki = publicKeyFingerprint(leaf.spkiDer);
@@ -34,14 +34,14 @@ export function hasMatchingKey(certificate: Certificate, key: Stored<KeyFacts>):
   return key.state === "present" && isSamePublicKey(certificate.spkiDer, key.value.spkiDer);
 }
 
-export function wrongIssuer({ facts, stored, leaf, report, context }: Readable): readonly AnyFinding[] {
-  const authority = authorityOf(context.facts, facts.slot);
+export function wrongIssuer({ facts, stored, leaf, report, context }: ReadableSlot): readonly AnyFinding[] {
+  const authority = findSigningAuthority(context.facts, facts.slot);
   if (authority?.certificate.state !== "present" || isOfOtherCluster(facts, context)) return [];
   const anchors = authority.certificate.value.certificates;
   // If the CA file holds a leaf certificate, that is the problem, and the certificates that the real CA signed are not reported.
   if (!anchors.some(isAuthority)) return [];
   const intermediates = stored.certificates.filter((certificate) => certificate !== leaf);
-  if (hasPath(leaf, intermediates, anchors) || isRenamed(context.facts, authority)) return [];
+  if (chainsToAnchor(leaf, intermediates, anchors) || isRenamed(context.facts, authority)) return [];
   const sameName = anchors.some((anchor) => Buffer.compare(anchor.subjectDer, leaf.issuerDer) === 0);
   const issuer = formatName(parseName(leaf.issuerDer));
   return [report("wrong-issuer", "critical", { authority: authority.slot.name, issuer, sameName })];
@@ -54,7 +54,7 @@ const maxSignatureChecks = 100;
  * Checks whether a leaf chains to one of the anchors. Verifies signatures, because two CAs may share a subject. Each intermediate
  * is visited once.
  */
-export function hasPath(
+export function chainsToAnchor(
   leaf: Certificate,
   intermediates: readonly Certificate[],
   anchors: readonly Certificate[],
@@ -80,7 +80,7 @@ export function hasPath(
 
 /** Checks whether a kubeconfig trusts none of this node's CA certificates, so that its user rejects the API server. */
 export function trustsAnother(facts: Facts, slot: SlotFacts): boolean {
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   // An adopted kubeconfig may be for another server, such as a webhook.
   if (!slot.trusted || slot.slot.isAdopted || authority?.certificate.state !== "present") return false;
   const onDisk = authority.certificate.value.certificates;
@@ -93,8 +93,8 @@ function isSameAuthority(one: Certificate, other: Certificate): boolean {
 }
 
 /** Returns the CA certificate embedded in a kubeconfig if the stored certificate of the same CA expires later, otherwise null. */
-export function olderTrust(facts: Facts, { slot, trusted, cluster }: SlotFacts): Certificate | null {
-  const signing = authorityOf(facts, slot)?.signing;
+export function findOutdatedTrust(facts: Facts, { slot, trusted, cluster }: SlotFacts): Certificate | null {
+  const signing = findSigningAuthority(facts, slot)?.signing;
   if (!signing || trusted === null || cluster?.isEmbedded !== true || isExpired(signing, facts.at))
     return null;
   const [last] = trusted
@@ -104,13 +104,16 @@ export function olderTrust(facts: Facts, { slot, trusted, cluster }: SlotFacts):
 }
 
 /** Warns that the old CA certificate in a kubeconfig expires soon. After its expiry, `kubeconfigAuthorityDiffers` reports it. */
-export function trustEndsSoon({ facts, context: { facts: all, withinMs } }: Readable): readonly AnyFinding[] {
+export function checkExpiringTrust({
+  facts,
+  context: { facts: all, withinMs },
+}: ReadableSlot): readonly AnyFinding[] {
   const { slot, cluster } = facts;
-  const [old, authority] = [olderTrust(all, facts), authorityOf(all, slot)];
+  const [old, authority] = [findOutdatedTrust(all, facts), findSigningAuthority(all, slot)];
   if (!old || !cluster || !authority?.signing) return [];
-  if (refusesServer(all, facts) || !endsWithin(old, all.at, withinMs)) return [];
-  if (slot.management === "copy" && !originalOf(all, facts)) return [];
-  const report = findingOf(slot, { ...cluster.object.address, entry: `clusters/${cluster.name}` });
+  if (refusesServer(all, facts) || !expiresWithin(old, all.at, withinMs)) return [];
+  if (slot.management === "copy" && !findOriginalSlot(all, facts)) return [];
+  const report = createFindingFactory(slot, { ...cluster.object.address, entry: `clusters/${cluster.name}` });
   return [
     report("replica-differs", "warning", {
       original: authority.slot.id,
@@ -127,7 +130,7 @@ export function trustEndsSoon({ facts, context: { facts: all, withinMs } }: Read
  */
 function trustEndedAt(facts: Facts, { slot, trusted }: SlotFacts): number | null {
   const { at } = facts;
-  const authority = authorityOf(facts, slot);
+  const authority = findSigningAuthority(facts, slot);
   if (trusted === null || authority?.certificate.state !== "present") return null;
   const valid = authority.certificate.value.certificates.filter((one) => !isExpired(one, at));
   const known = trusted.filter((anchor) => valid.some((other) => isSameAuthority(anchor, other)));
@@ -140,15 +143,15 @@ export function refusesServer(facts: Facts, slot: SlotFacts): boolean {
   return trustsAnother(facts, slot) || trustEndedAt(facts, slot) !== null;
 }
 
-export function kubeconfigAuthorityDiffers({ facts, report, context }: Readable): readonly AnyFinding[] {
+export function kubeconfigAuthorityDiffers({ facts, report, context }: ReadableSlot): readonly AnyFinding[] {
   if (!refusesServer(context.facts, facts) || !facts.cluster) return [];
-  if (isRenamed(context.facts, authorityOf(context.facts, facts.slot))) return [];
+  if (isRenamed(context.facts, findSigningAuthority(context.facts, facts.slot))) return [];
   const endedAt = trustEndedAt(context.facts, facts);
   const { slot, cluster } = facts;
   const { object, name, isEmbedded } = cluster;
   const { path } = object.address;
   // A separate check covers users' kubeconfigs that match no original.
-  if (slot.management === "copy" && !originalOf(context.facts, facts)) return [];
+  if (slot.management === "copy" && !findOriginalSlot(context.facts, facts)) return [];
   const isMended = isEmbedded && slot.management !== "observe" ? ({ isMended: true } as const) : {};
   return [
     report("kubeconfig-authority-differs", "critical", {
@@ -166,8 +169,8 @@ export function trustedFileDiffers({
   facts: { slot, cluster },
   report,
   context: { facts },
-}: Readable): readonly AnyFinding[] {
-  const authority = authorityOf(facts, slot);
+}: ReadableSlot): readonly AnyFinding[] {
+  const authority = findSigningAuthority(facts, slot);
   const { file, certificates = [] } = cluster?.named ?? {};
   if (!cluster || !file || certificates.length === 0 || !isIssued(slot) || !authority?.signing) return [];
   if (slot.isAdopted) return [];
@@ -188,8 +191,9 @@ export function trustedFileDiffers({
 
 /** Checks whether a user's kubeconfig entry belongs to another cluster, because it trusts a different CA. */
 export function isOfOtherCluster(facts: SlotFacts, { facts: all }: CheckContext): boolean {
-  if (facts.slot.management !== "copy" || facts.trusted === null || originalOf(all, facts)) return false;
-  const authority = authorityOf(all, facts.slot);
+  if (facts.slot.management !== "copy" || facts.trusted === null || findOriginalSlot(all, facts))
+    return false;
+  const authority = findSigningAuthority(all, facts.slot);
   return authority !== null && !trustsAny(facts.trusted, authority);
 }
 

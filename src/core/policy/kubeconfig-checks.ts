@@ -4,10 +4,10 @@ import type { AnyFinding } from "../model/finding.ts";
 import { subjectAltNames } from "../pki/extensions.ts";
 import { isLoopback } from "./correction.ts";
 import type { Facts, SlotFacts } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 import { trustsAnother } from "./issuer-checks.ts";
-import { originalOf } from "./originals.ts";
-import type { Readable } from "./readable-slot.ts";
+import { findOriginalSlot } from "./originals.ts";
+import type { ReadableSlot } from "./readable-slot.ts";
 
 /** Returns the host of a server URL, such as `192.0.2.11` for `https://192.0.2.11:6443`. IPv6 brackets are removed. */
 function hostOfServer(server: string | null | undefined): string {
@@ -26,9 +26,9 @@ function administratorOf(facts: Facts, { slot }: SlotFacts): SlotFacts | undefin
  * Detects a copy that connects to this cluster's address but has another CA, left over from a previous cluster. Returns the path
  * of the current admin kubeconfig, or null otherwise, including for a kubeconfig of an unrelated cluster.
  */
-export function olderClusterOf(facts: Facts, slot: SlotFacts): { readonly original: string } | null {
+export function detectPreviousCluster(facts: Facts, slot: SlotFacts): { readonly original: string } | null {
   if (slot.slot.management !== "copy" || slot.certificate.state !== "present") return null;
-  if (!trustsAnother(facts, slot) || originalOf(facts, slot) !== null) return null;
+  if (!trustsAnother(facts, slot) || findOriginalSlot(facts, slot) !== null) return null;
   const host = hostOfServer(slot.cluster?.server);
   const own = [...facts.slots.values()].filter(({ slot: { management, node } }) => {
     return (management === "renew" || management === "kubelet") && node === slot.slot.node;
@@ -38,8 +38,8 @@ export function olderClusterOf(facts: Facts, slot: SlotFacts): { readonly origin
   return isHere && original !== undefined ? { original } : null;
 }
 
-export function ofOlderCluster({ facts, report, context }: Readable): readonly AnyFinding[] {
-  const older = olderClusterOf(context.facts, facts);
+export function checkPreviousCluster({ facts, report, context }: ReadableSlot): readonly AnyFinding[] {
+  const older = detectPreviousCluster(context.facts, facts);
   if (older === null || facts.cluster === undefined) return [];
   const { path } = facts.cluster.object.address;
   const users = [...context.facts.slots.values()].filter(
@@ -54,7 +54,7 @@ export function ofOlderCluster({ facts, report, context }: Readable): readonly A
  * (client-go, certificate_store.go: updateSymlink). `dated` is the name that the kubelet would use for a certificate from
  * `notBefore`. Returns null for a symlink and for all other certificates.
  */
-export function plainClient(
+export function findUnlinkedKubeletClient(
   { slot: { holder, management }, objects: [object] }: SlotFacts,
   notBefore: number,
 ): { readonly path: string; readonly dated: string } | null {
@@ -77,8 +77,8 @@ export function datedName(path: string, at: number): string {
   return path.replace(/current(?=[^/]*$)/, `${date}-${time.replaceAll(":", "-")}`);
 }
 
-export function clientIsNoLink({ facts, leaf, report }: Readable): readonly AnyFinding[] {
-  const found = plainClient(facts, leaf.notBefore);
+export function clientIsNoLink({ facts, leaf, report }: ReadableSlot): readonly AnyFinding[] {
+  const found = findUnlinkedKubeletClient(facts, leaf.notBefore);
   return found === null ? [] : [report("kubelet-client-no-link", "warning", found)];
 }
 
@@ -95,7 +95,7 @@ export function formerAddresses(facts: Facts): readonly AnyFinding[] {
     seen.add(key);
     const { path } = address;
     const params = { path, former: hostOfServer(cluster.server), now };
-    return [findingOf(slot, address)("server-has-moved", "warning", params)];
+    return [createFindingFactory(slot, address)("server-has-moved", "warning", params)];
   });
 }
 

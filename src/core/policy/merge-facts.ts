@@ -1,6 +1,6 @@
 // Merges the facts of several nodes into the facts of their cluster.
 import { adoptAcrossNodes } from "./adoption.ts";
-import type { Facts, Remains } from "./facts.ts";
+import type { Facts, RecreationSources } from "./facts.ts";
 import { withSharedNames } from "./shared-certificates.ts";
 
 /**
@@ -35,7 +35,7 @@ export function mergeFacts(cluster: string, parts: readonly Facts[]): Facts {
   });
 }
 
-function mergedRemains(parts: readonly Facts[]): Remains | null {
+function mergedRemains(parts: readonly Facts[]): RecreationSources | null {
   const all = parts.flatMap(({ remains }) => (remains === undefined ? [] : [remains]));
   const [first] = all;
   if (first === undefined) return null;

@@ -3,7 +3,7 @@ import type { AnyFinding } from "../model/finding.ts";
 import type { NodeName } from "../model/address.ts";
 import { authorityIdentity, sha256Hex } from "../pki/fingerprints.ts";
 import type { AuthorityFacts, Facts, KeyPairFacts } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 
 /** Reports the nodes whose CA or service account keys differ from those of the majority. Empty for a single node. */
 export function nodeDifferences({ authorities, keyPairs, inventory }: Facts): readonly AnyFinding[] {
@@ -11,13 +11,13 @@ export function nodeDifferences({ authorities, keyPairs, inventory }: Facts): re
   return [
     ...strangersAmong([...authorities.values()].flatMap(authorityKeys)).map(
       ({ holder: { slot }, others }) => {
-        const report = findingOf(slot, slot.certificate);
+        const report = createFindingFactory(slot, slot.certificate);
         return report("authority-differs-between-nodes", "critical", { path: slot.certificate.path, others });
       },
     ),
     ...strangersAmong(keyPairs.flatMap(pairKeys)).map(({ holder: { slot } }) => {
       const { path } = slot.publicKey;
-      return findingOf(slot, slot.publicKey)("service-account-pair-differs", "critical", { path });
+      return createFindingFactory(slot, slot.publicKey)("service-account-pair-differs", "critical", { path });
     }),
   ];
 }

@@ -1,8 +1,8 @@
 // Checks the attributes of a file, regardless of its content: mode, owner and symlinks. Pure.
 import type { AnyFinding } from "../model/finding.ts";
 import type { Facts, ObjectFacts, SlotFacts } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
-import { endsWithin } from "../model/validity.ts";
+import { createFindingFactory } from "./finding-factory.ts";
+import { expiresWithin } from "../model/validity.ts";
 import { octal } from "../model/file-record.ts";
 
 export function fileFindings(facts: Facts, slot: SlotFacts, withinMs: number): readonly AnyFinding[] {
@@ -15,7 +15,7 @@ export function fileFindings(facts: Facts, slot: SlotFacts, withinMs: number): r
   const isHarmless =
     (slot.slot.isAdopted === true || slot.slot.isUntraced === true) &&
     slot.certificate.state === "present" &&
-    !endsWithin(slot.certificate.value.leaf, facts.at, withinMs);
+    !expiresWithin(slot.certificate.value.leaf, facts.at, withinMs);
   return slot.objects
     .flatMap((object) => objectFindings(slot.slot, object, keyPath, facts))
     .map((finding) =>
@@ -41,7 +41,7 @@ export function objectFindings(
   if (!object.permissions) return [];
   const { mode, uid, gid } = object.permissions;
   const { path } = object.address;
-  const report = findingOf(subject, object.address);
+  const report = createFindingFactory(subject, object.address);
   const atMost = path === keyPath ? 0o600 : 0o644;
   // Nothing is written on a read-only distribution, and snaps reach all their files through the symlink `current`.
   const isReadOnly = facts.inventory.nodes.some(

@@ -1,5 +1,5 @@
 // Parses the bytes that were read into facts. Pure. Read and parse errors become states and are never thrown.
-import { reasonOf } from "../model/error-reason.ts";
+import { toReasonWithLine } from "../model/error-reason.ts";
 import { type Reason, makeReason } from "../model/reason.ts";
 import { type Address, fileAddress, formatAddress } from "../model/address.ts";
 import { AppError, assertNever, attempt, isAppError } from "../model/errors.ts";
@@ -7,14 +7,14 @@ import type { AuthoritySlot, CertificateSlot, Inventory, KeyPairSlot } from "../
 import { hasJsonField } from "../kubeconfig/json-fields.ts";
 import { type Kubeconfig, type KubeconfigSource, parseKubeconfig } from "../kubeconfig/kubeconfig.ts";
 import { type Certificate, parseCertificate } from "../pki/certificate.ts";
-import { readPublicHalf } from "../pki/public-half.ts";
-import { keySpecOfSpki } from "../pki/keys.ts";
+import { derivePublicKey } from "../pki/derive-public-key.ts";
+import { readKeySpec } from "../pki/keys.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { authorityIdentity } from "../pki/fingerprints.ts";
 import { type PemFile, parsePem } from "../pki/pem.ts";
 import { withIntermediate } from "./intermediate.ts";
 import { readCachedCertificate } from "./cached-secret.ts";
-import { collectedKeyOf } from "./collected-key.ts";
+import { parseCollectedKey } from "./collected-key.ts";
 import type {
   AuthorityFacts,
   CertificateFacts,
@@ -224,7 +224,7 @@ function readCertificates(
   const failed = parsed.findIndex((result) => result instanceof AppError);
   if (failed >= 0) {
     const error = parsed[failed];
-    const reason = error instanceof AppError ? reasonOf(error) : "";
+    const reason = error instanceof AppError ? toReasonWithLine(error) : "";
     return broken(
       address,
       "certificate",
@@ -268,12 +268,12 @@ function keyReaderFor(reading: ObjectReading | undefined): typeof readKey {
 }
 
 function readCollectedKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
-  const key = collectedKeyOf(bytes);
+  const key = parseCollectedKey(bytes);
   if (key === null) return readKey(address, bytes);
   switch (key.state) {
     case "public-half": {
-      const spec = attempt(() => keySpecOfSpki(key.spkiDer));
-      if (isAppError(spec)) return broken(address, "key", reasonOf(spec));
+      const spec = attempt(() => readKeySpec(key.spkiDer));
+      if (isAppError(spec)) return broken(address, "key", toReasonWithLine(spec));
       return { state: "present", value: { spkiDer: key.spkiDer, spec, address } };
     }
     case "encrypted":
@@ -291,7 +291,7 @@ function readCollectedKey(address: Address, bytes: Uint8Array): Stored<KeyFacts>
 
 function readKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
   const pem = parsePem(bytes);
-  const result = attempt(() => readPublicHalf(bytes, pem));
+  const result = attempt(() => derivePublicKey(bytes, pem));
   if (result instanceof AppError) {
     if (isAppError(result, "key-encrypted"))
       return { state: "broken", address, fault: "encrypted", reason: result.params.format };
@@ -300,7 +300,7 @@ function readKey(address: Address, bytes: Uint8Array): Stored<KeyFacts> {
     const labels = blocks.map(({ label }) => label);
     if (!isTruncated && labels.length > 0 && !labels.some((label) => label.endsWith("PRIVATE KEY")))
       return broken(address, "not-a-key", makeReason("no private key but {}", labels[0] ?? ""));
-    return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", reasonOf(result));
+    return isTruncated ? truncatedFile(address, bytes) : broken(address, "key", toReasonWithLine(result));
   }
   // Reject keys that parse here but not in Kubernetes: tls.LoadX509KeyPair and client-go accept only PEM.
   if (isHiddenByBom(pem)) return broken(address, "key", hiddenByBom);
@@ -315,7 +315,7 @@ function readKubeconfig(address: Address, bytes: Uint8Array): Stored<Kubeconfig>
   if (!(result instanceof AppError)) return { state: "present", value: result };
   return endsInEmbeddedData(bytes)
     ? truncatedFile(address, bytes)
-    : broken(address, "kubeconfig", reasonOf(result));
+    : broken(address, "kubeconfig", toReasonWithLine(result));
 }
 
 /**

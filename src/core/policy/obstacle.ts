@@ -5,7 +5,7 @@ import {
   type Facts,
   type SlotFacts,
   type Stored,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
   workerFlag,
 } from "./facts.ts";
@@ -13,7 +13,7 @@ import { adoptUntraced } from "./adoption.ts";
 import { hasMatchingKey } from "./issuer-checks.ts";
 import { isKubeletServer } from "./kubelet-serving.ts";
 import { isForbidden } from "./unreadable.ts";
-import { hiddenOriginal, originalOf } from "./originals.ts";
+import { findUnreadableOriginal, findOriginalSlot } from "./originals.ts";
 import { chooseProcedures } from "./owner-procedures.ts";
 import { isRenamed } from "./renamed-authority.ts";
 import { isExpired } from "../model/validity.ts";
@@ -40,9 +40,9 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
     };
   }
   if (management !== "copy") return obstacleOfOwn(facts, slot);
-  const original = originalOf(facts, slot);
+  const original = findOriginalSlot(facts, slot);
   if (original === null) {
-    const hidden = hiddenOriginal(facts, slot);
+    const hidden = findUnreadableOriginal(facts, slot);
     return hidden === null
       ? { code: "no-original" }
       : { code: "original-unreadable", original: hidden.slot.name };
@@ -55,7 +55,7 @@ function obstacleOf(facts: Facts, slot: SlotFacts): Obstacle | null {
 
 /** Checks whether `renew PATH` renews an untraced certificate: here, or on a control-plane node if only workers were read. */
 export function isRenewableByName(facts: Facts, slot: SlotFacts): boolean {
-  if (slot.slot.isUntraced !== true || (slot.slot.management === "copy" && originalOf(facts, slot)))
+  if (slot.slot.isUntraced !== true || (slot.slot.management === "copy" && findOriginalSlot(facts, slot)))
     return false;
   if (isWorkersOnly(facts)) return true;
   const adopted = adoptUntraced(facts, slot);
@@ -75,7 +75,7 @@ function needsControlPlane(facts: Facts, { slot }: SlotFacts): boolean {
 }
 
 function obstacleOfOwn(facts: Facts, slot: SlotFacts): Obstacle | null {
-  const authority = authorityOf(facts, slot.slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (slot.slot.isSelfSigned) return isForbiddenFile(slot.key) ? { code: "not-read" } : keyObstacle(slot);
   if (authority === null) return { code: "no-authority" };
   const { name } = authority.slot;

@@ -3,7 +3,7 @@ import type { Certificate } from "../pki/certificate.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { commonName, parseName } from "../pki/names.ts";
 import { isSignedBy } from "../pki/verify.ts";
-import { type Facts, type SlotFacts, authorityOf } from "./facts.ts";
+import { type Facts, type SlotFacts, findSigningAuthority } from "./facts.ts";
 
 export interface Original {
   readonly slot: SlotFacts["slot"];
@@ -15,7 +15,7 @@ export interface Original {
  * Returns the slot whose identity a copy holds: the same public key, or the same subject and CA. The CA is identified by its
  * signature, so an expired copy still matches.
  */
-export function originalOf(facts: Facts, copy: SlotFacts): Original | null {
+export function findOriginalSlot(facts: Facts, copy: SlotFacts): Original | null {
   if (copy.certificate.state !== "present") return null;
   const { leaf } = copy.certificate.value;
   const candidates = copy.slot.copyOf.flatMap((id) => {
@@ -40,7 +40,7 @@ export function originalOf(facts: Facts, copy: SlotFacts): Original | null {
  * Returns the slot that would be a copy's original if its certificate were not missing, unreadable or broken. The slot must
  * expect the copy's common name, and the cluster's CA must have signed the copy. Returns null if there is no such slot.
  */
-export function hiddenOriginal(facts: Facts, copy: SlotFacts): SlotFacts | null {
+export function findUnreadableOriginal(facts: Facts, copy: SlotFacts): SlotFacts | null {
   if (copy.certificate.state !== "present") return null;
   const { leaf } = copy.certificate.value;
   if (!isOurs(facts, copy, leaf)) return null;
@@ -59,7 +59,7 @@ function sameIdentity(facts: Facts, copy: SlotFacts, leaf: Certificate, other: C
 }
 
 function isOurs(facts: Facts, copy: SlotFacts, leaf: Certificate): boolean {
-  const authority = authorityOf(facts, copy.slot);
+  const authority = findSigningAuthority(facts, copy.slot);
   if (authority?.certificate.state !== "present") return false;
   return authority.certificate.value.certificates.some((anchor) => isSignedBy(leaf, anchor));
 }

@@ -8,7 +8,7 @@ import {
 import type { Certificate } from "../pki/certificate.ts";
 import { isSamePublicKey } from "../pki/public-keys.ts";
 import { commonName, parseName } from "../pki/names.ts";
-import { hasPath } from "./issuer-checks.ts";
+import { chainsToAnchor } from "./issuer-checks.ts";
 import { certificatesIn } from "./observe.ts";
 
 export interface OwnContext {
@@ -36,7 +36,7 @@ export function ownContext(kubeconfig: Kubeconfig, here: ThisCluster): OwnContex
     const leaf = leafOf(user);
     if (leaf === undefined) return user.certificate && clusterOf(kubeconfig, user, here)?.isOurs ? 2 : 0;
     const isExpected = here.commonNames.includes(commonName(parseName(leaf.leaf.subjectDer)) ?? "");
-    if (hasPath(leaf.leaf, leaf.others, here.anchors)) return isExpected ? 4 : 3;
+    if (chainsToAnchor(leaf.leaf, leaf.others, here.anchors)) return isExpected ? 4 : 3;
     if (clusterOf(kubeconfig, user, here)?.isOurs) return 2;
     return isExpected ? 1 : 0;
   };

@@ -1,5 +1,5 @@
 // Chooses the procedures of a read-only distribution that renew a certificate in the node's current state.
-import { type Owner, type OwnerWay, replacesAuthority } from "../model/owner.ts";
+import { type Owner, type OwnerProcedure, replacesAuthority } from "../model/owner.ts";
 import { equalBytes } from "../pki/der.ts";
 import { isAuthority } from "../pki/extensions.ts";
 import { roleOfSlot } from "./diagnose/slot-roles.ts";
@@ -14,7 +14,7 @@ const apiRoles: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns the procedures for a certificate, most useful first. The first one for an expired certificate also covers the other expired ones. */
-export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerWay[] {
+export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerProcedure[] {
   const { slot, certificate, key } = given;
   const ways = proceduresOf(facts, given, owner);
   // A restart renews files by expiry date, so it may keep a damaged file that has none.
@@ -31,7 +31,7 @@ export function chooseProcedures(facts: Facts, given: SlotFacts, owner: Owner): 
   const [first, ...others] = usual;
   if (first === undefined || !isOnNode(first) || !isSlotExpired(facts, slot.id)) return usual;
   // The usual procedure comes first, because those of the exceptions may need the API. Copies are made of the renewed files.
-  const rank = (way: OwnerWay): number => (way === owner.ways[0] ? 0 : way.for === "all" ? 1 : 2);
+  const rank = (way: OwnerProcedure): number => (way === owner.ways[0] ? 0 : way.for === "all" ? 1 : 2);
   const all = expired
     .flatMap((other) => proceduresOf(facts, other, owner).slice(0, 1))
     .filter(isOnNode)
@@ -58,7 +58,7 @@ export function findExpiredIssuer(facts: Facts, { slot, certificate }: SlotFacts
 /**
  * Returns the procedures for a slot, or those for its CA if that has expired. The procedure for leaf certificates renews no CA.
  */
-function proceduresOf(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerWay[] {
+function proceduresOf(facts: Facts, given: SlotFacts, owner: Owner): readonly OwnerProcedure[] {
   const subject = holdsAuthority(given) ? given : (findExpiredIssuer(facts, given) ?? given);
   const { ownerWays } = subject.slot;
   if (ownerWays !== undefined) return ownerWays;
@@ -71,6 +71,6 @@ function holdsAuthority({ slot, certificate }: SlotFacts): boolean {
   return certificate.state === "broken" && /\bca\.(?:crt|pem)$/.test(slot.name);
 }
 
-function isOnNode(way: OwnerWay): boolean {
+function isOnNode(way: OwnerProcedure): boolean {
   return (way.for === "all" || way.for === "kubeconfig") && way.on === "node";
 }

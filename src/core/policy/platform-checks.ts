@@ -3,19 +3,25 @@ import type { Facts } from "./facts.ts";
 import { fileAddress } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { NodeInventory } from "../model/inventory.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 
 export function platformFindings({ node, platform: found }: NodeInventory): readonly AnyFinding[] {
   if (found === undefined) return [];
   const { id: platform, mark, role, cluster, leftAlone: why, tokenKubeconfigs } = found;
   const path = mark ?? "/";
-  const report = findingOf({ id: `${node}/${platform}`, node, name: platform }, fileAddress(node, path));
+  const report = createFindingFactory(
+    { id: `${node}/${platform}`, node, name: platform },
+    fileAddress(node, path),
+  );
   if (why?.code === "no-marks") return [report("platform-left-alone", "warning", { platform, why })];
   return [
     ...(why === null ? [] : [report("platform-left-alone", "warning", { platform, why })]),
     report("platform-recognised", "info", { platform, role, cluster }),
     ...tokenKubeconfigs.map((token) => {
-      const of = findingOf({ id: `${node}${token}`, node, name: token.slice(1) }, fileAddress(node, token));
+      const of = createFindingFactory(
+        { id: `${node}${token}`, node, name: token.slice(1) },
+        fileAddress(node, token),
+      );
       return of("token-kubeconfig-left", "info", { platform, path: token });
     }),
   ];
@@ -33,6 +39,9 @@ export function managerFindings(facts: Facts): readonly AnyFinding[] {
   const { inventory } = facts;
   const node = inventory.nodes[0]?.node;
   if (node === undefined || !isManagerUnread(facts)) return [];
-  const report = findingOf({ id: `${node}/manager`, node, name: "manager" }, fileAddress(node, "/"));
+  const report = createFindingFactory(
+    { id: `${node}/manager`, node, name: "manager" },
+    fileAddress(node, "/"),
+  );
   return [report("manager-unread", "info", { profile: inventory.profile.id })];
 }

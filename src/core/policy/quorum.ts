@@ -1,12 +1,12 @@
 // Decides from the status of etcd's members whether a run may continue and whether a member may be stopped. Pure.
 import type { NodeName } from "../model/address.ts";
-import type { MemberReading, MemberStatus, Objection } from "../model/quorum.ts";
+import type { MemberReading, MemberStatus, EtcdGateProblem } from "../model/quorum.ts";
 
 /** The number of entries that a healthy member may lag behind during writes. etcd's own warning starts at 5,000. */
 const maxBehind = 1000n;
 
 /** Returns the number of voters that form a quorum: (n/2)+1 (etcd, Documentation/faq). */
-export function quorumOf(voters: number): number {
+export function quorumSize(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
@@ -14,7 +14,7 @@ export function quorumOf(voters: number): number {
  * Returns the reasons why etcd is not stable. It is stable if all members respond, agree and are up to date, and there is no
  * alarm or learner. `readings` has one entry for each node with a member.
  */
-export function instability(readings: readonly MemberReading[]): readonly Objection[] {
+export function findEtcdInstability(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
   const seen = answered(readings);
   return [
     ...readings.flatMap(unreachable),
@@ -27,16 +27,16 @@ export function instability(readings: readonly MemberReading[]): readonly Object
 }
 
 /** Returns the reasons why etcd has no quorum. Empty if a quorum of voters has a leader and serves linearizable reads. */
-export function quorumLack(readings: readonly MemberReading[]): readonly Objection[] {
+export function checkEtcdQuorum(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
   const voters = votersOf(readings);
   const healthy = healthyVoters(readings).length;
-  const needed = quorumOf(voters);
+  const needed = quorumSize(voters);
   if (healthy >= needed) return [];
   return [...readings.flatMap(unreachable), { code: "too-few-voters", voters, healthy, needed }];
 }
 
 /** Counts all voters and the healthy ones. */
-export function votersIn(readings: readonly MemberReading[]): {
+export function countVoters(readings: readonly MemberReading[]): {
   readonly healthy: number;
   readonly voters: number;
 } {
@@ -44,9 +44,9 @@ export function votersIn(readings: readonly MemberReading[]): {
 }
 
 /** Returns an objection if etcd has lost a voter and cannot lose another. Empty if all are healthy or one can be spared. */
-export function spareLack(readings: readonly MemberReading[]): readonly Objection[] {
-  const { voters, healthy } = votersIn(readings);
-  const needed = quorumOf(voters);
+export function checkSpareVoter(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
+  const { voters, healthy } = countVoters(readings);
+  const needed = quorumSize(voters);
   if (healthy === voters || healthy > needed) return [];
   return [{ code: "no-spare-voter", voters, healthy, needed }];
 }
@@ -55,24 +55,32 @@ export function spareLack(readings: readonly MemberReading[]): readonly Objectio
  * Returns the reasons why the member on `node` must not be stopped now. The other healthy voters must form a quorum, and they
  * must be stable, because one of them may crash in the meantime.
  */
-export function stopObjections(readings: readonly MemberReading[], node: NodeName): readonly Objection[] {
+export function stopObjections(
+  readings: readonly MemberReading[],
+  node: NodeName,
+): readonly EtcdGateProblem[] {
   const voters = votersOf(readings);
   const healthy = healthyVoters(readings);
   const remaining = healthy.filter((each) => each !== node).length;
-  const needed = quorumOf(voters);
-  const short: readonly Objection[] =
+  const needed = quorumSize(voters);
+  const short: readonly EtcdGateProblem[] =
     remaining >= needed ? [] : [{ code: "too-few-voters", voters, healthy: remaining, needed }];
   return [...short, ...othersInstability(readings, node)];
 }
 
 /** Returns the instability of all members except the one on `node`, whose own problems are no reason not to restart it. */
-export function othersInstability(readings: readonly MemberReading[], node: NodeName): readonly Objection[] {
-  return instability(readings).filter((objection) => !("node" in objection) || objection.node !== node);
+export function othersInstability(
+  readings: readonly MemberReading[],
+  node: NodeName,
+): readonly EtcdGateProblem[] {
+  return findEtcdInstability(readings).filter(
+    (objection) => !("node" in objection) || objection.node !== node,
+  );
 }
 
 /** Checks whether the quorum is already lost, so that stopping a member cannot cost it. */
-export function hasNothingToLose(readings: readonly MemberReading[]): boolean {
-  return quorumLack(readings).length > 0;
+export function lacksEtcdQuorum(readings: readonly MemberReading[]): boolean {
+  return checkEtcdQuorum(readings).length > 0;
 }
 
 /** Returns the node of the leader that a quorum agrees on. Null if there is none or it is on no node of the plan. */
@@ -81,13 +89,13 @@ export function leaderNode(readings: readonly MemberReading[]): NodeName | null 
   const votes = new Map<string, number>();
   for (const { status } of seen)
     if (status.leaderId !== null) votes.set(status.leaderId, (votes.get(status.leaderId) ?? 0) + 1);
-  const needed = quorumOf(votersOf(readings));
+  const needed = quorumSize(votersOf(readings));
   const [leader] = [...votes].find(([, count]) => count >= needed) ?? [];
   return seen.find(({ status }) => status.memberId === leader)?.node ?? null;
 }
 
 /** Chooses the member that takes over leadership from `node`: another healthy voter, preferably one that is already renewed. */
-export function successorOf(
+export function chooseNextLeader(
   readings: readonly MemberReading[],
   node: NodeName,
   isDone: (node: NodeName) => boolean,
@@ -129,17 +137,17 @@ function isVoter({ memberId, members }: MemberStatus): boolean {
   return members.some(({ id, isLearner }) => id === memberId && !isLearner);
 }
 
-function unreachable({ node, answer }: MemberReading): readonly Objection[] {
+function unreachable({ node, answer }: MemberReading): readonly EtcdGateProblem[] {
   return "unreachable" in answer ? [{ code: "member-unreachable", node, reason: answer.unreachable }] : [];
 }
 
-function unhealthy({ node, status }: Seen): readonly Objection[] {
+function unhealthy({ node, status }: Seen): readonly EtcdGateProblem[] {
   if (status.leaderId === null) return [{ code: "no-leader", node }];
   const reasons = [...(status.readFailure === null ? [] : [status.readFailure]), ...status.errors];
   return reasons.map((reason) => ({ code: "member-unhealthy", node, reason }));
 }
 
-function disagreements(all: readonly MemberStatus[]): readonly Objection[] {
+function disagreements(all: readonly MemberStatus[]): readonly EtcdGateProblem[] {
   const leaders = distinct(all.flatMap(({ leaderId }) => leaderId ?? []));
   const terms = distinct(all.map(({ raftTerm }) => raftTerm));
   const clusters = distinct(all.map(({ clusterId }) => clusterId));
@@ -151,7 +159,7 @@ function disagreements(all: readonly MemberStatus[]): readonly Objection[] {
 }
 
 /** Reports members that lag behind the highest index seen. They are not read at the same moment, so the limit is generous. */
-function behind(seen: readonly Seen[]): readonly Objection[] {
+function behind(seen: readonly Seen[]): readonly EtcdGateProblem[] {
   const highest = seen.reduce((max, { status }) => bigger(max, BigInt(status.raftIndex)), 0n);
   return seen.flatMap(({ node, status }) => {
     // etcd before 3.4 does not report the applied index, so the raft index is used instead.
@@ -160,7 +168,7 @@ function behind(seen: readonly Seen[]): readonly Objection[] {
   });
 }
 
-function alarms(seen: readonly Seen[]): readonly Objection[] {
+function alarms(seen: readonly Seen[]): readonly EtcdGateProblem[] {
   const nodes = new Map(seen.map(({ node, status }) => [status.memberId, node]));
   const raised = seen.flatMap(({ status }) => status.alarms ?? []);
   const byName = new Map(raised.map((alarm) => [`${alarm.memberId} ${alarm.kind}`, alarm]));
@@ -172,7 +180,7 @@ function alarms(seen: readonly Seen[]): readonly Objection[] {
   }));
 }
 
-function membership(readings: readonly MemberReading[], seen: readonly Seen[]): readonly Objection[] {
+function membership(readings: readonly MemberReading[], seen: readonly Seen[]): readonly EtcdGateProblem[] {
   const [first] = seen;
   if (!first) return [];
   const lists = seen.map(({ status }) =>

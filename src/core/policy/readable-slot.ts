@@ -3,7 +3,7 @@ import type { Address } from "../model/address.ts";
 import type { AnyFinding } from "../model/finding.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { CertificateFacts, Facts, SlotFacts } from "./facts.ts";
-import type { findingOf } from "./finding-of.ts";
+import type { createFindingFactory } from "./finding-factory.ts";
 
 export interface CheckOptions {
   /** A certificate that expires within this many ms is reported as expiring. */
@@ -15,15 +15,15 @@ export interface CheckContext extends CheckOptions {
 }
 
 /** A slot whose certificate was parsed, with the context that its checks need. */
-export interface Readable {
+export interface ReadableSlot {
   readonly facts: SlotFacts;
   readonly stored: CertificateFacts;
   readonly leaf: Certificate;
-  readonly report: ReturnType<typeof findingOf>;
+  readonly report: ReturnType<typeof createFindingFactory>;
   readonly context: CheckContext;
 }
 
-export type Check = (readable: Readable) => readonly AnyFinding[];
+export type SlotCheck = (readable: ReadableSlot) => readonly AnyFinding[];
 
 export function addressOf(facts: SlotFacts): Address {
   const { holder } = facts.slot;

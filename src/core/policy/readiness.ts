@@ -1,15 +1,15 @@
 // Decides which nodes are ready. A Ready condition may predate the outage, so a node counts only after a new heartbeat.
-import type { MinReady, NodeReport, Readiness, SilentNode } from "../model/readiness.ts";
+import type { MinReady, NodeReport, Readiness, UnreadyNode } from "../model/readiness.ts";
 
 /** The heartbeat of each node when it was first seen, by node name. */
-export type FirstLook = ReadonlyMap<string, string>;
+export type InitialHeartbeats = ReadonlyMap<string, string>;
 
 /**
  * Divides nodes into ready and silent ones. Heartbeats are compared with `first` instead of a clock, because node clocks may be
  * wrong. The Ready condition alone is not enough, because only a running controller-manager resets it.
  */
-export function readinessOf(
-  first: FirstLook,
+export function evaluateNodeReadiness(
+  first: InitialHeartbeats,
   reports: readonly NodeReport[],
   without: readonly string[] = [],
 ): Readiness {
@@ -21,13 +21,16 @@ export function readinessOf(
   };
 }
 
-function silenceOf(first: FirstLook, { name, isReady, reason, heartbeat }: NodeReport): SilentNode | null {
+function silenceOf(
+  first: InitialHeartbeats,
+  { name, isReady, reason, heartbeat }: NodeReport,
+): UnreadyNode | null {
   if (!isReady) return { node: name, why: "not-ready", reason };
   return first.get(name) === heartbeat ? { node: name, why: "no-heartbeat", reason: "" } : null;
 }
 
 /** Returns the number of nodes that `need` requires out of a total of `of`. The result never exceeds the total. */
-export function neededOf(need: MinReady, of: number): number {
+export function countRequiredNodes(need: MinReady, of: number): number {
   if (need.form === "nodes") return Math.min(need.count, of);
   return Math.min(of, Math.ceil((of * need.percent) / 100));
 }

@@ -1,9 +1,9 @@
 // Determines which processes reload a changed certificate automatically. Pure.
 import type { KeepRunningReason, ProcessSlot } from "../model/live.ts";
-import { kindOf } from "./consumers.ts";
+import { findConsumerKind } from "./consumers.ts";
 
 /** Returns the reason why a process needs no restart. Null if it reads its files only once or its mounted files update late. */
-export function reloadOf({
+export function findReloadSupport({
   consumer,
   version,
   unit,
@@ -13,7 +13,7 @@ export function reloadOf({
   const seconds = declared?.reloadSeconds;
   if (isInPod || seconds === null) return null;
   if (seconds !== undefined) return { code: "reloads-declared", seconds };
-  const since = kindOf(consumer)?.reload?.since ?? null;
+  const since = findConsumerKind(consumer)?.reload?.since ?? null;
   // A unit has no image that shows its version, but since 1.12 kubeadm rejects an external etcd before 3.2.18
   // (constants.MinExternalEtcdVersion). The served certificate will show whether it reloaded.
   if (since !== null && version === null && unit !== undefined) return { code: "reloads-likely", since };
@@ -25,7 +25,7 @@ export function reloadOf({
 /** Checks whether a process watches its files, instead of polling them once a minute. */
 export function reloadsPromptly({ consumer, version, declared }: ProcessSlot): boolean {
   if (declared?.reloadSeconds !== undefined) return false;
-  const [major, minor = 0] = kindOf(consumer)?.promptReload?.since.split(".").map(Number) ?? [];
+  const [major, minor = 0] = findConsumerKind(consumer)?.promptReload?.since.split(".").map(Number) ?? [];
   return major !== undefined && isAtLeast(version, major, minor);
 }
 

@@ -6,8 +6,8 @@ import { equalBytes } from "../pki/der.ts";
 import { formatName, parseName } from "../pki/names.ts";
 import { isSignedByKey } from "../pki/signatures.ts";
 import { isSignedBy } from "../pki/verify.ts";
-import { type AuthorityFacts, authorityOf, type Facts, type SlotFacts } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { type AuthorityFacts, findSigningAuthority, type Facts, type SlotFacts } from "./facts.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 
 export function isRenamed(facts: Facts, authority: AuthorityFacts | null): boolean {
   return authority !== null && disowned(facts, authority) !== undefined;
@@ -25,7 +25,7 @@ export function authorityRenamed(facts: Facts, authority: AuthorityFacts): reado
       trusted?.some((old) => isSignedBy(leaf, old)) === true,
   );
   return [
-    findingOf(authority.slot, authority.slot.certificate)("authority-renamed", "critical", {
+    createFindingFactory(authority.slot, authority.slot.certificate)("authority-renamed", "critical", {
       subject: formatName(parseName(authority.signing.subjectDer)),
       issuer: formatName(parseName(leaf.issuerDer)),
       ...(holder?.cluster && { original: holder.cluster.object.address.path }),
@@ -49,6 +49,6 @@ function disowned(facts: Facts, authority: AuthorityFacts): Certificate | undefi
 
 function slotsOf(facts: Facts, { slot: { id, node } }: AuthorityFacts): readonly SlotFacts[] {
   return [...facts.slots.values()].filter(
-    ({ slot }) => slot.node === node && authorityOf(facts, slot)?.slot.id === id,
+    ({ slot }) => slot.node === node && findSigningAuthority(facts, slot)?.slot.id === id,
   );
 }

@@ -1,5 +1,5 @@
 // Determines whether the kubelet can be relied on to rotate its client certificate. Pure.
-import { endsWithin } from "../model/validity.ts";
+import { expiresWithin } from "../model/validity.ts";
 import type { Certificate } from "../pki/certificate.ts";
 import type { SlotFacts } from "./facts.ts";
 
@@ -12,7 +12,7 @@ const shareLeftAtTheLatest = 0.1;
  * Returns the state of a kubelet's certificate rotation, or `works` for certificates that the kubelet does not rotate. Rotation
  * is off unless KubeletConfiguration sets `rotateCertificates`, which kubeadm does.
  */
-export function rotationOf({ slot, certificate }: SlotFacts, at: number): "works" | "off" | "overdue" {
+export function getRotationState({ slot, certificate }: SlotFacts, at: number): "works" | "off" | "overdue" {
   if (slot.management !== "kubelet" || slot.holder.form !== "pem") return "works";
   if (slot.isRotationOff === true) return "off";
   if (certificate.state !== "present") return "works";
@@ -21,11 +21,11 @@ export function rotationOf({ slot, certificate }: SlotFacts, at: number): "works
 
 /** Returns true if a kubelet that rotates this certificate should have replaced it by now. */
 export function isRotationOverdue({ notBefore, notAfter }: Certificate, at: number): boolean {
-  return endsWithin({ notAfter }, at, (notAfter - notBefore) * shareLeftAtTheLatest);
+  return expiresWithin({ notAfter }, at, (notAfter - notBefore) * shareLeftAtTheLatest);
 }
 
 /** Checks whether the kubelet is rotating this certificate automatically. */
-export function rotatesItself(slot: SlotFacts, at: number): boolean {
+export function isRotatingAutomatically(slot: SlotFacts, at: number): boolean {
   const { management, holder } = slot.slot;
-  return management === "kubelet" && holder.form === "pem" && rotationOf(slot, at) === "works";
+  return management === "kubelet" && holder.form === "pem" && getRotationState(slot, at) === "works";
 }

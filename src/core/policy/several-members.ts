@@ -7,7 +7,7 @@ import { type Facts, isSlotRefused } from "./facts.ts";
  * Returns the number of etcd members if only one node was read and its member's certificates have expired. If the others have
  * expired too, a quorum must be recovered together. Null for a sole member, valid certificates, or several nodes.
  */
-export function membersExpiredApart(facts: Facts): number | null {
+export function countMembersIfExpired(facts: Facts): number | null {
   return expiredMember(facts)?.members ?? null;
 }
 

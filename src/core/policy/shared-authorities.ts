@@ -1,8 +1,8 @@
 // Finds CA keys that several clusters share. Pure.
 import { addressAt } from "../model/address.ts";
 import type { AuthorityRow, CheckResult } from "../model/check.ts";
-import { worstFirst, worstOf } from "./check.ts";
-import { findingOf } from "./finding-of.ts";
+import { worstFirst, findWorstSeverity } from "./check.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 
 /** Adds a finding to each cluster that shares a CA key with another cluster. */
 export function withSharedAuthorities(results: readonly CheckResult[]): readonly CheckResult[] {
@@ -17,7 +17,7 @@ export function withSharedAuthorities(results: readonly CheckResult[]): readonly
       return clusters.length < 2
         ? []
         : [
-            findingOf(subject, addressAt({ ...result, node: row.node }, row.path))(
+            createFindingFactory(subject, addressAt({ ...result, node: row.node }, row.path))(
               "authority-shared",
               "warning",
               { clusters },
@@ -26,7 +26,7 @@ export function withSharedAuthorities(results: readonly CheckResult[]): readonly
     });
     if (shared.length === 0) return result;
     const findings = worstFirst([...result.findings, ...shared]);
-    return { ...result, findings, worst: worstOf(findings) };
+    return { ...result, findings, worst: findWorstSeverity(findings) };
   });
 }
 

@@ -13,7 +13,7 @@ export function withSharedNames(slots: Slots, authorities: Authorities): Slots {
   const shared = [...slots.values()].filter(({ slot }) => slot.sharing === "shared");
   if (shared.length < 2) return slots;
   const renamed = shared.map((one): readonly [SlotId, SlotFacts] => {
-    const all = shared.filter((other) => isOneWith(authorities, one, other)).flatMap(namesOf);
+    const all = shared.filter((other) => sharesCertificate(authorities, one, other)).flatMap(namesOf);
     const sans = [...new Map(all.map((san) => [`${san.kind}:${san.value}`, san])).values()];
     const { slot } = one;
     return [slot.id, { ...one, slot: { ...slot, expected: { ...slot.expected, sans } } }];
@@ -31,7 +31,7 @@ function namesOf({ slot, certificate }: SlotFacts): readonly ExpectedSan[] {
 }
 
 /** Checks whether two slots get the same certificate: both are shared and their CAs have the same key. */
-export function isOneWith(
+export function sharesCertificate(
   authorities: Authorities,
   { slot: one }: SlotFacts,
   { slot: other }: SlotFacts,

@@ -1,9 +1,9 @@
 // Checks whether a slot's certificate or key is missing, unreadable, broken or truncated.
 import type { AnyFinding } from "../model/finding.ts";
 import type { CertificateFacts, SlotFacts, Stored } from "./facts.ts";
-import { findingOf } from "./finding-of.ts";
+import { createFindingFactory } from "./finding-factory.ts";
 import { withObstacle } from "./obstacle.ts";
-import { type CheckContext, type Readable, addressOf } from "./readable-slot.ts";
+import { type CheckContext, type ReadableSlot, addressOf } from "./readable-slot.ts";
 import { isReplacedByDirectory, isTruncatedLeaf } from "./truncated-certificate.ts";
 
 /** Returns the findings for a slot whose certificate is missing, unreadable or broken. */
@@ -12,7 +12,7 @@ export function absentOrUnusable(
   stored: Exclude<Stored<CertificateFacts>, { state: "present" }>,
   context: CheckContext,
 ): readonly AnyFinding[] {
-  const report = findingOf(facts.slot, stored.address);
+  const report = createFindingFactory(facts.slot, stored.address);
   const { path } = stored.address;
   switch (stored.state) {
     case "missing":
@@ -47,7 +47,7 @@ function canRenew(facts: SlotFacts, context: CheckContext): boolean {
 }
 
 function brokenFinding(
-  report: ReturnType<typeof findingOf>,
+  report: ReturnType<typeof createFindingFactory>,
   stored: Extract<Stored<unknown>, { state: "broken" }>,
   isRenewable: boolean,
 ): AnyFinding {
@@ -71,10 +71,10 @@ function brokenFinding(
   }
 }
 
-export function keyProblems({ facts, context }: Readable): readonly AnyFinding[] {
+export function keyProblems({ facts, context }: ReadableSlot): readonly AnyFinding[] {
   const { key } = facts;
   const { management, holder } = facts.slot;
-  const report = findingOf(facts.slot, key.state === "present" ? key.value.address : key.address);
+  const report = createFindingFactory(facts.slot, key.state === "present" ? key.value.address : key.address);
   if (management === "observe" && holder.form === "pem" && holder.key === null) return [];
   switch (key.state) {
     case "present":
@@ -93,7 +93,7 @@ export function keyProblems({ facts, context }: Readable): readonly AnyFinding[]
   }
 }
 
-export function truncated({ stored, facts, report }: Readable): readonly AnyFinding[] {
+export function truncated({ stored, facts, report }: ReadableSlot): readonly AnyFinding[] {
   if (stored.truncatedAtLine === null) return [];
   const { path } = addressOf(facts);
   return [report("file-truncated", "warning", { path, bytes: facts.objects[0]?.size ?? 0 })];

@@ -1,6 +1,6 @@
 // Detects whether a file is text, compressed text or another format, and decodes common text encodings. Pure.
 
-import type { ForeignForm } from "../model/unread-form.ts";
+import type { UnsupportedFormat } from "../model/unreadable-input.ts";
 
 export type TextEncoding = "utf-8" | "utf-16le" | "utf-16be";
 
@@ -8,7 +8,7 @@ export type TextForm =
   /** `utf-8` covers all ASCII-compatible encodings. GB18030 is detected line by line. */
   | { readonly kind: "text"; readonly encoding: TextEncoding; readonly markBytes: number }
   | { readonly kind: "gzip" }
-  | { readonly kind: "foreign"; readonly form: ForeignForm };
+  | { readonly kind: "foreign"; readonly form: UnsupportedFormat };
 
 /** The number of leading bytes used to detect a file's format. */
 export const formHeadBytes = 4096;
@@ -23,7 +23,7 @@ const marks: readonly (readonly [readonly number[], TextForm])[] = [
 ];
 
 /** Magic numbers, as used by file(1). */
-const signatures: readonly (readonly [string, ForeignForm])[] = [
+const signatures: readonly (readonly [string, UnsupportedFormat])[] = [
   ["\u00fd7zXZ\u0000", "xz"],
   ["BZh", "bzip2"],
   ["\u0028\u00b5\u002f\u00fd", "zstd"],
@@ -40,7 +40,7 @@ const signatures: readonly (readonly [string, ForeignForm])[] = [
 ];
 
 /** Detects a file's format and text encoding from its first bytes. */
-export function textFormOf(head: Uint8Array): TextForm {
+export function detectTextForm(head: Uint8Array): TextForm {
   const marked = marks.find(([mark]) => mark.every((byte, index) => head[index] === byte));
   if (marked) return marked[1];
   const signed = signatures.find(([signature]) => startsWith(head, signature));
@@ -82,14 +82,14 @@ function isBinary(head: Uint8Array): boolean {
   return strange > head.length / 20;
 }
 
-export interface TextPieces {
+export interface StreamingTextDecoder {
   /** Decodes a chunk and returns the text that is complete so far. */
   write(bytes: Uint8Array): string;
   end(): string;
 }
 
 /** Creates a streaming decoder. Invalid bytes become U+FFFD, so that the rest of their line is still read. */
-export function createTextDecoder(encoding: TextEncoding): TextPieces {
+export function createTextDecoder(encoding: TextEncoding): StreamingTextDecoder {
   if (encoding === "utf-8") return lineDecoder();
   const decoder = new TextDecoder(encoding, { ignoreBOM: true });
   return { write: (bytes) => decoder.decode(bytes, { stream: true }), end: () => decoder.decode() };
@@ -99,7 +99,7 @@ export function createTextDecoder(encoding: TextEncoding): TextPieces {
 const longestRest = 64 * 1024;
 
 /** Decodes each line as UTF-8 or GB18030. A log may mix both, and the line break is the same byte in each. */
-function lineDecoder(): TextPieces {
+function lineDecoder(): StreamingTextDecoder {
   let rest = new Uint8Array();
   return {
     write(bytes) {
@@ -150,8 +150,8 @@ function decoded(bytes: Uint8Array, encoding: "utf-8" | "gb18030"): string | nul
 }
 
 /** Decodes a whole file. Returns null if it is not text, which includes compressed text. */
-export function textOf(bytes: Uint8Array): string | null {
-  const form = textFormOf(bytes.subarray(0, formHeadBytes));
+export function decodeTextFile(bytes: Uint8Array): string | null {
+  const form = detectTextForm(bytes.subarray(0, formHeadBytes));
   if (form.kind !== "text") return null;
   const decoder = createTextDecoder(form.encoding);
   return decoder.write(bytes.subarray(form.markBytes)) + decoder.end();

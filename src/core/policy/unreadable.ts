@@ -6,7 +6,7 @@ import type { ReasonOrText } from "../model/reason.ts";
 /**
  * Checks whether a finding is only a lack of permission, which root would not have. I/O errors and the like are node problems.
  */
-export function isUnreadableForUs(finding: AnyFinding): finding is Finding<"object-unreadable"> {
+export function isPermissionFinding(finding: AnyFinding): finding is Finding<"object-unreadable"> {
   return finding.code === "object-unreadable" && isForbidden(finding.params.reason);
 }
 

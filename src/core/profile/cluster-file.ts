@@ -1,16 +1,16 @@
 // Parses cluster.yaml. Validation is hand-written, because loading the schema library takes longer than the parsing.
 import { isProfilePath } from "./is-profile-path.ts";
 import { objectExample, tryParseObjectName } from "../model/api-object.ts";
-import type { ApiReach, Cluster, ClusterFault, ClusterNode, NodeRole } from "../model/cluster.ts";
+import type { KubeconfigSelection, Cluster, ConfigProblem, ClusterNode, NodeRole } from "../model/cluster.ts";
 import { tryParseDuration } from "../model/duration.ts";
 import { AppError, attempt, isAppError } from "../model/errors.ts";
 import { reasonWithoutLine } from "../model/error-reason.ts";
 import { parseYaml } from "../kubeconfig/yaml-source.ts";
 import type { YamlMap, YamlNode } from "../kubeconfig/yaml-tree.ts";
-import { type ClusterReader, clusterReader, folderOf } from "./cluster-reader.ts";
-import { readReach, sshDefaults, type SshDefaults } from "./cluster-reach.ts";
+import { type ClusterReader, clusterReader, directoryOfPath } from "./cluster-reader.ts";
+import { readReach, sshDefaults, type SshDefaults } from "./cluster-connection.ts";
 import { readUpkeep } from "./cluster-upkeep.ts";
-import { lateFaults } from "./cluster-rules.ts";
+import { checkNodeConflicts } from "./cluster-rules.ts";
 
 const clusterApiVersion = "perennial/v1";
 
@@ -36,8 +36,8 @@ export interface KnownProfiles {
  * @throws AppError `cluster-invalid` with every error and its line
  */
 export function parseClusterFile(text: string, path: string, profiles: KnownProfiles): Cluster {
-  const faults: ClusterFault[] = [];
-  const reader = clusterReader(text, folderOf(path), faults);
+  const faults: ConfigProblem[] = [];
+  const reader = clusterReader(text, directoryOfPath(path), faults);
   const root = readRoot(text, reader);
   const cluster = root === null ? null : readCluster(root, reader, profiles);
   if (faults.length > 0 || cluster === null)
@@ -107,7 +107,7 @@ function readValidity(root: YamlMap, reader: ClusterReader): Pick<Cluster, "vali
   return {};
 }
 
-function readApi(root: YamlMap, reader: ClusterReader): ApiReach {
+function readApi(root: YamlMap, reader: ClusterReader): KubeconfigSelection {
   return { kubeconfig: reader.path(root, "kubeconfig", ""), context: reader.text(root, "context", "") };
 }
 
@@ -154,7 +154,7 @@ function readNodes(root: YamlMap, defaults: SshDefaults, reader: ClusterReader):
     const map = reader.map(item, at);
     return map === null ? [] : [{ item, at, node: readNode(map, { at, defaults }, reader) }];
   });
-  lateFaults(nodes, reader);
+  checkNodeConflicts(nodes, reader);
   return nodes.map(({ node }) => node);
 }
 

@@ -1,5 +1,5 @@
 // Reads typed fields of cluster.yaml. Errors are collected with their lines, so that all can be reported at once.
-import type { ClusterFault, ClusterFaultCode } from "../model/cluster.ts";
+import type { ConfigProblem, ConfigProblemCode } from "../model/cluster.ts";
 import type { ReasonOrText } from "../model/reason.ts";
 import { tryParseIpAddress } from "../pki/ip-address.ts";
 import {
@@ -11,7 +11,7 @@ import {
   toBoolean,
 } from "../kubeconfig/yaml-tree.ts";
 
-interface Said {
+interface FaultDetails {
   readonly value?: string;
   readonly detail?: ReasonOrText;
 }
@@ -20,8 +20,8 @@ interface Said {
 export interface ClusterReader {
   /** The directory against which relative paths are resolved. */
   readonly folder: string;
-  fault(node: YamlNode, at: string, fault: ClusterFaultCode, said?: Said): void;
-  faultAt(line: number, fault: Omit<ClusterFault, "line">): void;
+  fault(node: YamlNode, at: string, fault: ConfigProblemCode, said?: FaultDetails): void;
+  faultAt(line: number, fault: Omit<ConfigProblem, "line">): void;
   lineOf(node: YamlNode): number;
   /** Records an error for every key that is not in `keys`. */
   known(map: YamlMap, at: string, keys: readonly string[]): void;
@@ -51,7 +51,7 @@ interface Required {
 
 export interface Form {
   readonly fits: (text: string) => boolean;
-  readonly fault: ClusterFaultCode;
+  readonly fault: ConfigProblemCode;
 }
 
 /** A valid cluster name. Letters of any script are allowed. The name is used for directories. */
@@ -65,7 +65,7 @@ export function isHost(text: string): boolean {
   return namePattern.test(text) || tryParseIpAddress(text) !== undefined;
 }
 
-export function folderOf(path: string): string {
+export function directoryOfPath(path: string): string {
   const at = path.lastIndexOf("/");
   if (at < 0) return "";
   return at === 0 ? "/" : path.slice(0, at);
@@ -76,7 +76,7 @@ export function keyAt(at: string, key: string): string {
 }
 
 /** Creates a reader that appends its errors to `faults`. */
-export function clusterReader(text: string, folder: string, faults: ClusterFault[]): ClusterReader {
+export function clusterReader(text: string, folder: string, faults: ConfigProblem[]): ClusterReader {
   // A byte order mark is not part of what was parsed.
   const offset = text.startsWith("\ufeff") ? 1 : 0;
   const lineOf = (node: YamlNode): number => text.slice(0, node.start + offset).split("\n").length;

@@ -1,5 +1,5 @@
 // The section `upkeep` of a cluster file: how `perennial serve` renews the cluster.
-import { defaultUpkeep, type Upkeep, type WeeklyWindow } from "../model/upkeep.ts";
+import { defaultRenewalPolicy, type RenewalPolicy, type WeeklyWindow } from "../model/renewal-policy.ts";
 import type { YamlMap, YamlNode } from "../kubeconfig/yaml-tree.ts";
 import { type ClusterReader, keyAt } from "./cluster-reader.ts";
 
@@ -8,10 +8,10 @@ const windowKeys = ["days", "from", "to", "zone"];
 /** In the order of JavaScript's days. */
 const weekdays = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
 
-export function readUpkeep(root: YamlMap, reader: ClusterReader): Upkeep {
+export function readUpkeep(root: YamlMap, reader: ClusterReader): RenewalPolicy {
   const at = "upkeep";
   const map = reader.mapAt(root, at, "");
-  if (map === null) return defaultUpkeep;
+  if (map === null) return defaultRenewalPolicy;
   reader.known(map, at, upkeepKeys);
   const names = reader.list(map, "authorities", at);
   const windows = reader.list(map, "windows", at);
@@ -26,16 +26,16 @@ export function readUpkeep(root: YamlMap, reader: ClusterReader): Upkeep {
 
 const unitMs: Readonly<Record<string, number>> = { h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 
-function readBefore(map: YamlMap, at: string, reader: ClusterReader): Upkeep["before"] {
+function readBefore(map: YamlMap, at: string, reader: ClusterReader): RenewalPolicy["before"] {
   const text = reader.text(map, "before", at);
-  if (text === null) return defaultUpkeep.before;
+  if (text === null) return defaultRenewalPolicy.before;
   const [, count = "", unit = ""] = /^([1-9]\d{0,4})([hdw%])$/.exec(text) ?? [];
   const number = Number(count);
   if (count !== "" && unit !== "%") return { ms: number * (unitMs[unit] ?? 0) };
   if (unit === "%" && number < 100) return { share: number / 100 };
   const node = map.entries.get("before") ?? map;
   reader.fault(node, keyAt(at, "before"), "not-of-form", { value: text, detail: "30d, 12h, 25%" });
-  return defaultUpkeep.before;
+  return defaultRenewalPolicy.before;
 }
 
 function readWindow(item: YamlNode, at: string, reader: ClusterReader): readonly WeeklyWindow[] {

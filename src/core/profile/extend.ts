@@ -1,6 +1,6 @@
 // Implements `extends`, with which a profile specifies only its differences from another.
 import { AppError } from "../model/errors.ts";
-import { isObject } from "../model/foreign-json.ts";
+import { isObject } from "../model/untrusted-json.ts";
 
 /** The data of a profile.yaml before it is merged with its parent. */
 export type ProfileSource = Readonly<Record<string, unknown>>;
@@ -28,16 +28,16 @@ export function extendProfile(
     throw new AppError("profile-invalid", { profile, reason: `it extends ${id}, which there is not` });
   if (generation === maxGenerations)
     throw new AppError("profile-invalid", { profile, reason: `it extends ${id}, and that never ends` });
-  return { ...laidOver(extendProfile(parent, parentOf, generation + 1), own), extends: id };
+  return { ...mergeProfileData(extendProfile(parent, parentOf, generation + 1), own), extends: id };
 }
 
-function laidOver(base: ProfileSource, own: ProfileSource): ProfileSource {
+function mergeProfileData(base: ProfileSource, own: ProfileSource): ProfileSource {
   const entries = Object.entries(own).map(([key, value]) => [key, merged(base[key], value)] as const);
   return { ...base, ...Object.fromEntries(entries) };
 }
 
 function merged(base: unknown, own: unknown): unknown {
-  if (isObject(base) && isObject(own)) return laidOver(base, own);
+  if (isObject(base) && isObject(own)) return mergeProfileData(base, own);
   if (!Array.isArray(base) || !Array.isArray(own) || !areNamed(base) || !areNamed(own)) return own;
   const byName = new Map(own.map((entry) => [entry.name, entry]));
   const kept = base.map((entry) => byName.get(entry.name) ?? entry);

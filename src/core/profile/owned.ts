@@ -1,5 +1,5 @@
 // Read-only profiles, for distributions that manage their own certificates. This tool checks them but never writes them.
-import type { Owner, OwnerWay } from "../model/owner.ts";
+import type { Owner, OwnerProcedure } from "../model/owner.ts";
 import type { Recognition } from "./recognition.ts";
 
 export interface OwnedProfile {
@@ -16,7 +16,7 @@ export interface OwnedProfile {
   readonly dataDirectory?: { readonly path: string; readonly setIn: readonly string[] } | undefined;
   /** Files that the owner's usual procedure does not renew, with the procedure that does. */
   readonly exceptions?:
-    | readonly { readonly paths: readonly string[]; readonly ways: readonly OwnerWay[] }[]
+    | readonly { readonly paths: readonly string[]; readonly ways: readonly OwnerProcedure[] }[]
     | undefined;
   /** Directories with an arguments file for each process, as used by snaps. */
   readonly arguments?: readonly string[] | undefined;

@@ -1,6 +1,6 @@
 // The checks of a profile that a schema cannot express: references between its parts, parameters, and consumers.
 import { attempt, isAppError } from "../model/errors.ts";
-import { isObject } from "../model/foreign-json.ts";
+import { isObject } from "../model/untrusted-json.ts";
 import type { ProfileFault, ProfileFaultCode } from "../model/profile-fault.ts";
 import {
   componentOrder,

@@ -1,6 +1,6 @@
 // Parses the YAML text of a profile file, and finds the line for a fault in its data.
 import { loadYaml } from "../kubeconfig/yaml-package.cjs";
-import { isObject } from "../model/foreign-json.ts";
+import { isObject } from "../model/untrusted-json.ts";
 import type { ProfileFault } from "../model/profile-fault.ts";
 import type { ProfileSource } from "./extend.ts";
 import type { DataFault, DataPath } from "./profile-rules.ts";

@@ -9,13 +9,13 @@ export interface Recognition {
 }
 
 /** Normalises a rule. A plain list means `any`. */
-export function recognitionOf(said: readonly string[] | Recognition): Recognition {
+export function normalizeRecognition(said: readonly string[] | Recognition): Recognition {
   return isList(said) ? { any: said } : said;
 }
 
 /** Returns every file that a rule tests. */
-export function signsIn(said: readonly string[] | Recognition): readonly string[] {
-  const { any = [], all = [], none = [] } = recognitionOf(said);
+export function listRecognitionFiles(said: readonly string[] | Recognition): readonly string[] {
+  const { any = [], all = [], none = [] } = normalizeRecognition(said);
   return [...all, ...any, ...none];
 }
 

@@ -1,9 +1,14 @@
 // The web config file: the format of Prometheus' exporter-toolkit (see its page "Web configuration"), and which user may do what.
-import type { ClusterFault } from "../../core/model/cluster.ts";
+import type { ConfigProblem } from "../../core/model/cluster.ts";
 import { AppError } from "../../core/model/errors.ts";
 import { child, toInteger, type YamlMap } from "../../core/kubeconfig/yaml-tree.ts";
 import { readRoot } from "../../core/profile/cluster-file.ts";
-import { type ClusterReader, clusterReader, folderOf, keyAt } from "../../core/profile/cluster-reader.ts";
+import {
+  type ClusterReader,
+  clusterReader,
+  directoryOfPath,
+  keyAt,
+} from "../../core/profile/cluster-reader.ts";
 import type { Role } from "../views.ts";
 
 /** PEM text of the file itself, or where it lies. */
@@ -52,8 +57,8 @@ const tlsKeys = [
 
 /** @throws AppError `settings-invalid` with every fault and its line */
 export function parseWebConfig(text: string, path: string): WebConfig {
-  const faults: ClusterFault[] = [];
-  const reader = clusterReader(text, folderOf(path), faults);
+  const faults: ConfigProblem[] = [];
+  const reader = clusterReader(text, directoryOfPath(path), faults);
   const root = readRoot(text, reader);
   const config = root === null ? null : { path, ...readWeb(root, reader) };
   if (faults.length > 0 || config === null)

@@ -1,9 +1,9 @@
 // The web config file and the certificates that it names, as they are on disk: read anew at intervals, and kept when what is new cannot be used.
 import { createHash } from "node:crypto";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { readOwnFile } from "../../app/session/cluster-files.ts";
-import { AppError, messageOf } from "../../core/model/errors.ts";
-import { textOf } from "../../core/policy/text-form.ts";
+import { readConfigFile } from "../../app/session/cluster-files.ts";
+import { AppError, errorMessage } from "../../core/model/errors.ts";
+import { decodeTextFile } from "../../core/policy/text-form.ts";
 import { isLoopbackName } from "./access.ts";
 import { parseWebConfig, type PemSource, type WebConfig, type WebTls } from "./web-config.ts";
 
@@ -47,8 +47,8 @@ export async function followWebSettings(
       told = "";
       use(next);
     } catch (error) {
-      if (messageOf(error) !== told) tell(error);
-      told = messageOf(error);
+      if (errorMessage(error) !== told) tell(error);
+      told = errorMessage(error);
     }
   };
   const timer = setInterval(() => void refresh(), everyMs);
@@ -89,7 +89,7 @@ async function secureOf({
   try {
     createSecureContext(secure);
   } catch (error) {
-    const cause = messageOf(error);
+    const cause = errorMessage(error);
     const params = { certificate: nameOf(certificate), key: nameOf(key), cause };
     throw new AppError("web-pair-unusable", params, { cause: error });
   }
@@ -105,8 +105,8 @@ function nameOf(source: PemSource): string {
 }
 
 async function readText(path: string): Promise<string> {
-  const bytes = await readOwnFile(path);
-  return textOf(bytes) ?? bytes.toString();
+  const bytes = await readConfigFile(path);
+  return decodeTextFile(bytes) ?? bytes.toString();
 }
 
 /** What a server cannot change while it listens. */

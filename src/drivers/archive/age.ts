@@ -5,7 +5,7 @@ export function loadAge(): Promise<typeof Age> {
   return import("age-encryption");
 }
 
-export interface Encrypted {
+export interface EncryptedStream {
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Returns the size of the encrypted output for a plaintext of the given size. */
   sizeFor(plainBytes: number): number;
@@ -15,10 +15,10 @@ export interface Encrypted {
 }
 
 /** Encrypts a stream for the recipients. The file key is wrapped separately for each recipient. */
-export async function encrypted(
+export async function encryptStream(
   plain: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
-): Promise<Encrypted> {
+): Promise<EncryptedStream> {
   const { Encrypter, Decrypter } = await loadAge();
   const fileKey = new Uint8Array(16);
   const encrypter = new Encrypter();

@@ -6,13 +6,13 @@ import { open } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveRequest, Archives, WrittenArchive } from "../../engine/ports/archives.ts";
-import type { Failpoints } from "../../engine/ports/world.ts";
+import type { Failpoints } from "../../engine/ports/environment.ts";
 import { errnoOf, writeFailed } from "../shared/files/directory-handles.ts";
-import { attempt, hit, removeQuietly, temporaryName } from "../shared/files/temporary-file.ts";
-import { encrypted, type Encrypted } from "./age.ts";
-import { chunksOf, entriesOf, tarOf } from "./parts.ts";
+import { withWriteErrors, hit, removeQuietly, temporaryName } from "../shared/files/temporary-file.ts";
+import { encryptStream, type EncryptedStream } from "./age.ts";
+import { readFileChunks, listArchiveEntries, streamTar } from "./archive-entries.ts";
 import { tarSize } from "./tar.ts";
-import { checkPlace, lookAtName, refusePlace, refuseFull } from "./target.ts";
+import { checkArchiveDestination, lstatIfExists, throwDestinationError, assertFreeSpace } from "./target.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
 
@@ -24,24 +24,24 @@ export function openArchives(failpoints?: Failpoints): Archives {
   };
 }
 
-interface Watch {
+interface WriteControls {
   readonly failpoints: Failpoints | undefined;
   readonly signal: AbortSignal | undefined;
 }
 
-async function write(request: ArchiveRequest, watch: Watch): Promise<WrittenArchive> {
+async function write(request: ArchiveRequest, watch: WriteControls): Promise<WrittenArchive> {
   const { file, run, recipients } = request;
   const directory = dirname(file);
-  checkPlace({ directory, name: null });
-  await refuseForeign(file, request.own);
+  checkArchiveDestination({ directory, name: null });
+  await assertNoForeignFile(file, request.own);
   const temporary = join(directory, temporaryName(run, 0, basename(file)));
-  attempt(temporary, "remove", () => rmSync(temporary, { force: true }));
-  const entries = await entriesOf(request);
+  withWriteErrors(temporary, "remove", () => rmSync(temporary, { force: true }));
+  const entries = await listArchiveEntries(request);
   const plainHash = createHash("sha256");
-  const made = await encrypted(counted(tarOf(entries, watch.signal), plainHash), recipients);
+  const made = await encryptStream(hashChunks(streamTar(entries, watch.signal), plainHash), recipients);
   const bytes = made.sizeFor(tarSize(entries));
   try {
-    refuseFull(directory, bytes);
+    assertFreeSpace(directory, bytes);
     const sha256 = await writeFile(temporary, made, watch);
     await hit(watch.failpoints, "archive.after-write");
     const found = await readBack(temporary, made, watch.signal);
@@ -61,7 +61,7 @@ async function write(request: ArchiveRequest, watch: Watch): Promise<WrittenArch
 
 type Hash = ReturnType<typeof createHash>;
 
-async function* counted(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGenerator<Uint8Array> {
+async function* hashChunks(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGenerator<Uint8Array> {
   for await (const chunk of chunks) {
     hash.update(chunk);
     yield chunk;
@@ -71,15 +71,15 @@ async function* counted(chunks: AsyncIterable<Uint8Array>, hash: Hash): AsyncGen
 /** Writes the encrypted chunks to a new file, syncs it and returns their SHA-256. */
 async function writeFile(
   path: string,
-  { chunks }: Encrypted,
-  { failpoints, signal }: Watch,
+  { chunks }: EncryptedStream,
+  { failpoints, signal }: WriteControls,
 ): Promise<string> {
   const hash = createHash("sha256");
   const flags = O_CREAT | O_EXCL | O_NOFOLLOW | O_WRONLY;
   const file = await writing(path, "create", () => open(path, flags, 0o600));
   try {
     let isFirst = true;
-    for await (const chunk of counted(chunks, hash)) {
+    for await (const chunk of hashChunks(chunks, hash)) {
       signal?.throwIfAborted();
       await writing(path, "write", () => file.writeFile(chunk));
       if (isFirst) await hit(failpoints, "archive.after-first-bytes");
@@ -95,13 +95,13 @@ async function writeFile(
 /** Reads the archive back and returns its size, its hash and the hash of its decrypted content. */
 async function readBack(
   path: string,
-  made: Encrypted,
+  made: EncryptedStream,
   signal: AbortSignal | undefined,
 ): Promise<{ readonly sha256: string; readonly plain: string; readonly bytes: number }> {
   const [hash, plain] = [createHash("sha256"), createHash("sha256")];
   let bytes = 0;
   async function* read(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of counted(chunksOf(path), hash)) {
+    for await (const chunk of hashChunks(readFileChunks(path), hash)) {
       bytes += chunk.length;
       yield chunk;
     }
@@ -120,12 +120,12 @@ async function readBack(
 }
 
 async function publish({ temporary, file }: WrittenArchive, own: readonly string[]): Promise<void> {
-  await refuseForeign(file, own);
-  attempt(file, "rename", () => {
-    if (lookAtName(file)) return renameSync(temporary, file);
+  await assertNoForeignFile(file, own);
+  withWriteErrors(file, "rename", () => {
+    if (lstatIfExists(file)) return renameSync(temporary, file);
     return linkOrRename(temporary, file);
   });
-  await syncFolder(dirname(file));
+  await syncArchiveDirectory(dirname(file));
 }
 
 /**
@@ -138,24 +138,24 @@ function linkOrRename(temporary: string, file: string): void {
     rmSync(temporary);
   } catch (error) {
     const code = errnoOf(error);
-    if (code === "EEXIST") refusePlace(file, "exists");
+    if (code === "EEXIST") throwDestinationError(file, "exists");
     if (!["EPERM", "ENOTSUP", "EOPNOTSUPP", "ENOSYS", "EMLINK"].includes(code ?? "")) throw error;
     renameSync(temporary, file);
   }
 }
 
 /** Throws if the file exists and its hash is not in `own`. A crash after the rename leaves the run's own archive there. */
-async function refuseForeign(file: string, own: readonly string[]): Promise<void> {
-  const found = lookAtName(file);
+async function assertNoForeignFile(file: string, own: readonly string[]): Promise<void> {
+  const found = lstatIfExists(file);
   if (!found) return;
-  if (!found.isFile() || own.length === 0) refusePlace(file, "exists");
+  if (!found.isFile() || own.length === 0) throwDestinationError(file, "exists");
   const hash = createHash("sha256");
-  for await (const chunk of chunksOf(file)) hash.update(chunk);
-  if (!own.includes(hash.digest("hex"))) refusePlace(file, "exists");
+  for await (const chunk of readFileChunks(file)) hash.update(chunk);
+  if (!own.includes(hash.digest("hex"))) throwDestinationError(file, "exists");
 }
 
 /** Syncs a directory. Some network file systems do not support this, which is not an error. */
-async function syncFolder(path: string): Promise<void> {
+async function syncArchiveDirectory(path: string): Promise<void> {
   const folder = await writing(path, "sync-directory", () => open(path, "r"));
   try {
     await folder.sync();

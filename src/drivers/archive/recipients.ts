@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { AppError } from "../../core/model/errors.ts";
 import type { RecipientProblem } from "../../core/model/faults.ts";
-import { textOf as decoded } from "../../core/policy/text-form.ts";
+import { decodeTextFile as decoded } from "../../core/policy/text-form.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
 import { loadAge } from "./age.ts";
 
@@ -18,7 +18,7 @@ export async function readRecipients(given: readonly string[]): Promise<readonly
   return [...new Set(all.map(({ text }) => text))];
 }
 
-interface Given {
+interface RecipientInput {
   readonly text: string;
   /** The source of the recipient as `FILE:LINE`; empty if it was passed directly. */
   readonly from: string;
@@ -29,8 +29,8 @@ function isFile(text: string): boolean {
   return problemOf(text.trim()) === "not-a-recipient";
 }
 
-function fromFile(path: string): readonly Given[] {
-  const lines = textOf(path).split(/\r?\n/);
+function fromFile(path: string): readonly RecipientInput[] {
+  const lines = readRecipientFile(path).split(/\r?\n/);
   const found = lines.flatMap((line, index) => {
     const text = line.trim();
     return text === "" || text.startsWith("#") ? [] : [{ text, from: `${path}:${index + 1}` }];
@@ -41,7 +41,7 @@ function fromFile(path: string): readonly Given[] {
 }
 
 /** Reads a recipients file. A missing file is reported as `not-a-recipient`, because the argument may be a mistyped key. */
-function textOf(path: string): string {
+function readRecipientFile(path: string): string {
   const fail = (problem: RecipientProblem, cause?: unknown): never => {
     throw new AppError("recipient-invalid", { given: path, from: "", problem }, { cause });
   };
@@ -56,8 +56,8 @@ function textOf(path: string): string {
   }
 }
 
-async function tryRecipient({ text, from }: Given): Promise<void> {
-  const problem = problemOf(text) ?? (await whyNot(text));
+async function tryRecipient({ text, from }: RecipientInput): Promise<void> {
+  const problem = problemOf(text) ?? (await tryEncryption(text));
   if (problem === null) return;
   // Never echo a secret key or an unrecognized line of a file. The cause is omitted because the library's errors quote their
   // input.
@@ -65,7 +65,7 @@ async function tryRecipient({ text, from }: Given): Promise<void> {
   throw new AppError("recipient-invalid", { given: isShown ? text : "", from, problem });
 }
 
-async function whyNot(text: string): Promise<"damaged" | null> {
+async function tryEncryption(text: string): Promise<"damaged" | null> {
   const { Encrypter } = await loadAge();
   try {
     const encrypter = new Encrypter();

@@ -1,4 +1,4 @@
-// Validates the destination of an encrypted archive. Only `tryPlace` writes: it creates a test file and removes it.
+// Validates the destination of an encrypted archive. Only `testArchiveDestination` writes: it creates a test file and removes it.
 import { accessSync, closeSync, constants, lstatSync, openSync, rmSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
@@ -7,26 +7,27 @@ import type { ArchiveChoice } from "../../core/model/plan.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
 import { diskSpaceAt } from "../shared/files/disk-space.ts";
 
-export type ArchivePlace = Pick<ArchiveChoice, "directory" | "name">;
+export type ArchiveDestination = Pick<ArchiveChoice, "directory" | "name">;
 
 /** Resolves a path to an archive destination: an existing directory, or a new file in one. @throws AppError `archive-target` */
-export function placeOf(path: string): ArchivePlace {
+export function resolveArchiveDestination(path: string): ArchiveDestination {
   const full = resolve(path);
-  const found = look(full);
+  const found = statIfExists(full);
   const isFolder = path.endsWith("/") || found?.isDirectory() === true;
   const place = isFolder
     ? { directory: full, name: null }
     : { directory: dirname(full), name: basename(full) };
-  checkPlace(place);
+  checkArchiveDestination(place);
   return place;
 }
 
 /** Checks, without writing, that the directory is writable and the file does not exist. @throws AppError `archive-target` */
-export function checkPlace({ directory, name }: ArchivePlace): void {
-  const found = look(directory);
-  if (!found) refusePlace(directory, "missing");
-  if (!found.isDirectory()) refusePlace(directory, "not-a-directory");
-  if (name !== null && lookAtName(join(directory, name))) refusePlace(join(directory, name), "exists");
+export function checkArchiveDestination({ directory, name }: ArchiveDestination): void {
+  const found = statIfExists(directory);
+  if (!found) throwDestinationError(directory, "missing");
+  if (!found.isDirectory()) throwDestinationError(directory, "not-a-directory");
+  if (name !== null && lstatIfExists(join(directory, name)))
+    throwDestinationError(join(directory, name), "exists");
   attemptIn(directory, () => accessSync(directory, constants.W_OK | constants.X_OK));
 }
 
@@ -34,8 +35,8 @@ export function checkPlace({ directory, name }: ArchivePlace): void {
  * Checks the free space and creates a test file, because only a real write shows whether a network file system allows it.
  * @throws AppError `archive-target`, `archive-full`
  */
-export function tryPlace(place: ArchivePlace, neededBytes: number): void {
-  checkPlace(place);
+export function testArchiveDestination(place: ArchiveDestination, neededBytes: number): void {
+  checkArchiveDestination(place);
   const { directory } = place;
   const path = join(directory, `.perennial-trial-${process.pid}`);
   attemptIn(directory, () => {
@@ -43,23 +44,23 @@ export function tryPlace(place: ArchivePlace, neededBytes: number): void {
     closeSync(openSync(path, "wx", 0o600));
     rmSync(path);
   });
-  refuseFull(directory, neededBytes);
+  assertFreeSpace(directory, neededBytes);
 }
 
 /** Throws if the directory's file system is known to have less than `neededBytes` free. @throws AppError `archive-full` */
-export function refuseFull(directory: string, neededBytes: number): void {
+export function assertFreeSpace(directory: string, neededBytes: number): void {
   const { freeBytes } = diskSpaceAt(directory);
   if (freeBytes !== null && freeBytes < neededBytes)
     throw new AppError("archive-full", { path: directory, needed: neededBytes, free: freeBytes });
 }
 
 /** Returns the status of a path, or undefined if it is missing. Follows symbolic links, which may point to another mount. */
-function look(path: string): Stats | undefined {
+function statIfExists(path: string): Stats | undefined {
   return attemptIn(path, () => unlessBelowFile(() => statSync(path, { throwIfNoEntry: false })));
 }
 
 /** Returns the status of a path without following symbolic links, so a dangling link counts as existing. Undefined if missing. */
-export function lookAtName(path: string): Stats | undefined {
+export function lstatIfExists(path: string): Stats | undefined {
   return attemptIn(path, () => unlessBelowFile(() => lstatSync(path, { throwIfNoEntry: false })));
 }
 
@@ -79,10 +80,10 @@ function attemptIn<T>(path: string, action: () => T): T {
   } catch (error) {
     const cause = errnoOf(error);
     if (cause === null) throw error;
-    return refusePlace(path, cause === "ENOTDIR" ? "not-a-directory" : "not-writable", cause);
+    return throwDestinationError(path, cause === "ENOTDIR" ? "not-a-directory" : "not-writable", cause);
   }
 }
 
-export function refusePlace(path: string, problem: ArchiveProblem, cause = ""): never {
+export function throwDestinationError(path: string, problem: ArchiveProblem, cause = ""): never {
   throw new AppError("archive-target", { path, problem, cause });
 }

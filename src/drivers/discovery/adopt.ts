@@ -9,11 +9,11 @@ import { equalBytes } from "../../core/pki/der.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
 import { isAuthority, isSignedBy } from "../../core/pki/verify.ts";
 import { adoptedSlot } from "../../core/policy/adoption.ts";
-import { hasPath } from "../../core/policy/issuer-checks.ts";
+import { chainsToAnchor } from "../../core/policy/issuer-checks.ts";
 import { isRotatedName } from "../../core/policy/kubeconfig-checks.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { certificatesOf } from "./issuer-here.ts";
+import { readCertificateFile } from "./find-issuer.ts";
 import { findKey } from "./pem-copies.ts";
 
 export interface AdoptionContext {
@@ -27,7 +27,7 @@ export interface AdoptionContext {
  * Returns the slot with the management `renew` if it holds a leaf certificate of one of the node's CAs, and its key is known. If
  * none of these signed it, the slot is marked `isSignerUnknown`, for the CAs of other nodes. Returns any other slot unchanged.
  */
-export async function adopt(context: AdoptionContext, slot: CertificateSlot): Promise<CertificateSlot> {
+export async function adoptSlot(context: AdoptionContext, slot: CertificateSlot): Promise<CertificateSlot> {
   const { view, authorities, tokenKeys } = context;
   const [leaf, ...chain] = await readCertificates(view, slot.holder);
   if (leaf === undefined || isAuthority(leaf)) return slot;
@@ -38,8 +38,8 @@ export async function adopt(context: AdoptionContext, slot: CertificateSlot): Pr
   const signsTokens = paths.some((path) => tokenKeys.has(path));
   const pair: CertificateSlot = { ...slot, holder, ...(signsTokens ? { signsTokens } : {}) };
   for (const authority of authorities) {
-    const anchors = await certificatesOf(view, authority.certificate.path);
-    if (hasPath(leaf, chain, anchors)) return adoptedSlot(pair, leaf, { authority, anchors });
+    const anchors = await readCertificateFile(view, authority.certificate.path);
+    if (chainsToAnchor(leaf, chain, anchors)) return adoptedSlot(pair, leaf, { authority, anchors });
   }
   return isSelfSigned(leaf) ? slot : { ...pair, isSignerUnknown: true };
 }
@@ -73,13 +73,14 @@ export async function adoptInUse(
   if (candidates.size === 0) return slots;
   const taken = new Set<string>();
   for (const slot of slots)
-    if (!candidates.has(slot) && slot.management !== "observe") taken.add(await locate(view, slot.holder));
+    if (!candidates.has(slot) && slot.management !== "observe")
+      taken.add(await resolveHolderLocation(view, slot.holder));
   const result: CertificateSlot[] = [];
   for (const slot of slots) {
-    const location = candidates.has(slot) ? await locate(view, slot.holder) : null;
+    const location = candidates.has(slot) ? await resolveHolderLocation(view, slot.holder) : null;
     // A run writes each file once, under the name of the first slot.
     if (location !== null && taken.has(location)) continue;
-    const adopted = location === null ? slot : await adopt(context, slot);
+    const adopted = location === null ? slot : await adoptSlot(context, slot);
     if (location !== null && adopted !== slot) taken.add(location);
     result.push(adopted);
   }
@@ -93,7 +94,7 @@ export async function resolvePath(view: NodeView, path: string): Promise<string>
 }
 
 /** Returns a key for a certificate's location that is the same through every symbolic link. */
-export async function locate(view: NodeView, holder: Holder): Promise<string> {
+export async function resolveHolderLocation(view: NodeView, holder: Holder): Promise<string> {
   return holder.form === "pem"
     ? resolvePath(view, holder.certificate.path)
     : `${await resolvePath(view, holder.file.path)}#${holder.user}`;
@@ -124,7 +125,7 @@ export async function hasOriginal(
 }
 
 export async function readCertificates(view: NodeView, holder: Holder): Promise<readonly Certificate[]> {
-  if (holder.form === "pem") return certificatesOf(view, holder.certificate.path);
+  if (holder.form === "pem") return readCertificateFile(view, holder.certificate.path);
   const reading = await view.read(holder.file.path);
   const kubeconfig = reading.state === "present" ? attempt(() => parseKubeconfig(reading.bytes)) : null;
   if (kubeconfig === null || isAppError(kubeconfig)) return [];

@@ -1,26 +1,26 @@
 // Discovers all control-plane processes on a node: static pods, systemd units, containers, snaps and plain processes.
-import type { NamingProcess } from "../../core/model/processes.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import {
   type FoundCommand,
-  type UnclearCommand,
-  commandsOfArguments,
-  commandsOfContainers,
-  commandsOfPod,
-  commandsOfProcesses,
-  commandsOfUnits,
+  type UnresolvedCommand,
+  readSnapCommands,
+  readContainerCommands,
+  listPodCommands,
+  readProcessCommands,
+  readUnitCommands,
 } from "./commands.ts";
 import { selectClusterProcesses } from "./cluster-clients.ts";
 import { withConfiguredLeaves } from "./configured-leaves.ts";
-import type { Started } from "./context.ts";
+import type { ProcessDefinition } from "./context.ts";
 import { commandsOfCron } from "./cron-jobs.ts";
 import { commandsOfOthers } from "./other-processes.ts";
 import type { KubeletSettings } from "./kubelet-files.ts";
-import { namingProcesses } from "./processes.ts";
+import { resolveProcessFiles } from "./processes.ts";
 
-export interface Sources {
+export interface ProcessSources {
   /** All static pods, including those that the profile does not list. */
-  readonly pods: readonly Started[];
+  readonly pods: readonly ProcessDefinition[];
   /** The kubelet's settings; null if no kubelet is expected. */
   readonly kubelet: KubeletSettings | null;
   /** Directories that contain one argument file per process. */
@@ -38,15 +38,18 @@ export const snapArguments: readonly string[] = [
  * ignored as a leftover. Other programs are included if they use a file of the cluster. A process in a unit is described by its
  * unit files, or by its live command line if those cannot be resolved.
  */
-export async function allProcesses(view: NodeView, sources: Sources): Promise<readonly NamingProcess[]> {
+export async function discoverAllProcesses(
+  view: NodeView,
+  sources: ProcessSources,
+): Promise<readonly ConfiguredProcess[]> {
   const pods = sources.pods
     .filter(({ unit }) => unit === undefined)
-    .flatMap(({ pod, manifest, unlistedName }) => commandsOfPod(pod, manifest, unlistedName));
+    .flatMap(({ pod, manifest, unlistedName }) => listPodCommands(pod, manifest, unlistedName));
   const [units, containers, running, ...args] = await Promise.all([
-    commandsOfUnits(view),
-    commandsOfContainers(view),
-    commandsOfProcesses(view),
-    ...sources.argumentFolders.map((folder) => commandsOfArguments(view, folder)),
+    readUnitCommands(view),
+    readContainerCommands(view),
+    readProcessCommands(view),
+    ...sources.argumentFolders.map((folder) => readSnapCommands(view, folder)),
   ]);
   const inPods = new Set(pods.map(({ component }) => component).filter((component) => component !== null));
   const told = new Set(units.found.map(({ name }) => name));
@@ -57,7 +60,7 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
   const hasKubelet = elsewhere.some(({ component }) => component === "kubelet");
   const kubelet = sources.kubelet === null || hasKubelet ? [] : [kubeletCommand(sources.kubelet)];
   const commands = [...pods, ...elsewhere, ...kubelet];
-  const processes = await selectClusterProcesses(view, await namingProcesses(view, commands));
+  const processes = await selectClusterProcesses(view, await resolveProcessFiles(view, commands));
   const [jobs, others] = await Promise.all([commandsOfCron(view), commandsOfOthers(view)]);
   return [
     ...(await withConfiguredLeaves(view, processes, [...commands, ...jobs, ...others])),
@@ -70,9 +73,9 @@ export async function allProcesses(view: NodeView, sources: Sources): Promise<re
 /** Checks whether a Kubernetes component other than etcd runs outside static pods. */
 export async function runsControlPlane(view: NodeView): Promise<boolean> {
   const [{ found }, containers, running] = await Promise.all([
-    commandsOfUnits(view),
-    commandsOfContainers(view),
-    commandsOfProcesses(view),
+    readUnitCommands(view),
+    readContainerCommands(view),
+    readProcessCommands(view),
   ]);
   return [...found, ...containers, ...running].some(
     ({ component }) => component !== null && component !== "etcd",
@@ -82,7 +85,7 @@ export async function runsControlPlane(view: NodeView): Promise<boolean> {
 /** Checks whether a systemd unit runs the API server, controller manager or scheduler. */
 export async function runsApiServer(view: NodeView): Promise<boolean> {
   const masters = new Set<unknown>(["kube-apiserver", "kube-controller-manager", "kube-scheduler"]);
-  return (await commandsOfUnits(view)).found.some(({ component }) => masters.has(component));
+  return (await readUnitCommands(view)).found.some(({ component }) => masters.has(component));
 }
 
 function kubeletCommand({ flags, flagsSource, hasConfig, source }: KubeletSettings): FoundCommand {
@@ -101,7 +104,10 @@ function kubeletCommand({ flags, flagsSource, hasConfig, source }: KubeletSettin
   };
 }
 
-function unclearProcess(node: string, { name, component, path, reason }: UnclearCommand): NamingProcess {
+function unclearProcess(
+  node: string,
+  { name, component, path, reason }: UnresolvedCommand,
+): ConfiguredProcess {
   const unread = [{ path, source: path, field: "ExecStart", reason }];
   return { node, name, component, runBy: "unit", source: path, files: [], unread };
 }

@@ -1,11 +1,11 @@
 // Finds a CA's certificate and key, from process flags, conventional file names or the operator's parameters.
 import { AppError } from "../../core/model/errors.ts";
 import type { Origin } from "../../core/model/inventory.ts";
-import type { NamingProcess } from "../../core/model/processes.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
 import { parsePem } from "../../core/pki/pem.ts";
 import { type AuthorityDescription, substitute } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type Discovery, flagPath, flagValue, isFlagged, pathIn } from "./context.ts";
+import { type Discovery, flagPath, flagValue, isFlagged, expandPathTemplate } from "./context.ts";
 
 export interface AuthorityFiles {
   readonly certificate: string;
@@ -13,14 +13,14 @@ export interface AuthorityFiles {
   readonly origin: Origin;
 }
 
-export async function filesOfAuthority(
+export async function findAuthorityFiles(
   discovery: Discovery,
   description: AuthorityDescription,
 ): Promise<AuthorityFiles> {
   const { view } = discovery;
   const own: AuthorityFiles = {
-    certificate: pathIn(discovery, description.certificate),
-    key: pathIn(discovery, description.key),
+    certificate: expandPathTemplate(discovery, description.certificate),
+    key: expandPathTemplate(discovery, description.key),
     origin: { kind: "default" },
   };
   const flagged = await flaggedAuthority(discovery, description);
@@ -32,10 +32,10 @@ export async function filesOfAuthority(
 /**
  * Returns the key that a process, such as the controller manager, is configured to use with this CA. Undefined if there is none.
  */
-export async function signingKeyOf(
+export async function findSigningKey(
   view: NodeView,
   certificate: string,
-  processes: readonly NamingProcess[],
+  processes: readonly ConfiguredProcess[],
 ): Promise<string | undefined> {
   for (const { role, path, key } of processes.flatMap(({ files }) => files)) {
     if (role !== "authority" || key === null || !(await isThere(view, key))) continue;
@@ -50,7 +50,7 @@ export function isNamedByFlag(discovery: Discovery, { flags }: AuthorityDescript
 }
 
 /** Returns etcd's peer CA if it differs from the client CA, or null if one CA signs both. */
-export async function peerAuthority(discovery: Discovery): Promise<AuthorityDescription | null> {
+export async function findEtcdPeerAuthority(discovery: Discovery): Promise<AuthorityDescription | null> {
   const { profile, view } = discovery;
   const usual = profile.authorities.find(({ part }) => part === "etcd");
   if (usual === undefined) return null;
@@ -78,7 +78,7 @@ async function flaggedAuthority(
     return entry !== undefined && flagValue(entry.pod, certificate)?.startsWith("/") === true;
   });
   const { path, origin } = flagPath(discovery, flag?.of, flag?.certificate, description.certificate);
-  if (path === pathIn(discovery, description.certificate)) return null;
+  if (path === expandPathTemplate(discovery, description.certificate)) return null;
   return { certificate: path, key: await keyBeside(discovery.view, path), origin };
 }
 
@@ -96,7 +96,7 @@ async function keyBeside(view: NodeView, certificate: string): Promise<string> {
 function givenKey(discovery: Discovery, { givenKey: template }: AuthorityDescription): string | null {
   if (template === undefined) return null;
   const { params, profile } = discovery;
-  const value = pathIn(discovery, template);
+  const value = expandPathTemplate(discovery, template);
   if (value.startsWith("/")) return value;
   if (value === substitute(template, profile.params, profile.id)) return null;
   const name = Object.keys(params).find((each) => template === `{${each}}`) ?? template;

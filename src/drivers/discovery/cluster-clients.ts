@@ -1,11 +1,11 @@
 // Decides which files of other programs belong to the cluster. A web server's public certificate, for example, does not.
-import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
+import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
 import { isAuthority } from "../../core/pki/verify.ts";
-import { hasPath } from "../../core/policy/issuer-checks.ts";
+import { chainsToAnchor } from "../../core/policy/issuer-checks.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { certificatesOf } from "./issuer-here.ts";
+import { readCertificateFile } from "./find-issuer.ts";
 
 /** Matches directories that hold control-plane files or their copies, such as `/etc/kubernetes/pki` and `/etc/etcd-backup`. */
 const clusterDirectories = /\/[^/]*(?:kube|k8s|etcd)[^/]*\//;
@@ -22,14 +22,14 @@ const clusterIssuers = /kube|k8s|etcd|front-proxy/i;
  */
 export async function selectClusterProcesses(
   view: NodeView,
-  processes: readonly NamingProcess[],
-): Promise<readonly NamingProcess[]> {
+  processes: readonly ConfiguredProcess[],
+): Promise<readonly ConfiguredProcess[]> {
   const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
   const directories = new Set(componentFiles.map(({ path }) => directoryOf(path)));
   const pointsToCluster = ({ path, field }: NamedFile): boolean =>
     clusterDirectories.test(path) || directories.has(directoryOf(path)) || /etcd/i.test(field);
   const selected = await Promise.all(
-    processes.map(async (process): Promise<readonly NamingProcess[]> => {
+    processes.map(async (process): Promise<readonly ConfiguredProcess[]> => {
       if (process.component !== null || process.files.some(pointsToCluster)) return [process];
       const isKept = await Promise.all(process.files.map((file) => isCredential(view, file, componentFiles)));
       const files = process.files.filter((_, index) => isKept[index]);
@@ -47,7 +47,7 @@ export async function isCredential(
 ): Promise<boolean> {
   if (role === "kubeconfig") return (await view.read(path)).state !== "absent";
   if (role !== "certificate") return false;
-  return isClusterLeaf(view, await certificatesOf(view, path), componentFiles);
+  return isClusterLeaf(view, await readCertificateFile(view, path), componentFiles);
 }
 
 /** Checks whether a chain starts with a leaf certificate that a CA of the cluster may have signed. */
@@ -58,7 +58,7 @@ export async function isClusterLeaf(
 ): Promise<boolean> {
   if (leaf === undefined || isAuthority(leaf)) return false;
   if (hasClusterIssuer(leaf)) return true;
-  return hasPath(leaf, chain, await readAuthorities(view, componentFiles));
+  return chainsToAnchor(leaf, chain, await readAuthorities(view, componentFiles));
 }
 
 export function hasClusterIssuer(leaf: Certificate): boolean {
@@ -67,7 +67,7 @@ export function hasClusterIssuer(leaf: Certificate): boolean {
 
 async function readAuthorities(view: NodeView, files: readonly NamedFile[]): Promise<readonly Certificate[]> {
   const paths = new Set(files.filter(({ role }) => role === "authority").map(({ path }) => path));
-  return (await Promise.all([...paths].map((path) => certificatesOf(view, path)))).flat();
+  return (await Promise.all([...paths].map((path) => readCertificateFile(view, path)))).flat();
 }
 
 function directoryOf(path: string): string {

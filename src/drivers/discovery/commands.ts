@@ -2,19 +2,19 @@
 // processes.ts extracts the files that they reference.
 import { posix } from "node:path";
 import { isAppError } from "../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Component, RunBy, RunningCommand } from "../../core/model/processes.ts";
-import { reasonOf } from "../../core/model/error-reason.ts";
+import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { configurationPaths } from "../../core/kubeconfig/configuration-text.ts";
 import { mountedPath, type StaticPod } from "../../core/kubeconfig/manifest.ts";
-import { baseName, programIn } from "../../core/kubeconfig/program.ts";
+import { baseName, findComponentCommand } from "../../core/kubeconfig/program.ts";
 import { mayBeScript, scriptsIn, withAssignments } from "../../core/kubeconfig/script-text.ts";
 import type { Environment } from "../../core/kubeconfig/service-unit.ts";
-import { splitWords, unwrapShell } from "../../core/kubeconfig/words.ts";
+import { splitWords, unwrapShell } from "../../core/kubeconfig/command-line.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { readUnit, unitFolders, unitPath } from "./unit-files.ts";
-import { namesIn } from "./names-in.ts";
+import { readUnit, unitDirectories, unitPath } from "./unit-files.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import type { Reference } from "./referenced-texts.ts";
 
 export interface FoundCommand {
@@ -41,7 +41,7 @@ export interface FoundCommand {
 }
 
 /** A process whose configuration exists but does not reveal its command line. */
-export interface UnclearCommand {
+export interface UnresolvedCommand {
   readonly name: string;
   readonly component: Component;
   readonly path: string;
@@ -50,7 +50,7 @@ export interface UnclearCommand {
 
 export interface FoundCommands {
   readonly found: readonly FoundCommand[];
-  readonly unclear: readonly UnclearCommand[];
+  readonly unclear: readonly UnresolvedCommand[];
 }
 
 const nothingSet: Environment = new Map();
@@ -59,13 +59,13 @@ const nothingSet: Environment = new Map();
  * Returns one command per container. With `unlistedName`, no container counts as a Kubernetes component, whichever program it
  * runs.
  */
-export function commandsOfPod(
+export function listPodCommands(
   pod: StaticPod,
   manifest: string,
   unlistedName?: string,
 ): readonly FoundCommand[] {
   return pod.containers.map(({ name, command, environment = nothingSet }): FoundCommand => {
-    const program = unlistedName === undefined ? programIn(command) : null;
+    const program = unlistedName === undefined ? findComponentCommand(command) : null;
     // With `args` alone, the program is the image's entry point.
     const words = program?.words ?? command.slice(command[0]?.startsWith("-") === true ? 0 : 1);
     return {
@@ -90,7 +90,7 @@ export function commandsOfPod(
  * Matches the names of units that may be relevant. Units that an administrator wrote or enabled are read regardless of their
  * name.
  */
-const telling = /kube|k8s|etcd|api-?server|controller-manager|scheduler|flannel|calico|cilium/;
+const relevantUnitName = /kube|k8s|etcd|api-?server|controller-manager|scheduler|flannel|calico|cilium/;
 const written = new Set(["/etc/systemd/system", "/run/systemd/system"]);
 /** The directory of links to the services that start at boot. */
 export const enabledUnits = "/etc/systemd/system/multi-user.target.wants";
@@ -101,18 +101,19 @@ const mayNameCertificate = /kube|cert|\.crt|\.pem|-config/i;
 
 export async function unitsToRead(view: NodeView): Promise<readonly string[]> {
   const [enabled = [], ...listed] = await Promise.all(
-    [enabledUnits, ...unitFolders].map((folder) => namesIn(view, folder)),
+    [enabledUnits, ...unitDirectories].map((folder) => listDirectoryOrEmpty(view, folder)),
   );
   const names = listed.flatMap((entries, index) => {
-    const isWritten = written.has(unitFolders[index] ?? "");
-    const isOurs = (name: string): boolean => isWritten || telling.test(name) || enabled.includes(name);
+    const isWritten = written.has(unitDirectories[index] ?? "");
+    const isOurs = (name: string): boolean =>
+      isWritten || relevantUnitName.test(name) || enabled.includes(name);
     // Skip template units: only their instances are services.
     return entries.filter((name) => /[^@]\.service$/.test(name) && isOurs(name));
   });
   return [...new Set(names)];
 }
 
-export async function commandsOfUnits(view: NodeView): Promise<FoundCommands> {
+export async function readUnitCommands(view: NodeView): Promise<FoundCommands> {
   const units = await Promise.all((await unitsToRead(view)).map((unit) => commandOfUnit(view, unit)));
   return {
     found: units.flatMap((unit) => (unit !== null && "words" in unit ? [unit] : [])),
@@ -120,11 +121,12 @@ export async function commandsOfUnits(view: NodeView): Promise<FoundCommands> {
   };
 }
 
-async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand | UnclearCommand | null> {
+async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand | UnresolvedCommand | null> {
   const path = await unitPath(view, unit);
   const reading = path === null ? null : await view.read(path);
   if (path === null || reading?.state !== "present") return null;
-  const mayBeComponent = mayBeOurs.test(Buffer.from(reading.bytes).toString("latin1")) || telling.test(unit);
+  const mayBeComponent =
+    mayBeOurs.test(Buffer.from(reading.bytes).toString("latin1")) || relevantUnitName.test(unit);
   try {
     const { manifest, command, environment, sources, workingDirectory, user } = await readUnit(view, {
       unit,
@@ -138,7 +140,7 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
       mayNameCertificate.test([command, ...environment].join(" "));
     if (!isRelevant) return null;
     const words = await insideScript(view, command);
-    const program = mayBeComponent ? programIn(words) : null;
+    const program = mayBeComponent ? findComponentCommand(words) : null;
     const volumes = volumesOf(words);
     return {
       name: unit,
@@ -152,13 +154,13 @@ async function commandOfUnit(view: NodeView, unit: string): Promise<FoundCommand
       sources,
       onNode: (inside) => {
         const absolute = posix.resolve(workingDirectory, inside);
-        return volumes.length === 0 ? absolute : bound(volumes, absolute);
+        return volumes.length === 0 ? absolute : mapThroughVolumes(volumes, absolute);
       },
     };
   } catch (error) {
     if (!isAppError(error)) throw error;
-    const component = programIn([unit.replace(/\.service$/, "")])?.component;
-    return component === undefined ? null : { name: unit, component, path, reason: reasonOf(error) };
+    const component = findComponentCommand([unit.replace(/\.service$/, "")])?.component;
+    return component === undefined ? null : { name: unit, component, path, reason: toReasonWithLine(error) };
   }
 }
 
@@ -199,7 +201,7 @@ function volumesOf(words: readonly string[]): readonly Volume[] {
 }
 
 /** Maps a container path to the node through the longest matching mount. Returns null if no mount contains it. */
-export function bound(volumes: readonly Volume[], path: string): string | null {
+export function mapThroughVolumes(volumes: readonly Volume[], path: string): string | null {
   const [longest] = volumes
     .filter(([inside]) => path === inside || path.startsWith(inside.endsWith("/") ? inside : `${inside}/`))
     .toSorted(([a], [b]) => b.length - a.length);
@@ -209,8 +211,8 @@ export function bound(volumes: readonly Volume[], path: string): string | null {
 /**
  * Reads a snap's argument files. Each is named after its process and has one flag per line, which may use the snap's variables.
  */
-export async function commandsOfArguments(view: NodeView, folder: string): Promise<readonly FoundCommand[]> {
-  const names = await namesIn(view, folder);
+export async function readSnapCommands(view: NodeView, folder: string): Promise<readonly FoundCommand[]> {
+  const names = await listDirectoryOrEmpty(view, folder);
   const data = posix.dirname(folder);
   const variables: Readonly<Record<string, string>> = {
     SNAP_DATA: data,
@@ -218,7 +220,7 @@ export async function commandsOfArguments(view: NodeView, folder: string): Promi
   };
   const commands = await Promise.all(
     names.map(async (name): Promise<readonly FoundCommand[]> => {
-      const component = programIn([name])?.component;
+      const component = findComponentCommand([name])?.component;
       const source = `${folder}/${name}`;
       const reading = component === undefined ? null : await view.read(source);
       if (component === undefined || reading?.state !== "present") return [];
@@ -246,12 +248,12 @@ export async function commandsOfArguments(view: NodeView, folder: string): Promi
  * Returns the live command lines of components started by a script, a supervisor or manually. Skips those whose first argument is
  * a path: components take flags, so that is an interpreter running under a component's name.
  */
-export async function commandsOfProcesses(
+export async function readProcessCommands(
   view: NodeView,
 ): Promise<readonly (FoundCommand & Pick<RunningCommand, "unit">)[]> {
   return (await view.running()).flatMap(({ pid, words, folder, environment, unit }) => {
     const named = words.slice(0, baseName(words[0] ?? "") === "hyperkube" ? 2 : 1);
-    const component = programIn(named)?.component;
+    const component = findComponentCommand(named)?.component;
     const own = words.slice(named.length);
     if (component === undefined || own[0]?.startsWith("/") === true) return [];
     const source = `/proc/${pid}/cmdline`;
@@ -271,17 +273,17 @@ export async function commandsOfProcesses(
   });
 }
 
-export const containersFolder = "/var/lib/docker/containers";
+export const dockerContainersDirectory = "/var/lib/docker/containers";
 
 /**
  * Returns the commands of docker containers that run a component, including stopped ones (moby daemon/container
  * `config.v2.json`).
  */
-export async function commandsOfContainers(view: NodeView): Promise<readonly FoundCommand[]> {
-  const ids = await namesIn(view, containersFolder);
+export async function readContainerCommands(view: NodeView): Promise<readonly FoundCommand[]> {
+  const ids = await listDirectoryOrEmpty(view, dockerContainersDirectory);
   const commands = await Promise.all(
     ids.map(async (id) => {
-      const source = `${containersFolder}/${id}/config.v2.json`;
+      const source = `${dockerContainersDirectory}/${id}/config.v2.json`;
       const reading = await view.read(source);
       return reading.state === "present" ? commandOfContainer(Buffer.from(reading.bytes), source) : [];
     }),
@@ -292,41 +294,48 @@ export async function commandsOfContainers(view: NodeView): Promise<readonly Fou
 function commandOfContainer(bytes: Buffer, source: string): readonly FoundCommand[] {
   // Skip the kubelet's containers: they belong to pods, which their manifests describe.
   if (bytes.includes('"Name":"/k8s_') || !/kube|etcd/.test(bytes.toString("latin1"))) return [];
-  const container = containerIn(bytes);
-  const config = objectOf(container["Config"]);
-  const words = unwrapShell([textOf(container["Path"]), ...arrayOf(container["Args"]).map(textOf)]);
-  const program = programIn(words);
+  const container = parseContainerJson(bytes);
+  const config = objectOrEmpty(container["Config"]);
+  const words = unwrapShell([
+    stringOrEmpty(container["Path"]),
+    ...arrayOrEmpty(container["Args"]).map(stringOrEmpty),
+  ]);
+  const program = findComponentCommand(words);
   if (program === null) return [];
-  const volumes = mountsOf(container);
-  const environment = arrayOf(config["Env"]).flatMap((pair): readonly (readonly [string, string])[] => {
-    const equals = textOf(pair).indexOf("=");
-    return equals > 0 ? [[textOf(pair).slice(0, equals), textOf(pair).slice(equals + 1)]] : [];
+  const volumes = parseDockerMounts(container);
+  const environment = arrayOrEmpty(config["Env"]).flatMap((pair): readonly (readonly [string, string])[] => {
+    const equals = stringOrEmpty(pair).indexOf("=");
+    return equals > 0 ? [[stringOrEmpty(pair).slice(0, equals), stringOrEmpty(pair).slice(equals + 1)]] : [];
   });
   return [
     {
-      name: textOf(container["Name"]).replace(/^\//, ""),
+      name: stringOrEmpty(container["Name"]).replace(/^\//, ""),
       component: program.component,
       runBy: "container",
       source,
       words: program.words,
       environment: new Map(environment),
       sources: new Map(),
-      onNode: (inside) => bound(volumes, posix.resolve("/", textOf(config["WorkingDir"]), inside)),
+      onNode: (inside) =>
+        mapThroughVolumes(volumes, posix.resolve("/", stringOrEmpty(config["WorkingDir"]), inside)),
     },
   ];
 }
 
-export function mountsOf(container: Json): readonly Volume[] {
-  return Object.values(objectOf(container["MountPoints"])).flatMap((mount): readonly Volume[] => {
-    const [inside, onNode] = [textOf(objectOf(mount)["Destination"]), textOf(objectOf(mount)["Source"])];
+export function parseDockerMounts(container: Json): readonly Volume[] {
+  return Object.values(objectOrEmpty(container["MountPoints"])).flatMap((mount): readonly Volume[] => {
+    const [inside, onNode] = [
+      stringOrEmpty(objectOrEmpty(mount)["Destination"]),
+      stringOrEmpty(objectOrEmpty(mount)["Source"]),
+    ];
     return onNode.startsWith("/") && inside !== "" ? [[inside, onNode]] : [];
   });
 }
 
 /** Parses a container's JSON description. Returns an empty object if the file is damaged or still being written. */
-export function containerIn(bytes: Buffer): Json {
+export function parseContainerJson(bytes: Buffer): Json {
   try {
-    return objectOf(JSON.parse(bytes.toString("utf8")));
+    return objectOrEmpty(JSON.parse(bytes.toString("utf8")));
   } catch {
     return {};
   }

@@ -11,12 +11,12 @@ import { runsPerennial } from "../../core/kubeconfig/script-text.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
-import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
+import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { isSelfSigned } from "./adopt.ts";
 import { isClusterLeaf } from "./cluster-clients.ts";
 import type { FoundCommand } from "./commands.ts";
-import { certificatesOf } from "./issuer-here.ts";
+import { readCertificateFile } from "./find-issuer.ts";
 import { findKey } from "./pem-copies.ts";
 import { type Reference, referencedTexts } from "./referenced-texts.ts";
 
@@ -26,9 +26,9 @@ const maxPaths = 64;
 /** Returns the processes with these certificates added, followed by the programs that name no other file of the cluster. */
 export async function withConfiguredLeaves(
   view: NodeView,
-  processes: readonly NamingProcess[],
+  processes: readonly ConfiguredProcess[],
   commands: readonly FoundCommand[],
-): Promise<readonly NamingProcess[]> {
+): Promise<readonly ConfiguredProcess[]> {
   const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
   const others = commands.filter(({ component }) => component === null);
   const found = await Promise.all(others.map((command) => leavesOf(view, command, componentFiles)));
@@ -70,7 +70,7 @@ async function leavesOf(
   const paths = candidates.map(({ path }) => path);
   const leaves = await Promise.all(
     candidates.map(async (file): Promise<readonly NamedFile[]> => {
-      const inFile = await certificatesOf(view, file.path);
+      const inFile = await readCertificateFile(view, file.path);
       const chain = inFile.length > 0 ? inFile : await clientChain(view, file.path, command);
       const [leaf] = chain;
       if (leaf === undefined || isSelfSigned(leaf) || !(await isClusterLeaf(view, chain, componentFiles)))
@@ -97,7 +97,7 @@ async function clientChain(
   if (certificate?.form !== "file") return [];
   // A container may see another file under that path.
   if (certificate.path.startsWith("/") && onNode(certificate.path) !== certificate.path) return [];
-  return certificatesOf(view, posix.resolve(posix.dirname(path), certificate.path));
+  return readCertificateFile(view, posix.resolve(posix.dirname(path), certificate.path));
 }
 
 /** Checks whether root or the owner of a Kubernetes file owns the file. A setuid program runs as root with any user's arguments. */

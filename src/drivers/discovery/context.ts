@@ -1,54 +1,54 @@
 // The state shared by the discovery functions (profile, parameters, static pods and notes), and helpers to read flags from it.
 import { posix } from "node:path";
-import { reasonOf } from "../../core/model/error-reason.ts";
+import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import { type Reason, makeReason } from "../../core/model/reason.ts";
 import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { DiscoveryNote, Origin } from "../../core/model/inventory.ts";
-import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
-import { programIn } from "../../core/kubeconfig/program.ts";
-import { type StaticPod, hostPathOf, parseManifest } from "../../core/kubeconfig/manifest.ts";
+import { hasInvalidUtf8 } from "../../core/model/file-name-encoding.ts";
+import { findComponentCommand } from "../../core/kubeconfig/program.ts";
+import { type StaticPod, resolveHostPath, parseManifest } from "../../core/kubeconfig/manifest.ts";
 import { type FlagSource, type Profile, substitute } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { namesIn } from "./names-in.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { type EtcdSettings, etcdConfiguration, etcdSettings } from "../../core/kubeconfig/etcd-settings.ts";
 import { malformed } from "../../core/kubeconfig/fields.ts";
-import { bytesOf, readUnit, unitPath } from "./unit-files.ts";
+import { readRequiredFile, readUnit, unitPath } from "./unit-files.ts";
 
 /** A process that loads certificates, and how it is started. */
-export interface Started {
+export interface ProcessDefinition {
   readonly pod: StaticPod;
   /** The manifest or unit file that defines the process. */
   readonly manifest: string;
   /** The systemd unit, if the process is not a static pod. `pod` is then a synthetic pod that holds its flags. */
   readonly unit?: string;
   /** The origin of each flag, which can be a variable or configuration file instead of the command line in `manifest`. */
-  readonly said?: ReadonlyMap<string, Said>;
+  readonly flagOrigins?: ReadonlyMap<string, SettingOrigin>;
   /**
    * The consumer name of an additional pod that runs a component's program, such as a second scheduler. It is not that component.
    */
   readonly unlistedName?: string;
 }
 
-interface Said {
+interface SettingOrigin {
   readonly source: string;
   readonly field: string;
 }
 
 /** The minimal context for reading a node's files. */
-export interface Looking {
+export interface DiscoveryContext {
   readonly view: NodeView;
   readonly profile: { readonly id: string };
   readonly params: Readonly<Record<string, string>>;
   readonly notes: DiscoveryNote[];
 }
 
-export interface Discovery extends Looking {
+export interface Discovery extends DiscoveryContext {
   readonly profile: Profile;
   /** The profile's static pods and systemd units, by consumer name (`etcd`, `kube-apiserver`, ...). */
-  readonly pods: ReadonlyMap<string, Started>;
+  readonly pods: ReadonlyMap<string, ProcessDefinition>;
   /** The other static pods. The kubelet runs every file in the manifest directory. */
-  readonly others: readonly Started[];
+  readonly others: readonly ProcessDefinition[];
   /** Files in the manifest directory that duplicate one of `pods`. */
   readonly copies: readonly ManifestCopy[];
 }
@@ -59,12 +59,15 @@ export interface ManifestCopy {
 }
 
 /** A path and how it was discovered. */
-export interface Found {
+export interface DiscoveredPath {
   readonly path: string;
   readonly origin: Origin;
 }
 
-export function pathIn(discovery: Pick<Looking, "profile" | "params">, template: string): string {
+export function expandPathTemplate(
+  discovery: Pick<DiscoveryContext, "profile" | "params">,
+  template: string,
+): string {
   return substitute(template, discovery.params, discovery.profile.id);
 }
 
@@ -74,16 +77,16 @@ export function flagPath(
   of: string | undefined,
   flag: string | undefined,
   fallback: string,
-): Found {
+): DiscoveredPath {
   const entry = of === undefined ? undefined : discovery.pods.get(of);
   const value = entry && flag !== undefined ? flagValue(entry.pod, flag) : undefined;
   if (entry && flag !== undefined && value !== undefined && value.startsWith("/")) {
     return {
-      path: hostPathOf(entry.pod, value),
-      origin: { kind: "flag", ...saidOf(entry, flag) },
+      path: resolveHostPath(entry.pod, value),
+      origin: { kind: "flag", ...findFlagOrigin(entry, flag) },
     };
   }
-  return { path: pathIn(discovery, fallback), origin: { kind: "default" } };
+  return { path: expandPathTemplate(discovery, fallback), origin: { kind: "default" } };
 }
 
 /** Checks whether a process on this node has the certificate flag. */
@@ -92,7 +95,10 @@ export function isFlagged({ pods }: Pick<Discovery, "pods">, flags: FlagSource |
   return entry !== undefined && flagValue(entry.pod, flags?.certificate ?? "") !== undefined;
 }
 
-export function saidOf({ manifest, said }: Started, flag: string): Said {
+export function findFlagOrigin(
+  { manifest, flagOrigins: said }: ProcessDefinition,
+  flag: string,
+): SettingOrigin {
   return said?.get(flag) ?? { source: manifest, field: `--${flag}` };
 }
 
@@ -108,14 +114,16 @@ export async function readPods(
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<Pick<Discovery, "pods" | "others" | "copies" | "notes">> {
-  const pods = new Map<string, Started>();
+  const pods = new Map<string, ProcessDefinition>();
   const notes: DiscoveryNote[] = [];
-  const manifests = profile.consumers.map(({ manifest }) => pathIn({ profile, params }, manifest));
-  const folders = (profile.pods ?? []).map((folder) => pathIn({ profile, params }, folder));
+  const manifests = profile.consumers.map(({ manifest }) =>
+    expandPathTemplate({ profile, params }, manifest),
+  );
+  const folders = (profile.pods ?? []).map((folder) => expandPathTemplate({ profile, params }, folder));
   const others = await podsBeside(view, manifests, folders);
   if (profile.processes === "units") {
-    const { startedUnits } = await import("./started-units.ts");
-    for (const [name, started] of await startedUnits(view)) pods.set(name, started);
+    const { discoverComponentUnits } = await import("./started-units.ts");
+    for (const [name, started] of await discoverComponentUnits(view)) pods.set(name, started);
   }
   for (const [index, consumer] of profile.consumers.entries()) {
     const manifest = manifests[index] ?? "";
@@ -134,7 +142,7 @@ export async function readPods(
       const [started] = renamed < 0 ? [] : others.splice(renamed, 1);
       if (started !== undefined) pods.set(consumer.name, started);
       else if (consumer.unit !== undefined) {
-        const found = await discoverEtcdUnit(view, pathIn({ profile, params }, consumer.unit));
+        const found = await discoverEtcdUnit(view, expandPathTemplate({ profile, params }, consumer.unit));
         if (found.started !== null) pods.set(consumer.name, found.started);
         if (found.note !== null) notes.push(found.note);
       }
@@ -142,14 +150,14 @@ export async function readPods(
     if (reading.state !== "present") continue;
     try {
       const pod = parseManifest(reading.bytes);
-      const lack = lackOf(pod);
+      const lack = findManifestDefect(pod);
       const own = ownContainers(pod, consumer.name);
       if (lack === null) {
         if (own !== null) pods.set(consumer.name, { pod: own, manifest });
       } else notes.push({ code: "manifest-broken", address, detail: lack });
     } catch (error) {
       if (!isAppError(error)) throw error;
-      notes.push({ code: "manifest-broken", address, detail: reasonOf(error) });
+      notes.push({ code: "manifest-broken", address, detail: toReasonWithLine(error) });
     }
   }
   return { pods, ...classifyOthers(others, pods, profile), notes };
@@ -160,13 +168,13 @@ export async function readPods(
  * namespace.
  */
 function classifyOthers(
-  found: readonly Started[],
+  found: readonly ProcessDefinition[],
   pods: Discovery["pods"],
   { consumers }: Profile,
 ): Pick<Discovery, "others" | "copies"> {
   const identify = ({ name, namespace = "default" }: StaticPod): string => `${name}.${namespace}`;
   const originals = [...pods.values()].filter(({ unit }) => unit === undefined);
-  const others: Started[] = [];
+  const others: ProcessDefinition[] = [];
   const copies: ManifestCopy[] = [];
   for (const started of found) {
     const { pod, manifest } = started;
@@ -181,7 +189,7 @@ function classifyOthers(
 }
 
 /** Returns the index of the pod that is the component although its manifest is not at `manifest`, or -1. */
-function findComponentPod(found: readonly Started[], component: string, manifest: string): number {
+function findComponentPod(found: readonly ProcessDefinition[], component: string, manifest: string): number {
   const named = found.findIndex(({ pod }) => pod.name === component && isPodOf(pod, component));
   return named >= 0 ? named : found.findIndex(({ pod }) => isComponentPod(pod, component, manifest));
 }
@@ -199,30 +207,32 @@ export function isComponentPod(pod: StaticPod, component: string, manifest: stri
   if (identityFlags.some((flag) => flagValue(pod, flag) !== undefined)) return false;
   const directory = `${posix.dirname(posix.dirname(manifest))}/`;
   const values = pod.containers.flatMap(({ flags }) => [...flags.values()].flat());
-  return pod.component === component || values.some((value) => hostPathOf(pod, value).startsWith(directory));
+  return (
+    pod.component === component || values.some((value) => resolveHostPath(pod, value).startsWith(directory))
+  );
 }
 
 function podsBeside(
   view: NodeView,
   manifests: readonly string[],
   more: readonly string[],
-): Promise<Started[]> {
+): Promise<ProcessDefinition[]> {
   const folders = [...new Set([...manifests.map((manifest) => posix.dirname(manifest)), ...more])];
-  return podsIn(view, folders, (path) => !manifests.includes(path) && !hasForeignBytes(path));
+  return readStaticPodsIn(view, folders, (path) => !manifests.includes(path) && !hasInvalidUtf8(path));
 }
 
 /**
  * Reads the static pods in the directories. Like the kubelet, it takes every file without a leading dot, regardless of its
  * extension (pkg/kubelet/config/file.go).
  */
-export async function podsIn(
+export async function readStaticPodsIn(
   view: NodeView,
   folders: readonly string[],
   isWanted: (path: string) => boolean = () => true,
-): Promise<Started[]> {
-  const found: Started[] = [];
+): Promise<ProcessDefinition[]> {
+  const found: ProcessDefinition[] = [];
   for (const folder of folders) {
-    const names = await namesIn(view, folder);
+    const names = await listDirectoryOrEmpty(view, folder);
     const paths = names.filter((name) => !name.startsWith(".")).map((name) => `${folder}/${name}`);
     for (const manifest of paths.filter(isWanted)) {
       const reading = await view.read(manifest);
@@ -240,10 +250,10 @@ export async function podsIn(
  * pod runs only other Kubernetes components.
  */
 function ownContainers(pod: StaticPod, component: string): StaticPod | null {
-  const programs = pod.containers.map(({ command }) => programIn(command)?.component);
+  const programs = pod.containers.map(({ command }) => findComponentCommand(command)?.component);
   const own = pod.containers.filter((_, index) => programs[index] === component);
   if (own.length > 0) return { ...pod, containers: own };
-  const isKnown = programIn([component]) !== null;
+  const isKnown = findComponentCommand([component]) !== null;
   return isKnown && programs.some((program) => program !== undefined) ? null : pod;
 }
 
@@ -251,7 +261,7 @@ function ownContainers(pod: StaticPod, component: string): StaticPod | null {
 function isPodOf(pod: StaticPod, component: string): boolean {
   return (
     pod.component === component ||
-    pod.containers.some(({ command }) => programIn(command)?.component === component)
+    pod.containers.some(({ command }) => findComponentCommand(command)?.component === component)
   );
 }
 
@@ -259,7 +269,7 @@ function isPodOf(pod: StaticPod, component: string): boolean {
  * Returns what an incomplete manifest lacks, or null. A truncated manifest can be valid YAML with unreliable flags; kubeadm
  * writes the image and name last.
  */
-function lackOf(pod: StaticPod): Reason | null {
+function findManifestDefect(pod: StaticPod): Reason | null {
   for (const [index, { command, image, name }] of pod.containers.entries()) {
     const at = `spec.containers[${index}]`;
     if (command.length === 0) return makeReason("{} has no command", at);
@@ -274,12 +284,12 @@ function lackOf(pod: StaticPod): Reason | null {
  * The result of reading etcd's unit. `started` is null if there is no unit or etcd has no certificates. `note` is set if the unit
  * could not be resolved.
  */
-export interface FoundUnit {
-  readonly started: Started | null;
+export interface EtcdUnitResult {
+  readonly started: ProcessDefinition | null;
   readonly note: DiscoveryNote | null;
 }
 
-export async function discoverEtcdUnit(view: NodeView, unit: string): Promise<FoundUnit> {
+export async function discoverEtcdUnit(view: NodeView, unit: string): Promise<EtcdUnitResult> {
   const path = await unitPath(view, unit);
   if (path === null) return { started: null, note: null };
   try {
@@ -287,27 +297,27 @@ export async function discoverEtcdUnit(view: NodeView, unit: string): Promise<Fo
   } catch (error) {
     if (!isAppError(error)) throw error;
     const address = addressAt(view, path);
-    return { started: null, note: { code: "etcd-unit-unclear", address, detail: reasonOf(error) } };
+    return { started: null, note: { code: "etcd-unit-unclear", address, detail: toReasonWithLine(error) } };
   }
 }
 
 async function startedBy(
   view: NodeView,
   place: { readonly unit: string; readonly path: string },
-): Promise<Started | null> {
+): Promise<ProcessDefinition | null> {
   const { manifest, command, environment, sources, workingDirectory } = await readUnit(view, place);
   const told = etcdSettings(command, environment);
   const configuration = told.get("config-file")?.value;
   const file = configuration === undefined ? null : posix.resolve(workingDirectory, configuration);
-  const settings = file === null ? told : etcdConfiguration(await bytesOf(view, file));
+  const settings = file === null ? told : etcdConfiguration(await readRequiredFile(view, file));
   const flags = plainPaths(settings, workingDirectory);
   if (!flags.has("cert-file") && !flags.has("peer-cert-file")) return null;
   const said = [...settings].map(([flag, { field }]) => {
     const source = file ?? (field.startsWith("--") ? manifest : (sources.get(field) ?? manifest));
     return [flag, { source, field }] as const;
   });
-  const pod = podOf("etcd", new Map([...flags].map(([name, value]) => [name, [value]])));
-  return { pod, manifest, unit: place.unit, said: new Map(said) };
+  const pod = createSyntheticPod("etcd", new Map([...flags].map(([name, value]) => [name, [value]])));
+  return { pod, manifest, unit: place.unit, flagOrigins: new Map(said) };
 }
 
 const pairs = [
@@ -334,7 +344,10 @@ function plainPaths(settings: EtcdSettings, folder: string): ReadonlyMap<string,
 }
 
 /** Builds a synthetic pod for a process that systemd runs, so that it can be handled like a static pod. */
-export function podOf(program: string, flags: ReadonlyMap<string, readonly string[]>): Started["pod"] {
+export function createSyntheticPod(
+  program: string,
+  flags: ReadonlyMap<string, readonly string[]>,
+): ProcessDefinition["pod"] {
   return {
     name: program,
     labels: new Map(),

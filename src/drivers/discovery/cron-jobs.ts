@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
-import { namesIn } from "./names-in.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 export const crontabs: readonly string[] = [
   "/etc/crontab",
@@ -23,7 +23,7 @@ const ignoredName = /^[.#]|~$|\.(?:dpkg-\w+|rpm\w+|bak|old|orig|disabled|swp)$/;
 export async function cronFiles(view: NodeView): Promise<readonly string[]> {
   const listed = await Promise.all(
     cronDirectories.map(async (directory) =>
-      (await namesIn(view, directory))
+      (await listDirectoryOrEmpty(view, directory))
         .filter((name) => !ignoredName.test(name))
         .map((name) => `${directory}/${name}`),
     ),

@@ -20,7 +20,7 @@ import {
 } from "../../core/profile/declared-consumer.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { pathIn } from "./context.ts";
+import { expandPathTemplate } from "./context.ts";
 import { authoritySlot, certificateSlot } from "./described-slots.ts";
 import { discoverKubeconfigs } from "./kubeconfigs.ts";
 import { openDiscovery } from "./node.ts";
@@ -73,7 +73,7 @@ export async function addDeclaredConsumers(
 
 /** Returns the consumer's unit name, adding `.service` as systemd does. */
 function unitName(node: DeclaringNode, { name, unit = name }: DeclaredConsumer): string {
-  return pathIn(node, unit).replace(/(?:\.service)?$/, ".service");
+  return expandPathTemplate(node, unit).replace(/(?:\.service)?$/, ".service");
 }
 
 function containerName({ containers }: StaticPod, consumer: string): string {
@@ -85,7 +85,7 @@ async function readPod(
   declared: DeclaredConsumer,
 ): Promise<{ readonly manifest: string; readonly pod: StaticPod } | null> {
   if (declared.manifest === undefined) return null;
-  const manifest = pathIn(node, declared.manifest);
+  const manifest = expandPathTemplate(node, declared.manifest);
   const reading = await node.view.read(manifest);
   const pod = reading.state === "present" ? attempt(() => parseManifest(reading.bytes)) : null;
   return pod === null || isAppError(pod) ? null : { manifest, pod };
@@ -213,9 +213,12 @@ function applyDeclared(
   const { name, serves, health, graceSeconds = found.graceSeconds } = declared;
   const endpoints = serves?.flatMap(({ address, certificate, serverName }): readonly ServingEndpoint[] => {
     const slot = inventory.certificates.find((one) => one.name === certificate);
-    const text = pathIn(node, address);
+    const text = expandPathTemplate(node, address);
     const listener = parseListener(text) ?? refuseAddress(text);
-    const endpoint = { ...listener, serverName: serverName === undefined ? null : pathIn(node, serverName) };
+    const endpoint = {
+      ...listener,
+      serverName: serverName === undefined ? null : expandPathTemplate(node, serverName),
+    };
     const sni = endpoint.serverName === null ? "" : `@${endpoint.serverName}`;
     const id = `${found.node}/${name}/${endpoint.host}:${endpoint.port}${sni}`;
     return slot ? [{ id, consumer: name, endpoint, slot: slot.id }] : [];
@@ -223,7 +226,7 @@ function applyDeclared(
   return {
     ...found,
     endpoints: endpoints ?? found.endpoints,
-    health: health === undefined ? found.health : toHealthCheck(pathIn(node, health)),
+    health: health === undefined ? found.health : toHealthCheck(expandPathTemplate(node, health)),
     graceSeconds,
     declared: toRules(declared, node.params),
   };

@@ -2,24 +2,24 @@
 import { posix } from "node:path";
 import { addressAt } from "../../core/model/address.ts";
 import type { AuthoritySlot, CertificateSlot, KeyPairSlot } from "../../core/model/inventory.ts";
-import type { NamingProcess } from "../../core/model/processes.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
 import type { AuthorityDescription, CertificateDescription, Profile } from "../../core/profile/profile.ts";
-import { type Discovery, flagPath, pathIn } from "./context.ts";
-import { expectedNames, san, unique } from "./expected-names.ts";
-import { ownSetFirst } from "./recreate-roles.ts";
-import { observedSlot, orAny } from "./observed-slot.ts";
+import { type Discovery, flagPath, expandPathTemplate } from "./context.ts";
+import { expectedNames, san, deduplicateSans } from "./expected-names.ts";
+import { orderOrganizationSets } from "./recreate-roles.ts";
+import { observedSlot, nullIfEmpty } from "./observed-slot.ts";
 import { expandPattern, firstPresent } from "./patterns.ts";
-import type { EtcdPlace } from "./etcd-place.ts";
-import { filesOfAuthority, signingKeyOf } from "./authority-files.ts";
-import { isRunByUnit } from "./parts.ts";
+import type { EtcdTopology } from "./etcd-topology.ts";
+import { findAuthorityFiles, findSigningKey } from "./authority-files.ts";
+import { isEtcdRunByUnit } from "./profile-parts.ts";
 
 export async function authoritySlot(
   discovery: Discovery,
   description: AuthorityDescription,
-  { etcd, processes }: { readonly etcd: EtcdPlace; readonly processes: readonly NamingProcess[] },
+  { etcd, processes }: { readonly etcd: EtcdTopology; readonly processes: readonly ConfiguredProcess[] },
 ): Promise<AuthoritySlot> {
   const { node } = discovery.view;
-  const { origin, ...files } = await filesOfAuthority(discovery, description);
+  const { origin, ...files } = await findAuthorityFiles(discovery, description);
   const usual = files.key;
   const isStored = (await discovery.view.read(files.certificate)).state !== "absent";
   const certificate = isStored
@@ -28,10 +28,10 @@ export async function authoritySlot(
   const isHere = (await discovery.view.read(usual)).state !== "absent";
   const key = isHere
     ? usual
-    : ((await signingKeyOf(discovery.view, certificate, processes)) ??
+    : ((await findSigningKey(discovery.view, certificate, processes)) ??
       (await inOtherFolder(discovery, description, "key")) ??
       usual);
-  const isForeign = description.part === "etcd" && (etcd === "elsewhere" || isRunByUnit(discovery));
+  const isForeign = description.part === "etcd" && (etcd === "elsewhere" || isEtcdRunByUnit(discovery));
   return {
     id: `${node}/${description.name}`,
     node,
@@ -60,7 +60,7 @@ export function certificateSlot(
   discovery: Discovery,
   description: CertificateDescription,
   found: {
-    readonly etcd: EtcdPlace;
+    readonly etcd: EtcdTopology;
     readonly authorities: readonly AuthoritySlot[];
     readonly servers: readonly { readonly url: string; readonly path: string }[];
     /** The name of the CA that signed the certificate; null to use the profile's. */
@@ -72,7 +72,7 @@ export function certificateSlot(
   const certificate = flagPath(discovery, flags?.of, flags?.certificate, description.certificate);
   const key = flagPath(discovery, flags?.of, flags?.key, description.key);
   const isClient = description.part === "etcd-client";
-  const isOfUnit = description.part !== undefined && isRunByUnit(discovery);
+  const isOfUnit = description.part !== undefined && isEtcdRunByUnit(discovery);
   // An etcd that kubeadm did not set up can have certificates with any subject.
   const isForeign = isOfUnit || (isClient && found.etcd === "elsewhere");
   const isNamed = found.authorities.some(({ name }) => name === description.authority);
@@ -95,13 +95,13 @@ export function certificateSlot(
     expected: {
       commonNames: isForeign
         ? null
-        : orAny(description.commonNames.map((name) => name.replace("{node}", node))),
-      organizations: isForeign ? null : orAny(ownSetFirst(discovery, description)),
+        : nullIfEmpty(description.commonNames.map((name) => name.replace("{node}", node))),
+      organizations: isForeign ? null : nullIfEmpty(orderOrganizationSets(discovery, description)),
       usages: isForeign ? [] : description.usages,
-      sans: unique([
+      sans: deduplicateSans([
         ...(description.names ? expectedNames(discovery, description.names, found.servers) : []),
         ...(description.sans ?? []).flatMap((name) =>
-          san(pathIn(discovery, name), `profile ${discovery.profile.id}`).map((one) => ({
+          san(expandPathTemplate(discovery, name), `profile ${discovery.profile.id}`).map((one) => ({
             ...one,
             isRequired: true as const,
           })),
@@ -140,7 +140,7 @@ export function keyPairSlot(discovery: Discovery, pair: Profile["keyPairs"][numb
  * Returns read-only slots for unknown certificates that match the profile's scan patterns. They are listed because they may be in
  * use.
  */
-export async function strangers(
+export async function scanUnlistedCertificates(
   discovery: Discovery,
   known: readonly CertificateSlot[],
   {

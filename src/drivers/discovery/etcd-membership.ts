@@ -1,6 +1,6 @@
 // Determines the members of a node's etcd cluster, from the member's database if it is readable and otherwise from its manifest.
 import { posix } from "node:path";
-import { hostPathOf, type StaticPod } from "../../core/kubeconfig/manifest.ts";
+import { resolveHostPath, type StaticPod } from "../../core/kubeconfig/manifest.ts";
 import type { Consumer } from "../../core/model/inventory.ts";
 import type { StoredMember } from "../../core/model/quorum.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
@@ -18,7 +18,7 @@ export interface EtcdDatabase {
 export function etcdDatabase({ readRange }: NodeView, pod: StaticPod): EtcdDatabase | null {
   const directory = flagValue(pod, "data-dir");
   if (directory === undefined || readRange === undefined) return null;
-  const path = posix.join(hostPathOf(pod, directory), "member/snap/db");
+  const path = posix.join(resolveHostPath(pod, directory), "member/snap/db");
   return { path, read: (offset, length) => readRange(path, offset, length) };
 }
 

@@ -2,7 +2,7 @@
 // `apiserver`, `etcd-peer`, `etcd-server` and `etcd-cluster`.
 import type { ExpectedSan } from "../../core/model/inventory.ts";
 import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
-import { type Discovery, flagValue, saidOf } from "./context.ts";
+import { type Discovery, flagValue, findFlagOrigin } from "./context.ts";
 
 export type NamesFunction = "apiserver" | "etcd-peer" | "etcd-server" | "etcd-cluster";
 
@@ -14,16 +14,20 @@ export function expectedNames(
 ): readonly ExpectedSan[] {
   switch (which) {
     case "apiserver":
-      return unique([
+      return deduplicateSans([
         ...apiserverNames(discovery),
-        ...servers.flatMap((server) => hostOf(server.url, server.path)),
+        ...servers.flatMap((server) => sansFromUrl(server.url, server.path)),
       ]);
     case "etcd-server":
-      return unique(etcdNames(discovery, ["advertise-client-urls", "listen-client-urls"]));
+      return deduplicateSans(etcdNames(discovery, ["advertise-client-urls", "listen-client-urls"]));
     case "etcd-peer":
-      return unique(etcdNames(discovery, ["initial-advertise-peer-urls", "listen-peer-urls"]));
+      return deduplicateSans(etcdNames(discovery, ["initial-advertise-peer-urls", "listen-peer-urls"]));
     case "etcd-cluster":
-      return unique([...etcdNames(discovery, urlFlags), ...membersOf(discovery), ...addressesOf(discovery)]);
+      return deduplicateSans([
+        ...etcdNames(discovery, urlFlags),
+        ...membersOf(discovery),
+        ...addressesOf(discovery),
+      ]);
   }
 }
 
@@ -65,7 +69,7 @@ function membersOf(discovery: Discovery): readonly ExpectedSan[] {
   if (!entry) return [];
   const members = (flagValue(entry.pod, "initial-cluster") ?? "").split(",");
   return members.flatMap((member) =>
-    hostOf(member.slice(member.indexOf("=") + 1), `--initial-cluster of ${entry.manifest}`),
+    sansFromUrl(member.slice(member.indexOf("=") + 1), `--initial-cluster of ${entry.manifest}`),
   );
 }
 
@@ -73,11 +77,11 @@ function etcdNames(discovery: Discovery, flags: readonly string[]): readonly Exp
   const entry = discovery.pods.get("etcd");
   if (!entry) return [];
   return flags.flatMap((flag) => {
-    const { field, source } = saidOf(entry, flag);
+    const { field, source } = findFlagOrigin(entry, flag);
     return (flagValue(entry.pod, flag) ?? "")
       .split(",")
       .filter((url) => url.startsWith("https://"))
-      .flatMap((url) => hostOf(url, `${field} of ${source}`));
+      .flatMap((url) => sansFromUrl(url, `${field} of ${source}`));
   });
 }
 
@@ -85,7 +89,7 @@ function etcdNames(discovery: Discovery, flags: readonly string[]): readonly Exp
  * Returns the host of an https URL as a SAN, or nothing for a wildcard address. Avoids the URL class, which costs 1 ms at
  * startup.
  */
-export function hostOf(url: string, source: string): readonly ExpectedSan[] {
+export function sansFromUrl(url: string, source: string): readonly ExpectedSan[] {
   const match = /^https:\/\/(?:\[([^\]]+)\]|([^:/?#@[\]]+))(?:[:/?#]|$)/i.exec(url);
   const host = match?.[1] ?? match?.[2] ?? "";
   return host === "" || host === "0.0.0.0" || host === "::" ? [] : san(host, source);
@@ -105,7 +109,7 @@ export function firstAddress(cidr: string): string | undefined {
   return tryParseIpAddress(base)?.length === 16 && base.endsWith("::") ? `${base}1` : undefined;
 }
 
-export function unique(sans: readonly ExpectedSan[]): readonly ExpectedSan[] {
+export function deduplicateSans(sans: readonly ExpectedSan[]): readonly ExpectedSan[] {
   const seen = new Set<string>();
   return sans.filter((entry) => {
     const key = `${entry.kind}:${entry.value.toLowerCase()}`;

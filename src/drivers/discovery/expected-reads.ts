@@ -4,18 +4,18 @@ import { posix } from "node:path";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { snapArguments } from "./all-processes.ts";
-import { containersFolder, enabledUnits, unitsToRead } from "./commands.ts";
-import { pathIn } from "./context.ts";
+import { dockerContainersDirectory, enabledUnits, unitsToRead } from "./commands.ts";
+import { expandPathTemplate } from "./context.ts";
 import { cronDirectories, cronFiles, crontabs } from "./cron-jobs.ts";
 import { packagedFlags } from "./kubelet-files.ts";
 import { etcdData } from "./missing-manifests.ts";
 import { expandPattern } from "./patterns.ts";
-import { listedUnits, unitFolders } from "./unit-files.ts";
+import { listUnitPaths, unitDirectories } from "./unit-files.ts";
 import { networkPluginDirectories } from "./network-plugin-slots.ts";
 import { containerdTasks } from "./pod-containers.ts";
 import { rememberedFile, rememberedPaths } from "./remembered-paths.ts";
 import { certificateTrees } from "./untraced-leaves.ts";
-import { namesIn } from "./names-in.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 export interface ExpectedReads {
   readonly files: readonly string[];
@@ -42,21 +42,21 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
     ...(profile.kubeadmConfig === undefined ? [] : [profile.kubeadmConfig]),
     ...Object.values(kubelet).filter((path) => path !== undefined),
     ...patternsOf(profile).filter((pattern) => !pattern.includes("*")),
-  ].map((template) => pathIn({ profile, params }, template));
+  ].map((template) => expandPathTemplate({ profile, params }, template));
   const folders = patternsOf(profile)
     .filter((pattern) => pattern.includes("*"))
-    .map((pattern) => posix.dirname(pathIn({ profile, params }, pattern).replace(/\*.*$/, "*")));
+    .map((pattern) => posix.dirname(expandPathTemplate({ profile, params }, pattern).replace(/\*.*$/, "*")));
   return {
     files: [...named, ...packagedFlags, ...crontabs, rememberedFile],
     folders: [
       ...folders,
       ...manifestFolders(profile, params),
-      ...unitFolders,
+      ...unitDirectories,
       enabledUnits,
       ...kubeletDropIns,
       etcdData,
       ...snapArguments,
-      containersFolder,
+      dockerContainersDirectory,
       ...networkPluginDirectories,
       ...certificateTrees,
       containerdTasks,
@@ -66,7 +66,9 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
 }
 
 function manifestFolders(...[profile, params]: Described): readonly string[] {
-  return profile.consumers.map(({ manifest }) => posix.dirname(pathIn({ profile, params }, manifest)));
+  return profile.consumers.map(({ manifest }) =>
+    posix.dirname(expandPathTemplate({ profile, params }, manifest)),
+  );
 }
 
 /** Returns the paths to prefetch once directories have been listed: pattern matches, manifests, units and drop-ins. */
@@ -78,8 +80,8 @@ export async function expectedByPatterns(
   const patterns = patternsOf(profile).filter((pattern) => pattern.includes("*"));
   const files = await Promise.all(patterns.map((pattern) => expandPattern(discovery, pattern)));
   const names = await unitsToRead(view);
-  const units = await Promise.all(names.map((unit) => listedUnits(view, unit)));
-  const dropIns = await Promise.all(names.map((unit) => listedUnits(view, `${unit}.d`)));
+  const units = await Promise.all(names.map((unit) => listUnitPaths(view, unit)));
+  const dropIns = await Promise.all(names.map((unit) => listUnitPaths(view, `${unit}.d`)));
   const inFolders = await Promise.all(
     [...manifestFolders(profile, params), ...snapArguments, ...kubeletDropIns].map((folder) =>
       filesIn(view, folder),
@@ -92,7 +94,7 @@ export async function expectedByPatterns(
 }
 
 async function filesIn(view: NodeView, folder: string): Promise<readonly string[]> {
-  return (await namesIn(view, folder)).map((name) => `${folder}/${name}`);
+  return (await listDirectoryOrEmpty(view, folder)).map((name) => `${folder}/${name}`);
 }
 
 function patternsOf({ copies, scan }: Profile): readonly string[] {

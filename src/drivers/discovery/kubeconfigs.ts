@@ -10,17 +10,17 @@ import {
   parseKubeconfig,
 } from "../../core/kubeconfig/kubeconfig.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
-import { hasPath } from "../../core/policy/issuer-checks.ts";
+import { chainsToAnchor } from "../../core/policy/issuer-checks.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import { type OwnContext, ownContext } from "../../core/policy/own-context.ts";
 import type { KubeconfigDescription } from "../../core/profile/profile.ts";
-import { filesOfAuthority } from "./authority-files.ts";
-import { type Discovery, flagPath, isFlagged, type Looking, pathIn } from "./context.ts";
-import { certificatesOf } from "./issuer-here.ts";
-import { anything, orAny } from "./observed-slot.ts";
+import { findAuthorityFiles } from "./authority-files.ts";
+import { type Discovery, flagPath, isFlagged, type DiscoveryContext, expandPathTemplate } from "./context.ts";
+import { readCertificateFile } from "./find-issuer.ts";
+import { anyIdentity, nullIfEmpty } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
-import { ownSetFirst } from "./recreate-roles.ts";
-import { reasonOf } from "../../core/model/error-reason.ts";
+import { orderOrganizationSets } from "./recreate-roles.ts";
+import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import { hasReason } from "../../core/model/reason.ts";
 
 export interface FoundKubeconfigs {
@@ -34,7 +34,7 @@ export async function discoverKubeconfigs(discovery: Discovery, nodeName: string
   const servers: { readonly url: string; readonly path: string }[] = [];
   const known = new Set<string>();
   for (const described of discovery.profile.kubeconfigs) {
-    const description = { ...described, path: await placeOf(discovery, described) };
+    const description = { ...described, path: await findKubeconfigPath(discovery, described) };
     if (!(await isExpected(discovery, description))) continue;
     const { path, origin } = flagPath(
       discovery,
@@ -70,10 +70,17 @@ export async function discoverKubeconfigs(discovery: Discovery, nodeName: string
 /**
  * Returns the kubeconfig's default path or, if that is missing, the first alternative with a user signed by this cluster's CA.
  */
-async function placeOf(discovery: Discovery, { path, otherPaths }: KubeconfigDescription): Promise<string> {
-  if (otherPaths === undefined || (await discovery.view.read(pathIn(discovery, path))).state !== "absent")
+async function findKubeconfigPath(
+  discovery: Discovery,
+  { path, otherPaths }: KubeconfigDescription,
+): Promise<string> {
+  if (
+    otherPaths === undefined ||
+    (await discovery.view.read(expandPathTemplate(discovery, path))).state !== "absent"
+  )
     return path;
-  for (const other of otherPaths) if (await isSignedHere(discovery, pathIn(discovery, other))) return other;
+  for (const other of otherPaths)
+    if (await isSignedHere(discovery, expandPathTemplate(discovery, other))) return other;
   return path;
 }
 
@@ -86,8 +93,8 @@ export async function hasSignedAny(
   const anchors = await anchorsOf(discovery, authority);
   for (const { holder } of slots.filter((slot) => slot.authority === authority)) {
     if (holder.form === "pem") {
-      const [leaf, ...others] = await certificatesOf(discovery.view, holder.certificate.path);
-      if (leaf !== undefined && hasPath(leaf, others, anchors)) return true;
+      const [leaf, ...others] = await readCertificateFile(discovery.view, holder.certificate.path);
+      if (leaf !== undefined && chainsToAnchor(leaf, others, anchors)) return true;
     } else if (await isSignedHere(discovery, holder.file.path, authority)) return true;
   }
   return false;
@@ -103,14 +110,16 @@ async function isSignedHere(discovery: Discovery, path: string, authority = "ca"
   const anchors = await anchorsOf(discovery, authority);
   return kubeconfig.users.some(({ certificate }) => {
     const [leaf, ...others] = certificate?.form === "embedded" ? certificatesIn(certificate.pem) : [];
-    return leaf !== undefined && hasPath(leaf, others, anchors);
+    return leaf !== undefined && chainsToAnchor(leaf, others, anchors);
   });
 }
 
 /** Checks whether a kubeconfig is expected. With `processes: units`, a flag must name it or, if it has no flag, it must exist. */
 async function isExpected(discovery: Discovery, { flags, path }: KubeconfigDescription): Promise<boolean> {
   if (discovery.profile.processes !== "units" || isFlagged(discovery, flags)) return true;
-  return flags === undefined && (await discovery.view.read(pathIn(discovery, path))).state !== "absent";
+  return (
+    flags === undefined && (await discovery.view.read(expandPathTemplate(discovery, path))).state !== "absent"
+  );
 }
 
 const nothing: Kubeconfig = { contexts: [], clusters: [], users: [] };
@@ -119,8 +128,8 @@ const nothing: Kubeconfig = { contexts: [], clusters: [], users: [] };
 async function anchorsOf(discovery: Discovery, name: string): Promise<readonly Certificate[]> {
   const description = discovery.profile.authorities.find((authority) => authority.name === name);
   if (!description) return [];
-  const { certificate } = await filesOfAuthority(discovery, description);
-  return certificatesOf(discovery.view, certificate);
+  const { certificate } = await findAuthorityFiles(discovery, description);
+  return readCertificateFile(discovery.view, certificate);
 }
 
 /**
@@ -128,7 +137,7 @@ async function anchorsOf(discovery: Discovery, name: string): Promise<readonly C
  * adds a note or leaves the report to the file's slot.
  */
 export async function readKubeconfig(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   path: string,
   whenBroken: "told by its slot" | "note",
 ): Promise<Kubeconfig | undefined> {
@@ -145,7 +154,7 @@ export async function readKubeconfig(
   } catch (error) {
     if (!isAppError(error)) throw error;
     if (whenBroken === "note" && !isEnvironment(reading.bytes))
-      discovery.notes.push({ code: "kubeconfig-broken", address, detail: reasonOf(error) });
+      discovery.notes.push({ code: "kubeconfig-broken", address, detail: toReasonWithLine(error) });
     return undefined;
   }
 }
@@ -189,8 +198,8 @@ function ownSlot(
     holder,
     authority: description.authority,
     expected: {
-      commonNames: orAny(found.commonNames),
-      organizations: orAny(ownSetFirst(discovery, description)),
+      commonNames: nullIfEmpty(found.commonNames),
+      organizations: nullIfEmpty(orderOrganizationSets(discovery, description)),
       usages: ["clientAuth"],
       sans: [],
     },
@@ -213,7 +222,7 @@ function managementOf({ role }: KubeconfigDescription, user: KubeconfigUser | un
 
 /** Returns where a user's certificate is: embedded, or in files whose relative paths start at the kubeconfig's directory. */
 function holderOf(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   found: {
     readonly path: string;
     readonly own: Pick<OwnContext, "user" | "cluster">;
@@ -252,8 +261,8 @@ function noteCredential(discovery: Discovery, path: string, users: readonly Kube
  * Returns a read-only slot for each user of a kubeconfig that has a certificate. A missing or unreadable file gets one slot
  * without a user.
  */
-export async function usersIn(
-  discovery: Looking,
+export async function readKubeconfigUserSlots(
+  discovery: DiscoveryContext,
   path: string,
   origin: Origin,
 ): Promise<readonly CertificateSlot[]> {
@@ -270,7 +279,7 @@ export async function usersIn(
       name,
       ...found,
       authority: null,
-      expected: anything,
+      expected: anyIdentity,
       management: "observe",
       sharing: "per-node",
       optional: false,
@@ -305,7 +314,7 @@ async function copySlots(discovery: Discovery, path: string): Promise<readonly C
       name,
       holder,
       authority: "ca",
-      expected: anything,
+      expected: anyIdentity,
       management,
       sharing: "per-node",
       optional: true,

@@ -3,19 +3,19 @@ import { posix } from "node:path";
 import { addressAt } from "../../core/model/address.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { CertificateSlot, DiscoveryNote } from "../../core/model/inventory.ts";
-import { reasonOf } from "../../core/model/error-reason.ts";
+import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import {
   type KubeletConfig,
   parseKubeletConfig,
   parseKubeletFlags,
 } from "../../core/kubeconfig/kubelet-config.ts";
-import { readFlags } from "../../core/kubeconfig/words.ts";
+import { readFlags } from "../../core/kubeconfig/command-line.ts";
 import { type KubeconfigDescription, type Profile, substitute } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { commandsOfUnits } from "./commands.ts";
-import { type Discovery, pathIn } from "./context.ts";
+import { readUnitCommands } from "./commands.ts";
+import { type Discovery, expandPathTemplate } from "./context.ts";
 import { observedSlot } from "./observed-slot.ts";
-import { namesIn } from "./names-in.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 export interface KubeletSettings {
   /** The path of the configuration file. */
@@ -25,7 +25,7 @@ export interface KubeletSettings {
   /** False if the configuration file is missing, unreadable or malformed. */
   readonly hasConfig: boolean;
   /** The file that sets each field of `config`, if it is not `source`. */
-  readonly said: ReadonlyMap<string, string>;
+  readonly fieldSources: ReadonlyMap<string, string>;
   readonly flags: ReadonlyMap<string, string>;
   /** The file that contains the flags, or the first of several. */
   readonly flagsSource: string;
@@ -59,10 +59,10 @@ export async function readKubelet(
     Object.assign(config, own);
     for (const field of Object.keys(own)) said.set(field, path);
   }
-  return { source, config, hasConfig, said, flags, flagsSource, unit, notes };
+  return { source, config, hasConfig, fieldSources: said, flags, flagsSource, unit, notes };
 }
 
-export const usualUnit = "kubelet.service";
+export const defaultKubeletUnit = "kubelet.service";
 
 /** The flag files of the kubelet packages, which are read in addition to kubeadm's. */
 export const packagedFlags: readonly string[] = ["/etc/default/kubelet", "/etc/sysconfig/kubelet"];
@@ -76,8 +76,8 @@ async function flagsOfKubelet(
   view: NodeView,
   kubeadms: string,
 ): Promise<Pick<KubeletSettings, "flags" | "flagsSource" | "unit">> {
-  const started = (await commandsOfUnits(view)).found.filter(({ component }) => component === "kubelet");
-  const command = started.find(({ name }) => name === usualUnit) ?? started[0];
+  const started = (await readUnitCommands(view)).found.filter(({ component }) => component === "kubelet");
+  const command = started.find(({ name }) => name === defaultKubeletUnit) ?? started[0];
   if (command !== undefined) {
     const flags = [...readFlags(command.words)].map(([name, all]) => [name, all.at(-1) ?? ""] as const);
     return { flags: new Map(flags), flagsSource: command.source, unit: command.name };
@@ -93,7 +93,7 @@ async function flagsOfKubelet(
 /** Lists the `.conf` files in `--config-dir`, sorted by name as the kubelet reads them (KEP-3983). */
 async function dropInsOfKubelet(view: NodeView, folder: string | undefined): Promise<readonly string[]> {
   if (folder === undefined || !folder.startsWith("/")) return [];
-  const names = await namesIn(view, posix.resolve(folder));
+  const names = await listDirectoryOrEmpty(view, posix.resolve(folder));
   return names.filter((name) => name.endsWith(".conf")).map((name) => posix.resolve(folder, name));
 }
 
@@ -109,12 +109,12 @@ async function configAt(
   if (reading.state !== "present") return {};
   const config = attempt(() => parseKubeletConfig(reading.bytes));
   if (!isAppError(config)) return config;
-  notes.push({ code: "kubelet-config-broken", address, detail: reasonOf(config) });
+  notes.push({ code: "kubelet-config-broken", address, detail: toReasonWithLine(config) });
   return {};
 }
 
 /** Returns the profile's parameters with the kubelet's manifest and certificate directories, unless the operator has set them. */
-export function paramsOfKubelet(
+export function applyKubeletDirectories(
   profile: Profile,
   params: Readonly<Record<string, string>>,
   { config, flags }: KubeletSettings,
@@ -123,7 +123,7 @@ export function paramsOfKubelet(
     manifestsDir: flags.get("pod-manifest-path") ?? config.staticPodPath,
     kubeletPkiDir: flags.get("cert-dir"),
   };
-  return { ...params, ...ifDefault(profile, params, said) };
+  return { ...params, ...overrideDefaultParams(profile, params, said) };
 }
 
 /**
@@ -137,18 +137,20 @@ export function isRotationOff({ config, flags, hasConfig }: KubeletSettings): bo
 }
 
 /** Checks whether the kubelet is standalone or uses a kubeconfig other than kubeadm's. kubeadm's files are then not expected. */
-export function isKubeletOfOthers(
+export function isNonKubeadmKubelet(
   { profile, params }: Pick<Discovery, "profile" | "params">,
   { flags, unit }: KubeletSettings,
 ): boolean {
   const role = kubeletRole(profile);
   return (
-    unit !== null && role !== undefined && flags.get("kubeconfig") !== pathIn({ profile, params }, role.path)
+    unit !== null &&
+    role !== undefined &&
+    flags.get("kubeconfig") !== expandPathTemplate({ profile, params }, role.path)
   );
 }
 
 /** Returns the discovered absolute paths for those parameters that still have the profile's default. */
-export function ifDefault(
+export function overrideDefaultParams(
   profile: Profile,
   params: Readonly<Record<string, string>>,
   said: Readonly<Record<string, string | undefined>>,
@@ -170,7 +172,7 @@ export async function kubeletClient(
   known: readonly CertificateSlot[],
 ): Promise<readonly CertificateSlot[]> {
   const { profile, view } = discovery;
-  const path = pathIn(discovery, profile.kubelet.rotatedClient);
+  const path = expandPathTemplate(discovery, profile.kubelet.rotatedClient);
   const isKnown = known.some(({ holder }) => holder.form === "pem" && holder.certificate.path === path);
   if (isKnown || (await isAbsent(view, path))) return [];
   const origin = { kind: "default" } as const;

@@ -1,9 +1,9 @@
 // Finds the kubelet's serving certificate, and who renews it (cmd/kubelet/app/server.go: InitializeTLS; pkg/kubelet/certificate).
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
 import { kubeletServerName } from "../../core/policy/kubelet-serving.ts";
-import { adopt, type AdoptionContext, isSelfSigned } from "./adopt.ts";
-import { type Discovery, pathIn } from "./context.ts";
-import { certificatesOf } from "./issuer-here.ts";
+import { adoptSlot, type AdoptionContext, isSelfSigned } from "./adopt.ts";
+import { type Discovery, expandPathTemplate } from "./context.ts";
+import { readCertificateFile } from "./find-issuer.ts";
 import { isAbsent, type KubeletSettings } from "./kubelet-files.ts";
 import { observedSlot } from "./observed-slot.ts";
 
@@ -16,7 +16,7 @@ export async function kubeletServing(
   const { profile, view } = discovery;
   const atDefault = (certificate: string, key: string): CertificateSlot =>
     observedSlot(view, { name: kubeletServerName, certificate, key, origin: { kind: "default" } });
-  const rotated = pathIn(discovery, profile.kubelet.rotatedServing);
+  const rotated = expandPathTemplate(discovery, profile.kubelet.rotatedServing);
   const named = namedPair(view.node, kubelet);
   const requests = requestsCertificate(kubelet);
   if (requests ?? named === null) {
@@ -25,11 +25,14 @@ export async function kubeletServing(
     // The kubelet serves a configured pair until its first CSR is approved, and never a self-signed one.
     if (requests) return named === null ? [] : [{ ...named, isRotatedByKubelet: true }];
   }
-  const own = pathIn(discovery, profile.kubelet.servingCertificate);
+  const own = expandPathTemplate(discovery, profile.kubelet.servingCertificate);
   if (named === null && (await isAbsent(view, own))) return [];
-  const slot = await adopt(adoption, named ?? atDefault(own, pathIn(discovery, profile.kubelet.servingKey)));
+  const slot = await adoptSlot(
+    adoption,
+    named ?? atDefault(own, expandPathTemplate(discovery, profile.kubelet.servingKey)),
+  );
   if (slot.isAdopted || slot.holder.form !== "pem") return [slot];
-  const [leaf] = await certificatesOf(view, slot.holder.certificate.path);
+  const [leaf] = await readCertificateFile(view, slot.holder.certificate.path);
   if (leaf === undefined || !isSelfSigned(leaf)) return [slot];
   return [{ ...slot, management: "renew", isSelfSigned: true, isOutsideKubeadm: true, keepsValidity: true }];
 }
@@ -43,7 +46,7 @@ function requestsCertificate({ flags, config, hasConfig }: KubeletSettings): boo
 
 function namedPair(
   node: string,
-  { config, flags, flagsSource, said, source }: KubeletSettings,
+  { config, flags, flagsSource, fieldSources: said, source }: KubeletSettings,
 ): CertificateSlot | null {
   const flag = flags.get("tls-cert-file");
   const certificate = flag ?? config.tlsCertFile;

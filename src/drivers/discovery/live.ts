@@ -1,5 +1,5 @@
 // Discovers the processes on a node: which slots they load, where they listen and how to check their health.
-import { kindOf, restartOrder } from "../../core/policy/consumers.ts";
+import { findConsumerKind, restartOrder } from "../../core/policy/consumers.ts";
 import {
   type CertificateSlot,
   type Consumer,
@@ -16,19 +16,19 @@ import type {
   ProcessSlot,
   ServingEndpoint,
 } from "../../core/model/live.ts";
-import { type Probe, type StaticPod, hostPathOf } from "../../core/kubeconfig/manifest.ts";
+import { type Probe, type StaticPod, resolveHostPath } from "../../core/kubeconfig/manifest.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { dependentsOf } from "./dependents.ts";
-import { type Discovery, type Started, flagValue, readPods } from "./context.ts";
+import { findDependentContainers } from "./dependents.ts";
+import { type Discovery, type ProcessDefinition, flagValue, readPods } from "./context.ts";
 import {
   type KubeletSettings,
-  paramsOfKubelet,
+  applyKubeletDirectories,
   readKubelet,
   runtimeEndpointOf,
-  usualUnit,
+  defaultKubeletUnit,
 } from "./kubelet-files.ts";
-import { withReturned } from "./missing-manifests.ts";
+import { withRestoredManifests } from "./missing-manifests.ts";
 
 /** Builds the node's live inventory from the manifests and kubelet configuration cached in the view. Opens no connections. */
 export async function discoverLive(
@@ -37,15 +37,15 @@ export async function discoverLive(
   inventory: NodeInventory,
 ): Promise<LiveInventory> {
   const kubelet = await readKubelet(view, profile, params);
-  const own = paramsOfKubelet(profile, params, kubelet);
+  const own = applyKubeletDirectories(profile, params, kubelet);
   const pods = await readPods(view, profile, own);
-  const discovery = await withReturned<Discovery>(
+  const discovery = await withRestoredManifests<Discovery>(
     { view, profile, params: own, ...pods },
     inventory.missingManifests,
   );
   const processes = [
     ...(hasKubelet(discovery, inventory) ? [kubeletProcess(kubelet, inventory)] : []),
-    ...restartOrder.flatMap((name) => staticPod(discovery, name, inventory)),
+    ...restartOrder.flatMap((name) => describeComponentProcess(discovery, name, inventory)),
     ...otherProcesses(inventory),
     ...(profile.dependents === "pods" ? await podsReading(discovery, inventory) : []),
   ];
@@ -120,7 +120,7 @@ async function podsReading(
 ): Promise<readonly ProcessSlot[]> {
   const own = [...pods.values(), ...others].flatMap(({ pod }) => pod.containers.map(({ name }) => name));
   const renewed = certificates.filter(({ management }) => management === "renew");
-  return dependentsOf(view, renewed, new Set(own));
+  return findDependentContainers(view, renewed, new Set(own));
 }
 
 /**
@@ -141,7 +141,7 @@ function kubeletProcess(
   { node, certificates, consumers }: NodeInventory,
 ): ProcessSlot {
   const at = (host: string | undefined, port: string | undefined, fallback: number): [string, number] => [
-    dialled(host ?? ""),
+    toConnectAddress(host ?? ""),
     Number(port ?? fallback),
   ];
   const [host, port] = at(flags.get("address") ?? config.address, flags.get("port") ?? config.port, 10250);
@@ -156,7 +156,7 @@ function kubeletProcess(
     node,
     consumer: "kubelet",
     manifest: null,
-    ...(unit === null || unit === usualUnit ? {} : { unit }),
+    ...(unit === null || unit === defaultKubeletUnit ? {} : { unit }),
     version: null,
     reads: certificates
       .filter((slot) => isKubelets(slot) || (isAdoptable(slot) && named.includes(slot.id)))
@@ -185,13 +185,13 @@ function isKubelets({ name }: CertificateSlot): boolean {
   return name === "kubelet.conf" || name === "kubelet-client" || name === "kubelet-server";
 }
 
-export function staticPod(
+export function describeComponentProcess(
   discovery: Discovery,
   name: string,
   inventory: NodeInventory,
 ): readonly ProcessSlot[] {
   const entry = discovery.pods.get(name);
-  const defaults = kindOf(name);
+  const defaults = findConsumerKind(name);
   if (!entry || !defaults || name === "kubelet") return [];
   const consumer = inventory.consumers.find((each) => each.name === name);
   return [
@@ -232,7 +232,7 @@ function selectPod({ others, view }: Discovery, pod: StaticPod): Pick<ProcessSlo
 }
 
 /** Returns the file flags that identify the process if systemd is unavailable. */
-function fileFlags({ pod }: Started): NonNullable<ProcessSlot["flags"]> {
+function fileFlags({ pod }: ProcessDefinition): NonNullable<ProcessSlot["flags"]> {
   return ["data-dir", "cert-file"].flatMap((name) => {
     const path = flagValue(pod, name);
     return path === undefined ? [] : [{ name, path }];
@@ -260,7 +260,7 @@ function endpointsOf(
   if (name !== "kube-apiserver") {
     const file = flagValue(pod, "tls-cert-file");
     const named = certificates.find(
-      ({ holder }) => holder.form === "pem" && holder.certificate.path === hostPathOf(pod, file ?? ""),
+      ({ holder }) => holder.form === "pem" && holder.certificate.path === resolveHostPath(pod, file ?? ""),
     );
     return file !== undefined && named === undefined ? [] : [serve(node, name, own, named?.id ?? null)];
   }
@@ -271,13 +271,13 @@ function endpointsOf(
 
 /** Returns the endpoint on which a process listens according to its flags, or null if it does not listen. */
 function ownEndpoint(name: string, pod: StaticPod): Endpoint | null {
-  if (kindOf(name)?.scheme === "http") {
+  if (findConsumerKind(name)?.scheme === "http") {
     const [, host = "", given] = /^(.*?):?(\d+)?$/.exec(flagValue(pod, "healthz-bind-address") ?? "") ?? [];
-    const port = Number(given ?? kindOf(name)?.port ?? 0);
-    return port === 0 ? null : http(dialled(host.replace(/^\[|\]$/g, "")), port);
+    const port = Number(given ?? findConsumerKind(name)?.port ?? 0);
+    return port === 0 ? null : http(toConnectAddress(host.replace(/^\[|\]$/g, "")), port);
   }
-  const port = Number(flagValue(pod, "secure-port") ?? kindOf(name)?.port ?? 0);
-  return port === 0 ? null : https(dialled(flagValue(pod, "bind-address") ?? ""), port, null);
+  const port = Number(flagValue(pod, "secure-port") ?? findConsumerKind(name)?.port ?? 0);
+  return port === 0 ? null : https(toConnectAddress(flagValue(pod, "bind-address") ?? ""), port, null);
 }
 
 /**
@@ -295,7 +295,7 @@ function healthOf(name: string, pod: StaticPod): HealthCheck {
 }
 
 function probedEndpoint({ host, port, scheme }: HttpProbe): Endpoint {
-  const at = dialled(host ?? "");
+  const at = toConnectAddress(host ?? "");
   return scheme === "HTTP" ? http(at, Number(port)) : https(at, Number(port), null);
 }
 
@@ -327,7 +327,7 @@ export function etcdSlot(
     (unit === undefined ? undefined : server);
   return {
     clients: loopbackFirst(urls(flagValue(pod, "listen-client-urls"), "https://127.0.0.1:2379")),
-    dataDirectory: directory === undefined ? null : hostPathOf(pod, directory),
+    dataDirectory: directory === undefined ? null : resolveHostPath(pod, directory),
     members: consumers.find(({ name }) => name === "etcd")?.members ?? 1,
     authority: authority.id,
     server: server.id,
@@ -344,12 +344,12 @@ function urls(value: string | undefined, fallback: string): readonly Endpoint[] 
   return (value ?? fallback).split(",").flatMap((text) => {
     const url = URL.canParse(text) ? new URL(text) : null;
     if (url?.protocol !== "https:") return [];
-    return [https(dialled(url.hostname.replace(/^\[|\]$/g, "")), Number(url.port || 2379), null)];
+    return [https(toConnectAddress(url.hostname.replace(/^\[|\]$/g, "")), Number(url.port || 2379), null)];
   });
 }
 
 /** Returns the address to connect to for a listen address. Wildcard addresses are reached through loopback. */
-function dialled(host: string): string {
+function toConnectAddress(host: string): string {
   if (host === "" || host === "0.0.0.0") return "127.0.0.1";
   return host === "::" ? "::1" : host;
 }

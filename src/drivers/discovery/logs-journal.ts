@@ -1,6 +1,6 @@
 // Reads the systemd journal of the relevant units with journalctl. Works only on the live node.
 import { spawn } from "node:child_process";
-import { servers } from "../../core/policy/consumers.ts";
+import { tlsComponents } from "../../core/policy/consumers.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 
 export interface JournalOptions {
@@ -16,14 +16,14 @@ export type JournalText =
   | { readonly state: "read"; readonly text: string }
   | { readonly state: "unread"; readonly reason: ReasonOrText };
 
-const mostLines = 4000;
-const mostBytes = 2 * 1024 * 1024;
+const maxLines = 4000;
+const maxBytes = 2 * 1024 * 1024;
 const defaultDeadlineMs = 5000;
 const journalctl: readonly [string, ...string[]] = [
   "journalctl",
-  ...servers.flatMap((unit) => ["-u", unit]),
+  ...tlsComponents.flatMap((unit) => ["-u", unit]),
   "-n",
-  String(mostLines),
+  String(maxLines),
   "--no-pager",
   "-q",
   "-o",
@@ -52,7 +52,7 @@ export function readJournal(options: JournalOptions): Promise<JournalText> {
     child.stdout.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
       bytes += chunk.length;
-      while (bytes > mostBytes) bytes -= chunks.shift()?.length ?? bytes;
+      while (bytes > maxBytes) bytes -= chunks.shift()?.length ?? bytes;
     });
     child.once("error", (error) => {
       settle({ state: "unread", reason: "code" in error ? String(error.code) : error.name });

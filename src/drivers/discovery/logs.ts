@@ -4,10 +4,16 @@ import { closeSync, fstatSync, readSync, readdirSync, type Stats } from "node:fs
 import { isAppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { childPath, errnoOf, openForReading } from "../shared/files/directory-handles.ts";
-import { type Place, type Root, locate, locateDirectory, openRoot } from "../shared/files/node-walk.ts";
+import {
+  type DirectoryEntry,
+  type Root,
+  locate,
+  locateDirectory,
+  openRoot,
+} from "../shared/files/node-walk.ts";
 
 /** The tail of one log. */
-export interface LogPiece {
+export interface LogTail {
   readonly state: "read";
   /** The path on the node. */
   readonly source: string;
@@ -30,9 +36,9 @@ interface Candidate {
   readonly mtimeMs: number;
 }
 
-type Found = Candidate | UnreadLog;
+type LogSearchResult = Candidate | UnreadLog;
 
-interface Look {
+interface LogSearch {
   readonly root: Root;
   /** The directories that could not be listed. */
   readonly unread: UnreadLog[];
@@ -40,20 +46,20 @@ interface Look {
 
 const tailBytes = 256 * 1024;
 const totalBytes = 8 * 1024 * 1024;
-const mostFiles = 40;
+const maxFiles = 40;
 /** The maximum number of directory entries to examine. A node has at most a few hundred containers. */
-const mostEntries = 2000;
+const maxEntries = 2000;
 const systemLogs = ["/var/log/messages", "/var/log/syslog"];
 
 /** Matches the components with known error messages. Their logs are read first. */
-const telling =
+const knownComponents =
   /^(?:kube-apiserver|etcd|kube-controller-manager|kube-scheduler|kubelet|tke-.*|.*-hosted-apiserver)$/;
 
 /** Yields the tails of the node's logs one at a time to limit memory use. Yields nothing if there are no logs. */
-export function* nodeLogs(rootPath: string): Generator<LogPiece | UnreadLog> {
+export function* nodeLogs(rootPath: string): Generator<LogTail | UnreadLog> {
   const root = openRoot(rootPath);
   try {
-    const look: Look = { root, unread: [] };
+    const look: LogSearch = { root, unread: [] };
     const found = [...containerLogs(look), ...systemLogs.flatMap((path) => candidate(root, path, null))];
     yield* [...look.unread, ...found.flatMap((one) => ("state" in one ? [one] : []))];
     let left = totalBytes;
@@ -68,16 +74,17 @@ export function* nodeLogs(rootPath: string): Generator<LogPiece | UnreadLog> {
   }
 }
 
-function newestFirst(found: readonly Found[]): readonly Candidate[] {
-  const rank = ({ component }: Candidate): number => (component === null || telling.test(component) ? 0 : 1);
+function newestFirst(found: readonly LogSearchResult[]): readonly Candidate[] {
+  const rank = ({ component }: Candidate): number =>
+    component === null || knownComponents.test(component) ? 0 : 1;
   return found
     .flatMap((one) => ("state" in one ? [] : [one]))
     .sort((a, b) => rank(a) - rank(b) || b.mtimeMs - a.mtimeMs)
-    .slice(0, mostFiles);
+    .slice(0, maxFiles);
 }
 
 /** Finds the container logs. The three locations have the same content, so the first that has any logs is used. */
-function containerLogs(look: Look): readonly Found[] {
+function containerLogs(look: LogSearch): readonly LogSearchResult[] {
   for (const find of [podLogs, linkedLogs, dockerLogs]) {
     const found = find(look);
     if (found.length > 0) return found;
@@ -86,11 +93,11 @@ function containerLogs(look: Look): readonly Found[] {
 }
 
 /** Finds the kubelet's `/var/log/pods/NAMESPACE_POD_UID/CONTAINER/0.log`. Before 1.14, the path has no namespace. */
-function podLogs(look: Look): readonly Found[] {
+function podLogs(look: LogSearch): readonly LogSearchResult[] {
   const pods = "/var/log/pods";
   const containers = names(look, pods)
     .flatMap((pod) => names(look, `${pods}/${pod}`).map((container) => ({ pod, container })))
-    .slice(0, mostEntries);
+    .slice(0, maxEntries);
   return containers.flatMap(({ pod, container }) => {
     const folder = `${pods}/${pod}/${container}`;
     const writer = nameWriter({ pod, container }, containers);
@@ -112,7 +119,7 @@ interface LogDirectory {
 function nameWriter({ pod, container }: LogDirectory, all: readonly LogDirectory[]): string {
   const staticName = (directory: string): string => /^[^_]+_([^_]+)_[0-9a-f]{32}$/.exec(directory)?.[1] ?? "";
   const name = staticName(pod);
-  if (name === "" || !telling.test(container)) return container;
+  if (name === "" || !knownComponents.test(container)) return container;
   const [component = name] = all
     .flatMap((one) => (one.container === container ? [staticName(one.pod)] : []))
     .filter((one) => one.startsWith(`${container}-`))
@@ -121,7 +128,7 @@ function nameWriter({ pod, container }: LogDirectory, all: readonly LogDirectory
 }
 
 /** Finds `/var/log/containers/POD_NAMESPACE_CONTAINER-ID.log`, which are links into /var/log/pods. */
-function linkedLogs(look: Look): readonly Found[] {
+function linkedLogs(look: LogSearch): readonly LogSearchResult[] {
   const folder = "/var/log/containers";
   return names(look, folder)
     .filter((name) => name.endsWith(".log"))
@@ -131,7 +138,7 @@ function linkedLogs(look: Look): readonly Found[] {
 }
 
 /** Finds docker's json-file logs. The container's name comes from the label that the kubelet set. */
-function dockerLogs(look: Look): readonly Found[] {
+function dockerLogs(look: LogSearch): readonly LogSearchResult[] {
   const folder = "/var/lib/docker/containers";
   return names(look, folder).flatMap((id) =>
     candidate(
@@ -152,12 +159,12 @@ function dockerLabel(root: Root, path: string): string | null {
 }
 
 /** Lists a directory. Returns nothing if it is missing or not a directory, and records other errors in `look.unread`. */
-function names(look: Look, path: string): readonly string[] {
+function names(look: LogSearch, path: string): readonly string[] {
   try {
     const place = locateDirectory(look.root, path, path);
     if (place === null) return [];
     try {
-      return readdirSync(childPath(place.directory, ".")).sort().slice(0, mostEntries);
+      return readdirSync(childPath(place.directory, ".")).sort().slice(0, maxEntries);
     } finally {
       closeSync(place.directory);
     }
@@ -168,7 +175,7 @@ function names(look: Look, path: string): readonly string[] {
   }
 }
 
-function candidate(root: Root, path: string, component: string | null): readonly Found[] {
+function candidate(root: Root, path: string, component: string | null): readonly LogSearchResult[] {
   try {
     const located = locate(root, path, path);
     if (located.place) closeSync(located.place.directory);
@@ -179,7 +186,7 @@ function candidate(root: Root, path: string, component: string | null): readonly
   }
 }
 
-function readEnd(root: Root, { path, component }: Candidate, limitBytes: number): LogPiece | UnreadLog {
+function readEnd(root: Root, { path, component }: Candidate, limitBytes: number): LogTail | UnreadLog {
   try {
     const located = locate(root, path, path);
     if (located.state === "absent") {
@@ -193,7 +200,7 @@ function readEnd(root: Root, { path, component }: Candidate, limitBytes: number)
   }
 }
 
-function tailOf(place: Place, limitBytes: number): { readonly text: string; readonly stats: Stats } {
+function tailOf(place: DirectoryEntry, limitBytes: number): { readonly text: string; readonly stats: Stats } {
   try {
     const file = openForReading(childPath(place.directory, place.name));
     try {

@@ -2,17 +2,23 @@
 import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
 import type { MissingManifest } from "../../core/model/inventory.ts";
-import type { NamingProcess } from "../../core/model/processes.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
 import { parseManifest } from "../../core/kubeconfig/manifest.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type Discovery, flagValue, isComponentPod, pathIn, type Started } from "./context.ts";
-import { hostOf } from "./expected-names.ts";
-import { namesIn } from "./names-in.ts";
+import {
+  type Discovery,
+  flagValue,
+  isComponentPod,
+  expandPathTemplate,
+  type ProcessDefinition,
+} from "./context.ts";
+import { sansFromUrl } from "./expected-names.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 /** Returns the missing manifests of etcd and the API server, the two components that a control plane cannot run without. */
 export async function missingManifests(
   discovery: Discovery,
-  processes: readonly NamingProcess[],
+  processes: readonly ConfiguredProcess[],
 ): Promise<readonly MissingManifest[]> {
   const missing: MissingManifest[] = [];
   for (const component of ["etcd", "kube-apiserver"]) {
@@ -20,15 +26,16 @@ export async function missingManifests(
     const running = processes.filter((one) => one.component === component);
     const runs = discovery.pods.has(component) || running.some(({ runBy }) => runBy !== "process");
     if (description === undefined || runs) continue;
-    const manifest = pathIn(discovery, description.manifest);
+    const manifest = expandPathTemplate(discovery, description.manifest);
     const reading = await discovery.view.read(manifest);
     if (reading.state !== "absent" || reading.danglingLink !== null) continue;
     const { aside } = description;
-    const left = aside === undefined ? null : await manifestAt(discovery.view, pathIn(discovery, aside));
+    const left =
+      aside === undefined ? null : await manifestAt(discovery.view, expandPathTemplate(discovery, aside));
     const whoNeeds = component === "etcd" ? whoNeedsEtcd : whoNeedsApi;
     const neededBy = left === null ? await whoNeeds(discovery) : discovery.profile.title;
     if (neededBy === null) continue;
-    const found = left ?? (await lookFor(discovery, component, manifest));
+    const found = left ?? (await searchForManifest(discovery, component, manifest));
     if (running.length > 0 && !(await isStillRunning(discovery.view, found))) continue;
     missing.push({ component, manifest, neededBy, found: found?.manifest ?? null });
   }
@@ -39,7 +46,7 @@ export async function missingManifests(
  * Checks whether a process has the same arguments as the moved manifest. It is then that pod, which runs until the kubelet
  * notices, and was not started manually.
  */
-async function isStillRunning(view: NodeView, found: Started | null): Promise<boolean> {
+async function isStillRunning(view: NodeView, found: ProcessDefinition | null): Promise<boolean> {
   const argumentsOf = (words: readonly string[]): string => words.slice(1).join("\0");
   const own = new Set(found?.pod.containers.map(({ command }) => argumentsOf(command)));
   return (await view.running()).some(({ words }) => own.has(argumentsOf(words)));
@@ -49,14 +56,16 @@ async function isStillRunning(view: NodeView, found: Started | null): Promise<bo
  * Adds the pods whose moved manifests were found, as if they were back in place, so that they are renewed and started with the
  * rest.
  */
-export async function withReturned<T extends Pick<Discovery, "view" | "pods">>(
+export async function withRestoredManifests<T extends Pick<Discovery, "view" | "pods">>(
   discovery: T,
   missing: readonly MissingManifest[] = [],
 ): Promise<T> {
-  const returned = missing.map(async ({ component, manifest, found }): Promise<[string, Started][]> => {
-    const one = found === null ? null : await manifestAt(discovery.view, found);
-    return one === null ? [] : [[component, { pod: one.pod, manifest }]];
-  });
+  const returned = missing.map(
+    async ({ component, manifest, found }): Promise<[string, ProcessDefinition][]> => {
+      const one = found === null ? null : await manifestAt(discovery.view, found);
+      return one === null ? [] : [[component, { pod: one.pod, manifest }]];
+    },
+  );
   const pods = (await Promise.all(returned)).flat();
   return pods.length === 0 ? discovery : { ...discovery, pods: new Map([...discovery.pods, ...pods]) };
 }
@@ -70,7 +79,7 @@ async function whoNeedsEtcd({ pods, view }: Discovery): Promise<string | null> {
   if (apiserver === undefined) return null;
   const own = new Set(["127.0.0.1", "localhost", "::1", flagValue(apiserver.pod, "advertise-address")]);
   const servers = (flagValue(apiserver.pod, "etcd-servers") ?? "").split(",");
-  const isHere = servers.some((url) => hostOf(url, "").some(({ value }) => own.has(value)));
+  const isHere = servers.some((url) => sansFromUrl(url, "").some(({ value }) => own.has(value)));
   const data = await view.list(etcdData);
   return isHere && data !== null ? apiserver.manifest : null;
 }
@@ -81,7 +90,7 @@ async function whoNeedsApi(discovery: Discovery): Promise<string | null> {
     (name) => discovery.pods.get(name)?.manifest ?? [],
   );
   const [first] = others;
-  const certificate = await discovery.view.read(pathIn(discovery, "{pkiDir}/apiserver.crt"));
+  const certificate = await discovery.view.read(expandPathTemplate(discovery, "{pkiDir}/apiserver.crt"));
   return first === undefined || certificate.state === "absent" ? null : first;
 }
 
@@ -98,24 +107,28 @@ const usual = [
   "/backup",
   "/var/backups",
 ];
-const mostFolders = 200;
-const mostFiles = 200;
+const maxDirectories = 200;
+const maxFiles = 200;
 /** Matches manifest extensions, and the suffixes that operators use to disable a manifest. */
 const usualEnding = /ya?ml|json|bak|old|orig|save|off|disabled/;
 
-async function lookFor({ view }: Discovery, component: string, manifest: string): Promise<Started | null> {
+async function searchForManifest(
+  { view }: Discovery,
+  component: string,
+  manifest: string,
+): Promise<ProcessDefinition | null> {
   const own = posix.dirname(manifest);
   const tops = [own, posix.dirname(own), ...usual];
-  const listed = await Promise.all(tops.map(async (top) => namesIn(view, top)));
+  const listed = await Promise.all(tops.map(async (top) => listDirectoryOrEmpty(view, top)));
   const below = tops.flatMap((top, index) =>
     (listed[index] ?? [])
       .filter((name) => !/\.\w+$/.test(name) || name.startsWith("."))
       .map((name) => `${top}/${name}`),
   );
-  const folders = [...new Set([...tops, ...below])].slice(0, mostFolders);
+  const folders = [...new Set([...tops, ...below])].slice(0, maxDirectories);
   const files = await Promise.all(
     folders.map(async (folder) =>
-      (await namesIn(view, folder))
+      (await listDirectoryOrEmpty(view, folder))
         .filter((name) => name.includes(component.replace(/^kube-/, "")) && usualEnding.test(name))
         .map((name) => `${folder}/${name}`),
     ),
@@ -123,7 +136,7 @@ async function lookFor({ view }: Discovery, component: string, manifest: string)
   const found = await Promise.all(
     files
       .flat()
-      .slice(0, mostFiles)
+      .slice(0, maxFiles)
       .map((path) => manifestAt(view, path)),
   );
   const [newest] = found
@@ -135,7 +148,7 @@ async function lookFor({ view }: Discovery, component: string, manifest: string)
 async function manifestAt(
   view: NodeView,
   manifest: string,
-): Promise<(Started & { readonly changedAt: number }) | null> {
+): Promise<(ProcessDefinition & { readonly changedAt: number }) | null> {
   const reading = await view.read(manifest);
   if (reading.state !== "present") return null;
   const pod = attempt(() => parseManifest(reading.bytes));

@@ -1,14 +1,14 @@
 // Finds the certificates that pods from the API use through hostPath mounts, and makes those pods their consumers.
 import { posix } from "node:path";
-import { unwrapShell } from "../../core/kubeconfig/words.ts";
+import { unwrapShell } from "../../core/kubeconfig/command-line.ts";
 import type { CertificateSlot, Consumer } from "../../core/model/inventory.ts";
-import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
+import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import { isCredential } from "./cluster-clients.ts";
-import { bound, type FoundCommand } from "./commands.ts";
+import { mapThroughVolumes, type FoundCommand } from "./commands.ts";
 import { qualifiedConsumer, type PodContainer, podContainers } from "./pod-containers.ts";
-import { namingProcesses } from "./processes.ts";
+import { resolveProcessFiles } from "./processes.ts";
 import { findNamedSlots } from "./readers.ts";
 
 export interface MountingPod extends PodContainer {
@@ -26,13 +26,13 @@ const managedPaths =
  */
 export async function findMountingPods(
   view: NodeView,
-  processes: readonly NamingProcess[],
+  processes: readonly ConfiguredProcess[],
   kubeletSocket: string | undefined,
 ): Promise<readonly MountingPod[]> {
   const componentFiles = processes.flatMap(({ component, files }) => (component === null ? [] : files));
   return Promise.all(
     (await podContainers(view, kubeletSocket)).map(async (container) => {
-      const [process] = await namingProcesses(view, [commandOf(container)]);
+      const [process] = await resolveProcessFiles(view, [commandOf(container)]);
       const named = process?.files ?? [];
       const isKept = await Promise.all(named.map((file) => isCredential(view, file, componentFiles)));
       return { ...container, files: named.filter((_, index) => isKept[index]) };
@@ -60,7 +60,7 @@ function commandOf({
     sources: new Map(),
     mounted: volumes.map(([, path]) => path).filter((path) => !managedPaths.test(path)),
     onNode: (inside) => {
-      const path = bound(volumes, posix.resolve("/", workingDirectory, inside));
+      const path = mapThroughVolumes(volumes, posix.resolve("/", workingDirectory, inside));
       return path === null || managedPaths.test(path) ? null : path;
     },
   };

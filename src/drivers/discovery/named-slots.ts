@@ -1,14 +1,14 @@
 // Builds slots for files that processes reference but the profile does not list. They are read-only, and reported if missing.
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
-import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
-import type { Looking } from "./context.ts";
-import { usersIn } from "./kubeconfigs.ts";
+import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
+import type { DiscoveryContext } from "./context.ts";
+import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { observedSlot } from "./observed-slot.ts";
 
 /** Returns one slot per referenced file, or per user of a kubeconfig. `taken` lists the paths that already have a slot. */
 export async function namedSlots(
-  discovery: Looking,
-  processes: readonly Pick<NamingProcess, "files">[],
+  discovery: DiscoveryContext,
+  processes: readonly Pick<ConfiguredProcess, "files">[],
   taken: ReadonlySet<string>,
 ): Promise<readonly CertificateSlot[]> {
   const known = new Set(taken);
@@ -32,9 +32,9 @@ function isOfSystem({ role, path }: NamedFile): boolean {
   return role === "authority" && /^\/(?:etc\/(?:ssl\/certs|pki)|usr\/share\/ca-certificates)\//.test(path);
 }
 
-async function slotsOf(discovery: Looking, file: NamedFile): Promise<readonly CertificateSlot[]> {
+async function slotsOf(discovery: DiscoveryContext, file: NamedFile): Promise<readonly CertificateSlot[]> {
   const { path, key, source, field } = file;
   const origin: Origin = { kind: "flag", source, field };
-  if (file.role === "kubeconfig") return usersIn(discovery, path, origin);
+  if (file.role === "kubeconfig") return readKubeconfigUserSlots(discovery, path, origin);
   return [observedSlot(discovery.view, { name: path.slice(1), certificate: path, key, origin })];
 }

@@ -5,9 +5,9 @@ import type { AuthoritySlot, CertificateSlot } from "../../core/model/inventory.
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
 import { isAuthority } from "../../core/pki/verify.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { adopt, type AdoptionContext, resolvePath } from "./adopt.ts";
-import { certificatesOf } from "./issuer-here.ts";
-import { namesIn } from "./names-in.ts";
+import { adoptSlot, type AdoptionContext, resolvePath } from "./adopt.ts";
+import { readCertificateFile } from "./find-issuer.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { observedSlot } from "./observed-slot.ts";
 import { findKey } from "./pem-copies.ts";
 
@@ -29,7 +29,7 @@ export async function withPluginAuthority(
   const etcd = authorities.find(({ name }) => name === "etcd-ca");
   if (etcd === undefined || (await view.read(etcd.certificate.path)).state !== "absent") return authorities;
   for (const directory of networkPluginDirectories) {
-    if (!(await namesIn(view, directory)).includes("ca_cert.crt")) continue;
+    if (!(await listDirectoryOrEmpty(view, directory)).includes("ca_cert.crt")) continue;
     const path = `${directory}/ca_cert.crt`;
     const found = {
       certificate: addressAt(view, path),
@@ -55,12 +55,12 @@ export async function networkPluginSlots(
     known.flatMap(({ holder }) => (holder.form === "pem" ? holder.certificate.path : [])),
   );
   for (const directory of networkPluginDirectories) {
-    const paths = (await namesIn(view, directory))
+    const paths = (await listDirectoryOrEmpty(view, directory))
       .filter((name) => /^[^.].*\.(?:crt|key|pem)$/.test(name))
       .map((name) => `${directory}/${name}`);
     const empty = await findEmpty(view, paths);
     for (const path of paths) {
-      const [leaf] = await certificatesOf(view, path);
+      const [leaf] = await readCertificateFile(view, path);
       const key = leaf === undefined ? null : await findKey(view, paths, leaf.spkiDer);
       const origin = { kind: "scan", source: path } as const;
       const file = { name: path.slice(1), certificate: path, origin };
@@ -79,7 +79,7 @@ export async function networkPluginSlots(
       const original = sharing.find((other) => other.slot.management === "renew")?.slot;
       slots.push(
         original === undefined
-          ? await adopt(context, { ...slot, optional: false })
+          ? await adoptSlot(context, { ...slot, optional: false })
           : { ...slot, management: "copy", authority: original.authority, copyOf: [original.id] },
       );
     }
@@ -107,7 +107,7 @@ async function findWithKey(
   for (const slot of slots) {
     if (slot.holder.form !== "pem") continue;
     const { path } = slot.holder.certificate;
-    const [leaf] = await certificatesOf(view, path);
+    const [leaf] = await readCertificateFile(view, path);
     if (leaf !== undefined && isSamePublicKey(leaf.spkiDer, spkiDer))
       found.push({ slot, realPath: await resolvePath(view, path) });
   }

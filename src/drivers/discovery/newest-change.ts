@@ -45,13 +45,13 @@ function mtimeOf(look: () => ReturnType<typeof locate>): number | null {
 /**
  * The maximum number of entries examined under one directory. It covers all logs of a node and bounds a maliciously large tree.
  */
-const mostEntries = 5000;
+const maxEntries = 5000;
 
 /**
  * Returns the most recently modified regular file in a directory and `depth` levels below it, or null. Ignores symbolic links,
  * unreadable entries and files newer than `until`.
  */
-export function newestBelow(
+export function findNewestChangeUnder(
   rootPath: string,
   folder: string,
   { depth, until }: { readonly depth: number; readonly until: number },
@@ -61,7 +61,7 @@ export function newestBelow(
     const place = locateDirectory(root, folder, folder);
     return place === null
       ? null
-      : newestIn(place.directory, { folder, depth, until, budget: { left: mostEntries } });
+      : newestIn(place.directory, { folder, depth, until, budget: { left: maxEntries } });
   } catch (error) {
     if (isAppError(error) || errnoOf(error) !== null) return null;
     throw error;

@@ -23,12 +23,12 @@ export async function discoverNodeName(
   return (
     (await fromEtcd(view, profile, params)) ??
     (await fromKubelet(view, profile, params)) ??
-    (await hostNameIn(view))
+    (await readHostnameFile(view))
   );
 }
 
 /** Returns the names that etcd and the kubelet use for the node. Excludes the host name, which the cluster need not use. */
-export async function discoverToldNames(
+export async function discoverConfiguredNodeNames(
   view: NodeView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
@@ -90,7 +90,7 @@ async function fromCertificate(
 }
 
 /** Returns the name in /etc/hostname, or null if it is missing or invalid. */
-export async function hostNameIn(view: NodeView): Promise<string | null> {
+export async function readHostnameFile(view: NodeView): Promise<string | null> {
   const reading = await view.read("/etc/hostname");
   if (reading.state !== "present") return null;
   const name = Buffer.from(reading.bytes).toString("utf8").trim();

@@ -9,8 +9,8 @@ import {
   type MissingManifest,
   type NodeInventory,
 } from "../../core/model/inventory.ts";
-import type { NamingProcess } from "../../core/model/processes.ts";
-import { type StaticPod, hostPathOf, imageVersion } from "../../core/kubeconfig/manifest.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
+import { type StaticPod, resolveHostPath, imageVersion } from "../../core/kubeconfig/manifest.ts";
 import type { CertificateDescription, Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import {
@@ -19,24 +19,24 @@ import {
   flagPath,
   flagValue,
   isFlagged,
-  pathIn,
+  expandPathTemplate,
   readPods,
 } from "./context.ts";
 import { discoverKubeconfigs } from "./kubeconfigs.ts";
 import {
-  ifDefault,
-  isKubeletOfOthers,
+  overrideDefaultParams,
+  isNonKubeadmKubelet,
   isRotationOff,
   kubeletClient,
-  paramsOfKubelet,
+  applyKubeletDirectories,
   readKubelet,
   runtimeEndpointOf,
 } from "./kubelet-files.ts";
-import { authoritySlot, certificateSlot, keyPairSlot, strangers } from "./described-slots.ts";
-import { issuerHere } from "./issuer-here.ts";
-import { allProcesses, snapArguments, type Sources } from "./all-processes.ts";
+import { authoritySlot, certificateSlot, keyPairSlot, scanUnlistedCertificates } from "./described-slots.ts";
+import { findIssuerName } from "./find-issuer.ts";
+import { discoverAllProcesses, snapArguments, type ProcessSources } from "./all-processes.ts";
 import { etcdMembership } from "./etcd-membership.ts";
-import { etcdPlace } from "./etcd-place.ts";
+import { detectEtcdTopology } from "./etcd-topology.ts";
 import { adoptInUse } from "./adopt.ts";
 import { kubeletServing } from "./kubelet-serving.ts";
 import { findNamedSlots, withReaders } from "./readers.ts";
@@ -46,26 +46,32 @@ import { rememberedPaths } from "./remembered-paths.ts";
 import { withUntracedLeaves } from "./untraced-leaves.ts";
 import { isInPluginDirectory, networkPluginSlots, withPluginAuthority } from "./network-plugin-slots.ts";
 import { namedSlots } from "./named-slots.ts";
-import { peerAuthority } from "./authority-files.ts";
-import { authoritiesAt, certificatesAt, hasControlPlane, isRunByUnit, isWorker } from "./parts.ts";
+import { findEtcdPeerAuthority } from "./authority-files.ts";
+import {
+  selectNodeAuthorities,
+  selectNodeCertificates,
+  hasControlPlane,
+  isEtcdRunByUnit,
+  isWorker,
+} from "./profile-parts.ts";
 import { discoverPlatform } from "./platform.ts";
 import { expandPattern, firstPresent } from "./patterns.ts";
-import { recognisedBy } from "./recognise.ts";
+import { findIdentifyingFile } from "./recognise.ts";
 import { isWorkerByFiles, withoutAbsentAuthorities, workerClients } from "./worker-files.ts";
 
 /** Checks whether a profile matches the node: its recognition files must exist, and one of its marker files if it has any. */
-export async function recognises(
+export async function nodeMatchesProfile(
   view: NodeView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<boolean> {
   const { recognise, marks = [] } = profile;
-  const pathOf = (template: string): string => pathIn({ profile, params }, template);
+  const pathOf = (template: string): string => expandPathTemplate({ profile, params }, template);
   // Markers distinguish distributions, so one that is unreadable or was not collected does not count.
   let isMarked = marks.length === 0;
   for (const mark of marks) isMarked ||= (await view.read(pathOf(mark))).state === "present";
   if (!isMarked) return false;
-  if ((await recognisedBy(view, recognise, pathOf)) !== null) return true;
+  if ((await findIdentifyingFile(view, recognise, pathOf)) !== null) return true;
   // An etcd unit alone is not enough for a profile of systemd units.
   return profile.processes !== "units" && (await hasEtcdUnit(view, profile, params));
 }
@@ -81,7 +87,7 @@ async function hasEtcdUnit(
 ): Promise<boolean> {
   for (const { unit } of profile.consumers) {
     if (unit === undefined) continue;
-    const { started, note } = await discoverEtcdUnit(view, pathIn({ profile, params }, unit));
+    const { started, note } = await discoverEtcdUnit(view, expandPathTemplate({ profile, params }, unit));
     if (started !== null || note !== null) return true;
   }
   return false;
@@ -98,25 +104,25 @@ export async function discoverNode(
   paths: readonly string[] = [],
 ): Promise<NodeInventory> {
   const kubelet = await readKubelet(view, profile, params);
-  const given = await openDiscovery(view, profile, paramsOfKubelet(profile, params, kubelet));
+  const given = await openDiscovery(view, profile, applyKubeletDirectories(profile, params, kubelet));
   given.notes.push(...kubelet.notes);
   const seen = await processesOf(given, kubelet);
   const missing = await absentManifests(given, seen);
   const discovery =
     missing.length === 0
       ? given
-      : await (await import("./missing-manifests.ts")).withReturned(given, missing);
+      : await (await import("./missing-manifests.ts")).withRestoredManifests(given, missing);
   const processes = discovery === given ? seen : await processesOf(discovery, kubelet);
   const runsElsewhere =
-    isKubeletOfOthers(discovery, kubelet) ||
+    isNonKubeadmKubelet(discovery, kubelet) ||
     processes.some(({ component, runBy }) => component === "kube-apiserver" && runBy !== "static-pod");
-  const etcd = await etcdPlace(discovery, runsElsewhere);
+  const etcd = await detectEtcdTopology(discovery, runsElsewhere);
   const kubeconfigs = await discoverKubeconfigs(discovery, view.node);
   const hasKubelet = etcd !== "alone" || (await isWorker(discovery));
-  const ofPeers = await peerAuthority(discovery);
+  const ofPeers = await findEtcdPeerAuthority(discovery);
   const authorities: AuthoritySlot[] = [];
   for (const description of [
-    ...(await authoritiesAt(discovery, { etcd, hasKubelet, logins: kubeconfigs.slots })),
+    ...(await selectNodeAuthorities(discovery, { etcd, hasKubelet, logins: kubeconfigs.slots })),
     ...(ofPeers ? [ofPeers] : []),
   ])
     authorities.push(await authoritySlot(discovery, description, { etcd, processes }));
@@ -124,7 +130,7 @@ export async function discoverNode(
     processes.flatMap(({ files }) => files.flatMap(({ role, path }) => (role === "token-key" ? [path] : []))),
   );
   const described: CertificateSlot[] = [];
-  for (const one of certificatesAt(discovery, { etcd, authorities })) {
+  for (const one of selectNodeCertificates(discovery, { etcd, authorities })) {
     const certificate = ofPeers && one.names === "etcd-peer" ? { ...one, authority: ofPeers.name } : one;
     const { servers } = kubeconfigs;
     const issuer = profile.processes === "units" ? await issuerOf(discovery, certificate, authorities) : null;
@@ -148,7 +154,7 @@ export async function discoverNode(
   const isWorkerNode =
     profile.processes === "units"
       ? !isControlPlane
-      : hasKubelet && (!isControlPlane || isRunByUnit(discovery)) && (await isWorkerByFiles(discovery));
+      : hasKubelet && (!isControlPlane || isEtcdRunByUnit(discovery)) && (await isWorkerByFiles(discovery));
   // A worker that uses systemd units also has a kubeconfig for kube-proxy.
   const isOfUnit = ({ origin, authority }: CertificateSlot): boolean =>
     profile.processes === "units" &&
@@ -167,7 +173,10 @@ export async function discoverNode(
         : slot,
     );
   const ofProfile = [...own, ...profileKubeconfigs];
-  const known = profile.processes === "units" ? ofProfile.map((slot) => asMade(slot, tokenKeys)) : ofProfile;
+  const known =
+    profile.processes === "units"
+      ? ofProfile.map((slot) => preserveManualSettings(slot, tokenKeys))
+      : ofProfile;
   const platform = await discoverPlatform(discovery, own);
   const shown = [
     ...known,
@@ -212,9 +221,12 @@ export async function discoverNode(
   const isUsed = ({ name }: AuthoritySlot): boolean => isControlPlane || name === "ca" || issuers.has(name);
   const certificates = await withUntracedLeaves(discovery, { ...adoption, isControlPlane }, [
     ...slots,
-    ...(await strangers(discovery, [...shown, ...named, ...byRequest], { authorities, tokenKeys })).filter(
-      ({ id }) => !slots.some((slot) => slot.id === id),
-    ),
+    ...(
+      await scanUnlistedCertificates(discovery, [...shown, ...named, ...byRequest], {
+        authorities,
+        tokenKeys,
+      })
+    ).filter(({ id }) => !slots.some((slot) => slot.id === id)),
   ]);
   return {
     node: view.node,
@@ -243,13 +255,13 @@ export async function discoverNode(
 
 async function processesOf(
   { view, pods, others, notes }: Discovery,
-  kubelet: Sources["kubelet"],
-): Promise<readonly NamingProcess[]> {
+  kubelet: ProcessSources["kubelet"],
+): Promise<readonly ConfiguredProcess[]> {
   // An etcd unit that cannot be resolved is reported by its note, and its contents are ignored.
   const unclear = new Set(
     notes.flatMap(({ code, address }) => (code === "etcd-unit-unclear" ? [address.path] : [])),
   );
-  const all = await allProcesses(view, {
+  const all = await discoverAllProcesses(view, {
     pods: [...pods.values(), ...others],
     kubelet,
     argumentFolders: snapArguments,
@@ -285,7 +297,7 @@ export async function openDiscovery(
   const serving = flagPath(discovery, "kube-apiserver", "tls-cert-file", "{pkiDir}/apiserver.crt");
   const pkiDir = posix.dirname(client.path);
   if (pkiDir !== posix.dirname(serving.path)) return discovery;
-  return { ...discovery, params: { ...params, ...ifDefault(profile, params, { pkiDir }) } };
+  return { ...discovery, params: { ...params, ...overrideDefaultParams(profile, params, { pkiDir }) } };
 }
 
 async function anyPresent(view: NodeView, slots: readonly CertificateSlot[]): Promise<boolean> {
@@ -298,7 +310,7 @@ async function anyPresent(view: NodeView, slots: readonly CertificateSlot[]): Pr
 }
 
 /** Marks a manually created certificate so that renewal preserves its validity period and any token-signing key. */
-function asMade(slot: CertificateSlot, tokenKeys: ReadonlySet<string>): CertificateSlot {
+function preserveManualSettings(slot: CertificateSlot, tokenKeys: ReadonlySet<string>): CertificateSlot {
   const { holder } = slot;
   const paths = holder.form === "pem" ? [holder.certificate.path, holder.key?.path ?? ""] : [];
   const signsTokens = paths.some((path) => tokenKeys.has(path));
@@ -315,7 +327,7 @@ async function issuerOf(
   const usualFirst = authorities.toSorted(
     (one, other) => Number(other.name === authority) - Number(one.name === authority),
   );
-  return issuerHere(discovery.view, path, usualFirst);
+  return findIssuerName(discovery.view, path, usualFirst);
 }
 
 function isPairNamed(discovery: Discovery, flags: Profile["keyPairs"][number]["flags"]): boolean {
@@ -351,7 +363,7 @@ async function consumersOf(discovery: Discovery): Promise<readonly Consumer[]> {
 /** Returns the missing manifests. Loads the search module only if a component has no pod. */
 async function absentManifests(
   discovery: Discovery,
-  processes: readonly NamingProcess[],
+  processes: readonly ConfiguredProcess[],
 ): Promise<readonly MissingManifest[]> {
   const { size } = discovery.pods;
   const { consumers } = discovery.profile;
@@ -366,7 +378,7 @@ async function settingsOf(discovery: Discovery): Promise<Pick<NodeInventory, "se
     (await expandPattern(discovery, file)).map((path) => ({
       ...setting,
       file: addressAt(view, path),
-      to: pathIn({ profile, params }, to),
+      to: expandPathTemplate({ profile, params }, to),
     })),
   );
   return settings.length === 0 ? {} : { settings: (await Promise.all(settings)).flat() };
@@ -374,5 +386,5 @@ async function settingsOf(discovery: Discovery): Promise<Pick<NodeInventory, "se
 
 function signingIn(pod: StaticPod): Pick<Consumer, "signing"> {
   const flag = flagValue(pod, "cluster-signing-cert-file");
-  return flag?.startsWith("/") ? { signing: { file: hostPathOf(pod, flag), flag } } : {};
+  return flag?.startsWith("/") ? { signing: { file: resolveHostPath(pod, flag), flag } } : {};
 }

@@ -1,12 +1,12 @@
 // Discovers the processes that a cluster runs in pods: their listeners, and the order in which they are restarted.
 import { posix } from "node:path";
-import { hostPathOf } from "../../core/kubeconfig/manifest.ts";
+import { resolveHostPath } from "../../core/kubeconfig/manifest.ts";
 import type { CertificateSlot, NodeInventory } from "../../core/model/inventory.ts";
 import type { Endpoint, EtcdSlot, LiveInventory, ProcessSlot } from "../../core/model/live.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { type Discovery, flagValue, readPods } from "./context.ts";
-import { etcdSlot, staticPod } from "./live.ts";
+import { etcdSlot, describeComponentProcess } from "./live.ts";
 
 /**
  * Builds the live inventory of a control plane in pods. An endpoint's host is its workload's name; connections are forwarded to a
@@ -23,7 +23,7 @@ export async function discoverPods(
     node: view.node,
     processes: inventory.consumers.map(({ name, manifest, slots }): ProcessSlot => {
       const path = manifest?.path ?? "";
-      const [known] = staticPod(discovery, name, inventory);
+      const [known] = describeComponentProcess(discovery, name, inventory);
       if (known) return toPodProcess(known, posix.basename(path));
       return {
         node: view.node,
@@ -53,7 +53,7 @@ const roles = [
 function findRoles({ pods }: Discovery, { certificates }: NodeInventory): readonly CertificateSlot[] {
   return roles.flatMap(({ name, of, flag }) => {
     const pod = pods.get(of)?.pod;
-    const path = pod && hostPathOf(pod, flagValue(pod, flag) ?? "");
+    const path = pod && resolveHostPath(pod, flagValue(pod, flag) ?? "");
     const slot = certificates.find(({ holder }) => holder.form === "pem" && holder.certificate.path === path);
     return slot === undefined ? [] : [{ ...slot, name }];
   });

@@ -9,20 +9,20 @@ import type {
   NodeInventory,
   SlotId,
 } from "../../core/model/inventory.ts";
-import type { NamingProcess } from "../../core/model/processes.ts";
-import { hostPathOf, imageVersion } from "../../core/kubeconfig/manifest.ts";
+import type { ConfiguredProcess } from "../../core/model/processes.ts";
+import { resolveHostPath, imageVersion } from "../../core/kubeconfig/manifest.ts";
 import type { CertificateDescription, Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { commandsOfPod } from "./commands.ts";
-import { type Discovery, flagPath, readPods, type Started } from "./context.ts";
-import { authoritySlot, certificateSlot, keyPairSlot, strangers } from "./described-slots.ts";
-import { etcdPlace } from "./etcd-place.ts";
+import { listPodCommands } from "./commands.ts";
+import { type Discovery, flagPath, readPods, type ProcessDefinition } from "./context.ts";
+import { authoritySlot, certificateSlot, keyPairSlot, scanUnlistedCertificates } from "./described-slots.ts";
+import { detectEtcdTopology } from "./etcd-topology.ts";
 import { discoverKubeconfigs } from "./kubeconfigs.ts";
-import { issuerHere } from "./issuer-here.ts";
+import { findIssuerName } from "./find-issuer.ts";
 import { namedSlots } from "./named-slots.ts";
-import { authoritiesAt, certificatesAt } from "./parts.ts";
+import { selectNodeAuthorities, selectNodeCertificates } from "./profile-parts.ts";
 import { pemCopies } from "./pem-copies.ts";
-import { namingProcesses } from "./processes.ts";
+import { resolveProcessFiles } from "./processes.ts";
 
 export async function discoverObjects(
   view: NodeView,
@@ -30,15 +30,15 @@ export async function discoverObjects(
   params: Readonly<Record<string, string>>,
 ): Promise<NodeInventory> {
   const discovery: Discovery = { view, profile, params, ...(await readPods(view, profile, params)) };
-  const etcd = await etcdPlace(discovery);
+  const etcd = await detectEtcdTopology(discovery);
   const { slots: kubeconfigs, servers } = await discoverKubeconfigs(discovery, view.node);
   const usual = await Promise.all(
-    (await authoritiesAt(discovery, { etcd, hasKubelet: false, logins: [] })).map((one) =>
+    (await selectNodeAuthorities(discovery, { etcd, hasKubelet: false, logins: [] })).map((one) =>
       authoritySlot(discovery, one, { etcd, processes: [] }),
     ),
   );
   const signed = await Promise.all(
-    certificatesAt(discovery, { etcd, authorities: usual }).map(async (one) => ({
+    selectNodeCertificates(discovery, { etcd, authorities: usual }).map(async (one) => ({
       one,
       issuer: await issuerInstead(discovery, one, usual),
     })),
@@ -49,9 +49,11 @@ export async function discoverObjects(
   const described = signed.map(({ one, issuer }) =>
     certificateSlot(discovery, one, { etcd, authorities, servers, issuer }),
   );
-  const commands = [...discovery.pods.values()].flatMap(({ pod, manifest }) => commandsOfPod(pod, manifest));
+  const commands = [...discovery.pods.values()].flatMap(({ pod, manifest }) =>
+    listPodCommands(pod, manifest),
+  );
   // Only the files of Kubernetes components matter here, not other files that clients read.
-  const processes = await namingProcesses(
+  const processes = await resolveProcessFiles(
     view,
     commands.filter(({ component }) => component !== null),
   );
@@ -71,7 +73,7 @@ export async function discoverObjects(
     authorities,
     certificates: [
       ...slots.map((slot) => (signers.has(slot.id) ? { ...slot, signsTokens: true as const } : slot)),
-      ...(await strangers(discovery, slots, { authorities, tokenKeys })),
+      ...(await scanUnlistedCertificates(discovery, slots, { authorities, tokenKeys })),
     ],
     keyPairs: profile.keyPairs.map((pair) => keyPairSlot(discovery, pair)),
     consumers: consumersOf(discovery, slots),
@@ -90,7 +92,7 @@ async function issuerInstead(
   const usual = authorities.find(({ name }) => name === authority);
   if (usual === undefined || (await view.read(usual.certificate.path)).state !== "absent") return null;
   const { path } = flagPath(discovery, flags?.of, flags?.certificate, certificate);
-  return issuerHere(view, path, authorities);
+  return findIssuerName(view, path, authorities);
 }
 
 /** Returns the profile's consumers in order, followed by every other workload that mounts one of the certificates. */
@@ -100,7 +102,7 @@ function consumersOf(
 ): readonly Consumer[] {
   const consumer = (
     name: string,
-    { pod, manifest }: Started,
+    { pod, manifest }: ProcessDefinition,
     reads: readonly string[],
   ): readonly Consumer[] => {
     const mounted = new Set(pod.hostPaths.map(({ hostPath }) => hostPath));
@@ -139,7 +141,7 @@ function consumersOf(
  * Returns the paths of service account token keys. Includes workloads that the profile does not list, because they can also use a
  * key.
  */
-function findTokenKeys({ others }: Discovery, processes: readonly NamingProcess[]): ReadonlySet<string> {
+function findTokenKeys({ others }: Discovery, processes: readonly ConfiguredProcess[]): ReadonlySet<string> {
   const named = processes.flatMap(({ files }) =>
     files.flatMap(({ role, path }) => (role === "token-key" ? [path] : [])),
   );
@@ -147,7 +149,7 @@ function findTokenKeys({ others }: Discovery, processes: readonly NamingProcess[
     pod.containers.flatMap(({ name, flags }) =>
       [...flags]
         .filter(([flag]) => /^service-account-.*key-file$/.test(flag))
-        .flatMap(([, values]) => values.map((value) => hostPathOf(pod, value, name))),
+        .flatMap(([, values]) => values.map((value) => resolveHostPath(pod, value, name))),
     ),
   );
   return new Set([...named, ...flagged]);

@@ -3,7 +3,7 @@ import { addressAt } from "../../core/model/address.ts";
 import type { CertificateSlot, ExpectedIdentity, Origin } from "../../core/model/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
-export const anything: ExpectedIdentity = { commonNames: null, organizations: null, usages: [], sans: [] };
+export const anyIdentity: ExpectedIdentity = { commonNames: null, organizations: null, usages: [], sans: [] };
 
 export interface ObservedFile {
   readonly name: string;
@@ -25,7 +25,7 @@ export function observedSlot(
     name: found.name,
     holder: { form: "pem", certificate: addressAt(place, found.certificate), key },
     authority: null,
-    expected: anything,
+    expected: anyIdentity,
     management: "observe",
     sharing: "per-node",
     optional: true,
@@ -35,6 +35,6 @@ export function observedSlot(
 }
 
 /** Converts an empty list from a profile to null, which accepts any value. */
-export function orAny<T>(list: readonly T[]): readonly T[] | null {
+export function nullIfEmpty<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list;
 }

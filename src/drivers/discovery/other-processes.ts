@@ -1,7 +1,7 @@
 // Describes the running programs other than Kubernetes components whose options may name a certificate.
 import { posix } from "node:path";
 import { credentialOptions } from "../../core/kubeconfig/configuration-text.ts";
-import { programIn } from "../../core/kubeconfig/program.ts";
+import { findComponentCommand } from "../../core/kubeconfig/program.ts";
 import { runsPerennial } from "../../core/kubeconfig/script-text.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
@@ -38,7 +38,7 @@ async function otherProcesses(view: NodeView): Promise<readonly RunningCommand[]
   return (await view.running()).filter(
     ({ words, uid }) =>
       uid !== undefined &&
-      programIn(words.slice(0, 1)) === null &&
+      findComponentCommand(words.slice(0, 1)) === null &&
       !runsPerennial(words.join(" ")) &&
       // The command that sudo starts is listed separately.
       !/(?:^|\/)(?:sudo|hyperkube)$/.test(words[0] ?? ""),

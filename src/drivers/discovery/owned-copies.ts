@@ -1,13 +1,13 @@
 // Finds kubeconfigs in home directories that log in to the cluster of a read-only distribution.
 import type { CertificateSlot } from "../../core/model/inventory.ts";
-import type { OwnerWay } from "../../core/model/owner.ts";
+import type { OwnerProcedure } from "../../core/model/owner.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { equalBytes } from "../../core/pki/der.ts";
-import { hasPath } from "../../core/policy/issuer-checks.ts";
+import { chainsToAnchor } from "../../core/policy/issuer-checks.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
-import type { Looking } from "./context.ts";
-import { certificatesOf } from "./issuer-here.ts";
-import { readKubeconfig, usersIn } from "./kubeconfigs.ts";
+import type { DiscoveryContext } from "./context.ts";
+import { readCertificateFile } from "./find-issuer.ts";
+import { readKubeconfig, readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { expandPattern } from "./patterns.ts";
 
 const homeKubeconfigs = ["/root/.kube/config", "/home/*/.kube/config"];
@@ -17,23 +17,23 @@ const homeKubeconfigs = ["/root/.kube/config", "/home/*/.kube/config"];
  * distribution keeps current.
  */
 export async function homeCopies(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   stored: readonly CertificateSlot[],
   original: string | undefined,
 ): Promise<readonly CertificateSlot[]> {
   const anchors: Certificate[] = [];
   for (const { holder } of stored)
     if (holder.form === "pem")
-      anchors.push(...(await certificatesOf(discovery.view, holder.certificate.path)));
+      anchors.push(...(await readCertificateFile(discovery.view, holder.certificate.path)));
   const [admin] = original === undefined ? [] : (await chainsByUser(discovery, original)).values();
   const slots: CertificateSlot[] = [];
   for (const pattern of homeKubeconfigs)
     for (const path of await expandPattern(discovery, pattern)) {
       const chains = await chainsByUser(discovery, path);
-      for (const slot of await usersIn(discovery, path, { kind: "scan", source: path })) {
+      for (const slot of await readKubeconfigUserSlots(discovery, path, { kind: "scan", source: path })) {
         const [leaf, ...others] =
           slot.holder.form === "kubeconfig" ? (chains.get(slot.holder.user) ?? []) : [];
-        if (leaf === undefined || !hasPath(leaf, others, anchors)) continue;
+        if (leaf === undefined || !chainsToAnchor(leaf, others, anchors)) continue;
         // Replacing any other file would drop its other users, or make its user an administrator.
         const isCopy =
           chains.size === 1 && admin?.[0] !== undefined && equalBytes(admin[0].subjectDer, leaf.subjectDer);
@@ -45,7 +45,7 @@ export async function homeCopies(
 
 /** Maps each user of a kubeconfig to its certificate chain, which is empty if it is not embedded. */
 async function chainsByUser(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   path: string,
 ): Promise<ReadonlyMap<string, readonly Certificate[]>> {
   const { users = [] } = (await readKubeconfig(discovery, path, "told by its slot")) ?? {};
@@ -61,7 +61,7 @@ async function chainsByUser(
  * Returns the commands that refresh a copy, or none if the path would need quoting: procedures are printed unquoted. `cp` keeps
  * the copy's owner and mode, and fails if it is a link to the original.
  */
-function copyAgain(original: string, path: string): readonly OwnerWay[] {
+function copyAgain(original: string, path: string): readonly OwnerProcedure[] {
   if (!/^[\w./@-]+$/.test(path)) return [];
   return [{ for: "kubeconfig", on: "node", run: [`cp -p ${path} ${path}.old`, `cp ${original} ${path}`] }];
 }

@@ -4,15 +4,15 @@ import { readCachedCertificate } from "../../core/policy/cached-secret.ts";
 import type { OwnedProfile, BuiltinOwned } from "../../core/profile/owned.ts";
 import { ownerOf } from "../../core/profile/owned.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { allProcesses } from "./all-processes.ts";
-import { type Looking, podsIn } from "./context.ts";
+import { discoverAllProcesses } from "./all-processes.ts";
+import { type DiscoveryContext, readStaticPodsIn } from "./context.ts";
 import { withDataDirectory } from "./data-directory.ts";
-import { usersIn } from "./kubeconfigs.ts";
+import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
 import { namedSlots } from "./named-slots.ts";
 import { observedSlot } from "./observed-slot.ts";
 import { homeCopies } from "./owned-copies.ts";
 import { expandPattern } from "./patterns.ts";
-import { recognisedBy } from "./recognise.ts";
+import { findIdentifyingFile } from "./recognise.ts";
 
 export interface FoundOwner extends BuiltinOwned {
   /** The file by which the distribution was recognized. */
@@ -25,7 +25,7 @@ export async function findOwner(
   candidates: readonly BuiltinOwned[],
 ): Promise<FoundOwner | null> {
   for (const owned of candidates) {
-    const path = await recognisedBy(view, owned.profile.recognise);
+    const path = await findIdentifyingFile(view, owned.profile.recognise);
     if (path !== null) return { ...owned, profile: (await forNode(view, owned.profile)).profile, path };
   }
   return null;
@@ -37,8 +37,8 @@ export async function discoverOwned(view: NodeView, given: OwnedProfile): Promis
   const notes: DiscoveryNote[] = [];
   const discovery = { view, params: {}, profile, notes };
   const seen = await lookedAt(discovery);
-  const pods = await podsIn(view, profile.manifests ?? []);
-  const processes = await allProcesses(view, {
+  const pods = await readStaticPodsIn(view, profile.manifests ?? []);
+  const processes = await discoverAllProcesses(view, {
     pods,
     kubelet: null,
     argumentFolders: profile.arguments ?? [],
@@ -68,9 +68,9 @@ async function forNode(
   const { agents } = profile;
   if (agents === undefined) return { profile, isAgent: false };
   const { owner, formerServer } = agents;
-  if ((await recognisedBy(view, agents.recognise)) !== null)
+  if ((await findIdentifyingFile(view, agents.recognise)) !== null)
     return { profile: { ...profile, owner }, isAgent: true };
-  if (formerServer === undefined || (await recognisedBy(view, formerServer.recognise)) === null)
+  if (formerServer === undefined || (await findIdentifyingFile(view, formerServer.recognise)) === null)
     return { profile, isAgent: false };
   const leftover = formerServer.directory;
   const look = profile.look.filter((pattern) => !pattern.startsWith(`${leftover}/`));
@@ -87,7 +87,7 @@ function pathOf({ holder }: CertificateSlot): string {
 }
 
 async function lookedAt(
-  discovery: Looking & { readonly profile: OwnedProfile },
+  discovery: DiscoveryContext & { readonly profile: OwnedProfile },
 ): Promise<readonly CertificateSlot[]> {
   const slots: CertificateSlot[] = [];
   const paths = new Set<string>();
@@ -113,7 +113,7 @@ function requiredSlot(node: string, path: string, key: string | null = null): Ce
 /**
  * Returns the slots for a file. Skips private and public keys; a damaged or unreadable file gets a slot so that it is reported.
  */
-async function slotsAt(discovery: Looking, path: string): Promise<readonly CertificateSlot[]> {
+async function slotsAt(discovery: DiscoveryContext, path: string): Promise<readonly CertificateSlot[]> {
   const reading = await discovery.view.read(path);
   if (reading.state === "absent") return [];
   const { node } = discovery.view;
@@ -121,7 +121,7 @@ async function slotsAt(discovery: Looking, path: string): Promise<readonly Certi
     return [requiredSlot(node, path)];
   const text = reading.state === "present" ? Buffer.from(reading.bytes).toString("latin1") : "";
   if (/^\s*(?:"?apiVersion|"?kind|\{|clusters:)/m.test(text) && text.includes("users"))
-    return usersIn(discovery, path, { kind: "scan", source: path });
+    return readKubeconfigUserSlots(discovery, path, { kind: "scan", source: path });
   if (reading.state === "present" && !isMeantAsCertificate(path, text)) return [];
   return [requiredSlot(node, path, await damagedKeyBeside(discovery.view, path))];
 }

@@ -1,17 +1,20 @@
 // Expands profile paths that contain `*`, such as `/home/*/.kube/config` and `/etc/kubernetes/*.conf`.
 import type { DiscoveryNote } from "../../core/model/inventory.ts";
 import { addressAt } from "../../core/model/address.ts";
-import { escapeForeignBytes, hasForeignBytes } from "../../core/model/foreign-bytes.ts";
-import { type Looking, pathIn } from "./context.ts";
+import { escapeInvalidUtf8, hasInvalidUtf8 } from "../../core/model/file-name-encoding.ts";
+import { type DiscoveryContext, expandPathTemplate } from "./context.ts";
 
 /** Expands a path pattern, skipping dot files. Components without `*` are kept as they are, so the results need not exist. */
-export async function expandPattern(discovery: Looking, template: string): Promise<readonly string[]> {
-  return expand(discovery, pathIn(discovery, template));
+export async function expandPattern(
+  discovery: DiscoveryContext,
+  template: string,
+): Promise<readonly string[]> {
+  return expand(discovery, expandPathTemplate(discovery, template));
 }
 
 /** Returns the first existing file that matches one of the patterns. */
 export async function firstPresent(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   templates: readonly string[],
 ): Promise<string | undefined> {
   for (const template of templates)
@@ -20,7 +23,7 @@ export async function firstPresent(
   return undefined;
 }
 
-async function expand(discovery: Looking, pattern: string): Promise<readonly string[]> {
+async function expand(discovery: DiscoveryContext, pattern: string): Promise<readonly string[]> {
   const components = pattern.split("/");
   const index = components.findIndex((component) => component.includes("*"));
   if (index < 0) return [pattern];
@@ -40,10 +43,10 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
   const fitting = listed.filter(
     (name) => !name.startsWith(".") && name.startsWith(before) && name.endsWith(after),
   );
-  for (const name of fitting.filter(hasForeignBytes))
+  for (const name of fitting.filter(hasInvalidUtf8))
     noteName(discovery, [directory, name, ...rest].join("/"));
   const paths = fitting
-    .filter((name) => !hasForeignBytes(name))
+    .filter((name) => !hasInvalidUtf8(name))
     .map((name) => [directory, name, ...rest].join("/"));
   return rest.some((component) => component.includes("*"))
     ? (await Promise.all(paths.map((path) => expand(discovery, path)))).flat()
@@ -54,8 +57,8 @@ async function expand(discovery: Looking, pattern: string): Promise<readonly str
  * Adds a note for a file name that is not valid UTF-8. The file is never opened: the decoded name would be missing or another
  * file.
  */
-function noteName(discovery: Looking, path: string): void {
-  const shown = escapeForeignBytes(path);
+function noteName(discovery: DiscoveryContext, path: string): void {
+  const shown = escapeInvalidUtf8(path);
   noteOnce(discovery, {
     code: "name-not-utf8",
     address: addressAt(discovery.view, shown),
@@ -64,7 +67,7 @@ function noteName(discovery: Looking, path: string): void {
 }
 
 /** Adds a note unless it already exists, because several patterns can match the same directory. */
-function noteOnce({ notes }: Looking, note: DiscoveryNote): void {
+function noteOnce({ notes }: DiscoveryContext, note: DiscoveryNote): void {
   const isKnown = notes.some(({ code, address }) => code === note.code && address.path === note.address.path);
   if (!isKnown) notes.push(note);
 }

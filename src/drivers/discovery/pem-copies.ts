@@ -7,8 +7,8 @@ import { attempt, isAppError } from "../../core/model/errors.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { Discovery } from "./context.ts";
-import { certificatesOf } from "./issuer-here.ts";
-import { anything } from "./observed-slot.ts";
+import { readCertificateFile } from "./find-issuer.ts";
+import { anyIdentity } from "./observed-slot.ts";
 import { expandPattern } from "./patterns.ts";
 
 /** Returns a slot for each copy, with the matching key from the same object. `taken` lists the paths that already have a slot. */
@@ -20,7 +20,7 @@ export async function pemCopies(
   const { view, profile } = discovery;
   const originals = await Promise.all(
     known.map(async ({ id, authority, holder }) => {
-      const [leaf] = holder.form === "pem" ? await certificatesOf(view, holder.certificate.path) : [];
+      const [leaf] = holder.form === "pem" ? await readCertificateFile(view, holder.certificate.path) : [];
       return leaf === undefined ? [] : [{ id, authority, leaf }];
     }),
   );
@@ -49,7 +49,7 @@ export async function pemCopies(
         key: key === null ? null : addressAt(view, key),
       },
       authority: original.authority,
-      expected: anything,
+      expected: anyIdentity,
       management: "copy",
       sharing: "per-node",
       optional: true,

@@ -1,11 +1,11 @@
 // Implements the discovery function `tkestack`: finds the node's TKEStack cluster, whether its version is supported, and the
 // platform's token kubeconfigs. Sources: tkestack/tke pkg/platform/provider/baremetal/{constants,cluster,phases}, tags v1.0.0 to
 // v1.9.2.
-import type { ApiCopy, LeftAlone, PlatformFacts, PlatformRole } from "../../core/model/platform.ts";
+import type { ApiCopy, PlatformSkipReason, PlatformFacts, PlatformRole } from "../../core/model/platform.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import { currentUser, type Kubeconfig, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
-import { type Discovery, pathIn } from "./context.ts";
+import { type Discovery, expandPathTemplate } from "./context.ts";
 import { expandPattern } from "./patterns.ts";
 
 export interface FoundPlatform {
@@ -36,7 +36,7 @@ export async function discoverPlatform(
 
 async function markOf(discovery: Discovery): Promise<string | null> {
   for (const template of discovery.profile.marks ?? []) {
-    const path = pathIn(discovery, template);
+    const path = expandPathTemplate(discovery, template);
     if ((await discovery.view.read(path)).state === "present") return path;
   }
   return null;
@@ -54,7 +54,7 @@ function roleOf(name: string | undefined): PlatformRole {
 
 /** Returns the platform's name for the cluster (`clusterName`), from kubeadm's kubeconfigs or the platform's token kubeconfig. */
 async function clusterOf(discovery: Discovery): Promise<PlatformFacts["cluster"]> {
-  const own = discovery.profile.kubeconfigs.map(({ path }) => pathIn(discovery, path));
+  const own = discovery.profile.kubeconfigs.map(({ path }) => expandPathTemplate(discovery, path));
   for (const path of [...own, ...(await copies(discovery))]) {
     const name = (await kubeconfigAt(discovery, path))?.clusters[0]?.name ?? "";
     if (name !== "" && name !== kubeadmsName) return { name, source: path };
@@ -94,12 +94,12 @@ async function kubeconfigAt(discovery: Discovery, path: string): Promise<Kubecon
 /** The oldest supported version. The platform's runbook covers 1.2.5 and later. */
 const oldest = [1, 2, 5] as const;
 
-async function leftAlone(discovery: Discovery, mark: string | null): Promise<LeftAlone | null> {
+async function leftAlone(discovery: Discovery, mark: string | null): Promise<PlatformSkipReason | null> {
   const version = discovery.params["tkeVersion"] ?? "unknown";
   const said = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version)?.slice(1).map(Number);
   if (said !== undefined) return isBefore(said, oldest) ? { code: "too-old", version, path: null } : null;
   if (mark === null) return { code: "no-marks" };
-  const path = pathIn(discovery, "{kubernetesDir}/kubeadm-config.yaml");
+  const path = expandPathTemplate(discovery, "{kubernetesDir}/kubeadm-config.yaml");
   return (await isOfOldPlatform(discovery, path)) ? { code: "too-old", version: null, path } : null;
 }
 
@@ -140,7 +140,7 @@ function apiCopies(
     const isElsewhere = copy.role === "global" && role === "standalone";
     if (source === undefined || isElsewhere) return [];
     const { name, store, object, certificate, key } = copy;
-    const namespace = copy.namespace === null ? null : pathIn(discovery, copy.namespace);
+    const namespace = copy.namespace === null ? null : expandPathTemplate(discovery, copy.namespace);
     return [{ name, source: source.id, store, namespace, object, certificate, key }];
   });
 }

@@ -1,10 +1,10 @@
 // Reads the running containers of pods created through the API, such as a DaemonSet's, from containerd's and docker's state
 // files.
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { ApiPod, Consumer } from "../../core/model/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { containerIn, containersFolder, mountsOf, type Volume } from "./commands.ts";
-import { namesIn } from "./names-in.ts";
+import { parseContainerJson, dockerContainersDirectory, parseDockerMounts, type Volume } from "./commands.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 /** The directory with the OCI bundle of each running container. */
 export const containerdTasks = "/run/containerd/io.containerd.runtime.v2.task/k8s.io";
@@ -27,7 +27,7 @@ export async function podContainers(
 ): Promise<readonly PodContainer[]> {
   const [ofContainerd, ofDocker] = await Promise.all([
     readAll(view, containerdTasks, "config.json"),
-    readAll(view, containersFolder, "config.v2.json"),
+    readAll(view, dockerContainersDirectory, "config.v2.json"),
   ]);
   const socket =
     kubeletSocket?.includes("containerd") === true ? kubeletSocket : "/run/containerd/containerd.sock";
@@ -48,54 +48,54 @@ type Described = readonly [source: string, description: Json];
 
 async function readAll(view: NodeView, directory: string, file: string): Promise<readonly Described[]> {
   const all = await Promise.all(
-    (await namesIn(view, directory)).map(async (id): Promise<readonly Described[]> => {
+    (await listDirectoryOrEmpty(view, directory)).map(async (id): Promise<readonly Described[]> => {
       const source = `${directory}/${id}/${file}`;
       const reading = await view.read(source);
-      return reading.state === "present" ? [[source, containerIn(Buffer.from(reading.bytes))]] : [];
+      return reading.state === "present" ? [[source, parseContainerJson(Buffer.from(reading.bytes))]] : [];
     }),
   );
   return all.flat();
 }
 
 function fromContainerd([source, spec]: Described, socket: string): PodContainer {
-  const annotations = objectOf(spec["annotations"]);
-  const process = objectOf(spec["process"]);
-  const volumes = arrayOf(spec["mounts"])
-    .map(objectOf)
-    .map((mount): Volume => [textOf(mount["destination"]), textOf(mount["source"])]);
+  const annotations = objectOrEmpty(spec["annotations"]);
+  const process = objectOrEmpty(spec["process"]);
+  const volumes = arrayOrEmpty(spec["mounts"])
+    .map(objectOrEmpty)
+    .map((mount): Volume => [stringOrEmpty(mount["destination"]), stringOrEmpty(mount["source"])]);
   // Older versions have no annotation for the UID, but every container mounts files from its pod's directory.
   const [podUid = ""] = volumes.flatMap(([, path]) => /\/pods\/([0-9a-f-]{32,36})\//.exec(path)?.[1] ?? []);
   return {
     socket,
-    container: textOf(annotations["io.kubernetes.cri.container-name"]),
-    namespace: textOf(annotations["io.kubernetes.cri.sandbox-namespace"]),
-    pod: textOf(annotations["io.kubernetes.cri.sandbox-name"]),
+    container: stringOrEmpty(annotations["io.kubernetes.cri.container-name"]),
+    namespace: stringOrEmpty(annotations["io.kubernetes.cri.sandbox-namespace"]),
+    pod: stringOrEmpty(annotations["io.kubernetes.cri.sandbox-name"]),
     podUid,
     source,
-    command: arrayOf(process["args"]).map(textOf),
-    variables: arrayOf(process["env"]).map(textOf),
-    workingDirectory: textOf(process["cwd"]),
+    command: arrayOrEmpty(process["args"]).map(stringOrEmpty),
+    variables: arrayOrEmpty(process["env"]).map(stringOrEmpty),
+    workingDirectory: stringOrEmpty(process["cwd"]),
     volumes,
   };
 }
 
 function fromDocker([source, container]: Described): readonly PodContainer[] {
-  if (objectOf(container["State"])["Running"] !== true) return [];
-  const config = objectOf(container["Config"]);
-  const labels = objectOf(config["Labels"]);
+  if (objectOrEmpty(container["State"])["Running"] !== true) return [];
+  const config = objectOrEmpty(container["Config"]);
+  const labels = objectOrEmpty(config["Labels"]);
   if (labels["io.kubernetes.docker.type"] === "podsandbox") return [];
   return [
     {
       socket: "/var/run/docker.sock",
-      container: textOf(labels["io.kubernetes.container.name"]),
-      namespace: textOf(labels["io.kubernetes.pod.namespace"]),
-      pod: textOf(labels["io.kubernetes.pod.name"]),
-      podUid: textOf(labels["io.kubernetes.pod.uid"]),
+      container: stringOrEmpty(labels["io.kubernetes.container.name"]),
+      namespace: stringOrEmpty(labels["io.kubernetes.pod.namespace"]),
+      pod: stringOrEmpty(labels["io.kubernetes.pod.name"]),
+      podUid: stringOrEmpty(labels["io.kubernetes.pod.uid"]),
       source,
-      command: [textOf(container["Path"]), ...arrayOf(container["Args"]).map(textOf)],
-      variables: arrayOf(config["Env"]).map(textOf),
-      workingDirectory: textOf(config["WorkingDir"]),
-      volumes: mountsOf(container),
+      command: [stringOrEmpty(container["Path"]), ...arrayOrEmpty(container["Args"]).map(stringOrEmpty)],
+      variables: arrayOrEmpty(config["Env"]).map(stringOrEmpty),
+      workingDirectory: stringOrEmpty(config["WorkingDir"]),
+      volumes: parseDockerMounts(container),
     },
   ];
 }

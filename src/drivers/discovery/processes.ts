@@ -2,28 +2,33 @@
 // named-slots.ts builds slots from the result.
 import { posix } from "node:path";
 import { attempt, isAppError } from "../../core/model/errors.ts";
-import { reasonOf } from "../../core/model/error-reason.ts";
+import { toReasonWithLine } from "../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
-import type { FileRole, NamedFile, NamingProcess, UnreadName } from "../../core/model/processes.ts";
+import type {
+  FileRole,
+  NamedFile,
+  ConfiguredProcess,
+  UnreadableReference,
+} from "../../core/model/processes.ts";
 import { etcdConfiguration } from "../../core/kubeconfig/etcd-settings.ts";
 import {
   type Setting,
-  verifierOf,
-  type WrittenName,
-  writtenNames,
-} from "../../core/kubeconfig/named-files.ts";
+  findVerifier,
+  type FileReference,
+  findFileReferences,
+} from "../../core/kubeconfig/file-references.ts";
 import { currentUser, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
-import { readFlags } from "../../core/kubeconfig/words.ts";
+import { readFlags } from "../../core/kubeconfig/command-line.ts";
 import { settingsInYaml } from "../../core/kubeconfig/yaml-settings.ts";
 import type { ObjectReading } from "../../core/policy/facts.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import type { FoundCommand } from "./commands.ts";
 
 /** Returns the processes with all the files that they reference, including through their configuration files. */
-export async function namingProcesses(
+export async function resolveProcessFiles(
   view: NodeView,
   commands: readonly FoundCommand[],
-): Promise<readonly NamingProcess[]> {
+): Promise<readonly ConfiguredProcess[]> {
   const read = await Promise.all(commands.map((command) => followed(view, command)));
   const processes = read.filter(({ files, unread }) => files.length > 0 || unread.length > 0);
   return processes.map((one) => ({
@@ -34,29 +39,29 @@ export async function namingProcesses(
 
 /** Returns the CA file with which the receiving component verifies this certificate. With several instances, uses the first. */
 function verifiedWith(
-  processes: readonly NamingProcess[],
-  { component }: NamingProcess,
+  processes: readonly ConfiguredProcess[],
+  { component }: ConfiguredProcess,
   file: NamedFile,
 ): string | null {
-  const verifier = verifierOf(component, file);
+  const verifier = findVerifier(component, file);
   if (verifier === null) return null;
   const [of, purpose] = verifier;
   const files = processes.filter((one) => one.component === of).flatMap((one) => one.files);
   return files.find((one) => one.role === "authority" && one.purpose === purpose)?.path ?? null;
 }
 
-async function followed(view: NodeView, command: FoundCommand): Promise<NamingProcess> {
+async function followed(view: NodeView, command: FoundCommand): Promise<ConfiguredProcess> {
   const given = settingsOf(command);
-  const names = writtenNames(command.component, given);
+  const names = findFileReferences(command.component, given);
   const more = await Promise.all(names.map((name) => settingsBehind(view, command, name)));
   const inFiles = more.flatMap(({ settings }) => settings);
-  const nested = writtenNames(command.component, inFiles);
+  const nested = findFileReferences(command.component, inFiles);
   // An AdmissionConfiguration references further configuration files. Nesting goes no deeper than that.
   const last = await Promise.all(nested.map((name) => settingsBehind(view, command, name)));
   const all = [
     ...names,
     ...nested,
-    ...writtenNames(
+    ...findFileReferences(
       command.component,
       last.flatMap(({ settings }) => settings),
     ),
@@ -156,20 +161,24 @@ function etcdctlSettings({
 /** Flags of which every value counts, not the last one. */
 const repeated = new Set(["tls-sni-cert-key", "service-account-key-file"]);
 
-interface Behind {
+interface ConfigFileSettings {
   readonly settings: readonly Setting[];
-  readonly unread: readonly UnreadName[];
+  readonly unread: readonly UnreadableReference[];
 }
 
-const nothingBehind: Behind = { settings: [], unread: [] };
+const nothingBehind: ConfigFileSettings = { settings: [], unread: [] };
 
-async function settingsBehind(view: NodeView, command: FoundCommand, name: WrittenName): Promise<Behind> {
+async function settingsBehind(
+  view: NodeView,
+  command: FoundCommand,
+  name: FileReference,
+): Promise<ConfigFileSettings> {
   if (name.role !== "configuration" && name.role !== "configuration-folder") return nothingBehind;
   const { field, source } = name.setting;
-  const path = placeOf(command, name);
+  const path = resolveReferencedPath(command, name);
   // `locate` reports a path that is not on the node.
   if (path === null) return nothingBehind;
-  const unread = (of: string, reason: ReasonOrText): Behind => ({
+  const unread = (of: string, reason: ReasonOrText): ConfigFileSettings => ({
     settings: [],
     unread: command.component === null ? [] : [{ path: of, source, field, reason }],
   });
@@ -194,8 +203,8 @@ function settingsIn(
   { component }: FoundCommand,
   path: string,
   reading: ObjectReading,
-  unread: (path: string, reason: ReasonOrText) => Behind,
-): Behind {
+  unread: (path: string, reason: ReasonOrText) => ConfigFileSettings,
+): ConfigFileSettings {
   if (reading.state === "absent") return unread(path, "ENOENT");
   if (reading.state === "unreadable") return unread(path, reading.reason);
   try {
@@ -209,7 +218,7 @@ function settingsIn(
     return { settings, unread: [] };
   } catch (error) {
     if (!isAppError(error)) throw error;
-    return unread(path, reasonOf(error));
+    return unread(path, toReasonWithLine(error));
   }
 }
 
@@ -217,7 +226,10 @@ function settingsIn(
  * Resolves a referenced path on the node. In the configuration files of the API server and kubelet, a relative path starts at the
  * file's directory. Any other starts at the process's working directory.
  */
-function placeOf({ component, onNode }: FoundCommand, { value, setting }: WrittenName): string | null {
+function resolveReferencedPath(
+  { component, onNode }: FoundCommand,
+  { value, setting }: FileReference,
+): string | null {
   const isInFile = !/^(?:--|ETCD_)/.test(setting.field);
   return isInFile && !value.startsWith("/") && (component === "kube-apiserver" || component === "kubelet")
     ? posix.resolve(posix.dirname(setting.source), value)
@@ -228,10 +240,10 @@ function placeOf({ component, onNode }: FoundCommand, { value, setting }: Writte
  * Converts a reference to a file on the node, or to the reason why it has none. Configuration files were already read and yield
  * nothing.
  */
-function locate(command: FoundCommand, name: WrittenName): readonly (NamedFile | UnreadName)[] {
+function locate(command: FoundCommand, name: FileReference): readonly (NamedFile | UnreadableReference)[] {
   const { value, role, purpose, key, setting } = name;
   const { source, field } = setting;
-  const path = /[$%]/.test(value) ? null : placeOf(command, name);
+  const path = /[$%]/.test(value) ? null : resolveReferencedPath(command, name);
   if (path === null) {
     const reason: Reason = /[$%]/.test(value)
       ? "only the running process knows this path"

@@ -1,7 +1,7 @@
 // Finds which processes read which slots, from the files that their configuration names.
 import { fileAddress } from "../../core/model/address.ts";
 import { type CertificateSlot, type Consumer, isAdoptable, type SlotId } from "../../core/model/inventory.ts";
-import type { NamedFile, NamingProcess } from "../../core/model/processes.ts";
+import type { NamedFile, ConfiguredProcess } from "../../core/model/processes.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import type { Discovery } from "./context.ts";
@@ -44,8 +44,8 @@ export async function findSlotsAt(
   return named;
 }
 
-interface Found {
-  readonly processes: readonly NamingProcess[];
+interface ReaderInputs {
+  readonly processes: readonly ConfiguredProcess[];
   readonly slots: readonly CertificateSlot[];
   /** The consumers that the profile lists. */
   readonly consumers: readonly Consumer[];
@@ -56,7 +56,7 @@ interface Found {
 }
 
 /** Returns the profile's consumers with the adopted slots that they read, followed by all other processes that read a slot. */
-export async function withReaders(discovery: Discovery, found: Found): Promise<readonly Consumer[]> {
+export async function withReaders(discovery: Discovery, found: ReaderInputs): Promise<readonly Consumer[]> {
   const { view } = discovery;
   const { processes, slots } = found;
   const consumers = new Map(found.consumers.map((consumer) => [consumer.name, consumer]));
@@ -93,7 +93,7 @@ const containerRuntimes = /^(?:docker|containerd|crio|cri-docker)\.service$/;
  */
 function describeOther(
   { view: { node }, others, profile }: Discovery,
-  { name, component, runBy, source }: NamingProcess,
+  { name, component, runBy, source }: ConfiguredProcess,
   socket: string | undefined,
 ): Consumer | null {
   // A job reads its files at every start.

@@ -1,5 +1,5 @@
 // Checks whether a node has the files that identify a profile.
-import { recognitionOf, type Recognition } from "../../core/profile/recognition.ts";
+import { normalizeRecognition, type Recognition } from "../../core/profile/recognition.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { hasReason } from "../../core/model/reason.ts";
 
@@ -7,12 +7,12 @@ import { hasReason } from "../../core/model/reason.ts";
  * Returns the file that identifies the profile (the first existing one of `any`, or else the first of `all`), or null if it does
  * not match. An unreadable file counts as existing, unless it was not collected.
  */
-export async function recognisedBy(
+export async function findIdentifyingFile(
   view: NodeView,
   said: readonly string[] | Recognition,
   pathOf: (template: string) => string = (template) => template,
 ): Promise<string | null> {
-  const { any, all = [], none = [] } = recognitionOf(said);
+  const { any, all = [], none = [] } = normalizeRecognition(said);
   const isThere = (template: string): Promise<boolean> => isKnownThere(view, pathOf(template));
   for (const template of all) if (!(await isThere(template))) return null;
   let found = all[0];

@@ -7,18 +7,18 @@ import { imageVersion } from "../../core/kubeconfig/manifest.ts";
 import type { RoleDefaults } from "../../core/policy/facts.ts";
 import type { VersionedOrganizations } from "../../core/profile/profile.ts";
 import { type Discovery, flagValue } from "./context.ts";
-import { hostOf, san, unique } from "./expected-names.ts";
+import { sansFromUrl, san, deduplicateSans } from "./expected-names.ts";
 
-export interface Known {
+export interface KnownClusterNames {
   readonly servers: readonly { readonly url: string; readonly path: string }[];
   /** The kubelet's cluster domain. */
   readonly domain: string | undefined;
 }
 
-export function rolesOf(
+export function buildRoleDefaults(
   discovery: Discovery,
   node: NodeInventory,
-  known: Known,
+  known: KnownClusterNames,
 ): ReadonlyMap<SlotId, RoleDefaults> {
   const { profile } = discovery;
   const described = [...profile.certificates, ...profile.kubeconfigs];
@@ -42,7 +42,10 @@ interface Organized {
 }
 
 /** Returns the organization sets of all Kubernetes versions, with the set for this node's version first. */
-export function ownSetFirst(discovery: Discovery, description: Organized): readonly (readonly string[])[] {
+export function orderOrganizationSets(
+  discovery: Discovery,
+  description: Organized,
+): readonly (readonly string[])[] {
   const own = organizationsOf(discovery, description);
   const isOwn = (set: readonly string[]): boolean => set.join("\n") === own.join("\n");
   const { organizations: all } = description;
@@ -76,7 +79,11 @@ function isBelow(version: readonly number[] | null, before: string): boolean {
  * Returns the SANs for a recreated certificate, or null if a server's SANs cannot be determined. A kubeadm certificate gets all
  * of kubeadm's names, which requires the manifest for its addresses.
  */
-function namesOf(discovery: Discovery, slot: CertificateSlot, known: Known): readonly ExpectedSan[] | null {
+function namesOf(
+  discovery: Discovery,
+  slot: CertificateSlot,
+  known: KnownClusterNames,
+): readonly ExpectedSan[] | null {
   const which = discovery.profile.certificates.find(({ name }) => name === slot.name)?.names;
   const { usages, sans } = slot.expected;
   if (which === undefined) return usages.includes("serverAuth") && sans.length === 0 ? null : sans;
@@ -84,13 +91,13 @@ function namesOf(discovery: Discovery, slot: CertificateSlot, known: Known): rea
   const pod = discovery.pods.get("etcd");
   if (!pod) return null;
   const fixed = ["localhost", "127.0.0.1", "::1"].flatMap((name) => san(name, "every kubeadm etcd"));
-  return unique([...nodeName(discovery), ...slot.expected.sans, ...fixed]);
+  return deduplicateSans([...nodeName(discovery), ...slot.expected.sans, ...fixed]);
 }
 
 function apiserverNames(
   discovery: Discovery,
   slot: CertificateSlot,
-  { servers, domain }: Known,
+  { servers, domain }: KnownClusterNames,
 ): readonly ExpectedSan[] | null {
   const entry = discovery.pods.get("kube-apiserver");
   if (!entry) return null;
@@ -102,11 +109,11 @@ function apiserverNames(
       : ofIssuer !== undefined
         ? [ofIssuer, `--service-account-issuer of ${entry.manifest}`]
         : ["cluster.local", "kubeadm's default domain"];
-  return unique([
+  return deduplicateSans([
     ...nodeName(discovery),
     ...slot.expected.sans,
     ...san(`kubernetes.default.svc.${name}`, source),
-    ...servers.flatMap(({ url, path }) => hostOf(url, path)),
+    ...servers.flatMap(({ url, path }) => sansFromUrl(url, path)),
   ]);
 }
 

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { includedPaths } from "../../core/kubeconfig/configuration-text.ts";
 import { configurationsIn, scriptsIn, withAssignments } from "../../core/kubeconfig/script-text.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { namesIn } from "./names-in.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 
 /** The limits per command. docs/guides/other-certificates.md states these numbers. */
 const limits = { levels: 4, files: 64, bytes: 256 * 1024 };
@@ -56,7 +56,7 @@ async function expand(view: NodeView, reference: Reference, onNode: OnNode): Pro
   const directory = posix.dirname(path);
   const source = /[*?]/.test(directory) ? null : onNode(directory);
   if (source === null || reference.kind !== "configuration") return [];
-  const names = (await namesIn(view, source)).filter((name) => !name.startsWith("."));
+  const names = (await listDirectoryOrEmpty(view, source)).filter((name) => !name.startsWith("."));
   return names
     .filter((name) => matches(posix.basename(path), name))
     .map((name) => ({ ...reference, path: `${directory}/${name}` }));

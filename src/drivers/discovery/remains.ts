@@ -5,16 +5,16 @@ import type { NodeInventory, SlotId } from "../../core/model/inventory.ts";
 import { readValidityPeriod } from "../../core/kubeconfig/kubeadm-config.ts";
 import { currentUser, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
 import { attempt, isAppError } from "../../core/model/errors.ts";
-import type { AuthorityRemains, Facts, Remain, Remains } from "../../core/policy/facts.ts";
+import type { AuthorityBackup, Facts, BackupFile, RecreationSources } from "../../core/policy/facts.ts";
 import { isTruncatedLeaf, isReplacedByDirectory } from "../../core/policy/truncated-certificate.ts";
 import type { Profile } from "../../core/profile/profile.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type Discovery, flagValue, pathIn, readPods } from "./context.ts";
-import { paramsOfKubelet, readKubelet } from "./kubelet-files.ts";
+import { type Discovery, flagValue, expandPathTemplate, readPods } from "./context.ts";
+import { applyKubeletDirectories, readKubelet } from "./kubelet-files.ts";
 import { openDiscovery } from "./node.ts";
 import { expandPattern } from "./patterns.ts";
-import { placesOf, type Places } from "./backup-places.ts";
-import { rolesOf } from "./recreate-roles.ts";
+import { findBackupLocations, type BackupLocations } from "./backup-locations.ts";
+import { buildRoleDefaults } from "./recreate-roles.ts";
 import { urlHost } from "../../core/model/live.ts";
 
 /** Returns the backups and defaults for the node's missing or damaged files. Skips the search for backups if there are none. */
@@ -23,8 +23,8 @@ export async function discoverRemains(
   profile: Profile,
   params: Readonly<Record<string, string>>,
   { inventory, slots }: Facts,
-): Promise<Remains> {
-  const { discovery, domain } = await lookedAround(view, profile, params);
+): Promise<RecreationSources> {
+  const { discovery, domain } = await openRemainsDiscovery(view, profile, params);
   const node = inventory.nodes.find(({ node: name }) => name === view.node);
   // Only a kubelet set up by kubeadm uses this bootstrap file.
   const bootstrap = profile.processes === "units" ? undefined : profile.kubelet.bootstrap;
@@ -37,8 +37,8 @@ export async function discoverRemains(
     (slot) => slot.certificate.state === "broken" || isReplacedByDirectory(slot),
   );
   if (!isDamaged && !(await isAnythingMissing(view, node)))
-    return { ...base, roles: rolesOf(discovery, node, { servers: [], domain }) };
-  const places = await placesOf(discovery);
+    return { ...base, roles: buildRoleDefaults(discovery, node, { servers: [], domain }) };
+  const places = await findBackupLocations(discovery);
   const certificates = await oldCertificates(discovery, node, { places, truncated });
   const servers = await serversOf(discovery, node, [...certificates.values()].flat());
   return {
@@ -48,7 +48,7 @@ export async function discoverRemains(
     keyPairs: await oldKeyPairs(discovery, node, places),
     servers: new Map([[view.node, servers.urls]]),
     clusterName: servers.clusterName,
-    roles: rolesOf(discovery, node, { servers: servers.urls, domain }),
+    roles: buildRoleDefaults(discovery, node, { servers: servers.urls, domain }),
   };
 }
 
@@ -56,7 +56,7 @@ export async function discoverRemains(
  * Creates the discovery context and reads the cluster domain. A control plane in pods has no kubelet or backup directories, only
  * copies in other objects.
  */
-async function lookedAround(
+async function openRemainsDiscovery(
   view: NodeView,
   profile: Profile,
   params: Readonly<Record<string, string>>,
@@ -66,11 +66,11 @@ async function lookedAround(
     return { discovery: { view, profile, params, ...pods }, domain: undefined };
   }
   const kubelet = await readKubelet(view, profile, params);
-  const own = { ...paramsOfKubelet(profile, params, kubelet), node: view.node };
+  const own = { ...applyKubeletDirectories(profile, params, kubelet), node: view.node };
   return { discovery: await openDiscovery(view, profile, own), domain: kubelet.config.clusterDomain };
 }
 
-function emptyRemains(profile: Profile, missingBootstrap: string | null): Remains {
+function emptyRemains(profile: Profile, missingBootstrap: string | null): RecreationSources {
   return {
     roles: new Map(),
     certificates: new Map(),
@@ -85,10 +85,10 @@ function emptyRemains(profile: Profile, missingBootstrap: string | null): Remain
   };
 }
 
-async function readKubeadmConfig(discovery: Discovery): Promise<Pick<Remains, "kubeadm">> {
+async function readKubeadmConfig(discovery: Discovery): Promise<Pick<RecreationSources, "kubeadm">> {
   const { view, profile } = discovery;
   if (profile.kubeadmConfig === undefined) return {};
-  const path = pathIn(discovery, profile.kubeadmConfig);
+  const path = expandPathTemplate(discovery, profile.kubeadmConfig);
   const reading = await view.read(path);
   const seconds =
     reading.state === "present" ? readValidityPeriod(Buffer.from(reading.bytes).toString()) : null;
@@ -98,7 +98,7 @@ async function readKubeadmConfig(discovery: Discovery): Promise<Pick<Remains, "k
 
 async function missingPath(discovery: Discovery, template: string | undefined): Promise<string | null> {
   if (template === undefined) return null;
-  const path = pathIn(discovery, template);
+  const path = expandPathTemplate(discovery, template);
   return (await discovery.view.read(path)).state === "absent" ? path : null;
 }
 
@@ -117,8 +117,8 @@ function pathOfSlot({ holder }: NodeInventory["certificates"][number]): string {
 }
 
 /** Reads the existing files among these paths. Whether they are usable is evaluated later. */
-async function remainsAt(view: NodeView, paths: readonly string[]): Promise<readonly Remain[]> {
-  const found: Remain[] = [];
+async function remainsAt(view: NodeView, paths: readonly string[]): Promise<readonly BackupFile[]> {
+  const found: BackupFile[] = [];
   for (const path of new Set(paths)) {
     const reading = await view.read(path);
     if (reading.state !== "present" || reading.facts.linkLeavesTree) continue;
@@ -130,10 +130,10 @@ async function remainsAt(view: NodeView, paths: readonly string[]): Promise<read
 async function oldCertificates(
   discovery: Discovery,
   node: NodeInventory,
-  { places, truncated }: { readonly places: Places; readonly truncated: ReadonlySet<SlotId> },
-): Promise<ReadonlyMap<SlotId, readonly Remain[]>> {
+  { places, truncated }: { readonly places: BackupLocations; readonly truncated: ReadonlySet<SlotId> },
+): Promise<ReadonlyMap<SlotId, readonly BackupFile[]>> {
   const { view, profile } = discovery;
-  const found = new Map<SlotId, readonly Remain[]>();
+  const found = new Map<SlotId, readonly BackupFile[]>();
   for (const slot of node.certificates) {
     if (slot.optional || slot.management === "observe" || slot.management === "copy") continue;
     const path = pathOfSlot(slot);
@@ -144,7 +144,7 @@ async function oldCertificates(
     const usual =
       description === undefined
         ? path
-        : pathIn(discovery, "path" in description ? description.path : description.certificate);
+        : expandPathTemplate(discovery, "path" in description ? description.path : description.certificate);
     const copies = node.certificates
       .filter(({ copyOf, holder }) => copyOf.includes(slot.id) && holder.form === "kubeconfig")
       .map(pathOfSlot);
@@ -171,16 +171,16 @@ async function expanded(discovery: Discovery, patterns: readonly string[]): Prom
 async function oldAuthorities(
   discovery: Discovery,
   node: NodeInventory,
-  places: Places,
-): Promise<ReadonlyMap<SlotId, readonly AuthorityRemains[]>> {
+  places: BackupLocations,
+): Promise<ReadonlyMap<SlotId, readonly AuthorityBackup[]>> {
   const { view } = discovery;
-  const found = new Map<SlotId, readonly AuthorityRemains[]>();
+  const found = new Map<SlotId, readonly AuthorityBackup[]>();
   for (const authority of node.authorities) {
     if ((await view.read(authority.certificate.path)).state !== "absent") continue;
     const certificates = await remainsAt(view, places.of(authority.certificate.path));
     const keys = await remainsAt(view, [...places.of(authority.key.path), authority.key.path]);
     // Pair each certificate with the keys in its directory. Whether a key matches the file's first certificate is checked later.
-    const pairs = certificates.flatMap((certificate): readonly AuthorityRemains[] => {
+    const pairs = certificates.flatMap((certificate): readonly AuthorityBackup[] => {
       const folder = posix.dirname(certificate.address.path);
       const beside = keys.filter(({ address }) => posix.dirname(address.path) === folder);
       return beside.length === 0 ? [{ certificate, key: null }] : beside.map((key) => ({ certificate, key }));
@@ -193,7 +193,7 @@ async function oldAuthorities(
 async function oldKeyPairs(
   { view }: Discovery,
   node: NodeInventory,
-  places: Places,
+  places: BackupLocations,
 ): Promise<ReadonlyMap<SlotId, readonly string[]>> {
   const found = new Map<SlotId, readonly string[]>();
   for (const { id, publicKey, privateKey } of node.keyPairs) {
@@ -220,7 +220,7 @@ interface Servers {
 async function serversOf(
   { view, pods }: Discovery,
   node: NodeInventory,
-  remains: readonly Remain[],
+  remains: readonly BackupFile[],
 ): Promise<Servers> {
   const urls: { readonly url: string; readonly path: string }[] = [];
   const names: string[] = [];

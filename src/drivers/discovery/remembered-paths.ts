@@ -1,10 +1,10 @@
 // The list of files on a node that were renewed by their path. It outlives pruned runs, and an operator can edit it.
-import { stateOnNode } from "../../core/model/state-places.ts";
+import { nodeStateDirectory } from "../../core/model/state-paths.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 
 /** Its name in the node's state directory. It has one absolute path per line. */
 export const rememberedName = "renewed-paths";
-export const rememberedFile = `/${stateOnNode}/${rememberedName}`;
+export const rememberedFile = `/${nodeStateDirectory}/${rememberedName}`;
 
 export function parseRemembered(bytes: Uint8Array): readonly string[] {
   return Buffer.from(bytes)

@@ -2,8 +2,8 @@
 import { posix } from "node:path";
 import type { CertificateSlot, NodeInventory } from "../../core/model/inventory.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { locate } from "./adopt.ts";
-import type { Looking } from "./context.ts";
+import { resolveHolderLocation } from "./adopt.ts";
+import type { DiscoveryContext } from "./context.ts";
 import { findSlotsAt } from "./readers.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
@@ -16,7 +16,7 @@ export function pathOnNode(name: string, node: string): string {
 
 /** Returns observed slots for the named files that have none among `known`. */
 export async function requestedSlots(
-  discovery: Looking,
+  discovery: DiscoveryContext,
   names: readonly string[],
   known: readonly CertificateSlot[],
 ): Promise<readonly CertificateSlot[]> {
@@ -25,9 +25,11 @@ export async function requestedSlots(
   for (const name of names) {
     const path = pathOnNode(name, view.node);
     if ((await findSlotsAt(view, [path], [...known, ...slots])).length > 0) continue;
-    const taken = await Promise.all([...known, ...slots].map(({ holder }) => locate(view, holder)));
+    const taken = await Promise.all(
+      [...known, ...slots].map(({ holder }) => resolveHolderLocation(view, holder)),
+    );
     for (const slot of await slotsInFile(discovery, path)) {
-      if (taken.includes(await locate(view, slot.holder))) continue;
+      if (taken.includes(await resolveHolderLocation(view, slot.holder))) continue;
       if (!(await usesKeyOfOther(view, slot, known))) slots.push(slot);
     }
   }

@@ -1,29 +1,33 @@
 // Discovers a control plane that runs as systemd units. Expresses each process's settings as the flags of a manifest, whether
 // they come from the unit, a variable or a configuration file.
 import type { Component, NamedFile } from "../../core/model/processes.ts";
-import { isPath } from "../../core/kubeconfig/named-files.ts";
-import { readFlags } from "../../core/kubeconfig/words.ts";
+import { isPath } from "../../core/kubeconfig/file-references.ts";
+import { readFlags } from "../../core/kubeconfig/command-line.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { type FoundCommand, commandsOfUnits } from "./commands.ts";
-import { type Started, discoverEtcdUnit, podOf } from "./context.ts";
-import { namingProcesses } from "./processes.ts";
+import { type FoundCommand, readUnitCommands } from "./commands.ts";
+import { type ProcessDefinition, discoverEtcdUnit, createSyntheticPod } from "./context.ts";
+import { resolveProcessFiles } from "./processes.ts";
 
 /** Returns the unit of each component. If a component has several, the first is used. */
-export async function startedUnits(view: NodeView): Promise<ReadonlyMap<Component, Started>> {
-  const started = new Map<Component, Started>();
-  for (const command of (await commandsOfUnits(view)).found) {
+export async function discoverComponentUnits(
+  view: NodeView,
+): Promise<ReadonlyMap<Component, ProcessDefinition>> {
+  const started = new Map<Component, ProcessDefinition>();
+  for (const command of (await readUnitCommands(view)).found) {
     const { component, name } = command;
     if (component === null || started.has(component)) continue;
     const unit =
-      component === "etcd" ? (await discoverEtcdUnit(view, name)).started : await told(view, command);
+      component === "etcd"
+        ? (await discoverEtcdUnit(view, name)).started
+        : await describeUnitProcess(view, command);
     if (unit !== null) started.set(component, unit);
   }
   return started;
 }
 
-async function told(view: NodeView, command: FoundCommand): Promise<Started> {
+async function describeUnitProcess(view: NodeView, command: FoundCommand): Promise<ProcessDefinition> {
   const { component, name, source, words, onNode } = command;
-  const [process] = await namingProcesses(view, [command]);
+  const [process] = await resolveProcessFiles(view, [command]);
   const flags = new Map<string, readonly string[]>();
   for (const [flag, values] of readFlags(words)) {
     const value = values.at(-1) ?? "";
@@ -44,10 +48,10 @@ async function told(view: NodeView, command: FoundCommand): Promise<Started> {
     said.set(flag, { source: file.source, field: file.field });
   }
   return {
-    pod: podOf(component ?? name, flags),
+    pod: createSyntheticPod(component ?? name, flags),
     manifest: source,
     unit: name,
-    said,
+    flagOrigins: said,
   };
 }
 

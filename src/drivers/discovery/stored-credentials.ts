@@ -1,34 +1,37 @@
 // Makes slots for a file that no configuration describes: the users of a kubeconfig, or a certificate with the key next to it.
 import { posix } from "node:path";
-import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
+import { hasInvalidUtf8 } from "../../core/model/file-name-encoding.ts";
 import type { CertificateSlot, Origin } from "../../core/model/inventory.ts";
 import { isSamePublicKey } from "../../core/pki/public-keys.ts";
 import { isAuthority } from "../../core/pki/verify.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
 import { resolvePath } from "./adopt.ts";
 import { isBackupName } from "./backup-copies.ts";
-import type { Looking } from "./context.ts";
-import { certificatesOf } from "./issuer-here.ts";
-import { usersIn } from "./kubeconfigs.ts";
-import { namesIn } from "./names-in.ts";
+import type { DiscoveryContext } from "./context.ts";
+import { readCertificateFile } from "./find-issuer.ts";
+import { readKubeconfigUserSlots } from "./kubeconfigs.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { observedSlot } from "./observed-slot.ts";
 import { findKey } from "./pem-copies.ts";
 
 const maxNeighbours = 64;
 
 /** Returns read-only slots for the certificates in a file, or none if it has no certificate. */
-export async function slotsInFile(discovery: Looking, path: string): Promise<readonly CertificateSlot[]> {
+export async function slotsInFile(
+  discovery: DiscoveryContext,
+  path: string,
+): Promise<readonly CertificateSlot[]> {
   const { view } = discovery;
   const reading = await view.read(path);
   if (reading.state !== "present") return [];
   const origin: Origin = { kind: "scan", source: path };
-  const [leaf] = await certificatesOf(view, path);
+  const [leaf] = await readCertificateFile(view, path);
   if (leaf !== undefined) {
     const key = isAuthority(leaf) ? null : await findKeyNextTo(view, path, leaf.spkiDer);
     return [observedSlot(view, { name: path.slice(1), certificate: path, key, origin })];
   }
   if (!Buffer.from(reading.bytes).includes("client-certificate")) return [];
-  const users = await usersIn(discovery, path, origin);
+  const users = await readKubeconfigUserSlots(discovery, path, origin);
   return users
     .filter(({ holder }) => holder.form === "pem" || holder.user !== "")
     .map((slot) => ({ ...slot, optional: true }));
@@ -41,8 +44,8 @@ export async function slotsInFile(discovery: Looking, path: string): Promise<rea
 async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array): Promise<string | null> {
   const stem = path.replace(/\.(?:crt|cer|cert|pem)$/, "");
   const directory = posix.dirname(path);
-  const neighbours = (await namesIn(view, directory))
-    .filter((name) => !hasForeignBytes(name))
+  const neighbours = (await listDirectoryOrEmpty(view, directory))
+    .filter((name) => !hasInvalidUtf8(name))
     .map((name) => posix.join(directory, name));
   const usual = [path, `${stem}.key`, `${stem}-key.pem`].filter((one) => neighbours.includes(one));
   const key = await findKey(view, usual, spkiDer);
@@ -54,7 +57,7 @@ async function findKeyNextTo(view: NodeView, path: string, spkiDer: Uint8Array):
   const realPath = await resolvePath(view, path);
   const isShared = await Promise.all(
     others.map(async (other) => {
-      const [leaf] = await certificatesOf(view, other);
+      const [leaf] = await readCertificateFile(view, other);
       const hasKey = leaf !== undefined && isSamePublicKey(leaf.spkiDer, spkiDer);
       return hasKey && (await resolvePath(view, other)) !== realPath;
     }),

@@ -1,7 +1,7 @@
 // Reads systemd units with their drop-ins and environment files, following systemd's rules.
 import { malformed } from "../../core/kubeconfig/fields.ts";
 import {
-  commandOf,
+  expandUnitCommand,
   type Environment,
   parseEnvironmentFile,
   parseServiceUnit,
@@ -11,7 +11,7 @@ import type { NodeView } from "../../engine/ports/node-view.ts";
 import { hasReason, isSameReason, makeReason } from "../../core/model/reason.ts";
 
 /** The unit search path, in order of precedence (systemd.unit(5)). */
-export const unitFolders: readonly string[] = [
+export const unitDirectories: readonly string[] = [
   "/etc/systemd/system",
   "/run/systemd/system",
   "/usr/local/lib/systemd/system",
@@ -20,9 +20,9 @@ export const unitFolders: readonly string[] = [
 ];
 
 /** Returns the paths of a unit or drop-in directory in order of precedence. Includes directories that cannot be listed. */
-export async function listedUnits(view: NodeView, name: string): Promise<readonly string[]> {
-  const listed = await Promise.all(unitFolders.map((folder) => view.list(folder)));
-  return unitFolders.flatMap((folder, index) => {
+export async function listUnitPaths(view: NodeView, name: string): Promise<readonly string[]> {
+  const listed = await Promise.all(unitDirectories.map((folder) => view.list(folder)));
+  return unitDirectories.flatMap((folder, index) => {
     const names = listed[index] ?? null;
     return names !== null && ("unreadable" in names || names.includes(name)) ? [`${folder}/${name}`] : [];
   });
@@ -30,7 +30,7 @@ export async function listedUnits(view: NodeView, name: string): Promise<readonl
 
 /** Returns the path of a unit file, or null if the unit does not exist or is masked. */
 export async function unitPath(view: NodeView, unit: string): Promise<string | null> {
-  for (const path of await listedUnits(view, unit)) {
+  for (const path of await listUnitPaths(view, unit)) {
     const reading = await view.read(path);
     if (reading.state === "absent" && reading.danglingLink === null) continue;
     // Collected facts include no units, so this does not show that one exists.
@@ -46,7 +46,7 @@ export async function unitPath(view: NodeView, unit: string): Promise<string | n
   return null;
 }
 
-export interface StartedUnit {
+export interface ResolvedUnit {
   /** The file with the effective `ExecStart`. */
   readonly manifest: string;
   /** The program and its arguments, with variables expanded. */
@@ -65,13 +65,13 @@ export interface StartedUnit {
 export async function readUnit(
   view: NodeView,
   { unit, path }: { readonly unit: string; readonly path: string },
-): Promise<StartedUnit> {
+): Promise<ResolvedUnit> {
   const files = [path, ...(await dropIns(view, unit))];
-  const texts = await Promise.all(files.map((file) => textOf(view, file)));
+  const texts = await Promise.all(files.map((file) => readRequiredText(view, file)));
   const service = parseServiceUnit(texts, unit);
   const manifest = files[texts.findLastIndex((text) => /^\s*ExecStart\s*=\s*\S/m.test(text))] ?? path;
   const { environment, sources } = await environmentOf(view, service);
-  const command = commandOf(service, environment);
+  const command = expandUnitCommand(service, environment);
   return {
     manifest,
     command,
@@ -85,7 +85,7 @@ export async function readUnit(
 /** Lists a unit's drop-ins sorted by name. A file hides files of the same name in lower-priority directories. */
 async function dropIns(view: NodeView, unit: string): Promise<readonly string[]> {
   const byName = new Map<string, string>();
-  const folders = await listedUnits(view, `${unit}.d`);
+  const folders = await listUnitPaths(view, `${unit}.d`);
   const listed = await Promise.all(folders.map((folder) => view.list(folder)));
   for (const [index, names] of listed.entries()) {
     const folder = folders[index] ?? "";
@@ -109,7 +109,7 @@ async function environmentOf(
     // Globs and specifiers are not expanded here, so such a path must not be skipped as a missing optional file.
     const isPlain = !/[*?[%]/.test(path);
     if (isOptional && isPlain && (await view.read(path)).state === "absent") continue;
-    for (const [name, value] of parseEnvironmentFile(await textOf(view, path))) {
+    for (const [name, value] of parseEnvironmentFile(await readRequiredText(view, path))) {
       all.set(name, value);
       sources.set(name, path);
     }
@@ -117,11 +117,11 @@ async function environmentOf(
   return { environment: all, sources };
 }
 
-async function textOf(view: NodeView, path: string): Promise<string> {
-  return Buffer.from(await bytesOf(view, path)).toString("utf8");
+async function readRequiredText(view: NodeView, path: string): Promise<string> {
+  return Buffer.from(await readRequiredFile(view, path)).toString("utf8");
 }
 
-export async function bytesOf(view: NodeView, path: string): Promise<Uint8Array> {
+export async function readRequiredFile(view: NodeView, path: string): Promise<Uint8Array> {
   const reading = await view.read(path);
   if (reading.state === "present") return reading.bytes;
   if (reading.state === "absent") throw malformed(makeReason("its file {} is not there", path));

@@ -1,16 +1,22 @@
 // Finds the leaf certificates in the cluster's certificate directories for which no consumer is known. They are renewed only by
 // name: expiry is the only way to revoke a client certificate in Kubernetes, so one may have been left to expire on purpose.
 import { posix } from "node:path";
-import { hasForeignBytes } from "../../core/model/foreign-bytes.ts";
+import { hasInvalidUtf8 } from "../../core/model/file-name-encoding.ts";
 import type { CertificateSlot } from "../../core/model/inventory.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { commonName, parseName } from "../../core/pki/names.ts";
 import type { NodeView } from "../../engine/ports/node-view.ts";
-import { adopt, type AdoptionContext, hasOriginal, locate, readCertificates } from "./adopt.ts";
+import {
+  adoptSlot,
+  type AdoptionContext,
+  hasOriginal,
+  resolveHolderLocation,
+  readCertificates,
+} from "./adopt.ts";
 import { isBackupCopy, isBackupName, isOfOtherNode, type StoredLeaf } from "./backup-copies.ts";
 import { hasClusterIssuer } from "./cluster-clients.ts";
-import { type Discovery, type Looking, pathIn } from "./context.ts";
-import { namesIn } from "./names-in.ts";
+import { type Discovery, type DiscoveryContext, expandPathTemplate } from "./context.ts";
+import { listDirectoryOrEmpty } from "./list-directory-or-empty.ts";
 import { pathsOfOthers } from "./other-processes.ts";
 import { slotsInFile, usesKeyOfOther } from "./stored-credentials.ts";
 
@@ -45,23 +51,23 @@ export async function withUntracedLeaves(
   const paths = [...new Set([...stored, ...(await pathsOfOthers(view))])];
   const listed = new Set(paths);
   // The profile knows who uses its kubeconfigs. One without a slot belongs to a component that does not run on this node.
-  const declared = discovery.profile.kubeconfigs.map(({ path }) => pathIn(discovery, path));
+  const declared = discovery.profile.kubeconfigs.map(({ path }) => expandPathTemplate(discovery, path));
   const tracedFiles = new Set([...traced.map(fileOf), ...declared]);
   const own = paths.filter((path) => !tracedFiles.has(path) && !isOfOtherNode(path, view.node, listed));
   const inFiles = (await Promise.all(own.map((path) => slotsInFile(discovery, path)))).flat();
   if (inFiles.length === 0) return slots;
   const [found, used] = [await describe(view, inFiles), await describe(view, traced)];
-  const taken = new Set(await Promise.all(traced.map(({ holder }) => locate(view, holder))));
+  const taken = new Set(await Promise.all(traced.map(({ holder }) => resolveHolderLocation(view, holder))));
   const result = new Map(slots.map((slot) => [slot.id, slot]));
   // Symbolic links lead to one file under several names. The name that has a slot already is kept.
   const ordered = found.toSorted((a, b) => Number(result.has(b.slot.id)) - Number(result.has(a.slot.id)));
   for (const one of ordered) {
     const { slot, leaf } = one;
-    const location = await locate(view, slot.holder);
+    const location = await resolveHolderLocation(view, slot.holder);
     if (taken.has(location) || traced.some(({ id }) => id === slot.id)) continue;
     if (isBackupCopy(one, { found, used }) || (await usesKeyOfOther(view, slot, traced))) continue;
     if (slot.holder.form === "pem" && slot.holder.key === null) continue;
-    const { isAdopted, isSignerUnknown } = await adopt(context, slot);
+    const { isAdopted, isSignerUnknown } = await adoptSlot(context, slot);
     // A worker has no copy of most CAs.
     const isOfCluster = isAdopted ?? (isSignerUnknown && !context.isControlPlane && hasClusterIssuer(leaf));
     if (isOfCluster !== true) continue;
@@ -102,12 +108,12 @@ async function describe(view: NodeView, slots: readonly CertificateSlot[]): Prom
 
 /** Returns the paths that may hold a certificate, in the trees and next to the known files. Each level is listed in parallel. */
 async function listCandidates(
-  { view, params }: Looking,
+  { view, params }: DiscoveryContext,
   known: readonly string[],
 ): Promise<readonly string[]> {
   const entriesOf = async (directory: string): Promise<readonly string[]> =>
-    (await namesIn(view, directory))
-      .filter((name) => !isBackupName(name) && !hasForeignBytes(name) && name !== "manifests")
+    (await listDirectoryOrEmpty(view, directory))
+      .filter((name) => !isBackupName(name) && !hasInvalidUtf8(name) && name !== "manifests")
       .map((name) => `${directory}/${name}`);
   const listAll = async (directories: readonly string[]): Promise<readonly string[]> =>
     (await Promise.all(directories.map(entriesOf))).flat().slice(0, limits.entries);

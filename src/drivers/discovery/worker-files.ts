@@ -1,9 +1,9 @@
 // Distinguishes a worker that has a few control-plane files from a control-plane node that lost its manifests.
 import type { CertificateSlot } from "../../core/model/inventory.ts";
-import { adopt, type AdoptionContext } from "./adopt.ts";
-import { type Discovery, pathIn } from "./context.ts";
-import { anything } from "./observed-slot.ts";
-import { isWorker } from "./parts.ts";
+import { adoptSlot, type AdoptionContext } from "./adopt.ts";
+import { type Discovery, expandPathTemplate } from "./context.ts";
+import { anyIdentity } from "./observed-slot.ts";
+import { isWorker } from "./profile-parts.ts";
 
 /** Operators copy a CA key or an etcd pair to a worker. Only a control-plane node has more such files than this. */
 const maxCopiedFiles = 2;
@@ -18,11 +18,12 @@ export async function isWorkerByFiles(discovery: Discovery): Promise<boolean> {
   const components = profile.consumers.filter(({ name }) => name !== "etcd");
   for (const { name, manifest } of components) {
     // A manifest that does not parse is evidence too.
-    if (pods.has(name) || (await view.read(pathIn(discovery, manifest))).state === "present") return false;
+    if (pods.has(name) || (await view.read(expandPathTemplate(discovery, manifest))).state === "present")
+      return false;
   }
   let count = 0;
   for (const template of controlPlaneOnlyFiles(discovery))
-    if ((await view.read(pathIn(discovery, template))).state !== "absent") count += 1;
+    if ((await view.read(expandPathTemplate(discovery, template))).state !== "absent") count += 1;
   return count === 0 || (count <= maxCopiedFiles && (await isWorker(discovery)));
 }
 
@@ -55,7 +56,7 @@ export async function workerClients(
   for (const slot of described) {
     if (slot.holder.form !== "pem" || !slot.expected.usages.includes("clientAuth")) continue;
     if ((await view.read(slot.holder.certificate.path)).state !== "absent")
-      clients.push({ ...slot, expected: anything, optional: true });
+      clients.push({ ...slot, expected: anyIdentity, optional: true });
   }
   return clients;
 }
@@ -74,7 +75,7 @@ export async function withoutAbsentAuthorities(
     const authority = context.authorities.find(({ name }) => name === slot.authority && name !== "ca");
     const isAbsent = authority && (await context.view.read(authority.certificate.path)).state === "absent";
     const unlisted: CertificateSlot = { ...slot, authority: null, management: "observe", optional: false };
-    result.push(isAbsent ? await adopt(context, unlisted) : slot);
+    result.push(isAbsent ? await adoptSlot(context, unlisted) : slot);
   }
   return result;
 }

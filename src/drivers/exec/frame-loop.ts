@@ -3,7 +3,7 @@
 // busybox.
 
 /** The programs that every script may use in addition to shell builtins. */
-export const neededTools = [
+export const requiredHostTools = [
   "base64",
   "cat",
   "chmod",
@@ -22,7 +22,7 @@ export const neededTools = [
 ] as const;
 
 /** Directories appended to PATH, because `sudo` and non-interactive logins can omit them. */
-const usualFolders = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin:/opt/bin";
+const standardPathDirectories = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sbin:/opt/bin";
 
 /**
  * Returns bootstrap code that prints the marker `WORD-TAG`, reads one line and runs it if it starts with the word. The code has
@@ -30,22 +30,22 @@ const usualFolders = "/usr/local/bin:/usr/bin:/bin:/usr/local/sbin:/usr/sbin:/sb
  * host, so an echo of the command is not mistaken for it. TMOUT is unset because hardened nodes export it, and it would make
  * bash's `read` time out.
  */
-export function bootCode(word: string, tag: string): string {
+export function buildBootstrapCode(word: string, tag: string): string {
   return `unset TMOUT; w=${word}; echo $w-${tag}; read -r l; case $l in $w*) eval "\${l#$w}";; esac`;
 }
 
-/** Returns the input line for {@link bootCode} that switches to root. sudo prompts with `WORD-ask` on stderr. */
-export function sudoLine(word: string): string {
-  return `${word}exec sudo -S -p '${word}-ask' sh -c '${bootCode(word, "root")}'\n`;
+/** Returns the input line for {@link buildBootstrapCode} that switches to root. sudo prompts with `WORD-ask` on stderr. */
+export function buildSudoLine(word: string): string {
+  return `${word}exec sudo -S -p '${word}-ask' sh -c '${buildBootstrapCode(word, "root")}'\n`;
 }
 
 /**
- * Returns the input line for {@link bootCode} that starts the loop. The loop prints `WORD-ready PID GROUP DD:TOOLS`, where DD is
+ * Returns the input line for {@link buildBootstrapCode} that starts the loop. The loop prints `WORD-ready PID GROUP DD:TOOLS`, where DD is
  * 1 if dd can read an exact byte count from a pipe and TOOLS lists the missing programs. It also prints a marker on stderr, where
  * login output can arrive later. Variable names start with `P` to avoid the login's exported variables, whose values would reach
  * the environment of every program.
  */
-export function loopLine(word: string, tools: readonly string[] = neededTools): string {
+export function buildLoopLine(word: string, tools: readonly string[] = requiredHostTools): string {
   return `${word}${loop(word, tools).join(" ")}\n`;
 }
 
@@ -57,7 +57,7 @@ function loop(word: string, tools: readonly string[]): readonly string[] {
   return [
     `unset IFS TMOUT CDPATH ENV BASH_ENV LANGUAGE GREP_OPTIONS ${drop};`,
     `set +e; umask 077; cd /; LC_ALL=C; export LC_ALL;`,
-    `PATH="\${PATH:+$PATH:}${usualFolders}"; export PATH;`,
+    `PATH="\${PATH:+$PATH:}${standardPathDirectories}"; export PATH;`,
     `${m}=;`,
     `for ${t} in ${tools.join(" ")}; do command -v "$${t}" >/dev/null 2>&1 || ${m}="$${m} $${t}"; done;`,
     // `printf %s` and any `echo` print base64 unchanged. Only builtins are used: the arguments of a program are visible to all

@@ -3,7 +3,7 @@
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import type { ShellResult } from "../shared/ssh/host.ts";
 import { encodeFrame } from "./frame-loop.ts";
-import type { readMarks } from "./mark-reader.ts";
+import type { createMarkerReader } from "./marker-reader.ts";
 
 export interface FrameOptions {
   readonly input: Uint8Array;
@@ -12,7 +12,7 @@ export interface FrameOptions {
   readonly signal: AbortSignal | undefined;
 }
 
-export type FrameEnd =
+export type FrameOutcome =
   | { readonly kind: "done"; readonly result: ShellResult }
   /** The shell exited or the connection was lost. */
   | { readonly kind: "lost"; readonly words: string }
@@ -25,7 +25,7 @@ export interface FrameShell {
   readonly group: number;
   isAlive(): boolean;
   /** Runs a script. Unless the outcome is `done`, the shell must not be used again. */
-  run(script: string, options: FrameOptions): Promise<FrameEnd>;
+  run(script: string, options: FrameOptions): Promise<FrameOutcome>;
   /** Closes the shell's input. Returns true if the shell exited within `graceMs`. */
   end(graceMs: number): Promise<boolean>;
   /** Kills the local process immediately and destroys its streams. */
@@ -40,8 +40,8 @@ export interface ShellStreams {
   readonly word: string;
   readonly child: ChildProcessWithoutNullStreams;
   readonly ended: Promise<number | null>;
-  readonly out: ReturnType<typeof readMarks>;
-  readonly err: ReturnType<typeof readMarks>;
+  readonly out: ReturnType<typeof createMarkerReader>;
+  readonly err: ReturnType<typeof createMarkerReader>;
 }
 
 /** The details that the loop reports when it starts. */
@@ -51,14 +51,17 @@ export interface LoopReady {
   readonly byLength: boolean;
 }
 
-export function frameShell({ word, child, out, err, ended }: ShellStreams, ready: LoopReady): FrameShell {
+export function createFrameShell(
+  { word, child, out, err, ended }: ShellStreams,
+  ready: LoopReady,
+): FrameShell {
   let [count, isOver] = [0, false];
   void ended.then(() => {
     isOver = true;
   });
-  holdLoop(child, false);
+  setKeepsProcessAlive(child, false);
 
-  async function answer(number: number, output: Output): Promise<FrameEnd> {
+  async function answer(number: number, output: Output): Promise<FrameOutcome> {
     const [rest, errRest] = await Promise.all([
       out.until(`\n${word}-${number} `, { sink: output.out, isLine: true }),
       err.until(`\n${word}-${number}\n`, { sink: output.err }),
@@ -70,23 +73,23 @@ export function frameShell({ word, child, out, err, ended }: ShellStreams, ready
     return { kind: "done", result: output.result(Number(rest)) };
   }
 
-  async function run(script: string, options: FrameOptions): Promise<FrameEnd> {
+  async function run(script: string, options: FrameOptions): Promise<FrameOutcome> {
     const number = ++count;
     const early = watch(options);
     const output = collect(options.limitBytes, () => early.end({ kind: "too-much" }));
-    holdLoop(child, true);
+    setKeepsProcessAlive(child, true);
     try {
       const answered = answer(number, output);
       child.stdin.write(encodeFrame(word, { number, script, input: options.input }, ready.byLength));
       return await Promise.race([answered, early.ended]);
     } finally {
       early.stop();
-      holdLoop(child, false);
+      setKeepsProcessAlive(child, false);
     }
   }
 
   async function end(graceMs: number): Promise<boolean> {
-    holdLoop(child, true);
+    setKeepsProcessAlive(child, true);
     child.stdin.end();
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<"late">((resolve) => {
@@ -113,7 +116,7 @@ export function frameShell({ word, child, out, err, ended }: ShellStreams, ready
 }
 
 /** References or unreferences the process and its streams, so that an idle shell does not keep Node.js running. */
-function holdLoop(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
+function setKeepsProcessAlive(child: ChildProcessWithoutNullStreams, isHeld: boolean): void {
   const verb = isHeld ? "ref" : "unref";
   child[verb]();
   for (const stream of [child.stdin, child.stdout, child.stderr]) {
@@ -122,12 +125,12 @@ function holdLoop(child: ChildProcessWithoutNullStreams, isHeld: boolean): void 
 }
 
 function watch({ timeoutMs, signal }: FrameOptions): {
-  readonly ended: Promise<FrameEnd>;
-  end(how: FrameEnd): void;
+  readonly ended: Promise<FrameOutcome>;
+  end(how: FrameOutcome): void;
   stop(): void;
 } {
-  let end: (how: FrameEnd) => void = () => undefined;
-  const ended = new Promise<FrameEnd>((resolve) => {
+  let end: (how: FrameOutcome) => void = () => undefined;
+  const ended = new Promise<FrameOutcome>((resolve) => {
     end = resolve;
   });
   const timer = setTimeout(() => end({ kind: "late" }), timeoutMs);

@@ -4,13 +4,13 @@ import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { unreachable } from "../shared/network/grpc-connect.ts";
 import type { Host } from "../shared/ssh/host.ts";
-import { hostOfPool } from "./host-of-pool.ts";
+import { createPooledHost } from "./pooled-host.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
-import { shellPool } from "./shell-pool.ts";
-import { shellFault } from "./ssh-faults.ts";
-import { connected, plainTarget } from "./streams.ts";
-import { send } from "../shared/processes.ts";
+import { createShellPool } from "./shell-pool.ts";
+import { toShellError } from "./ssh-errors.ts";
+import { waitForConnect, plainTarget } from "./streams.ts";
+import { sendSignal } from "../shared/processes.ts";
 
 export interface LocalHostOptions {
   readonly name: string;
@@ -26,11 +26,11 @@ const openingMs = 10_000;
 /**
  * Generates a random token for output markers. It does not occur in scripts or their output, and is a valid shell variable name.
  */
-export function newWord(): string {
+export function generateMarkerToken(): string {
   return `p${randomBytes(9).toString("hex")}`;
 }
 
-export function localHost(options: LocalHostOptions): Host {
+export function openLocalHost(options: LocalHostOptions): Host {
   const { name, shell = ["sh"], env = process.env, shells: size = 2 } = options;
   const groups = new WeakMap<FrameShell, number>();
 
@@ -44,11 +44,16 @@ export function localHost(options: LocalHostOptions): Host {
       return child;
     };
     try {
-      const opened = await openFrameShell({ word: newWord(), start, timeoutMs: openingMs, sudo: null });
+      const opened = await openFrameShell({
+        word: generateMarkerToken(),
+        start,
+        timeoutMs: openingMs,
+        sudo: null,
+      });
       groups.set(opened, group);
       return opened;
     } catch (error) {
-      throw error instanceof OpeningFailed ? shellFault(name, error) : error;
+      throw error instanceof OpeningFailed ? toShellError(name, error) : error;
     }
   }
 
@@ -57,12 +62,12 @@ export function localHost(options: LocalHostOptions): Host {
     return Promise.resolve(group > 1 && killGroup(group));
   }
 
-  const pool = shellPool({ size, open, terminate, isFull: () => false });
-  return hostOfPool(name, pool, {
+  const pool = createShellPool({ size, open, terminate, isFull: () => false });
+  return createPooledHost(name, pool, {
     connect: async (target, signal) => {
       try {
         const socket = connect(target.kind === "unix" ? { path: target.path } : { ...target });
-        return await connected(socket, signal);
+        return await waitForConnect(socket, signal);
       } catch (error) {
         signal?.throwIfAborted();
         throw unreachable(plainTarget(target), error);
@@ -73,6 +78,6 @@ export function localHost(options: LocalHostOptions): Host {
 }
 
 function killGroup(group: number): boolean {
-  send(-group, "SIGKILL");
+  sendSignal(-group, "SIGKILL");
   return true;
 }

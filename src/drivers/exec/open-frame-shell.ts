@@ -1,17 +1,17 @@
 // Starts a shell that runs frames: waits for the login, switches to root with sudo if requested, and starts the loop.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
-import { bootCode, loopLine, neededTools, sudoLine } from "./frame-loop.ts";
+import { buildBootstrapCode, buildLoopLine, requiredHostTools, buildSudoLine } from "./frame-loop.ts";
 import {
-  frameShell,
+  createFrameShell,
   stderrLimit,
   type FrameShell,
   type LoopReady,
   type ShellStreams,
 } from "./frame-shell.ts";
-import { readMarks } from "./mark-reader.ts";
+import { createMarkerReader } from "./marker-reader.ts";
 
 /** The reason why a shell could not be started. The caller converts it to an `AppError`. */
-export type OpeningFault =
+export type ShellStartFailure =
   | { readonly kind: "ended"; readonly code: number | null; readonly words: string }
   | { readonly kind: "late"; readonly words: string }
   | { readonly kind: "missing"; readonly tools: readonly string[] }
@@ -23,21 +23,21 @@ export type OpeningFault =
     };
 
 export class OpeningFailed extends Error {
-  readonly fault: OpeningFault;
+  readonly fault: ShellStartFailure;
 
-  constructor(fault: OpeningFault) {
+  constructor(fault: ShellStartFailure) {
     super(`no shell: ${fault.kind}`);
     this.fault = fault;
   }
 }
 
-export interface OpeningOptions {
+export interface ShellStartOptions {
   readonly word: string;
   /** Starts the shell process with `code` as the argument of `-c`. */
   readonly start: (code: string) => ChildProcessWithoutNullStreams;
   readonly timeoutMs: number;
   readonly sudo: null | { readonly password: (() => Promise<string>) | null };
-  /** The programs that the host must have. Defaults to {@link neededTools}. */
+  /** The programs that the host must have. Defaults to {@link requiredHostTools}. */
   readonly tools?: readonly string[];
 }
 
@@ -56,8 +56,8 @@ function keepLast(limit: number): { readonly sink: (piece: Buffer) => void; text
  * Opens a shell, switches to root with sudo if requested, and starts the loop.
  * @throws OpeningFailed, or any error of the password callback
  */
-export async function openFrameShell(options: OpeningOptions): Promise<FrameShell> {
-  const child = options.start(bootCode(options.word, "up"));
+export async function openFrameShell(options: ShellStartOptions): Promise<FrameShell> {
+  const child = options.start(buildBootstrapCode(options.word, "up"));
   const said = keepLast(stderrLimit);
   const ended = new Promise<number | null>((resolve) => {
     child.on("close", resolve);
@@ -73,19 +73,19 @@ export async function openFrameShell(options: OpeningOptions): Promise<FrameShel
     child,
     said,
     ended,
-    out: readMarks(child.stdout),
-    err: readMarks(child.stderr),
+    out: createMarkerReader(child.stdout),
+    err: createMarkerReader(child.stderr),
   };
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(
-      () => reject(new OpeningFailed({ kind: "late", words: said.text() + opening.err.carried() })),
+      () => reject(new OpeningFailed({ kind: "late", words: said.text() + opening.err.pendingText() })),
       options.timeoutMs,
     );
   });
   try {
     const ready = await Promise.race([begin(opening), late]);
-    return frameShell(opening, ready);
+    return createFrameShell(opening, ready);
   } catch (error) {
     child.kill("SIGKILL");
     throw error;
@@ -94,7 +94,7 @@ export async function openFrameShell(options: OpeningOptions): Promise<FrameShel
   }
 }
 
-interface Opening extends OpeningOptions, ShellStreams {
+interface Opening extends ShellStartOptions, ShellStreams {
   readonly said: ReturnType<typeof keepLast>;
 }
 
@@ -106,7 +106,7 @@ async function begin(opening: Opening): Promise<LoopReady> {
   }
   if (opening.sudo) await becomeRoot(opening, opening.sudo.password);
   const quiet = err.until(`${word}-ready\n`, { sink: said.sink });
-  child.stdin.write(loopLine(word, opening.tools ?? neededTools));
+  child.stdin.write(buildLoopLine(word, opening.tools ?? requiredHostTools));
   const ready = await out.until(`${word}-ready `, { isLine: true });
   if (ready === null || (await quiet) === null)
     throw new OpeningFailed({ kind: "ended", code: await ended, words: said.text() });
@@ -135,7 +135,7 @@ async function becomeRoot(
     const code = reason === "ended" ? await ended : null;
     throw new OpeningFailed({ kind: "sudo", reason, code, words: words.text() });
   };
-  child.stdin.write(sudoLine(word));
+  child.stdin.write(buildSudoLine(word));
   const first = await Promise.race([named("root", root), named("asked", asked)]);
   if (first.name === "asked" && first.rest !== null) {
     if (password === null) return fail("needed");

@@ -7,13 +7,18 @@ import type { Host, StreamTarget } from "../shared/ssh/host.ts";
 import { readSecretFile } from "../shared/files/secret-file.ts";
 import type { FrameShell } from "./frame-shell.ts";
 import { openFrameShell, OpeningFailed } from "./open-frame-shell.ts";
-import { hostOfPool } from "./host-of-pool.ts";
-import { newWord } from "./local-host.ts";
+import { createPooledHost } from "./pooled-host.ts";
+import { generateMarkerToken } from "./local-host.ts";
 import { startSsh, type SshProgram } from "./run-ssh.ts";
-import { makeRuntimeFolder, type RuntimeFolder } from "./runtime-folder.ts";
-import { shellPool } from "./shell-pool.ts";
-import { shellArguments, type SshPlace, type SshReach, wayByHand } from "./ssh-arguments.ts";
-import { loginFault, shellFault } from "./ssh-faults.ts";
+import { createRuntimeDirectory, type RuntimeDirectory } from "./runtime-directory.ts";
+import { createShellPool } from "./shell-pool.ts";
+import {
+  shellArguments,
+  type SshConnectionConfig,
+  type SshReach,
+  manualSshArguments,
+} from "./ssh-arguments.ts";
+import { toLoginError, toShellError } from "./ssh-errors.ts";
 import { openForwards, type Forwards } from "./ssh-forwards.ts";
 import { startMaster, type SshMaster } from "./ssh-master.ts";
 
@@ -37,8 +42,8 @@ export interface OpenSshHostOptions {
 }
 
 interface Connection {
-  readonly folder: RuntimeFolder;
-  readonly place: SshPlace;
+  readonly folder: RuntimeDirectory;
+  readonly place: SshConnectionConfig;
   readonly master: SshMaster;
   readonly forwards: Forwards;
 }
@@ -73,11 +78,16 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   let last: SshMaster | null = null;
 
   async function dial(): Promise<Connection> {
-    const folder = makeRuntimeFolder(options.runtimeFolder);
+    const folder = createRuntimeDirectory(options.runtimeFolder);
     const place = { reach, sshConfig: options.sshConfig, controlPath: join(folder.path, "m") };
     try {
       const common = { ssh, place, folder: folder.path };
-      const master = await startMaster({ ...common, word: newWord(), password: login, timeoutMs });
+      const master = await startMaster({
+        ...common,
+        word: generateMarkerToken(),
+        password: login,
+        timeoutMs,
+      });
       return { folder, place, master, forwards: openForwards({ ...common, master }) };
     } catch (error) {
       folder.remove();
@@ -115,7 +125,7 @@ export function openSshHost(options: OpenSshHostOptions): Host {
       if (!(error instanceof OpeningFailed)) throw error;
       if (!isSshFailure(error) || isSessionRefused(error)) throw explained(error);
       await hangUp(known);
-      if (isAgain) throw withWay(loginFault(name, known.master.log));
+      if (isAgain) throw withWay(toLoginError(name, known.master.log));
       return open(true);
     }
   }
@@ -123,19 +133,19 @@ export function openSshHost(options: OpenSshHostOptions): Host {
   async function openOver({ place, master }: Connection, withinMs: number): Promise<FrameShell> {
     const start = (code: string) => startSsh(ssh, shellArguments(place, code));
     last = master;
-    return openFrameShell({ word: newWord(), start, timeoutMs: withinMs, sudo });
+    return openFrameShell({ word: generateMarkerToken(), start, timeoutMs: withinMs, sudo });
   }
 
   /** Adds the ssh arguments from the cluster file to an error, so that the suggested manual command connects in the same way. */
   function withWay(error: unknown): unknown {
     const code = withCommandByHand.find((one) => isAppError(error, one));
     if (code === undefined || !isAppError(error, code)) return error;
-    const way = wayByHand({ reach, sshConfig: options.sshConfig });
+    const way = manualSshArguments({ reach, sshConfig: options.sshConfig });
     return new AppError(code, { ...error.params, ssh: way }, { cause: error.cause });
   }
 
   function explained(error: OpeningFailed): unknown {
-    const found = withWay(shellFault(name, error));
+    const found = withWay(toShellError(name, error));
     // Never retry a rejected password: that can lock the account.
     if (isAppError(found, "sudo-refused")) refusal = found;
     return found;
@@ -167,17 +177,17 @@ export function openSshHost(options: OpenSshHostOptions): Host {
     return end.kind === "done";
   }
 
-  const pool = shellPool({
+  const pool = createShellPool({
     size: options.shells ?? 2,
     open,
     terminate,
     isFull: (error) =>
       isAppError(error) && error.cause instanceof OpeningFailed && isSessionRefused(error.cause),
   });
-  return hostOfPool(name, pool, {
+  return createPooledHost(name, pool, {
     connect: async (target: StreamTarget, signal?: AbortSignal) =>
       (await connection()).forwards.connect(target, signal),
-    lostWords: () => (last && !last.isAlive() ? last.words() : ""),
+    disconnectReason: () => (last && !last.isAlive() ? last.lastMessage() : ""),
     close: async () => {
       const known = await current?.catch(() => null);
       if (known) await hangUp(known);

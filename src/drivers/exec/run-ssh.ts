@@ -28,14 +28,14 @@ export function startSsh(
 const stopMs = 10_000;
 const limitBytes = 65_536;
 
-export interface SshAnswer {
+export interface SshResult {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Runs a short ssh command and returns its exit code and output. Kills it after 10 s. @throws AppError ssh-missing */
-export function askSsh(ssh: SshProgram, args: readonly string[]): Promise<SshAnswer> {
+export function runSshCommand(ssh: SshProgram, args: readonly string[]): Promise<SshResult> {
   return new Promise((resolve, reject) => {
     const child = startSsh(ssh, args);
     let [stdout, stderr] = ["", ""];
@@ -46,7 +46,7 @@ export function askSsh(ssh: SshProgram, args: readonly string[]): Promise<SshAns
     child.stderr.on("data", (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(0, limitBytes)));
     child.on("error", (error) => {
       clearTimeout(timer);
-      reject(missing(ssh, error));
+      reject(sshMissingError(ssh, error));
     });
     child.on("close", (code) => {
       clearTimeout(timer);
@@ -55,6 +55,6 @@ export function askSsh(ssh: SshProgram, args: readonly string[]): Promise<SshAns
   });
 }
 
-export function missing({ host, program }: SshProgram, cause: unknown): AppError<"ssh-missing"> {
+export function sshMissingError({ host, program }: SshProgram, cause: unknown): AppError<"ssh-missing"> {
   return new AppError("ssh-missing", { host, program }, { cause });
 }

@@ -1,5 +1,5 @@
 // A pool of shells. Each running script has a shell to itself; when all are busy, scripts wait in order of arrival.
-import type { FrameEnd, FrameOptions, FrameShell } from "./frame-shell.ts";
+import type { FrameOutcome, FrameOptions, FrameShell } from "./frame-shell.ts";
 
 export interface PoolOptions {
   /** The maximum number of shells. */
@@ -12,17 +12,17 @@ export interface PoolOptions {
   readonly terminate: (shell: FrameShell) => Promise<boolean>;
 }
 
-export type PoolEnd = FrameEnd & { readonly isTerminated?: boolean };
+export type PoolOutcome = FrameOutcome & { readonly isTerminated?: boolean };
 
 export interface ShellPool {
-  run(script: string, options: FrameOptions): Promise<PoolEnd>;
+  run(script: string, options: FrameOptions): Promise<PoolOutcome>;
   /** Closes all shells. Running scripts lose their shell. */
   close(): Promise<void>;
 }
 
 const graceMs = 1000;
 
-export function shellPool({ size, open, isFull, terminate }: PoolOptions): ShellPool {
+export function createShellPool({ size, open, isFull, terminate }: PoolOptions): ShellPool {
   const idle: FrameShell[] = [];
   const all = new Set<FrameShell>();
   const waiting: (() => void)[] = [];
@@ -77,7 +77,7 @@ export function shellPool({ size, open, isFull, terminate }: PoolOptions): Shell
     }
   }
 
-  async function run(script: string, options: FrameOptions): Promise<PoolEnd> {
+  async function run(script: string, options: FrameOptions): Promise<PoolOutcome> {
     options.signal?.throwIfAborted();
     const shell = await take();
     try {

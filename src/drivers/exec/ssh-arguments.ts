@@ -1,11 +1,11 @@
 // Builds argument arrays for the system's OpenSSH client.
-import type { Reach } from "../../core/model/cluster.ts";
+import type { NodeConnection } from "../../core/model/cluster.ts";
 import { hostPort } from "../../core/model/live.ts";
 import type { StreamTarget } from "../shared/ssh/host.ts";
 
-export type SshReach = Extract<Reach, { readonly kind: "ssh" }>;
+export type SshReach = Extract<NodeConnection, { readonly kind: "ssh" }>;
 
-export interface SshPlace {
+export interface SshConnectionConfig {
   readonly reach: SshReach;
   /** The file for `ssh -F`; undefined to use the user and system configuration. */
   readonly sshConfig: string | undefined;
@@ -17,7 +17,10 @@ const quiet = ["-T", "-x", "-a"] as const;
 const connectSeconds = 10;
 
 /** Returns the connection options that the operator specified: configuration file, user, port, identity and jump host. */
-function way({ reach, sshConfig }: Pick<SshPlace, "reach" | "sshConfig">): readonly string[] {
+function connectionArguments({
+  reach,
+  sshConfig,
+}: Pick<SshConnectionConfig, "reach" | "sshConfig">): readonly string[] {
   return [
     ...(sshConfig === undefined ? [] : ["-F", sshConfig]),
     ...(reach.user === null ? [] : ["-l", reach.user]),
@@ -34,9 +37,9 @@ function way({ reach, sshConfig }: Pick<SshPlace, "reach" | "sshConfig">): reado
 const idleSeconds = 15;
 
 /** Returns the arguments for the shared master connection. It goes to the background after login and exits when idle. */
-export function masterArguments(place: SshPlace, usesPassword: boolean): readonly string[] {
+export function masterArguments(place: SshConnectionConfig, usesPassword: boolean): readonly string[] {
   return [
-    ...way(place),
+    ...connectionArguments(place),
     "-vv",
     ...quiet,
     "-N",
@@ -58,7 +61,7 @@ export function masterArguments(place: SshPlace, usesPassword: boolean): readonl
 }
 
 /** Returns options that use only the master connection. `ProxyCommand=false` prevents a fallback to a new connection. */
-function shared({ controlPath }: SshPlace): readonly string[] {
+function shared({ controlPath }: SshConnectionConfig): readonly string[] {
   return [
     ...quiet,
     "-F",
@@ -73,11 +76,11 @@ function shared({ controlPath }: SshPlace): readonly string[] {
  * Returns the arguments that run `code` with `sh -c` on the host. See `bootCode` for why single quotes are safe in any login
  * shell.
  */
-export function shellArguments(place: SshPlace, code: string): readonly string[] {
+export function shellArguments(place: SshConnectionConfig, code: string): readonly string[] {
   return [...shared(place), "--", place.reach.host, `exec sh -c '${code}'`];
 }
 
-export function controlArguments(place: SshPlace, command: "exit" | "check"): readonly string[] {
+export function controlArguments(place: SshConnectionConfig, command: "exit" | "check"): readonly string[] {
   return [...shared(place), "-O", command, "--", place.reach.host];
 }
 
@@ -87,7 +90,10 @@ export interface Forward {
   readonly target: StreamTarget;
 }
 
-export function forwardArguments(place: SshPlace, forwards: readonly Forward[]): readonly string[] {
+export function forwardArguments(
+  place: SshConnectionConfig,
+  forwards: readonly Forward[],
+): readonly string[] {
   return [
     ...shared(place),
     "-O",
@@ -99,13 +105,15 @@ export function forwardArguments(place: SshPlace, forwards: readonly Forward[]):
 }
 
 /** Returns the ssh arguments with which an operator can connect to the host manually. */
-export function wayByHand(place: Pick<SshPlace, "reach" | "sshConfig">): readonly string[] {
-  return [...way(place), place.reach.host];
+export function manualSshArguments(
+  place: Pick<SshConnectionConfig, "reach" | "sshConfig">,
+): readonly string[] {
+  return [...connectionArguments(place), place.reach.host];
 }
 
 /** Returns the arguments for `ssh -G`, which prints the effective configuration for the host. */
-export function configurationArguments(place: SshPlace): readonly string[] {
-  return [...way(place), "-G", "--", place.reach.host];
+export function configurationArguments(place: SshConnectionConfig): readonly string[] {
+  return [...connectionArguments(place), "-G", "--", place.reach.host];
 }
 
 function options(values: readonly string[]): readonly string[] {

@@ -4,16 +4,16 @@ import { connect as connectSocket, type Socket } from "node:net";
 import { join } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
 import type { EndpointFault } from "../../core/model/faults.ts";
-import { endpointOf } from "../shared/network/grpc-connect.ts";
+import { formatGrpcEndpoint } from "../shared/network/grpc-connect.ts";
 import type { StreamTarget } from "../shared/ssh/host.ts";
-import { firstLine } from "./host-of-pool.ts";
-import { askSsh, type SshProgram } from "./run-ssh.ts";
-import { forwardArguments, type SshPlace, type Forward } from "./ssh-arguments.ts";
+import { firstPrintableLine } from "./pooled-host.ts";
+import { runSshCommand, type SshProgram } from "./run-ssh.ts";
+import { forwardArguments, type SshConnectionConfig, type Forward } from "./ssh-arguments.ts";
 import type { SshMaster } from "./ssh-master.ts";
-import { within } from "./within.ts";
-import type { ChannelVerdict } from "./ssh-log.ts";
-import { connected, plainTarget } from "./streams.ts";
-import { gatherCalls } from "../shared/gather-calls.ts";
+import { awaitWithTimeout } from "./await-with-timeout.ts";
+import type { ChannelOutcome } from "./ssh-log.ts";
+import { waitForConnect, plainTarget } from "./streams.ts";
+import { batchCalls } from "../shared/batch-calls.ts";
 
 export interface Forwards {
   connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket>;
@@ -21,7 +21,7 @@ export interface Forwards {
 
 export interface ForwardsOptions {
   readonly ssh: SshProgram;
-  readonly place: SshPlace;
+  readonly place: SshConnectionConfig;
   readonly folder: string;
   readonly master: SshMaster;
 }
@@ -36,14 +36,14 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
   let count = 0;
 
   // Request a node's forwards with one ssh process. A failure does not identify the forward, so each is then retried separately.
-  const open = gatherCalls(async (forwards: readonly Forward[]) => {
-    const all = await askSsh(ssh, forwardArguments(place, forwards));
+  const open = batchCalls(async (forwards: readonly Forward[]) => {
+    const all = await runSshCommand(ssh, forwardArguments(place, forwards));
     if (all.code === 0 || forwards.length === 1) return forwards.map(() => all);
-    return Promise.all(forwards.map((one) => askSsh(ssh, forwardArguments(place, [one]))));
+    return Promise.all(forwards.map((one) => runSshCommand(ssh, forwardArguments(place, [one]))));
   });
 
   function pathTo(target: StreamTarget): Promise<string> {
-    const key = endpointOf(plainTarget(target));
+    const key = formatGrpcEndpoint(plainTarget(target));
     const known = paths.get(key);
     if (known) return known;
     const path = forward(target);
@@ -65,9 +65,9 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
   async function begin(path: string, signal: AbortSignal | undefined): Promise<Begun> {
     const mine = turn.then(async (): Promise<Begun> => {
       const next = master.log.nextChannel();
-      const socket = await connected(connectSocket({ path }), signal);
+      const socket = await waitForConnect(connectSocket({ path }), signal);
       // Start the timer only now: a timer for an abandoned connection would keep the process running.
-      const begun = await within(next, channelMs, null);
+      const begun = await awaitWithTimeout(next, channelMs, null);
       return { socket, verdict: begun?.verdict ?? null };
     });
     turn = mine.catch(() => undefined);
@@ -76,7 +76,7 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
 
   async function connect(target: StreamTarget, signal: AbortSignal | undefined): Promise<Socket> {
     const { socket, verdict } = await begin(await pathTo(target), signal);
-    const found = await within(verdict ?? unheard(master), verdictMs, late);
+    const found = await awaitWithTimeout(verdict ?? unheard(master), verdictMs, late);
     if (found.isOpen && !signal?.aborted) return socket;
     socket.destroy();
     signal?.throwIfAborted();
@@ -88,22 +88,26 @@ export function openForwards({ ssh, place, folder, master }: ForwardsOptions): F
 
 interface Begun {
   readonly socket: Socket;
-  readonly verdict: Promise<ChannelVerdict> | null;
+  readonly verdict: Promise<ChannelOutcome> | null;
 }
 
-const late: ChannelVerdict = { isOpen: false, words: "timed out" };
+const late: ChannelOutcome = { isOpen: false, words: "timed out" };
 
-function unheard(master: SshMaster): Promise<ChannelVerdict> {
+function unheard(master: SshMaster): Promise<ChannelOutcome> {
   return Promise.resolve(
     master.isAlive() ? { isOpen: true } : { isOpen: false, words: "the connection was lost" },
   );
 }
 
-function fault(target: StreamTarget, verdict: ChannelVerdict): AppError<"endpoint-unreachable"> {
+function fault(target: StreamTarget, verdict: ChannelOutcome): AppError<"endpoint-unreachable"> {
   const words = verdict.isOpen ? "" : verdict.words;
   const reason =
     faults.find(([pattern]) => pattern.test(words))?.[1] ?? (target.kind === "unix" ? "no-socket" : "closed");
-  const params = { endpoint: endpointOf(plainTarget(target)), reason, detail: firstLine(words) || "closed" };
+  const params = {
+    endpoint: formatGrpcEndpoint(plainTarget(target)),
+    reason,
+    detail: firstPrintableLine(words) || "closed",
+  };
   return new AppError("endpoint-unreachable", params);
 }
 

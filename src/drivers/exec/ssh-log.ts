@@ -2,7 +2,7 @@
 // `ssh -vv` in OpenSSH 7.4 to 10 (sshconnect.c, sshconnect2.c, channels.c).
 import type { Readable } from "node:stream";
 
-export type ChannelVerdict = { readonly isOpen: true } | { readonly isOpen: false; readonly words: string };
+export type ChannelOutcome = { readonly isOpen: true } | { readonly isOpen: false; readonly words: string };
 
 export interface SshLog {
   /** Returns the last 100 messages that are not debug output, oldest first. */
@@ -13,7 +13,7 @@ export interface SshLog {
   address(): string;
   isOver(): boolean;
   /** Waits until ssh starts opening the next forwarded channel. A new call replaces a pending one. */
-  nextChannel(): Promise<{ readonly verdict: Promise<ChannelVerdict> }>;
+  nextChannel(): Promise<{ readonly verdict: Promise<ChannelOutcome> }>;
   /** Registers a listener for every line of the log. */
   onLine(listener: (line: string) => void): void;
   readonly ended: Promise<void>;
@@ -27,8 +27,8 @@ const longestLine = 500;
 export function readSshLog(stream: Readable): SshLog {
   const messages: string[] = [];
   const listeners: ((line: string) => void)[] = [];
-  let onChannel: ((begun: { readonly verdict: Promise<ChannelVerdict> }) => void) | null = null;
-  const verdicts = new Map<number, (verdict: ChannelVerdict) => void>();
+  let onChannel: ((begun: { readonly verdict: Promise<ChannelOutcome> }) => void) | null = null;
+  const verdicts = new Map<number, (verdict: ChannelOutcome) => void>();
   let [keyType, fingerprint, address, rest, isOver] = ["", "", "", "", false];
 
   function take(line: string): void {
@@ -54,12 +54,12 @@ export function readSshLog(stream: Readable): SshLog {
   }
 
   function begin(channel: number): void {
-    const verdict = new Promise<ChannelVerdict>((resolve) => verdicts.set(channel, resolve));
+    const verdict = new Promise<ChannelOutcome>((resolve) => verdicts.set(channel, resolve));
     onChannel?.({ verdict });
     onChannel = null;
   }
 
-  function settle(channel: number, verdict: ChannelVerdict): void {
+  function settle(channel: number, verdict: ChannelOutcome): void {
     verdicts.get(channel)?.(verdict);
     verdicts.delete(channel);
   }

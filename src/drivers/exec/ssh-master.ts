@@ -2,26 +2,31 @@
 // agent and known hosts, and creates its socket in the runtime directory.
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { AppError } from "../../core/model/errors.ts";
-import { firstLine } from "./host-of-pool.ts";
-import { askSsh, missing, startSsh, type SshProgram } from "./run-ssh.ts";
-import { configurationArguments, controlArguments, masterArguments, type SshPlace } from "./ssh-arguments.ts";
-import { loginFault } from "./ssh-faults.ts";
+import { firstPrintableLine } from "./pooled-host.ts";
+import { runSshCommand, sshMissingError, startSsh, type SshProgram } from "./run-ssh.ts";
+import {
+  configurationArguments,
+  controlArguments,
+  masterArguments,
+  type SshConnectionConfig,
+} from "./ssh-arguments.ts";
+import { toLoginError } from "./ssh-errors.ts";
 import { readSshLog, type SshLog } from "./ssh-log.ts";
 import { makeAskpass, type Askpass } from "./ssh-password.ts";
-import { within } from "./within.ts";
-import { send } from "../shared/processes.ts";
+import { awaitWithTimeout } from "./await-with-timeout.ts";
+import { sendSignal } from "../shared/processes.ts";
 
 export interface SshMaster {
   readonly log: SshLog;
   isAlive(): boolean;
   /** Returns ssh's last message. */
-  words(): string;
+  lastMessage(): string;
   stop(): Promise<void>;
 }
 
 export interface MasterOptions {
   readonly ssh: SshProgram;
-  readonly place: SshPlace;
+  readonly place: SshConnectionConfig;
   readonly folder: string;
   readonly word: string;
   readonly password: (() => Promise<string>) | null;
@@ -51,17 +56,17 @@ export async function startMaster(options: MasterOptions): Promise<SshMaster> {
   child.stdout.destroy();
   if (code !== 0) {
     // A proxy can keep the stream open briefly after ssh exits.
-    await within(log.ended, stopMs, undefined);
-    throw loginFault(ssh.host, log);
+    await awaitWithTimeout(log.ended, stopMs, undefined);
+    throw toLoginError(ssh.host, log);
   }
   (child.stderr as { unref?: () => void }).unref?.();
   return master(options, child, log);
 }
 
 async function askpassOf({ ssh, place, folder, word }: MasterOptions): Promise<Askpass> {
-  const { code, stdout, stderr } = await askSsh(ssh, configurationArguments(place));
+  const { code, stdout, stderr } = await runSshCommand(ssh, configurationArguments(place));
   if (code !== 0) {
-    const detail = firstLine(stderr) || "ssh -G";
+    const detail = firstPrintableLine(stderr) || "ssh -G";
     throw new AppError("host-unreachable", { host: ssh.host, reason: "configuration", detail });
   }
   const value = (name: string): string => new RegExp(`^${name} (.*)$`, "m").exec(stdout)?.[1] ?? "";
@@ -110,7 +115,7 @@ function ended(
     }, timeoutMs);
     child.on("error", (error) => {
       clearTimeout(timer);
-      reject(missing(ssh, error));
+      reject(sshMissingError(ssh, error));
     });
     child.on("exit", (code) => {
       clearTimeout(timer);
@@ -127,18 +132,18 @@ function master(
   return {
     log,
     isAlive: () => !log.isOver(),
-    words: () => log.messages().at(-1) ?? "",
+    lastMessage: () => log.messages().at(-1) ?? "",
     stop: async () => {
       if (log.isOver()) return;
-      const running = await askSsh(ssh, controlArguments(place, "check"));
-      await askSsh(ssh, controlArguments(place, "exit"));
-      const isGone = await within(
+      const running = await runSshCommand(ssh, controlArguments(place, "check"));
+      await runSshCommand(ssh, controlArguments(place, "exit"));
+      const isGone = await awaitWithTimeout(
         log.ended.then(() => true),
         stopMs,
         false,
       );
       const pid = Number(/pid=(\d+)/.exec(running.stderr + running.stdout)?.[1] ?? 0);
-      if (!isGone && pid > 1) send(pid, "SIGKILL");
+      if (!isGone && pid > 1) sendSignal(pid, "SIGKILL");
       child.stderr.destroy();
     },
   };

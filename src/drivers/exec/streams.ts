@@ -11,7 +11,7 @@ export function plainTarget(target: StreamTarget): GrpcTarget {
 }
 
 /** Waits up to 10 s for a socket to connect. On failure, destroys the socket and rejects with the underlying error. */
-export function connected(socket: Socket, signal: AbortSignal | undefined): Promise<Socket> {
+export function waitForConnect(socket: Socket, signal: AbortSignal | undefined): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const settle = (then: () => void): void => {
       clearTimeout(timer);

@@ -1,10 +1,10 @@
 // Finds the pods behind APIServices. These API extensions read the front-proxy CA and generate their own certificate at startup.
 import type { Workload } from "../../core/model/ca-copies.ts";
-import type { SweptBackend } from "../../core/model/verification.ts";
-import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import type { ScannedBackend } from "../../core/model/verification.ts";
+import { arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
-import { type AskApi, complaint } from "./api-server.ts";
+import { type SendApiRequest, describeApiFailure } from "./api-server.ts";
 
 const apiServices = "/apis/apiregistration.k8s.io/v1/apiservices";
 const answerLimit = 2 ** 20;
@@ -18,12 +18,15 @@ export interface BackendPod {
 }
 
 /** Returns the running pods that are endpoints of an APIService's Service. @throws Error if the API server rejects a request */
-export async function backendsOf(ask: AskApi, pods: readonly BackendPod[]): Promise<readonly SweptBackend[]> {
+export async function findApiBackends(
+  ask: SendApiRequest,
+  pods: readonly BackendPod[],
+): Promise<readonly ScannedBackend[]> {
   const byPod = new Map<string, string[]>();
   for (const [service, names] of await servicesOf(ask)) {
     for (const pod of await podsBehind(ask, service)) byPod.set(pod, [...(byPod.get(pod) ?? []), ...names]);
   }
-  return pods.flatMap(({ namespace, name, node, runsSince, workload }): readonly SweptBackend[] => {
+  return pods.flatMap(({ namespace, name, node, runsSince, workload }): readonly ScannedBackend[] => {
     const pod = `${namespace}/${name}`;
     const names = byPod.get(pod);
     return names === undefined || runsSince === null
@@ -41,35 +44,37 @@ export async function backendsOf(ask: AskApi, pods: readonly BackendPod[]): Prom
 }
 
 /** Maps each Service (`NAMESPACE/NAME`) to the APIServices that use it. Empty if the API server has no aggregation layer. */
-async function servicesOf(ask: AskApi): Promise<ReadonlyMap<string, readonly string[]>> {
+async function servicesOf(ask: SendApiRequest): Promise<ReadonlyMap<string, readonly string[]>> {
   const probe = await ask("GET", `${apiServices}?limit=1`, undefined, answerLimit);
   if (probe.status === 404) return new Map();
   const services = new Map<string, string[]>();
   for (const item of await listObjects(ask, apiServices)) {
-    const { namespace, name } = objectOf(objectOf(item["spec"])["service"]);
-    if (textOf(name) === "") continue;
-    const service = `${textOf(namespace)}/${textOf(name)}`;
-    const own = textOf(objectOf(item["metadata"])["name"]);
+    const { namespace, name } = objectOrEmpty(objectOrEmpty(item["spec"])["service"]);
+    if (stringOrEmpty(name) === "") continue;
+    const service = `${stringOrEmpty(namespace)}/${stringOrEmpty(name)}`;
+    const own = stringOrEmpty(objectOrEmpty(item["metadata"])["name"]);
     services.set(service, [...(services.get(service) ?? []), own]);
   }
   return services;
 }
 
 /** Lists the pods behind a Service. Includes pods that are not Ready, because an outdated certificate may be the cause. */
-async function podsBehind(ask: AskApi, service: string): Promise<readonly string[]> {
+async function podsBehind(ask: SendApiRequest, service: string): Promise<readonly string[]> {
   const [namespace = "", name = ""] = service.split("/");
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/endpoints/${encodeURIComponent(name)}`;
   const answer = await ask("GET", path, undefined, answerLimit);
   if (answer.status === 404) return [];
-  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
-  const subsets = arrayOf(objectOf(JSON.parse(answer.body))["subsets"]).map(objectOf);
+  if (answer.status !== 200) throw new ReasonError(describeApiFailure(`GET ${path}`, answer));
+  const subsets = arrayOrEmpty(objectOrEmpty(JSON.parse(answer.body))["subsets"]).map(objectOrEmpty);
   const targets = subsets
-    .flatMap((subset) => [...arrayOf(subset["addresses"]), ...arrayOf(subset["notReadyAddresses"])])
-    .map((address) => objectOf(objectOf(address)["targetRef"]))
+    .flatMap((subset) => [...arrayOrEmpty(subset["addresses"]), ...arrayOrEmpty(subset["notReadyAddresses"])])
+    .map((address) => objectOrEmpty(objectOrEmpty(address)["targetRef"]))
     .filter(({ kind }) => kind === "Pod");
   return [
     ...new Set(
-      targets.map((target) => `${textOf(target["namespace"]) || namespace}/${textOf(target["name"])}`),
+      targets.map(
+        (target) => `${stringOrEmpty(target["namespace"]) || namespace}/${stringOrEmpty(target["name"])}`,
+      ),
     ),
   ];
 }

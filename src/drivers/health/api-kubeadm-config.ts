@@ -1,6 +1,6 @@
 // Reads the ClusterConfiguration that kubeadm stores in the kubeadm-config ConfigMap.
-import { objectOf, textOf } from "../../core/model/foreign-json.ts";
-import { apiClient } from "./api-server.ts";
+import { objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import { createApiClient } from "./api-server.ts";
 
 const path = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config";
 const timeoutMs = 3000;
@@ -12,13 +12,13 @@ const maxCharacters = 1024 * 1024;
  * API.
  */
 export async function fetchClusterConfiguration(
-  login: Parameters<typeof apiClient>[0],
+  login: Parameters<typeof createApiClient>[0],
 ): Promise<string | null> {
   try {
-    const ask = apiClient(login, AbortSignal.timeout(timeoutMs));
+    const ask = createApiClient(login, AbortSignal.timeout(timeoutMs));
     const { status, body } = await ask("GET", path, undefined, maxCharacters);
     return status === 200
-      ? textOf(objectOf(objectOf(JSON.parse(body))["data"])["ClusterConfiguration"])
+      ? stringOrEmpty(objectOrEmpty(objectOrEmpty(JSON.parse(body))["data"])["ClusterConfiguration"])
       : null;
   } catch {
     return null;

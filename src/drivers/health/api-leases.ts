@@ -1,12 +1,12 @@
 // Reads and releases the leader election locks of the scheduler and controller manager. The leader renews its lock every two
 // seconds. The lock is a Lease (1.14 and later) or an annotation on an Endpoints object (client-go
 // tools/leaderelection/resourcelock).
-import { arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError, type ReasonOrText } from "../../core/model/reason.ts";
-import type { LeaderLease, LeaseRelease, LeasesQuestion } from "../../engine/ports/live.ts";
+import type { LeaderLease, LeaseRelease, LeasesRequest } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
-import { type AskApi, apiClient, complaint } from "./api-server.ts";
-import { failureText } from "./probes.ts";
+import { type SendApiRequest, createApiClient, describeApiFailure } from "./api-server.ts";
+import { describeRequestError } from "./probes.ts";
 
 const leases = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases";
 const endpoints = "/api/v1/namespaces/kube-system/endpoints";
@@ -18,17 +18,17 @@ const releaseAttempts = 3;
 const objectLimit = 2 ** 20;
 
 /** Returns the leader leases of the consumers, or why they could not be read. Implements `ApiServer.leases`. */
-export async function leaderLeases(
-  { consumers, ...access }: LeasesQuestion & { readonly dial?: Dial | undefined },
+export async function readLeaderLeases(
+  { consumers, ...access }: LeasesRequest & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
 ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }> {
   try {
-    const ask = apiClient(access, signal);
+    const ask = createApiClient(access, signal);
     const found = await Promise.all(consumers.map((consumer) => leaseOf(ask, consumer)));
     return { leases: found.flatMap((lease) => lease ?? []) };
   } catch (error) {
     signal?.throwIfAborted();
-    return { failure: failureText(error) };
+    return { failure: describeRequestError(error) };
   }
 }
 
@@ -43,7 +43,7 @@ export async function releaseLease(
   const deadline = AbortSignal.any([AbortSignal.timeout(releaseMs), ...(signal ? [signal] : [])]);
   for (let attempt = 0; attempt < releaseAttempts && !deadline.aborted; attempt += 1) {
     try {
-      return await clearHolder(apiClient(release, deadline), release);
+      return await clearHolder(createApiClient(release, deadline), release);
     } catch {
       signal?.throwIfAborted();
     }
@@ -52,58 +52,58 @@ export async function releaseLease(
 }
 
 /** The update carries the resource version, so it fails if anyone has renewed the lease meanwhile. */
-async function clearHolder(ask: AskApi, { consumer, node, goneBy }: LeaseRelease): Promise<boolean> {
+async function clearHolder(ask: SendApiRequest, { consumer, node, goneBy }: LeaseRelease): Promise<boolean> {
   const path = `${leases}/${consumer}`;
   const lease = await objectAt(ask, path);
-  const spec = objectOf(lease?.["spec"]);
+  const spec = objectOrEmpty(lease?.["spec"]);
   // The identity is HOSTNAME_UUID, and the holder writes `renewTime` by its own clock.
-  const host = textOf(spec["holderIdentity"]).replace(/_[^_]*$/, "");
-  if (host.toLowerCase() !== node || !(Date.parse(textOf(spec["renewTime"])) < goneBy)) return false;
+  const host = stringOrEmpty(spec["holderIdentity"]).replace(/_[^_]*$/, "");
+  if (host.toLowerCase() !== node || !(Date.parse(stringOrEmpty(spec["renewTime"])) < goneBy)) return false;
   // What client-go writes when a leader steps down (tools/leaderelection, `release`).
   const released = { ...lease, spec: { ...spec, holderIdentity: "", leaseDurationSeconds: 1 } };
   const answer = await ask("PUT", path, released);
-  if (answer.status !== 200) throw new ReasonError(complaint(`PUT ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(describeApiFailure(`PUT ${path}`, answer));
   return true;
 }
 
-async function leaseOf(ask: AskApi, consumer: string): Promise<LeaderLease | null> {
-  const spec = objectOf((await objectAt(ask, `${leases}/${consumer}`))?.["spec"]);
-  const record = textOf(spec["renewTime"]) === "" ? await annotated(ask, consumer) : spec;
-  const renewed = textOf(record["renewTime"]);
-  if (renewed === "" || !(await elects(ask, consumer))) return null;
+async function leaseOf(ask: SendApiRequest, consumer: string): Promise<LeaderLease | null> {
+  const spec = objectOrEmpty((await objectAt(ask, `${leases}/${consumer}`))?.["spec"]);
+  const record = stringOrEmpty(spec["renewTime"]) === "" ? await annotated(ask, consumer) : spec;
+  const renewed = stringOrEmpty(record["renewTime"]);
+  if (renewed === "" || !(await usesLeaderElection(ask, consumer))) return null;
   const seconds = record["leaseDurationSeconds"];
   return {
     consumer,
-    holder: textOf(record["holderIdentity"]),
+    holder: stringOrEmpty(record["holderIdentity"]),
     renewed,
     durationSeconds: typeof seconds === "number" ? seconds : 15,
   };
 }
 
-async function annotated(ask: AskApi, consumer: string): Promise<ReturnType<typeof objectOf>> {
+async function annotated(ask: SendApiRequest, consumer: string): Promise<ReturnType<typeof objectOrEmpty>> {
   const object = await objectAt(ask, `${endpoints}/${consumer}`);
-  const text = textOf(objectOf(objectOf(object?.["metadata"])["annotations"])[annotation]);
-  return text === "" ? {} : objectOf(JSON.parse(text));
+  const text = stringOrEmpty(objectOrEmpty(objectOrEmpty(object?.["metadata"])["annotations"])[annotation]);
+  return text === "" ? {} : objectOrEmpty(JSON.parse(text));
 }
 
 /**
  * Returns false if all pods of the component have `--leader-elect=false`. A lease left by an earlier election is then
  * meaningless.
  */
-async function elects(ask: AskApi, consumer: string): Promise<boolean> {
+async function usesLeaderElection(ask: SendApiRequest, consumer: string): Promise<boolean> {
   const list = await objectAt(ask, `${pods}?labelSelector=component%3D${consumer}`);
-  const commands = arrayOf(list?.["items"]).map((pod) =>
-    arrayOf(objectOf(objectOf(pod)["spec"])["containers"]).flatMap((container) => [
-      ...arrayOf(objectOf(container)["command"]),
-      ...arrayOf(objectOf(container)["args"]),
+  const commands = arrayOrEmpty(list?.["items"]).map((pod) =>
+    arrayOrEmpty(objectOrEmpty(objectOrEmpty(pod)["spec"])["containers"]).flatMap((container) => [
+      ...arrayOrEmpty(objectOrEmpty(container)["command"]),
+      ...arrayOrEmpty(objectOrEmpty(container)["args"]),
     ]),
   );
   return commands.length === 0 || commands.some((words) => !words.includes("--leader-elect=false"));
 }
 
-async function objectAt(ask: AskApi, path: string): Promise<ReturnType<typeof objectOf> | null> {
+async function objectAt(ask: SendApiRequest, path: string): Promise<ReturnType<typeof objectOrEmpty> | null> {
   const answer = await ask("GET", path, undefined, objectLimit);
   if (answer.status === 404) return null;
-  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
-  return objectOf(JSON.parse(answer.body));
+  if (answer.status !== 200) throw new ReasonError(describeApiFailure(`GET ${path}`, answer));
+  return objectOrEmpty(JSON.parse(answer.body));
 }

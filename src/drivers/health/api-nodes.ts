@@ -4,28 +4,28 @@
 // whether the kubelet is alive.
 import type { NodeReport } from "../../core/model/readiness.ts";
 import { type RegisteredNode, registeredNodeFromJson } from "../../core/model/registered-node.ts";
-import type { NodesQuestion } from "../../engine/ports/live.ts";
+import type { NodeReportsRequest } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
-import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
-import { type AskApi, apiClient, complaint } from "./api-server.ts";
-import { failureText } from "./probes.ts";
+import { type SendApiRequest, createApiClient, describeApiFailure } from "./api-server.ts";
+import { describeRequestError } from "./probes.ts";
 
 const nodesPath = "/api/v1/nodes";
 const leasesPath = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 const proxyMs = 3000;
 const objectLimit = 2 ** 20;
 
-type Answer = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
+type NodeReportsResult = { readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText };
 
 /** Returns the readiness and heartbeat of one node, or of all nodes if `name` is null. Implements `ApiServer.nodeReports`. */
-export async function nodeReports(
-  { name, ...access }: NodesQuestion & { readonly dial?: Dial | undefined },
+export async function readNodeReports(
+  { name, ...access }: NodeReportsRequest & { readonly dial?: Dial | undefined },
   signal?: AbortSignal,
-): Promise<Answer> {
+): Promise<NodeReportsResult> {
   try {
-    const ask = apiClient(access, signal);
+    const ask = createApiClient(access, signal);
     const [nodes, leases] = await Promise.all([
       objectsAt(ask, nodesPath, name),
       objectsAt(ask, leasesPath, name),
@@ -35,12 +35,15 @@ export async function nodeReports(
         ? { failure: makeReason("{} is answered with {}", `GET ${nodesPath}`, "404") }
         : { nodes: [] };
     const renewed = new Map(
-      (leases ?? []).map((lease) => [nameOf(lease), textOf(objectOf(lease["spec"])["renewTime"])]),
+      (leases ?? []).map((lease) => [
+        nameOf(lease),
+        stringOrEmpty(objectOrEmpty(lease["spec"])["renewTime"]),
+      ]),
     );
     return { nodes: nodes.map((node) => reportOf(node, renewed)) };
   } catch (error) {
     signal?.throwIfAborted();
-    return { failure: failureText(error) };
+    return { failure: describeRequestError(error) };
   }
 }
 
@@ -52,11 +55,11 @@ export async function isRejectedByKubelet(
   {
     node,
     ...access
-  }: Omit<NodesQuestion, "name"> & { readonly node: string; readonly dial?: Dial | undefined },
+  }: Omit<NodeReportsRequest, "name"> & { readonly node: string; readonly dial?: Dial | undefined },
   signal?: AbortSignal,
 ): Promise<boolean> {
   try {
-    const ask = apiClient(
+    const ask = createApiClient(
       access,
       AbortSignal.any([AbortSignal.timeout(proxyMs), ...(signal ? [signal] : [])]),
     );
@@ -69,11 +72,11 @@ export async function isRejectedByKubelet(
 
 /** Lists the nodes of the cluster. Returns null if the API server does not respond or denies the request. */
 export async function listRegisteredNodes(
-  access: Omit<NodesQuestion, "name">,
+  access: Omit<NodeReportsRequest, "name">,
   signal: AbortSignal,
 ): Promise<readonly RegisteredNode[] | null> {
   try {
-    return (await listObjects(apiClient(access, signal), nodesPath)).map(registeredNodeFromJson);
+    return (await listObjects(createApiClient(access, signal), nodesPath)).map(registeredNodeFromJson);
   } catch {
     signal.throwIfAborted();
     return null;
@@ -84,27 +87,31 @@ export async function listRegisteredNodes(
  * Fetches one object, or all if `name` is null. Returns null on 404, as for node leases before 1.14.
  * @throws Error if the API server rejects the request
  */
-async function objectsAt(ask: AskApi, path: string, name: string | null): Promise<readonly Json[] | null> {
+async function objectsAt(
+  ask: SendApiRequest,
+  path: string,
+  name: string | null,
+): Promise<readonly Json[] | null> {
   const one = name === null ? `${path}?limit=1` : `${path}/${encodeURIComponent(name)}`;
   const answer = await ask("GET", one, undefined, objectLimit);
   if (answer.status === 404) return null;
-  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
-  return name === null ? listObjects(ask, path) : [objectOf(JSON.parse(answer.body))];
+  if (answer.status !== 200) throw new ReasonError(describeApiFailure(`GET ${path}`, answer));
+  return name === null ? listObjects(ask, path) : [objectOrEmpty(JSON.parse(answer.body))];
 }
 
 function nameOf(object: Json): string {
-  return textOf(objectOf(object["metadata"])["name"]);
+  return stringOrEmpty(objectOrEmpty(object["metadata"])["name"]);
 }
 
 function reportOf(node: Json, renewed: ReadonlyMap<string, string>): NodeReport {
   const name = nameOf(node);
-  const condition = arrayOf(objectOf(node["status"])["conditions"])
-    .map(objectOf)
+  const condition = arrayOrEmpty(objectOrEmpty(node["status"])["conditions"])
+    .map(objectOrEmpty)
     .find(({ type }) => type === "Ready");
   return {
     name,
     isReady: condition?.["status"] === "True",
-    reason: textOf(condition?.["reason"]),
-    heartbeat: `${renewed.get(name) ?? ""} ${textOf(condition?.["lastHeartbeatTime"])}`,
+    reason: stringOrEmpty(condition?.["reason"]),
+    heartbeat: `${renewed.get(name) ?? ""} ${stringOrEmpty(condition?.["lastHeartbeatTime"])}`,
   };
 }

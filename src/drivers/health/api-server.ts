@@ -1,10 +1,15 @@
 // Implements the `ApiServer` port with the credentials of a kubeconfig. Verifies writes by creating and deleting a ConfigMap.
 import { type RequestOptions, request } from "node:https";
 import { parseKubeconfig, type Kubeconfig, type KubeconfigSource } from "../../core/kubeconfig/kubeconfig.ts";
-import type { ApiServer, WriteProof } from "../../engine/ports/live.ts";
+import type { ApiServer, WriteCheckRequest } from "../../engine/ports/live.ts";
 import type { ConnectionOptions } from "node:tls";
 import type { Dial } from "../shared/network/dial.ts";
-import { type Answer, exchange, failureText, wayTo } from "./probes.ts";
+import {
+  type ProbeResponse,
+  sendHttpRequest,
+  describeRequestError,
+  buildConnectionOptions,
+} from "./probes.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 
 /** The timeout of one request, and of the whole write check. */
@@ -17,9 +22,9 @@ export function openApiServer(dial?: Dial): ApiServer {
   return {
     writeFailure: (proof, signal) => writeFailure({ ...proof, dial }, signal),
     nodeReports: async (question, signal) =>
-      (await import("./api-nodes.ts")).nodeReports({ ...question, dial }, signal),
+      (await import("./api-nodes.ts")).readNodeReports({ ...question, dial }, signal),
     leases: async (question, signal) =>
-      (await import("./api-leases.ts")).leaderLeases({ ...question, dial }, signal),
+      (await import("./api-leases.ts")).readLeaderLeases({ ...question, dial }, signal),
     releaseLease: async (release, signal) =>
       (await import("./api-leases.ts")).releaseLease({ ...release, dial }, signal),
     isRejectedByKubelet: async (question, signal) =>
@@ -30,20 +35,30 @@ export function openApiServer(dial?: Dial): ApiServer {
 /**
  * Sends one request to the API server with the kubeconfig's credentials. `limit` is the number of response characters to keep.
  */
-export type AskApi = (method: string, path: string, body?: object, limit?: number) => Promise<Answer>;
+export type SendApiRequest = (
+  method: string,
+  path: string,
+  body?: object,
+  limit?: number,
+) => Promise<ProbeResponse>;
 
 /** Creates an API client without connecting. @throws Error if the kubeconfig does not embed the CA, client certificate and key */
-export function apiClient(
-  { kubeconfig, user, endpoint, dial }: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
+export function createApiClient(
+  {
+    kubeconfig,
+    user,
+    endpoint,
+    dial,
+  }: Omit<WriteCheckRequest, "name"> & { readonly dial?: Dial | undefined },
   caller?: AbortSignal,
-): AskApi {
+): SendApiRequest {
   const tls = { ...identityOf(parseKubeconfig(kubeconfig), user), ...verification };
   const { host, port } = endpoint;
   return async (method, path, body, limit) => {
     const signal = AbortSignal.any([AbortSignal.timeout(deadlineMs), ...(caller ? [caller] : [])]);
-    const way = await wayTo(endpoint, { dial, tls, signal });
+    const way = await buildConnectionOptions(endpoint, { dial, tls, signal });
     const options: RequestOptions = { host, port, signal, ...tls, ...way };
-    return exchange(
+    return sendHttpRequest(
       request({ ...options, method, path, ...headersOf(body) }),
       body && JSON.stringify(body),
       limit,
@@ -51,20 +66,21 @@ export function apiClient(
   };
 }
 
-type Proof = WriteProof & { readonly dial: Dial | undefined };
+type Proof = WriteCheckRequest & { readonly dial: Dial | undefined };
 
 async function writeFailure(proof: Proof, signal?: AbortSignal): Promise<ReasonOrText | null> {
   const deadline = AbortSignal.timeout(deadlineMs);
   const either = AbortSignal.any([deadline, ...(signal ? [signal] : [])]);
   try {
-    const ask = apiClient(proof, either);
+    const ask = createApiClient(proof, either);
     const created = await ask("POST", collection, configMap(proof.name));
     // 409: an interrupted run left it behind. Deleting it is the other half of the verification.
-    if (created.status !== 201 && created.status !== 409) return complaint("creating an object", created);
+    if (created.status !== 201 && created.status !== 409)
+      return describeApiFailure("creating an object", created);
     const deleted = await ask("DELETE", `${collection}/${proof.name}`);
-    return deleted.status === 200 ? null : complaint("deleting an object", deleted);
+    return deleted.status === 200 ? null : describeApiFailure("deleting an object", deleted);
   } catch (error) {
-    return failureText(error, deadline);
+    return describeRequestError(error, deadline);
   }
 }
 
@@ -118,7 +134,7 @@ function configMap(name: string): object {
  * Describes a failed request with its HTTP status and the `message` of its `Status` object
  * (k8s.io/apimachinery/pkg/apis/meta/v1).
  */
-export function complaint(what: string, { status, body }: Answer): ReasonOrText {
+export function describeApiFailure(what: string, { status, body }: ProbeResponse): ReasonOrText {
   const message = /"message":\s*"((?:[^"\\]|\\.){0,200})/.exec(body)?.[1] ?? "";
   return makeReason("{} is answered with {}", what, message === "" ? status : `${status}: ${message}`);
 }

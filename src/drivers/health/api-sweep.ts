@@ -1,21 +1,27 @@
 // Scans the cluster through the API for nodes that are not Ready, crash-looping containers and authentication errors in recent
 // logs.
 import { setTimeout as sleep } from "node:timers/promises";
-import { byServer } from "../../core/policy/diagnose/ends-of-connection.ts";
-import type { Looked, Sweep, SweptContainer, SweptLog, SweptNode } from "../../core/model/verification.ts";
-import type { WriteProof } from "../../engine/ports/live.ts";
+import { serverLinePattern } from "../../core/policy/diagnose/connection-parties.ts";
+import type {
+  ObservationResult,
+  ClusterScan,
+  ScannedContainer,
+  ScannedLog,
+  ScannedNode,
+} from "../../core/model/verification.ts";
+import type { WriteCheckRequest } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
-import { backendsOf } from "./api-backends.ts";
+import { findApiBackends } from "./api-backends.ts";
 import { findWorkload } from "../shared/kubernetes/pod-inputs.ts";
 import type { Workload } from "../../core/model/ca-copies.ts";
-import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { ReasonError } from "../../core/model/reason.ts";
 import { listObjects } from "./api-objects.ts";
-import { type AskApi, apiClient, complaint } from "./api-server.ts";
-import { type Answer, failureText } from "./probes.ts";
+import { type SendApiRequest, createApiClient, describeApiFailure } from "./api-server.ts";
+import { type ProbeResponse, describeRequestError } from "./probes.ts";
 
 /** The maximum number of containers whose logs are read, newest first. */
-const mostLogs = 30;
+const maxLogs = 30;
 const tailLines = 200;
 const logLimit = 128 * 1024;
 const lineLimit = 200;
@@ -34,10 +40,10 @@ export interface SweepOptions {
  * @throws the signal's reason
  */
 export async function sweepApi(
-  access: Omit<WriteProof, "name"> & { readonly dial?: Dial | undefined },
+  access: Omit<WriteCheckRequest, "name"> & { readonly dial?: Dial | undefined },
   { signal, logsSince, now }: SweepOptions,
-): Promise<Looked<Sweep>> {
-  const client = await attempted(() => Promise.resolve(apiClient(access, signal)), signal);
+): Promise<ObservationResult<ClusterScan>> {
+  const client = await attempted(() => Promise.resolve(createApiClient(access, signal)), signal);
   if (client.state !== "seen") return client;
   const ask = client.value;
   const [nodes, podObjects] = await Promise.all([
@@ -50,7 +56,7 @@ export async function sweepApi(
   const sinceSeconds = Math.max(1, Math.ceil((now - logsSince) / 1000));
   const apiBackends =
     pods.state === "seen"
-      ? await attempted(() => backendsOf(ask, pods.value), signal)
+      ? await attempted(() => findApiBackends(ask, pods.value), signal)
       : ({ state: "skipped" } as const);
   const logs = await readLogs(ask, newest, { sinceSeconds, signal });
   return {
@@ -68,24 +74,24 @@ export async function sweepApi(
   };
 }
 
-async function attempted<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<Looked<T>> {
+async function attempted<T>(action: () => Promise<T>, signal?: AbortSignal): Promise<ObservationResult<T>> {
   try {
     return { state: "seen", value: await action() };
   } catch (error) {
     signal?.throwIfAborted();
-    return { state: "failed", reason: failureText(error) };
+    return { state: "failed", reason: describeRequestError(error) };
   }
 }
 
-function nodeOf(item: Json): SweptNode {
-  const ready = arrayOf(objectOf(item["status"])["conditions"])
-    .map(objectOf)
+function nodeOf(item: Json): ScannedNode {
+  const ready = arrayOrEmpty(objectOrEmpty(item["status"])["conditions"])
+    .map(objectOrEmpty)
     .find(({ type }) => type === "Ready");
-  const since = Date.parse(textOf(ready?.["lastTransitionTime"]));
+  const since = Date.parse(stringOrEmpty(ready?.["lastTransitionTime"]));
   return {
-    name: textOf(objectOf(item["metadata"])["name"]),
+    name: stringOrEmpty(objectOrEmpty(item["metadata"])["name"]),
     isReady: ready?.["status"] === "True",
-    reason: textOf(ready?.["reason"]),
+    reason: stringOrEmpty(ready?.["reason"]),
     since: Number.isNaN(since) ? null : since,
   };
 }
@@ -99,30 +105,35 @@ interface Pod {
   readonly runsSince: number | null;
   /** The start time of the newest container, in milliseconds since the epoch. */
   readonly startedAt: number;
-  readonly containers: readonly SweptContainer[];
+  readonly containers: readonly ScannedContainer[];
 }
 
 function podOf(item: Json): Pod {
-  const metadata = objectOf(item["metadata"]);
-  const status = objectOf(item["status"]);
-  const [namespace, name] = [textOf(metadata["namespace"]), textOf(metadata["name"])];
-  const statuses = [...arrayOf(status["initContainerStatuses"]), ...arrayOf(status["containerStatuses"])].map(
-    objectOf,
-  );
-  const running = arrayOf(status["containerStatuses"])
-    .map((each) => Date.parse(textOf(objectOf(objectOf(objectOf(each)["state"])["running"])["startedAt"])))
+  const metadata = objectOrEmpty(item["metadata"]);
+  const status = objectOrEmpty(item["status"]);
+  const [namespace, name] = [stringOrEmpty(metadata["namespace"]), stringOrEmpty(metadata["name"])];
+  const statuses = [
+    ...arrayOrEmpty(status["initContainerStatuses"]),
+    ...arrayOrEmpty(status["containerStatuses"]),
+  ].map(objectOrEmpty);
+  const running = arrayOrEmpty(status["containerStatuses"])
+    .map((each) =>
+      Date.parse(
+        stringOrEmpty(objectOrEmpty(objectOrEmpty(objectOrEmpty(each)["state"])["running"])["startedAt"]),
+      ),
+    )
     .filter((at) => !Number.isNaN(at));
   return {
     workload: findWorkload(item),
     namespace,
     name,
-    node: textOf(objectOf(item["spec"])["nodeName"]),
+    node: stringOrEmpty(objectOrEmpty(item["spec"])["nodeName"]),
     runsSince: running.length === 0 ? null : Math.min(...running),
     startedAt: Math.max(0, ...statuses.map(startOf)),
     containers: statuses.map((each) => ({
       pod: `${namespace}/${name}`,
-      container: textOf(each["name"]),
-      node: textOf(objectOf(item["spec"])["nodeName"]),
+      container: stringOrEmpty(each["name"]),
+      node: stringOrEmpty(objectOrEmpty(item["spec"])["nodeName"]),
       restarts: typeof each["restartCount"] === "number" ? each["restartCount"] : 0,
       isCrashLooping: status["phase"] !== "Failed" && isCrashLooping(each),
     })),
@@ -134,20 +145,20 @@ function podOf(item: Json): Pod {
  * waiting.
  */
 function isCrashLooping(status: Json): boolean {
-  const state = objectOf(status["state"]);
-  if (objectOf(state["waiting"])["reason"] === "CrashLoopBackOff") return true;
-  const { exitCode = 0 } = objectOf(state["terminated"]);
+  const state = objectOrEmpty(status["state"]);
+  if (objectOrEmpty(state["waiting"])["reason"] === "CrashLoopBackOff") return true;
+  const { exitCode = 0 } = objectOrEmpty(state["terminated"]);
   return exitCode !== 0 && Number(status["restartCount"]) >= 2;
 }
 
 /** Returns the start time of the running container, or of its last terminated instance. */
 function startOf(status: Json): number {
   const at = (state: unknown, how: string): number =>
-    Date.parse(textOf(objectOf(objectOf(state)[how])["startedAt"])) || 0;
+    Date.parse(stringOrEmpty(objectOrEmpty(objectOrEmpty(state)[how])["startedAt"])) || 0;
   return Math.max(at(status["state"], "running"), at(status["lastState"], "terminated"));
 }
 
-interface Target extends SweptContainer {
+interface Target extends ScannedContainer {
   readonly path: string;
 }
 
@@ -165,7 +176,7 @@ function newestOf(pods: readonly Pod[]): readonly Target[] {
         path: `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}/log`,
       })),
     )
-    .slice(0, mostLogs);
+    .slice(0, maxLogs);
 }
 
 /**
@@ -173,11 +184,11 @@ function newestOf(pods: readonly Pod[]): readonly Target[] {
  * makes the whole result a failure.
  */
 async function readLogs(
-  ask: AskApi,
+  ask: SendApiRequest,
   targets: readonly Target[],
   options: LogOptions,
-): Promise<Sweep["logs"]> {
-  const found: SweptLog[] = [];
+): Promise<ClusterScan["logs"]> {
+  const found: ScannedLog[] = [];
   for (const target of targets) {
     const log = await attempted(() => readLog(ask, target, options), options.signal);
     if (log.state !== "seen") return { ...log, pod: target.pod };
@@ -193,21 +204,21 @@ interface LogOptions {
 
 /** Returns the container's last failure as a client, or null if it logged none. */
 async function readLog(
-  ask: AskApi,
+  ask: SendApiRequest,
   { path, pod, container, node }: Target,
   { sinceSeconds, signal }: LogOptions,
-): Promise<SweptLog | null> {
+): Promise<ScannedLog | null> {
   const query = `?container=${encodeURIComponent(container)}&timestamps=true&tailLines=${tailLines}&sinceSeconds=${sinceSeconds}&limitBytes=${logLimit}`;
   const answer = await withRetries(() => ask("GET", path + query, undefined, logLimit), signal);
   if (answer.status === 400 || answer.status === 404) return null;
-  if (answer.status !== 200) throw new ReasonError(complaint(`GET ${path}`, answer));
+  if (answer.status !== 200) throw new ReasonError(describeApiFailure(`GET ${path}`, answer));
   const lines = answer.body.split("\n").filter(isOwnFailure);
   const line = lines.at(-1);
   return line === undefined ? null : { pod, container, node, count: lines.length, ...parseLogLine(line) };
 }
 
 /** Separates the timestamp that the kubelet puts in front of a line. */
-function parseLogLine(text: string): Pick<SweptLog, "line" | "loggedAt"> {
+function parseLogLine(text: string): Pick<ScannedLog, "line" | "loggedAt"> {
   const [prefix = ""] = /^\d{4}-\d\d-\d\dT\S+ /.exec(text) ?? [];
   const loggedAt = Date.parse(prefix.trim());
   return {
@@ -220,7 +231,10 @@ function parseLogLine(text: string): Pick<SweptLog, "line" | "loggedAt"> {
  * Repeats a request after a server error or a closed connection. Right after a renewal the API server drops its connections to
  * the kubelets, and a kubelet may be restarting. A timeout is not repeated.
  */
-async function withRetries(request: () => Promise<Answer>, signal: AbortSignal | undefined): Promise<Answer> {
+async function withRetries(
+  request: () => Promise<ProbeResponse>,
+  signal: AbortSignal | undefined,
+): Promise<ProbeResponse> {
   for (const delayMs of retryDelaysMs) {
     try {
       const answer = await request();
@@ -240,6 +254,6 @@ async function withRetries(request: () => Promise<Answer>, signal: AbortSignal |
  */
 function isOwnFailure(line: string): boolean {
   if (/\bUnauthorized\b/.test(line)) return true;
-  if (byServer.test(line) && !line.includes("https://")) return false;
+  if (serverLinePattern.test(line) && !line.includes("https://")) return false;
   return /x509: certificate (?:has expired|signed by unknown authority)/.test(line);
 }

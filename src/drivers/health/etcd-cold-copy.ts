@@ -39,7 +39,7 @@ export interface ColdCopyOptions {
 const limitBytes = 64 * 2 ** 20;
 
 /** Lists the files of a data directory that a cold copy needs. Copies nothing. @throws AppError store-unreadable */
-export async function coldCopy(dataDir: string, options: ColdCopyOptions = {}): Promise<ColdCopy> {
+export async function listColdCopyFiles(dataDir: string, options: ColdCopyOptions = {}): Promise<ColdCopy> {
   const snapDir = join(dataDir, "member/snap");
   const walDir = options.walDir ?? join(dataDir, "member/wal");
   await look(dataDir, () => stat(dataDir));
@@ -87,11 +87,11 @@ async function look<T>(path: string, action: () => Promise<T>): Promise<T> {
 
 async function v2KeysIn(file: ColdFile | undefined): Promise<V2Keys> {
   if (!file || file.sizeBytes > limitBytes) return "unknown";
-  return v2KeysOf(await look(file.path, () => readFile(file.path)));
+  return detectV2Keys(await look(file.path, () => readFile(file.path)));
 }
 
 /** Checks the bytes of a raft snapshot for v2 user keys. */
-export function v2KeysOf(snapshot: Uint8Array): V2Keys {
+export function detectV2Keys(snapshot: Uint8Array): V2Keys {
   try {
     // snappb.Snapshot: crc 1, data 2, which is a raftpb.Snapshot: data 1, metadata 2.
     const store = decodeMessage(decodeMessage(snapshot).bytes(2)).text(1);

@@ -11,7 +11,7 @@ type Ask<T> = (etcd: Etcd) => Promise<T>;
 const silenceMs = 500;
 
 /** Sends a request to one endpoint at a time and returns the first response. If all are unreachable, throws the first error. */
-export function firstAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
+export function requestSequentially<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
   return askInTurn(target, options, { ask, patienceMs: null });
 }
 
@@ -19,11 +19,11 @@ export function firstAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: As
  * Sends a read-only request and returns the first response, trying the next endpoint while the previous one is still pending. A
  * member without quorum accepts connections on all endpoints but never responds, so the timeouts must run in parallel.
  */
-export function firstToAnswer<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
+export function requestHedged<T>(target: EtcdTarget, options: EtcdOptions, ask: Ask<T>): Promise<T> {
   return askInTurn(target, options, { ask, patienceMs: silenceMs });
 }
 
-interface Asking<T> {
+interface EndpointRequest<T> {
   readonly ask: Ask<T>;
   /** The delay before the next endpoint is also tried; null to wait until the previous ones have failed. */
   readonly patienceMs: number | null;
@@ -32,16 +32,16 @@ interface Asking<T> {
 /**
  * The final outcome of a request. An error from the member itself or an abort is final too, so other endpoints are not awaited.
  */
-type Answer<T> = { readonly value: T } | { readonly refusal: unknown };
+type EndpointOutcome<T> = { readonly value: T } | { readonly refusal: unknown };
 
 async function askInTurn<T>(
   target: EtcdTarget,
   options: EtcdOptions,
-  { ask, patienceMs }: Asking<T>,
+  { ask, patienceMs }: EndpointRequest<T>,
 ): Promise<T> {
   const opened = targetsOf(target).map((grpc) => openEtcd(grpc, options));
   const over = new AbortController();
-  const attempts: Promise<Answer<T>>[] = [];
+  const attempts: Promise<EndpointOutcome<T>>[] = [];
   for (const [index, etcd] of opened.entries()) {
     const before = Promise.allSettled(attempts);
     const patience =
@@ -56,7 +56,7 @@ async function askInTurn<T>(
   }
 }
 
-async function firstOf<T>(attempts: readonly Promise<Answer<T>>[]): Promise<T> {
+async function firstOf<T>(attempts: readonly Promise<EndpointOutcome<T>>[]): Promise<T> {
   const answer = await Promise.any(attempts).catch((error: AggregateError) => {
     throw error.errors[0] ?? noEndpoint();
   });
@@ -64,7 +64,7 @@ async function firstOf<T>(attempts: readonly Promise<Answer<T>>[]): Promise<T> {
   return answer.value;
 }
 
-async function answerOf<T>(etcd: Etcd, ask: Ask<T>): Promise<Answer<T>> {
+async function answerOf<T>(etcd: Etcd, ask: Ask<T>): Promise<EndpointOutcome<T>> {
   try {
     return { value: await ask(etcd) };
   } catch (error) {

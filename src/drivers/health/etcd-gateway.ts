@@ -2,10 +2,10 @@
 // certificate, so if that lacks clientAuth, it returns 503 although etcd is healthy (etcd issue 9785).
 import { AppError } from "../../core/model/errors.ts";
 import type { Dial } from "../shared/network/dial.ts";
-import { endpointOf, type GrpcTarget } from "../shared/network/grpc-connect.ts";
+import { formatGrpcEndpoint, type GrpcTarget } from "../shared/network/grpc-connect.ts";
 import { grpcStatus } from "../shared/network/grpc-status.ts";
-import { requestHttp, type HttpAnswer } from "../shared/network/http-request.ts";
-import { jsonReader, type AnswerReader } from "./etcd-answers.ts";
+import { requestHttp, type HttpResponse } from "../shared/network/http-request.ts";
+import { jsonReader, type EtcdResponseReader } from "./etcd-responses.ts";
 
 /** The gateway's path prefixes: `/v3` for etcd 3.4 and later, `/v3beta` for 3.3 and 3.4, `/v3alpha` for 3.1 and 3.2. */
 export const gatewayPrefixes = ["/v3", "/v3beta", "/v3alpha"] as const;
@@ -20,16 +20,16 @@ export interface GatewayRequest {
   readonly dial?: Dial | undefined;
 }
 
-export interface GatewayAnswer {
+export interface GatewayResponse {
   readonly prefix: GatewayPrefix;
-  readonly answer: AnswerReader;
+  readonly answer: EtcdResponseReader;
 }
 
 /**
  * Sends a request with each prefix until one does not return 404.
  * @throws AppError endpoint-unreachable, rpc-failed (UNIMPLEMENTED if there is no gateway)
  */
-export async function askGateway(target: GrpcTarget, request: GatewayRequest): Promise<GatewayAnswer> {
+export async function requestGateway(target: GrpcTarget, request: GatewayRequest): Promise<GatewayResponse> {
   const { body, ...rest } = request;
   for (const prefix of gatewayPrefixes) {
     const path = `${prefix}${request.path}`;
@@ -43,7 +43,7 @@ export async function askGateway(target: GrpcTarget, request: GatewayRequest): P
   });
 }
 
-function readAnswer(target: GrpcTarget, path: string, { status, body }: HttpAnswer): unknown {
+function readAnswer(target: GrpcTarget, path: string, { status, body }: HttpResponse): unknown {
   const value = parsed(body);
   if (status === 200 && typeof value === "object" && value !== null) return value;
   const { code, message, error } = (value ?? {}) as Readonly<Record<string, unknown>>;
@@ -66,6 +66,6 @@ function failed(
   method: string,
   { code, message }: { readonly code: number; readonly message: unknown },
 ): AppError<"rpc-failed"> {
-  const endpoint = endpointOf(target);
+  const endpoint = formatGrpcEndpoint(target);
   return new AppError("rpc-failed", { endpoint, method, status: code, message: String(message) });
 }

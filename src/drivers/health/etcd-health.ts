@@ -12,7 +12,7 @@ export interface EtcdHealth {
 }
 
 /** Requests /health and parses the response. @throws AppError endpoint-unreachable */
-export async function askHealth(
+export async function fetchEtcdHealth(
   target: GrpcTarget,
   options: Pick<HttpRequest, "deadlineMs" | "signal" | "dial">,
 ): Promise<EtcdHealth> {

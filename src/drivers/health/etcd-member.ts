@@ -4,23 +4,23 @@ import { constants } from "node:fs";
 import { copyFile, mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { DataSize, EtcdMember, Saved } from "../../engine/ports/live.ts";
+import type { DataSize, EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { writeFailed } from "../shared/files/directory-handles.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
-import { readStatusOf, failureOf } from "./etcd-reading.ts";
-import { coldCopy as listColdFiles } from "./etcd-cold-copy.ts";
-import { type Etcd, type EtcdOptions, snapshotTo } from "./etcd.ts";
-import { firstAnswer, firstToAnswer } from "./etcd-endpoints.ts";
-import { createSnapshotFile, syncFolder } from "./snapshot-file.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { readMemberStatus, captureFailure } from "./etcd-status.ts";
+import { listColdCopyFiles as listColdFiles } from "./etcd-cold-copy.ts";
+import { type Etcd, type EtcdOptions, writeVerifiedSnapshot } from "./etcd.ts";
+import { requestSequentially, requestHedged } from "./etcd-endpoints.ts";
+import { createSnapshotFile, syncDirectoryAt } from "./snapshot-file.ts";
 
 export const readDeadlineMs = 5000;
 const snapshotDeadlineMs = 30_000;
 const v2FileName = "etcd-v2-keys.json";
 
 /** The connection and file operations for an etcd member on a remote machine. */
-export interface FarMember {
+export interface RemoteEtcdAccess {
   readonly dial: Dial;
   /** Copies the member's data files to a location that the driver chooses. Absent if its files are not accessible. */
   readonly coldCopy?: EtcdMember["coldCopy"];
@@ -31,21 +31,21 @@ export interface FarMember {
 /**
  * Creates the etcd port for a local member, or a remote one if `far` is given. Data directories are resolved under `dataRoot`.
  */
-export function openEtcdMember(dataRoot: string, far?: FarMember): EtcdMember {
+export function openEtcdMember(dataRoot: string, far?: RemoteEtcdAccess): EtcdMember {
   const within = (deadlineMs: number): EtcdOptions => ({ deadlineMs, dial: far?.dial });
   return {
-    ailment: (target, signal) =>
-      failureOf(() =>
-        firstToAnswer(target, within(readDeadlineMs), (etcd) => etcd.linearizableRead(withSignal(signal))),
+    checkHealth: (target, signal) =>
+      captureFailure(() =>
+        requestHedged(target, within(readDeadlineMs), (etcd) => etcd.linearizableRead(withSignal(signal))),
       ),
     snapshot: (target, file, signal) =>
-      firstAnswer(target, within(snapshotDeadlineMs), (etcd) => snapshot(etcd, file, signal)),
-    reading: (target, signal) =>
+      requestSequentially(target, within(snapshotDeadlineMs), (etcd) => snapshot(etcd, file, signal)),
+    readStatus: (target, signal) =>
       readMember(() =>
-        firstToAnswer(target, within(readDeadlineMs), (etcd) => readStatusOf(etcd, withSignal(signal))),
+        requestHedged(target, within(readDeadlineMs), (etcd) => readMemberStatus(etcd, withSignal(signal))),
       ),
     moveLeader: (target, memberId, signal) =>
-      firstAnswer(target, within(readDeadlineMs), (etcd) =>
+      requestSequentially(target, within(readDeadlineMs), (etcd) =>
         etcd.moveLeader(BigInt(memberId), withSignal(signal)),
       ),
     size: far?.size ?? ((dataDirectory) => sizeOf(join(dataRoot, dataDirectory))),
@@ -60,13 +60,15 @@ async function readMember(ask: () => Promise<MemberReading["answer"]>): Promise<
   try {
     return await ask();
   } catch (error) {
-    if (isAppError(error)) return { unreachable: wordsOf(error) };
+    if (isAppError(error)) return { unreachable: toFailureReason(error) };
     throw error;
   }
 }
 
-async function snapshot(etcd: Etcd, path: string, signal?: AbortSignal): Promise<Saved> {
-  const { sizeBytes, sha256 } = await written(path, (file) => snapshotTo(etcd, file, withSignal(signal)));
+async function snapshot(etcd: Etcd, path: string, signal?: AbortSignal): Promise<SavedEtcdData> {
+  const { sizeBytes, sha256 } = await written(path, (file) =>
+    writeVerifiedSnapshot(etcd, file, withSignal(signal)),
+  );
   return { bytes: sizeBytes, sha256, ...(await saveV2Keys(etcd, dirname(path), signal)) };
 }
 
@@ -74,7 +76,7 @@ async function saveV2Keys(
   etcd: Etcd,
   folder: string,
   signal?: AbortSignal,
-): Promise<Pick<Saved, "hasV2Data" | "v2File">> {
+): Promise<Pick<SavedEtcdData, "hasV2Data" | "v2File">> {
   const found = await etcd.v2Keys(withSignal(signal));
   if (found.state !== "keys") return { hasV2Data: found.state === "refused" };
   await written(join(folder, v2FileName), async (file) => {
@@ -108,7 +110,7 @@ async function written<T>(
 async function moveIntoPlace(from: string, to: string): Promise<void> {
   try {
     await rename(from, to);
-    await syncFolder(dirname(to));
+    await syncDirectoryAt(dirname(to));
   } catch (error) {
     throw writeFailed(to, "rename", error);
   }
@@ -124,7 +126,7 @@ async function sizeOf(dataDirectory: string): Promise<DataSize> {
   return { database: sum(files.filter(({ name }) => name === "member/snap/db")), all: sum(files) };
 }
 
-async function coldCopy(dataDirectory: string, folder: string, signal?: AbortSignal): Promise<Saved> {
+async function coldCopy(dataDirectory: string, folder: string, signal?: AbortSignal): Promise<SavedEtcdData> {
   const { files, missing, v2Keys } = await listColdFiles(dataDirectory);
   if (missing.length > 0)
     throw new AppError("snapshot-failed", {
@@ -162,7 +164,7 @@ async function copyOne(from: string, to: string): Promise<string> {
     } finally {
       await copy.close();
     }
-    await syncFolder(dirname(to));
+    await syncDirectoryAt(dirname(to));
     const [original, copied] = [await hashOf(from), await hashOf(to)];
     if (original === copied || (await hasOnlyGrown(from, to))) return copied;
     throw new AppError("snapshot-failed", { step: to, reason: "the copy differs: etcd is still writing" });

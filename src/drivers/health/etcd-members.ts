@@ -1,9 +1,9 @@
 // Lists the members of an etcd cluster, as reported by the node's own member.
 import { isAppError } from "../../core/model/errors.ts";
-import type { Looked } from "../../core/model/verification.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import type { ObservationResult } from "../../core/model/verification.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import type { EtcdTarget } from "../../engine/ports/live.ts";
-import { firstToAnswer } from "./etcd-endpoints.ts";
+import { requestHedged } from "./etcd-endpoints.ts";
 import { readDeadlineMs } from "./etcd-member.ts";
 
 export interface ListedMember {
@@ -13,17 +13,17 @@ export interface ListedMember {
 }
 
 /** Lists the members of the etcd cluster. Returns a `failed` result instead of throwing if the query fails. */
-export async function etcdMembers(
+export async function listEtcdMembers(
   target: EtcdTarget,
   signal: AbortSignal,
-): Promise<Looked<readonly ListedMember[]>> {
+): Promise<ObservationResult<readonly ListedMember[]>> {
   try {
-    const { members } = await firstToAnswer(target, { deadlineMs: readDeadlineMs }, (etcd) =>
+    const { members } = await requestHedged(target, { deadlineMs: readDeadlineMs }, (etcd) =>
       etcd.memberList({ signal }),
     );
     return { state: "seen", value: members.map(({ name, peerUrls }) => ({ name, peerUrls })) };
   } catch (error) {
-    if (isAppError(error)) return { state: "failed", reason: wordsOf(error) };
+    if (isAppError(error)) return { state: "failed", reason: toFailureReason(error) };
     throw error;
   }
 }

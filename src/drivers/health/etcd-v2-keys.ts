@@ -3,7 +3,7 @@ import { isAppError } from "../../core/model/errors.ts";
 import type { GrpcTarget } from "../shared/network/grpc-connect.ts";
 import { type HttpRequest, requestHttp } from "../shared/network/http-request.ts";
 
-export type V2Answer =
+export type V2KeysResult =
   /** The v2 API has no keys or is disabled, which is the default since 3.4. */
   | { readonly state: "none" }
   | { readonly state: "keys"; readonly json: string }
@@ -13,10 +13,10 @@ export type V2Answer =
 const path = "/v2/keys/?recursive=true&sorted=true";
 const limitBytes = 256 * 2 ** 20;
 
-export async function v2Keys(
+export async function fetchV2Keys(
   target: GrpcTarget,
   options: Pick<HttpRequest, "deadlineMs" | "signal" | "dial">,
-): Promise<V2Answer> {
+): Promise<V2KeysResult> {
   try {
     const { status, body } = await requestHttp(target, { ...options, method: "GET", path, limitBytes });
     if (status === 404) return { state: "none" };

@@ -12,23 +12,23 @@ import {
   readHeader,
   readMembers,
   readStatus,
-  type AnswerReader,
+  type EtcdResponseReader,
   type EtcdAlarm,
   type EtcdHeader,
   type EtcdMember,
   type EtcdStatus,
-} from "./etcd-answers.ts";
-import { askGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.ts";
-import { askHealth, type EtcdHealth } from "./etcd-health.ts";
-import { type V2Answer, v2Keys } from "./etcd-v2-keys.ts";
+} from "./etcd-responses.ts";
+import { requestGateway, gatewayPrefixes, type GatewayPrefix } from "./etcd-gateway.ts";
+import { fetchEtcdHealth, type EtcdHealth } from "./etcd-health.ts";
+import { type V2KeysResult, fetchV2Keys } from "./etcd-v2-keys.ts";
 import { createHash } from "node:crypto";
 import { readBoltHead, boltHeadBytes } from "../shared/etcd/bolt-meta.ts";
 
-export type { EtcdAlarm, EtcdHeader, EtcdMember, EtcdStatus } from "./etcd-answers.ts";
+export type { EtcdAlarm, EtcdHeader, EtcdMember, EtcdStatus } from "./etcd-responses.ts";
 export type { EtcdHealth } from "./etcd-health.ts";
 
 /** The transport that delivered a response. */
-export type Through = "grpc" | `gateway ${GatewayPrefix}`;
+export type EtcdTransport = "grpc" | `gateway ${GatewayPrefix}`;
 
 export interface EtcdOptions {
   /** The timeout of one request on one transport. For a snapshot, it is the longest pause between two chunks. */
@@ -37,7 +37,7 @@ export interface EtcdOptions {
   readonly dial?: Dial | undefined;
 }
 
-export interface AskOptions {
+export interface EtcdRequestOptions {
   readonly signal?: AbortSignal;
 }
 
@@ -50,42 +50,42 @@ export interface Etcd {
   readonly endpoint: string;
   /** Lists the members from this member's local state (Cluster/MemberList, without the `linearizable` option of 3.5). */
   memberList(
-    options?: AskOptions,
-  ): Promise<Answered<{ readonly header: EtcdHeader; readonly members: readonly EtcdMember[] }>>;
+    options?: EtcdRequestOptions,
+  ): Promise<WithTransport<{ readonly header: EtcdHeader; readonly members: readonly EtcdMember[] }>>;
   /** Returns the member's status (Maintenance/Status). Also works without quorum; check `leader`. */
-  status(options?: AskOptions): Promise<Answered<EtcdStatus>>;
+  status(options?: EtcdRequestOptions): Promise<WithTransport<EtcdStatus>>;
   /** Lists the active alarms of all members (Maintenance/Alarm, GET). Needs quorum and adds an entry to the raft log. */
-  alarms(options?: AskOptions): Promise<Answered<{ readonly alarms: readonly EtcdAlarm[] }>>;
+  alarms(options?: EtcdRequestOptions): Promise<WithTransport<{ readonly alarms: readonly EtcdAlarm[] }>>;
   /**
    * Verifies quorum with a linearizable read of one key (KV/Range). A permission error also verifies it, since etcd checks that
    * later.
    */
-  linearizableRead(options?: AskOptions): Promise<Answered<{ readonly wasPermitted: boolean }>>;
+  linearizableRead(options?: EtcdRequestOptions): Promise<WithTransport<{ readonly wasPermitted: boolean }>>;
   /**
    * Streams a snapshot (Maintenance/Snapshot, gRPC only). As with `etcdctl snapshot save`, the last 32 bytes are the SHA-256 of
    * the rest.
    * @throws AppError snapshot-damaged at the end if the hash does not match
    */
-  snapshot(options?: AskOptions): AsyncIterable<Uint8Array>;
+  snapshot(options?: EtcdRequestOptions): AsyncIterable<Uint8Array>;
   /**
    * Transfers leadership (Maintenance/MoveLeader, gRPC only). Must be sent to the leader.
    * @throws AppError etcd-not-supported before 3.3
    */
-  moveLeader(targetId: bigint, options?: AskOptions): Promise<void>;
+  moveLeader(targetId: bigint, options?: EtcdRequestOptions): Promise<void>;
   /** Fetches all keys of the v2 API. */
-  v2Keys(options?: AskOptions): Promise<V2Answer>;
+  v2Keys(options?: EtcdRequestOptions): Promise<V2KeysResult>;
   /** Requests /health. */
-  health(options?: AskOptions): Promise<EtcdHealth>;
+  health(options?: EtcdRequestOptions): Promise<EtcdHealth>;
   close(): void;
 }
 
-export type Answered<T> = T & { readonly through: Through };
+export type WithTransport<T> = T & { readonly through: EtcdTransport };
 
 /** Creates a client for one etcd member. It connects on the first request. */
 export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions): Etcd {
   const grpc = openGrpc(target, { deadlineMs, dial });
-  const ask = (question: Question, options: AskOptions = {}) =>
-    askEitherWay({ grpc, target, deadlineMs, dial }, question, options);
+  const ask = (question: EtcdRequest, options: EtcdRequestOptions = {}) =>
+    requestWithFallback({ grpc, target, deadlineMs, dial }, question, options);
   return {
     endpoint: grpc.endpoint,
     memberList: async (options) => {
@@ -103,13 +103,13 @@ export function openEtcd(target: GrpcTarget, { deadlineMs, dial }: EtcdOptions):
     linearizableRead: (options) => readOneKey(() => ask(questions.range, options)),
     snapshot: (options) => verifiedSnapshot(blobsOf(grpc, options), grpc.endpoint),
     moveLeader: (targetId, options) => moveLeader(grpc, targetId, options),
-    v2Keys: (options = {}) => v2Keys(target, { deadlineMs, dial, ...options }),
-    health: (options = {}) => askHealth(target, { deadlineMs, dial, ...options }),
+    v2Keys: (options = {}) => fetchV2Keys(target, { deadlineMs, dial, ...options }),
+    health: (options = {}) => fetchEtcdHealth(target, { deadlineMs, dial, ...options }),
     close: () => grpc.close(),
   };
 }
 
-interface Question {
+interface EtcdRequest {
   readonly method: GrpcMethod;
   readonly fields: readonly ProtoField[];
   readonly path: string;
@@ -144,27 +144,27 @@ const questions = {
     path: "/kv/range",
     body: { key: Buffer.from(key).toString("base64"), count_only: true },
   },
-} as const satisfies Readonly<Record<string, Question>>;
+} as const satisfies Readonly<Record<string, EtcdRequest>>;
 
-interface Ways {
+interface EtcdConnections {
   readonly grpc: GrpcConnection;
   readonly target: GrpcTarget;
   readonly deadlineMs: number;
   readonly dial: Dial | undefined;
 }
 
-async function askEitherWay(
-  { grpc, target, deadlineMs, dial }: Ways,
-  { method, fields, path, body }: Question,
-  options: AskOptions,
-): Promise<{ readonly through: Through; readonly answer: AnswerReader }> {
+async function requestWithFallback(
+  { grpc, target, deadlineMs, dial }: EtcdConnections,
+  { method, fields, path, body }: EtcdRequest,
+  options: EtcdRequestOptions,
+): Promise<{ readonly through: EtcdTransport; readonly answer: EtcdResponseReader }> {
   try {
     const bytes = await grpc.unary(method, encodeMessage(fields), options);
     return { through: "grpc", answer: protoReader(decodeMessage(bytes)) };
   } catch (error) {
     if (!isNoGrpc(error)) throw error;
     try {
-      const { prefix, answer } = await askGateway(target, { path, body, deadlineMs, dial, ...options });
+      const { prefix, answer } = await requestGateway(target, { path, body, deadlineMs, dial, ...options });
       return { through: `gateway ${prefix}`, answer };
     } catch (second) {
       options.signal?.throwIfAborted();
@@ -186,8 +186,8 @@ function isNoGrpc(error: unknown): error is AppError<"endpoint-unreachable"> {
  * (etcdserver/v3_server.go, Range).
  */
 async function readOneKey(
-  ask: () => Promise<{ readonly through: Through }>,
-): Promise<Answered<{ readonly wasPermitted: boolean }>> {
+  ask: () => Promise<{ readonly through: EtcdTransport }>,
+): Promise<WithTransport<{ readonly wasPermitted: boolean }>> {
   try {
     const { through } = await ask();
     return { through, wasPermitted: true };
@@ -197,7 +197,7 @@ async function readOneKey(
   }
 }
 
-function wayOf(method: string): Through {
+function wayOf(method: string): EtcdTransport {
   const prefix = gatewayPrefixes.find((known) => method.startsWith(`${known}/`));
   return prefix ? `gateway ${prefix}` : "grpc";
 }
@@ -209,13 +209,17 @@ function isMissingRight(error: unknown): error is AppError<"rpc-failed"> {
 }
 
 /** Streams the `blob` (field 3) of each SnapshotResponse. */
-async function* blobsOf(grpc: GrpcConnection, options?: AskOptions): AsyncGenerator<Uint8Array> {
+async function* blobsOf(grpc: GrpcConnection, options?: EtcdRequestOptions): AsyncGenerator<Uint8Array> {
   const pieces = grpc.serverStream("/etcdserverpb.Maintenance/Snapshot", encodeMessage([]), options);
   for await (const piece of pieces) yield decodeMessage(piece).bytes(3);
 }
 
 /** Sends a MoveLeaderRequest, whose field 1 is `targetID`. */
-async function moveLeader(grpc: GrpcConnection, targetId: bigint, options?: AskOptions): Promise<void> {
+async function moveLeader(
+  grpc: GrpcConnection,
+  targetId: bigint,
+  options?: EtcdRequestOptions,
+): Promise<void> {
   const what = "MoveLeader";
   try {
     await grpc.unary(`/etcdserverpb.Maintenance/${what}`, encodeMessage([[1, "varint", targetId]]), options);
@@ -271,7 +275,7 @@ export async function* verifiedSnapshot(
  * bytes are those received. On failure, the caller must remove the partial output.
  * @throws AppError snapshot-damaged, and the errors of `snapshot` and the sink
  */
-export async function snapshotTo(
+export async function writeVerifiedSnapshot(
   etcd: Etcd,
   sink: SnapshotSink,
   options: { readonly signal?: AbortSignal } = {},

@@ -24,7 +24,7 @@ export interface PeerTime {
  * Returns the server's time, or null on a failure, a timeout or a response without a date. The server's certificate is not
  * verified: that would fail with a wrong clock, and a false time can only cause a refusal.
  */
-export async function askTime(server: string): Promise<PeerTime | null> {
+export async function fetchPeerTime(server: string): Promise<PeerTime | null> {
   const url = httpUrl(server);
   if (url === null) return null;
   const from = Date.now();

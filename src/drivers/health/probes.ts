@@ -22,13 +22,13 @@ import { type Certificate, parseCertificate } from "../../core/pki/certificate.t
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { formatName, parseName } from "../../core/pki/names.ts";
 import type { Probes } from "../../engine/ports/live.ts";
-import { anyCertificate, chainShown } from "../shared/network/chain-shown.ts";
+import { anyCertificate, readPresentedChain } from "../shared/network/presented-chain.ts";
 import { type Dial, dialFailure, tlsOver } from "../shared/network/dial.ts";
 import { errnoOf } from "../shared/files/directory-handles.ts";
 
 const usualDeadlineMs = 3000;
 /** The timeout for connecting through another host. The probe's own timeout starts afterwards. */
-const wayDeadlineMs = 15_000;
+const dialDeadlineMs = 15_000;
 const bodyLimit = 4096;
 const healthAttempts = 3;
 
@@ -49,7 +49,7 @@ export interface ProbesOptions {
   readonly clients?: ClientPairs | undefined;
 }
 
-interface Way {
+interface ProbeTransport {
   readonly deadlineMs: number;
   readonly dial: Dial | undefined;
 }
@@ -58,13 +58,13 @@ export function openProbes({ deadlineMs = usualDeadlineMs, dial, clients }: Prob
   const way = { deadlineMs, dial };
   return {
     served: (endpoint, signal) => served(endpoint, way, signal),
-    ailment: (endpoint, path, signal) => ailment({ endpoint, path, clients }, way, signal),
+    checkHealth: (endpoint, path, signal) => findHealthProblem({ endpoint, path, clients }, way, signal),
   };
 }
 
 async function served(
   { host, port, serverName }: Endpoint,
-  { deadlineMs, dial }: Way,
+  { deadlineMs, dial }: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<ServedFacts> {
   if (signal?.aborted === true) return { state: "unreachable", reason: "interrupted" };
@@ -84,7 +84,7 @@ async function served(
     const isOver: boolean = signal?.aborted ?? false;
     if (isOver) return { state: "unreachable", reason: "interrupted" };
     if (!isAppError(error)) throw error;
-    return { state: "unreachable", reason: failureText(error) };
+    return { state: "unreachable", reason: describeRequestError(error) };
   }
 }
 
@@ -97,7 +97,7 @@ async function reach(
   { host, port }: Pick<Endpoint, "host" | "port">,
   signal: AbortSignal | undefined,
 ): Promise<Duplex> {
-  const late = AbortSignal.timeout(wayDeadlineMs);
+  const late = AbortSignal.timeout(dialDeadlineMs);
   try {
     return await dial({ kind: "tcp", host, port }, AbortSignal.any([late, ...(signal ? [signal] : [])]));
   } catch (error) {
@@ -114,10 +114,10 @@ async function leafShown(
   // The deadline covers the whole handshake, so a server that sends bytes slowly also times out.
   either.addEventListener("abort", () => socket.destroy(new Error("interrupted")), { once: true });
   try {
-    const [leaf = new Uint8Array()] = await chainShown(socket);
+    const [leaf = new Uint8Array()] = await readPresentedChain(socket);
     return factsOf(leaf);
   } catch (error) {
-    return { state: "unreachable", reason: failureText(error, deadline) };
+    return { state: "unreachable", reason: describeRequestError(error, deadline) };
   } finally {
     socket.destroy();
   }
@@ -158,9 +158,9 @@ interface HealthRequest {
  * with 401 before it runs any check, even without etcd, so the request is repeated with each client certificate until one is
  * accepted.
  */
-async function ailment(
+async function findHealthProblem(
   { clients, ...request }: HealthRequest & Pick<ProbesOptions, "clients">,
-  way: Way,
+  way: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<ReasonOrText | null> {
   let result = await checkHealth(request, way, signal);
@@ -196,7 +196,7 @@ interface HealthResult {
 /** Repeats the request if the connection is dropped, because one lost connection must not get a healthy server restarted. */
 async function checkHealth(
   request: HealthRequest,
-  way: Way,
+  way: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<HealthResult> {
   for (let attempt = 1; ; attempt += 1) {
@@ -207,7 +207,7 @@ async function checkHealth(
 
 async function checkOnce(
   request: HealthRequest,
-  { deadlineMs, dial }: Way,
+  { deadlineMs, dial }: ProbeTransport,
   signal: AbortSignal | undefined,
 ): Promise<HealthResult> {
   const { endpoint, path } = request;
@@ -232,7 +232,7 @@ async function checkOnce(
   } catch (error) {
     const isDropped = error instanceof Error && "code" in error && error.code === "ECONNRESET";
     return {
-      problem: makeReason("{} is not answered: {}", path, failureText(error, deadline)),
+      problem: makeReason("{} is not answered: {}", path, describeRequestError(error, deadline)),
       isRejected: false,
       isDropped,
     };
@@ -249,7 +249,7 @@ async function get(
   dial: Dial | undefined,
   { endpoint: { scheme, host, port }, path, secureContext }: HealthRequest,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<ProbeResponse> {
   // The server is not verified, because its certificate may have expired. It learns no secret: a TLS client signature cannot be
   // reused.
   const tls = { rejectUnauthorized: false, ...(secureContext && { secureContext }) };
@@ -258,15 +258,15 @@ async function get(
     port,
     path,
     signal,
-    ...(await wayTo({ host, port }, { dial, tls, signal }, scheme)),
+    ...(await buildConnectionOptions({ host, port }, { dial, tls, signal }, scheme)),
   };
-  return exchange(scheme === "https" ? requestTls({ ...options, ...tls }) : requestPlain(options));
+  return sendHttpRequest(scheme === "https" ? requestTls({ ...options, ...tls }) : requestPlain(options));
 }
 
 /**
  * Returns the options that give one HTTP request its own connection, either direct or through `dial`. Rejects if `dial` fails.
  */
-export async function wayTo(
+export async function buildConnectionOptions(
   { host, port }: Pick<Endpoint, "host" | "port">,
   {
     dial,
@@ -280,13 +280,17 @@ export async function wayTo(
   return { createConnection: () => (scheme === "https" ? tlsOver(stream, tls) : stream) };
 }
 
-export interface Answer {
+export interface ProbeResponse {
   readonly status: number;
   readonly body: string;
 }
 
 /** Sends the request and returns the status and the first `limit` characters of the body. The rest is read and discarded. */
-export function exchange(request: ClientRequest, body?: string, limit = bodyLimit): Promise<Answer> {
+export function sendHttpRequest(
+  request: ClientRequest,
+  body?: string,
+  limit = bodyLimit,
+): Promise<ProbeResponse> {
   return new Promise((resolve, reject) => {
     request.once("error", reject);
     request.once("response", (answer: IncomingMessage) => {
@@ -303,7 +307,7 @@ export function exchange(request: ClientRequest, body?: string, limit = bodyLimi
 }
 
 /** Describes why a request failed: a timeout, the system's error code or the TLS library's message. */
-export function failureText(error: unknown, deadline?: AbortSignal): ReasonOrText {
+export function describeRequestError(error: unknown, deadline?: AbortSignal): ReasonOrText {
   if (deadline?.aborted === true) return "no answer in time";
   if (error instanceof ReasonError) return error.reason;
   const undialled = dialFailure(error);

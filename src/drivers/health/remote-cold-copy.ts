@@ -3,11 +3,11 @@
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { AppError } from "../../core/model/errors.ts";
-import type { EtcdMember, Saved } from "../../engine/ports/live.ts";
+import type { EtcdMember, SavedEtcdData } from "../../engine/ports/live.ts";
 import type { Host } from "../shared/ssh/host.ts";
 import { coldCopy, coldList } from "../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "../shared/ssh/quote.ts";
-import { v2KeysOf } from "./etcd-cold-copy.ts";
+import { assign, quote, minifyShell } from "../shared/ssh/quote.ts";
+import { detectV2Keys } from "./etcd-cold-copy.ts";
 
 export interface RemoteColdCopyOptions {
   readonly host: Host;
@@ -29,9 +29,9 @@ const snapshotLimitBytes = 8 * 2 ** 20;
 export function remoteColdCopy({ host, stateDirectory }: RemoteColdCopyOptions): EtcdMember["coldCopy"] {
   return async (dataDirectory, folder, signal) => {
     signal?.throwIfAborted();
-    const place = placeOf(stateDirectory, folder);
+    const place = toRemoteRunDirectory(stateDirectory, folder);
     const values = assign({ data: dataDirectory, state: stateDirectory, folder: place, new: `${place}.new` });
-    const { stdout } = await host.sh(`${values}\n${travelling(coldCopy)}`, { timeoutMs: copyMs, signal });
+    const { stdout } = await host.sh(`${values}\n${minifyShell(coldCopy)}`, { timeoutMs: copyMs, signal });
     const lines = Buffer.from(stdout).toString("utf8").trim().split("\n");
     const last = lines.at(-1) ?? "";
     const refuse = (reason: string): AppError => new AppError("snapshot-failed", { step: folder, reason });
@@ -71,13 +71,13 @@ const pieceMs = 120_000;
  * Returns a function that lists the files of a cold copy on the host, hashes them again and provides readers for them. The
  * function rejects with `store-mismatch` or a host error.
  */
-export function remoteCopied({
+export function remoteCopyReader({
   host,
   stateDirectory,
 }: RemoteColdCopyOptions): NonNullable<EtcdMember["copied"]> {
   return async (folder, sha256, signal) => {
-    const place = placeOf(stateDirectory, folder);
-    const list = `${assign({ folder: place })}\n${travelling(coldList)}`;
+    const place = toRemoteRunDirectory(stateDirectory, folder);
+    const list = `${assign({ folder: place })}\n${minifyShell(coldList)}`;
     const { code, stdout } = await host.sh(list, { timeoutMs: copyMs, signal });
     const lines = Buffer.from(stdout).toString("utf8").split("\n").slice(0, -1);
     const files = code === 0 ? lines.map(fileIn) : [];
@@ -112,7 +112,7 @@ async function* pieces(
 }
 
 /** Maps a run's directory, such as `.../runs/RUN/etcd-data`, to the same path under the host's state directory. */
-function placeOf(stateDirectory: string, folder: string): string {
+function toRemoteRunDirectory(stateDirectory: string, folder: string): string {
   const [, inner] = /^.*\/(runs\/.+)$/.exec(posix.normalize(folder)) ?? [];
   if (inner === undefined) throw new TypeError(`not a folder of a run: ${folder}`);
   return posix.join(stateDirectory, inner);
@@ -131,7 +131,7 @@ function fileIn(line: string): CopiedFile {
 }
 
 /** Returns the total size and the hash of the files' `sha256sum` listing, as for a local copy. */
-function savedOf(files: readonly CopiedFile[]): Omit<Saved, "hasV2Data"> {
+function savedOf(files: readonly CopiedFile[]): Omit<SavedEtcdData, "hasV2Data"> {
   const list = files.map(({ sha256, name }) => `${sha256}  ${name}\n`).join("");
   const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
   return { bytes, sha256: createHash("sha256").update(list).digest("hex") };
@@ -141,5 +141,5 @@ async function hasV2Keys(host: Host, path: string, bytes: number): Promise<boole
   if (bytes > snapshotLimitBytes) return false;
   const { code, stdout } = await host.sh(`base64 <${quote(path)}`, { timeoutMs: lookMs });
   if (code !== 0) return false;
-  return v2KeysOf(Buffer.from(Buffer.from(stdout).toString("latin1"), "base64")) === "present";
+  return detectV2Keys(Buffer.from(Buffer.from(stdout).toString("latin1"), "base64")) === "present";
 }

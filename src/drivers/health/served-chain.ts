@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { connect } from "node:tls";
 import { AppError } from "../../core/model/errors.ts";
 import type { Endpoint } from "../../core/model/live.ts";
-import { anyCertificate, chainShown } from "../shared/network/chain-shown.ts";
+import { anyCertificate, readPresentedChain } from "../shared/network/presented-chain.ts";
 import { unreachable } from "../shared/network/grpc-connect.ts";
 
 const usualDeadlineMs = 5000;
@@ -13,7 +13,7 @@ const usualDeadlineMs = 5000;
  * is an IP address.
  * @throws AppError endpoint-unreachable
  */
-export async function servedChain(
+export async function fetchServedChain(
   { host, port, serverName }: Pick<Endpoint, "host" | "port" | "serverName">,
   { deadlineMs = usualDeadlineMs }: { readonly deadlineMs?: number } = {},
 ): Promise<readonly Uint8Array[]> {
@@ -31,7 +31,7 @@ export async function servedChain(
     deadlineMs,
   );
   try {
-    return await chainShown(socket);
+    return await readPresentedChain(socket);
   } catch (error) {
     const { code, params } = unreachable({ kind: "tls", host, port }, error);
     const isPlain = /^ERR_SSL_(WRONG_VERSION|PACKET)/.test((error as NodeJS.ErrnoException).code ?? "");

@@ -21,7 +21,7 @@ export async function createSnapshotFile(path: string): Promise<SnapshotFile> {
     sync: () =>
       attempt(path, "fsync", async () => {
         await file.sync();
-        await syncFolder(dirname(path));
+        await syncDirectoryAt(dirname(path));
       }),
     readBack: () => readFrom(path, file),
     close: () => file.close(),
@@ -29,7 +29,7 @@ export async function createSnapshotFile(path: string): Promise<SnapshotFile> {
 }
 
 /** Syncs a directory so that its entries survive a power loss. */
-export async function syncFolder(path: string): Promise<void> {
+export async function syncDirectoryAt(path: string): Promise<void> {
   const folder = await open(path, "r");
   try {
     await folder.sync();

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { AppError } from "../../core/model/errors.ts";
 import { parseCrictl, parseCtr, parseInspect, parseTasks } from "./parse-listings.ts";
 import { ofNamespace, podLabels, systemNamespace, type PodListing, type PodRuntime } from "./pod-runtime.ts";
-import { complaintOf, type CommandResult, type RunCommand } from "./commands.ts";
+import { describeCommandFailure, type CommandResult, type RunCommand } from "./commands.ts";
 
 export type CommandLineName = "crictl" | "docker" | "nerdctl" | "ctr";
 
@@ -107,7 +107,7 @@ async function inspectAll({ ask, run }: Console, list: readonly string[]): Promi
   if (ids.length === 0) return { containers: [], sandboxes: [] };
   const result = await run(["inspect", ...ids]);
   if (result.code !== 0 && !result.stdout.trimStart().startsWith("[")) {
-    throw new AppError("command-failed", { command: "inspect", reason: complaintOf(result) });
+    throw new AppError("command-failed", { command: "inspect", reason: describeCommandFailure(result) });
   }
   return parseInspect(result.stdout);
 }
@@ -143,7 +143,7 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
         const result = await run(args);
         if (result.code === 0) return result.stdout;
         const command = [name, ...args.slice(0, 2)].join(" ");
-        throw new AppError("command-failed", { command, reason: complaintOf(result) });
+        throw new AppError("command-failed", { command, reason: describeCommandFailure(result) });
       },
     };
   }
@@ -154,7 +154,7 @@ export function commandLineRuntime(name: CommandLineName, options: CommandLineOp
     for (const args of commands) {
       signal?.throwIfAborted();
       const result = await console().run(args);
-      if (result.code !== 0) failures.push(complaintOf(result));
+      if (result.code !== 0) failures.push(describeCommandFailure(result));
     }
     if (failures.length > 0) {
       throw new AppError("command-failed", { command: name, reason: failures.join("; ") });

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import { plainEnvironment, runLine } from "../../core/shell/shell.gen.ts";
 import type { Host, ShellOptions, ShellResult } from "../shared/ssh/host.ts";
-import { assign, quote, travelling } from "../shared/ssh/quote.ts";
+import { assign, quote, minifyShell } from "../shared/ssh/quote.ts";
 
 export interface CommandResult {
   readonly code: number;
@@ -23,11 +23,11 @@ export type RunCommand = (
   options: Pick<ShellOptions, "signal" | "limitBytes"> & { readonly timeoutMs: number },
 ) => Promise<CommandResult>;
 
-export function runOn(host: Host): RunCommand {
+export function createCommandRunner(host: Host): RunCommand {
   return async (program, args, options) => {
     options.signal?.throwIfAborted();
     const command = [basename(program), ...args].join(" ").slice(0, 200);
-    const script = `${travelling(plainEnvironment)}exec ${[program, ...args].map(quote).join(" ")}`;
+    const script = `${minifyShell(plainEnvironment)}exec ${[program, ...args].map(quote).join(" ")}`;
     const { code, stdout, stderr } = await named(host, script, { command, options });
     return { code, stdout: Buffer.from(stdout).toString("utf8"), stderr };
   };
@@ -55,18 +55,18 @@ export interface LineOptions {
 }
 
 /** Runs a shell command line on the host and returns the end of its output as `stderr`. Its background processes keep running. */
-export async function runLineOn(
+export async function runShellLine(
   host: Host,
   line: string,
   { name, timeoutMs, log }: LineOptions,
 ): Promise<CommandResult> {
-  const script = `${travelling(plainEnvironment)}${assign({ line, log })}\n${travelling(runLine)}`;
+  const script = `${minifyShell(plainEnvironment)}${assign({ line, log })}\n${minifyShell(runLine)}`;
   const { code, stderr } = await named(host, script, { command: name, options: { timeoutMs } });
   return { code, stdout: "", stderr };
 }
 
 /** Returns the last non-empty line of a failed program's stderr, or else its exit code. */
-export function complaintOf({ code, stderr }: CommandResult): string {
+export function describeCommandFailure({ code, stderr }: CommandResult): string {
   const line = stderr
     .split("\n")
     .map((text) => text.trim())

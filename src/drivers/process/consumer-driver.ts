@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Startability } from "../../core/model/live.ts";
 import type {
-  LookOptions,
+  ProcessQueryOptions,
   ProcessInstance,
   ProcessObservation,
   ReviveOptions,
@@ -13,7 +13,7 @@ export type ConsumerObservation = Omit<ProcessObservation, "consumer">;
 
 /** Controls the process of one consumer, with the same contract as `NodeProcesses` (engine/ports/node-processes.ts). */
 export interface ConsumerDriver {
-  look(options?: LookOptions): Promise<ConsumerObservation>;
+  look(options?: ProcessQueryOptions): Promise<ConsumerObservation>;
   stop(options: StopOptions): Promise<readonly string[]>;
   revive(options: ReviveOptions): Promise<void>;
   startability(): Promise<Startability>;

@@ -4,7 +4,7 @@ import { decodeMessage, encodeMessage, type ProtoMessage } from "../shared/netwo
 import {
   isSandbox,
   podLabels,
-  podOf,
+  podIdentityFromLabels,
   sandboxPodOf,
   type Labels,
   type PodContainer,
@@ -53,7 +53,7 @@ export function parseContainers(bytes: Uint8Array): readonly PodContainer[] {
     .map((item) => ({ item, labels: labelsIn(item, 8) }))
     .filter(({ labels }) => !isSandbox(labels))
     .map(({ item, labels }) => ({
-      ...podOf(labels),
+      ...podIdentityFromLabels(labels),
       id: item.text(1),
       name: labels[podLabels.container] ?? item.message(3)?.text(1) ?? "",
       sandboxId: item.text(2) === "" ? null : item.text(2),

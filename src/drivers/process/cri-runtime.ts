@@ -1,6 +1,6 @@
 // Controls a container runtime through the CRI: gRPC over a Unix socket, as the kubelet does.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { Dial } from "../shared/network/dial.ts";
 import { type GrpcConnection, openGrpc } from "../shared/network/grpc.ts";
@@ -142,7 +142,7 @@ function explained(error: unknown, command: string): unknown {
     return new AppError("command-failed", { command, reason }, { cause: error });
   }
   if (isAppError(error, "protobuf-malformed")) {
-    return new AppError("command-failed", { command, reason: wordsOf(error) }, { cause: error });
+    return new AppError("command-failed", { command, reason: toFailureReason(error) }, { cause: error });
   }
   return error;
 }

@@ -7,22 +7,22 @@ import type { NodeProcesses } from "../../engine/ports/node-processes.ts";
 import { parseBootTime } from "../shared/boot-time.ts";
 import { dialThrough } from "../shared/network/dial.ts";
 import type { Host } from "../shared/ssh/host.ts";
-import { runOn } from "./commands.ts";
+import { createCommandRunner } from "./commands.ts";
 import type { ConsumerDriver } from "./consumer-driver.ts";
-import { restoreManifest } from "./manifest-bounce.ts";
-import { type OwnFlag, plainProcess, type ProcessGround } from "./plain-process.ts";
+import { restoreManifest } from "./manifest-restart.ts";
+import { type IdentifyingFlag, createPlainProcessDriver, type ProcLocation } from "./plain-process.ts";
 import { podContainer } from "./pod-container.ts";
 import type { RuntimeName } from "./pod-runtime.ts";
 import { findPodRuntimes, possibleSockets, type RuntimeSockets } from "./pod-runtimes.ts";
 import { openRuntimeChoice, type RuntimeChoice } from "./runtime-choice.ts";
-import { staticPod } from "./static-pods.ts";
-import { hasUnit, systemdUnit } from "./systemd-unit.ts";
-import { userCommands } from "./user-commands.ts";
+import { createStaticPodDriver } from "./static-pods.ts";
+import { hasUnit, createSystemdDriver } from "./systemd-unit.ts";
+import { createUserCommandDriver } from "./user-commands.ts";
 import { nodePrograms } from "../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "../shared/ssh/quote.ts";
+import { assign, quote, minifyShell } from "../shared/ssh/quote.ts";
 
 /** A process that the profile names. */
-export interface Consumer {
+export interface ProcessConsumer {
   /** The consumer's name, such as `etcd`, `kube-apiserver` or `kubelet`. */
   readonly name: string;
   /** The path of the static pod manifest on the node; null if the consumer is not a static pod. */
@@ -38,7 +38,7 @@ export interface Consumer {
   /** The systemd unit. Defaults to `NAME.service`. */
   readonly unit?: string;
   /** For a process outside pods, the flags that name this node's files. They distinguish it from another node's process. */
-  readonly flags?: readonly OwnFlag[];
+  readonly flags?: readonly IdentifyingFlag[];
   /** The control commands from the profile. Those from `--process` take precedence. */
   readonly commands?: ProcessCommands;
 }
@@ -49,7 +49,7 @@ export interface ProcessesOptions {
   readonly host: Host;
   /** The node's root directory. Defaults to `/`. */
   readonly root?: string;
-  readonly consumers: readonly Consumer[];
+  readonly consumers: readonly ProcessConsumer[];
   /** The absolute path of the node's private (0700) directory for scripts, status files and launch records. */
   readonly workFolder: string;
   /** The kubelet's `container-runtime-endpoint` flag, else `containerRuntimeEndpoint` of its configuration, else null. */
@@ -74,7 +74,7 @@ export interface ProcessesOptions {
 }
 
 /** The runtimes, programs and init system available on the node. */
-interface Ground {
+interface NodeEnvironment {
   readonly runtimes: RuntimeChoice;
   readonly find: (name: string) => string | null;
   /** Whether systemd is running (sd_booted(3)). systemctl can be installed without it. */
@@ -94,13 +94,13 @@ const patienceMarginSeconds = 5;
 export function openProcesses(options: ProcessesOptions): NodeProcesses {
   const { host, root = "/", workFolder, consumers, runtimeEndpoint: endpoint, sockets = {} } = options;
   const pollMs = options.pollMs ?? 500;
-  const run = runOn(host);
+  const run = createCommandRunner(host);
   const onNode = (path: string): string => (root === "/" ? path : posix.join(root, path));
-  const processes: ProcessGround = { host, proc: onNode("/proc") };
+  const processes: ProcLocation = { host, proc: onNode("/proc") };
   const drivers = new Map<string, Promise<ConsumerDriver>>();
-  let known: Promise<Ground> | null = null;
+  let known: Promise<NodeEnvironment> | null = null;
 
-  function ground(): Promise<Ground> {
+  function ground(): Promise<NodeEnvironment> {
     const mine = (known ??= lookAround());
     // Do not cache a failure, so that the next call retries.
     mine.catch(() => {
@@ -109,9 +109,9 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
     return mine;
   }
 
-  async function lookAround(): Promise<Ground> {
+  async function lookAround(): Promise<NodeEnvironment> {
     const asked = { root, endpoint, sockets };
-    const { isSocket, hasSystemd, bootAt, ...seen } = await lookAtNode(host, root, possibleSockets(asked));
+    const { isSocket, hasSystemd, bootAt, ...seen } = await inspectHost(host, root, possibleSockets(asked));
     const find = options.find ?? seen.find;
     const only = options.runtime ?? null;
     const found = findPodRuntimes({ ...asked, only, run, find, pollMs, isSocket, dial: dialThrough(host) });
@@ -127,7 +127,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
     return opened;
   }
 
-  async function openConsumer(consumer: Consumer): Promise<ConsumerDriver> {
+  async function openConsumer(consumer: ProcessConsumer): Promise<ConsumerDriver> {
     const { name, manifest } = consumer;
     const usual = async (): Promise<ConsumerDriver> =>
       manifest === null && consumer.isFromApi !== true
@@ -135,7 +135,14 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
         : pod(consumer, manifest, await ground());
     const commands = commandsFor(name);
     if (!commands) return usual();
-    return userCommands({ consumer: name, commands, usual, ground: processes, workFolder, pollMs });
+    return createUserCommandDriver({
+      consumer: name,
+      commands,
+      usual,
+      ground: processes,
+      workFolder,
+      pollMs,
+    });
   }
 
   function commandsFor(name: string): ProcessCommands | undefined {
@@ -145,8 +152,8 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
   }
 
   async function supervised(
-    consumer: Consumer,
-    { find, hasSystemd, bootAt }: Ground,
+    consumer: ProcessConsumer,
+    { find, hasSystemd, bootAt }: NodeEnvironment,
   ): Promise<ConsumerDriver> {
     const { name } = consumer;
     const program = find("systemctl");
@@ -157,13 +164,17 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
         const params = { consumer: name, tried: [error.message] };
         throw new AppError("process-unknowable", params, { cause: error });
       });
-      if (isThere) return systemdUnit({ ...systemd, bootAt: bootAt ?? 0 });
+      if (isThere) return createSystemdDriver({ ...systemd, bootAt: bootAt ?? 0 });
     }
     const flags = (consumer.flags ?? []).map((flag) => ({ ...flag, path: onNode(flag.path) }));
-    return plainProcess({ ...processes, consumer: name, name, flags, workFolder, pollMs });
+    return createPlainProcessDriver({ ...processes, consumer: name, name, flags, workFolder, pollMs });
   }
 
-  function pod(consumer: Consumer, manifest: string | null, { runtimes, find }: Ground): ConsumerDriver {
+  function pod(
+    consumer: ProcessConsumer,
+    manifest: string | null,
+    { runtimes, find }: NodeEnvironment,
+  ): ConsumerDriver {
     const container = consumer.container ?? consumer.name;
     const { namespace } = consumer;
     if (namespace !== undefined && consumer.pod !== undefined)
@@ -175,7 +186,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
         runtimes,
         pollMs,
       });
-    return staticPod({
+    return createStaticPodDriver({
       consumer: consumer.name,
       container,
       pod: consumer.pod ?? null,
@@ -184,7 +195,7 @@ export function openProcesses(options: ProcessesOptions): NodeProcesses {
       pollMs,
       isFromApi: consumer.isFromApi === true,
       // Without a manifest there is nothing to move: the kubelet restarts the stopped containers.
-      insteadOfBounce:
+      alternativeRestart:
         manifest === null ? async () => {} : options.avoidManifestMove === true ? restartKubelet : null,
       bounce: {
         host,
@@ -266,7 +277,7 @@ const slowPatches: Readonly<Record<string, readonly [first: number, last: number
 
 // The facts about a host that are needed to find its processes: installed programs, runtime sockets, systemd and boot time.
 
-export interface NodeGround {
+export interface NodeInspection {
   /** Returns the path of one of the {@link knownPrograms}, or null if it is not installed. */
   readonly find: (name: string) => string | null;
   readonly isSocket: (path: string) => boolean;
@@ -279,10 +290,10 @@ export interface NodeGround {
 const knownPrograms = ["crictl", "docker", "nerdctl", "ctr", "systemctl"] as const;
 
 /** Inspects the node in one round trip. Rejects with the host's error, or `command-failed` if the output is incomplete. */
-async function lookAtNode(host: Host, root: string, sockets: readonly string[]): Promise<NodeGround> {
+async function inspectHost(host: Host, root: string, sockets: readonly string[]): Promise<NodeInspection> {
   const own = assign({ programs: knownPrograms.join(" "), ROOT: root === "/" ? "" : root });
   const words = `${own}\nset -- ${sockets.map(quote).join(" ")}\n`;
-  const { stdout } = await host.sh(words + travelling(nodePrograms));
+  const { stdout } = await host.sh(words + minifyShell(nodePrograms));
   const lines = Buffer.from(stdout).toString("utf8").split("\n");
   if (!lines.includes("done"))
     throw new AppError("command-failed", { command: "sh", reason: `${host.name}: no answer` });

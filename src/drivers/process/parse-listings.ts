@@ -1,27 +1,34 @@
 // Parses the output of crictl, docker, nerdctl and ctr into pod listings. Ignores unknown fields; invalid JSON is
 // `command-failed`.
 import { AppError } from "../../core/model/errors.ts";
-import { isSandbox, podLabels, podOf, sandboxPodOf, type Labels, type PodListing } from "./pod-runtime.ts";
-import { type Json, arrayOf, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import {
+  isSandbox,
+  podLabels,
+  podIdentityFromLabels,
+  sandboxPodOf,
+  type Labels,
+  type PodListing,
+} from "./pod-runtime.ts";
+import { type Json, arrayOrEmpty, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 
 /** Parses `crictl ps -a -o json` and `crictl pods -o json`, which print CRI messages in protobuf's JSON format. */
 export function parseCrictl(ps: string, pods: string): PodListing {
   const containers = objects(parseJson("crictl ps", ps)["containers"]).map((item) => {
     const labels = labelsOf(item["labels"]);
     return {
-      ...podOf(labels),
-      id: textOf(item["id"]),
+      ...podIdentityFromLabels(labels),
+      id: stringOrEmpty(item["id"]),
       name: labels[podLabels.container] ?? "",
       sandboxId: textOrNull(item["podSandboxId"]),
       state: item["state"] === "CONTAINER_RUNNING" ? ("running" as const) : ("exited" as const),
       startedAt: nanosecondsToMs(item["createdAt"]),
-      image: textOrNull(objectOf(item["image"])["image"]),
+      image: textOrNull(objectOrEmpty(item["image"])["image"]),
       pid: null,
     };
   });
   const sandboxes = objects(parseJson("crictl pods", pods)["items"]).map((item) => ({
     ...sandboxPodOf(labelsOf(item["labels"])),
-    id: textOf(item["id"]),
+    id: stringOrEmpty(item["id"]),
     isReady: item["state"] === "SANDBOX_READY",
     source: labelsOf(item["annotations"])[podLabels.source] ?? null,
   }));
@@ -32,26 +39,26 @@ export function parseCrictl(ps: string, pods: string): PodListing {
 export function parseInspect(output: string): PodListing {
   const items = objects(parseJsonValue("inspect", output)).map((item) => ({
     item,
-    state: objectOf(item["State"]),
-    labels: labelsOf(objectOf(item["Config"])["Labels"]),
+    state: objectOrEmpty(item["State"]),
+    labels: labelsOf(objectOrEmpty(item["Config"])["Labels"]),
   }));
   const isRunning = (state: Json): boolean => state["Running"] === true || state["Status"] === "running";
   const containers = items.filter(({ labels }) => isContainer(labels));
   const sandboxes = items.filter(({ labels }) => isSandbox(labels));
   return {
     containers: containers.map(({ item, state, labels }) => ({
-      ...podOf(labels),
-      id: textOf(item["Id"]),
+      ...podIdentityFromLabels(labels),
+      id: stringOrEmpty(item["Id"]),
       name: labels[podLabels.container] ?? "",
       sandboxId: labels[podLabels.dockerSandbox] ?? null,
       state: isRunning(state) ? "running" : "exited",
       startedAt: dateToMs(state["StartedAt"]) ?? dateToMs(item["Created"]),
-      image: textOrNull(objectOf(item["Config"])["Image"]) ?? textOrNull(item["Image"]),
+      image: textOrNull(objectOrEmpty(item["Config"])["Image"]) ?? textOrNull(item["Image"]),
       pid: isRunning(state) ? pidOf(state["Pid"]) : null,
     })),
     sandboxes: sandboxes.map(({ item, state, labels }) => ({
       ...sandboxPodOf(labels),
-      id: textOf(item["Id"]),
+      id: stringOrEmpty(item["Id"]),
       isReady: isRunning(state),
       // dockershim keeps annotations as labels with a prefix
       source: labels[`annotation.${podLabels.source}`] ?? null,
@@ -67,10 +74,10 @@ export function parseCtr(infos: readonly string[], tasks: string): PodListing {
   const sandboxes = items.filter((item) => isSandbox(labelsOf(item["Labels"])));
   return {
     containers: containers.map((item) => {
-      const [id, labels] = [textOf(item["ID"]), labelsOf(item["Labels"])];
-      const annotations = labelsOf(objectOf(item["Spec"])["annotations"]);
+      const [id, labels] = [stringOrEmpty(item["ID"]), labelsOf(item["Labels"])];
+      const annotations = labelsOf(objectOrEmpty(item["Spec"])["annotations"]);
       return {
-        ...podOf(labels),
+        ...podIdentityFromLabels(labels),
         id,
         name: labels[podLabels.container] ?? "",
         sandboxId: annotations["io.kubernetes.cri.sandbox-id"] ?? null,
@@ -82,8 +89,8 @@ export function parseCtr(infos: readonly string[], tasks: string): PodListing {
     }),
     sandboxes: sandboxes.map((item) => ({
       ...sandboxPodOf(labelsOf(item["Labels"])),
-      id: textOf(item["ID"]),
-      isReady: running.has(textOf(item["ID"])),
+      id: stringOrEmpty(item["ID"]),
+      isReady: running.has(stringOrEmpty(item["ID"])),
       source: null,
     })),
   };
@@ -110,11 +117,11 @@ function parseJsonValue(command: string, output: string): unknown {
 }
 
 function parseJson(command: string, output: string): Json {
-  return objectOf(parseJsonValue(command, output));
+  return objectOrEmpty(parseJsonValue(command, output));
 }
 
 function objects(value: unknown): readonly Json[] {
-  return arrayOf(value).map(objectOf);
+  return arrayOrEmpty(value).map(objectOrEmpty);
 }
 
 function textOrNull(value: unknown): string | null {
@@ -123,7 +130,7 @@ function textOrNull(value: unknown): string | null {
 
 function labelsOf(value: unknown): Labels {
   return Object.fromEntries(
-    Object.entries(objectOf(value)).filter(
+    Object.entries(objectOrEmpty(value)).filter(
       (entry): entry is [string, string] => typeof entry[1] === "string",
     ),
   );

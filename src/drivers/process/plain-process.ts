@@ -8,35 +8,35 @@ import type { ProcessInstance, StopOptions } from "../../engine/ports/node-proce
 import { parseBootTime } from "../shared/boot-time.ts";
 import type { Host } from "../shared/ssh/host.ts";
 import { parseStat } from "../shared/processes.ts";
-import { assign, travelling } from "../shared/ssh/quote.ts";
+import { assign, minifyShell } from "../shared/ssh/quote.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
 
 /** A flag that names one of this node's files. A process with a different value belongs to another node on the same machine. */
-export interface OwnFlag {
+export interface IdentifyingFlag {
   /** The flag's name without leading dashes. */
   readonly name: string;
   readonly path: string;
 }
 
 /** The host and proc file system in which to search for processes. */
-export interface ProcessGround {
+export interface ProcLocation {
   readonly host: Host;
   /** The path of the proc file system: `/proc`, or the one under another root, which lists only that node's processes. */
   readonly proc: string;
 }
 
-export interface PlainProcessOptions extends ProcessGround {
+export interface PlainProcessOptions extends ProcLocation {
   readonly consumer: string;
   /** The base name of the process's argv[0]. */
   readonly name: string;
-  readonly flags: readonly OwnFlag[];
+  readonly flags: readonly IdentifyingFlag[];
   /** The absolute path of the work directory on the node. It is created with mode 0700. */
   readonly workFolder: string;
   readonly pollMs: number;
 }
 
 /** One instance of a process, identified by its PID and start time. */
-export interface Life {
+export interface RunningProcess {
   readonly pid: number;
   /** The start time in clock ticks since boot. */
   readonly start: string;
@@ -48,17 +48,17 @@ const askMs = 30_000;
 /** USER_HZ, the tick rate that the kernel reports to user space regardless of its internal rate. */
 const ticksPerSecond = 100;
 
-export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
+export function createPlainProcessDriver(options: PlainProcessOptions): ConsumerDriver {
   const { host, consumer, name, workFolder, pollMs, proc } = options;
   const record = `${workFolder}/launch-${consumer}.sh`;
   const flags = options.flags.map((flag) => `${flag.name}=${flag.path}`).join("\n");
   const own = { proc, name, record, log: `${workFolder}/${consumer}.log`, flags };
 
-  const ask = (call: string, life: Partial<Life> = {}, input?: Uint8Array): Promise<string> =>
+  const ask = (call: string, life: Partial<RunningProcess> = {}, input?: Uint8Array): Promise<string> =>
     answerOf(host, assign({ ...own, pid: life.pid ?? "", start: life.start ?? "" }), call, input);
 
-  async function running(): Promise<readonly Life[]> {
-    const lives = livesIn(await ask("find_all"));
+  async function running(): Promise<readonly RunningProcess[]> {
+    const lives = parseRunningProcesses(await ask("find_all"));
     if (lives === null)
       throw new AppError("process-unknowable", { consumer, tried: [`${host.name}: ${proc}`] });
     return lives;
@@ -68,11 +68,14 @@ export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
     new AppError("process-not-stopped", { consumer, through, ids, reason });
 
   /** Records how the process was started, or throws. A process that could not be started again must not be stopped. */
-  async function remember(life: Life): Promise<void> {
+  async function remember(life: RunningProcess): Promise<void> {
     const answer = await ask("remember", life);
     if (answer === "remembered") return;
     const why = answer.replace(/^failed /, "");
-    throw unstopped([idOf(life)], `how it was started could not be read, so it was not stopped: ${why}`);
+    throw unstopped(
+      [formatProcessId(life)],
+      `how it was started could not be read, so it was not stopped: ${why}`,
+    );
   }
 
   async function stop({ graceSeconds, signal }: StopOptions): Promise<readonly string[]> {
@@ -80,14 +83,15 @@ export function plainProcess(options: PlainProcessOptions): ConsumerDriver {
     const found = await running();
     const [life, second] = found;
     if (!life) throw new AppError("process-not-found", { consumer, through });
-    if (second) throw new AppError("process-ambiguous", { consumer, through, pods: found.map(idOf) });
+    if (second)
+      throw new AppError("process-ambiguous", { consumer, through, pods: found.map(formatProcessId) });
     await remember(life);
     const isGone = async (): Promise<boolean> => (await ask("alive", life)) === "no";
     await ask("signal TERM", life);
-    if (await waitUntil(isGone, { seconds: graceSeconds, pollMs })) return [idOf(life)];
+    if (await waitUntil(isGone, { seconds: graceSeconds, pollMs })) return [formatProcessId(life)];
     await ask("signal KILL", life);
-    if (await waitUntil(isGone, { seconds: 10, pollMs })) return [idOf(life)];
-    throw unstopped([idOf(life)], "it survived SIGKILL");
+    if (await waitUntil(isGone, { seconds: 10, pollMs })) return [formatProcessId(life)];
+    throw unstopped([formatProcessId(life)], "it survived SIGKILL");
   }
 
   async function startability(): Promise<Startability> {
@@ -156,18 +160,18 @@ interface OldRecord {
 }
 
 async function answerOf(host: Host, values: string, call: string, input?: Uint8Array): Promise<string> {
-  const script = `${values}\n${travelling(common, functions)}${call}\n`;
+  const script = `${values}\n${minifyShell(common, functions)}${call}\n`;
   const { stdout } = await host.sh(script, { timeoutMs: askMs, ...(input && { input }) });
   return Buffer.from(stdout).toString("utf8").trim();
 }
 
 /** Returns the running processes among the given PIDs. */
-export async function livesOf(
-  { host, proc }: ProcessGround,
+export async function findRunningProcesses(
+  { host, proc }: ProcLocation,
   pids: readonly number[],
-): Promise<readonly Life[]> {
+): Promise<readonly RunningProcess[]> {
   if (pids.length === 0) return [];
-  return livesIn(await answerOf(host, assign({ proc }), `show_all ${pids.join(" ")}`)) ?? [];
+  return parseRunningProcesses(await answerOf(host, assign({ proc }), `show_all ${pids.join(" ")}`)) ?? [];
 }
 
 /**
@@ -175,7 +179,7 @@ export async function livesOf(
  * If any process names this node's files, only such processes count. Children of a match are skipped, because a forked child has
  * its parent's command line until it calls exec.
  */
-function livesIn(answer: string): readonly Life[] | null {
+function parseRunningProcesses(answer: string): readonly RunningProcess[] | null {
   const lines = answer.split("\n");
   if (lines.at(-1) !== "done") return null;
   const bootAt = parseBootTime(lines.flatMap((line) => /^boot (.*)$/.exec(line)?.[1] ?? [])[0] ?? "");
@@ -194,10 +198,16 @@ function livesIn(answer: string): readonly Life[] | null {
 }
 
 /** Returns `PID@START`, which stays unique even if the PID is reused. */
-export function idOf({ pid, start }: Life): string {
+export function formatProcessId({ pid, start }: RunningProcess): string {
   return `${pid}@${start}`;
 }
 
-function instanceOf(life: Life): ProcessInstance {
-  return { id: idOf(life), state: "running", startedAt: life.startedAt, image: null, pid: life.pid };
+function instanceOf(life: RunningProcess): ProcessInstance {
+  return {
+    id: formatProcessId(life),
+    state: "running",
+    startedAt: life.startedAt,
+    image: null,
+    pid: life.pid,
+  };
 }

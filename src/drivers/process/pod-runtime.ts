@@ -80,7 +80,7 @@ export const systemNamespace = "kube-system";
 export type Labels = Readonly<Record<string, string>>;
 
 /** Returns the pod's namespace, name and UID from the labels of a container or sandbox. */
-export function podOf(labels: Labels): Pick<PodContainer, "namespace" | "pod" | "podUid"> {
+export function podIdentityFromLabels(labels: Labels): Pick<PodContainer, "namespace" | "pod" | "podUid"> {
   return {
     namespace: labels[podLabels.namespace] ?? "",
     pod: labels[podLabels.pod] ?? "",
@@ -96,7 +96,7 @@ export function sandboxPodOf(
   labels: Labels,
 ): Pick<PodSandbox, "namespace" | "pod" | "podUid" | "isRestartable"> {
   const isRestartable = "pod-template-generation" in labels || "pod-template-hash" in labels;
-  return { ...podOf(labels), ...(isRestartable && { isRestartable }) };
+  return { ...podIdentityFromLabels(labels), ...(isRestartable && { isRestartable }) };
 }
 
 /**

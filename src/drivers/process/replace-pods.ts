@@ -1,25 +1,25 @@
 // Restarts a workload that holds an outdated certificate, within its disruption budgets, and waits until it is Ready.
 import { formatWorkload } from "../../core/model/ca-copies.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { makeReason, type ReasonOrText } from "../../core/model/reason.ts";
 import type { RestartRequest } from "../../engine/ports/cluster-api.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { preferredVersion } from "../shared/kubernetes/objects.ts";
-import { type ObjectPath, pathOf, resourceOf } from "../shared/kubernetes/paths.ts";
+import { type ObjectPath, formatHostedPath, objectApiPath } from "../shared/kubernetes/paths.ts";
 import {
   isActive,
   isReady,
   podName,
   podPath,
-  podsOf,
+  listWorkloadPods,
   podUid,
-  selectorOf,
+  formatLabelSelector,
 } from "../shared/kubernetes/pods.ts";
 import { chooseRestartMethod, type WorkloadState } from "./restart-method.ts";
-import { restartInTurn, restartLonePod } from "./restart-pods.ts";
+import { restartInTurn, restartUnmanagedPod } from "./restart-pods.ts";
 import { keepsAllAvailable } from "./rollout.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
 import { openWorkloads } from "./workloads.ts";
@@ -47,7 +47,7 @@ export async function replacePods(
   } catch (error) {
     const cause = isAppError(error, "process-unknowable") ? error.cause : error;
     const isDenied = isAppError(cause, "api-refused") && cause.params.status !== 401;
-    if (isDenied || isAppError(cause, "bounce-failed")) return wordsOf(cause);
+    if (isDenied || isAppError(cause, "bounce-failed")) return toFailureReason(cause);
     throw cause;
   }
 }
@@ -84,7 +84,7 @@ async function restartPod(options: ReplaceOptions, request: RestartRequest): Pro
     pods: [pod],
   } as const;
   const restart = describeRestart(options, request, state);
-  await restartLonePod(restart, pod);
+  await restartUnmanagedPod(restart, pod);
   const isUp = await waitUntil(restart, async () => {
     const current = await client.get(path);
     return current === null || !isActive(current) || isReady(current);
@@ -100,13 +100,13 @@ async function restartController(
   const { kind, namespace, name } = request.workload;
   if (kind === "pod") throw new TypeError("a pod is no controller");
   const path: ObjectPath = { namespace, kind: `${kind}s`, name, key: null };
-  const object = await client.get(resourceOf(path));
+  const object = await client.get(objectApiPath(path));
   if (object === null) return null;
-  const pods = (await podsOf(client, path)).filter(
+  const pods = (await listWorkloadPods(client, path)).filter(
     (pod) => isActive(pod) && (request.pods?.includes(podUid(pod)) ?? true),
   );
   const restart = describeRestart(options, request, { path, object, pods });
-  const consumers = [{ name, manifest: pathOf(path) }];
+  const consumers = [{ name, manifest: formatHostedPath(path) }];
   const processes = openWorkloads({ client, timer, consumers, pollMs, now: () => request.markedAt });
   await processes.restore();
   const evicts = await needsEviction(restart);
@@ -124,7 +124,7 @@ async function restartController(
 async function needsEviction({ client, state }: WorkloadRestart): Promise<boolean> {
   const { path, object, pods } = state;
   if (pods.length === 0 || (await chooseRestartMethod(client, state)) === "in-place") return false;
-  if (objectOf(object["spec"])["paused"] === true) return true;
+  if (objectOrEmpty(object["spec"])["paused"] === true) return true;
   if (path.kind === "deployments" && keepsAllAvailable(object)) return false;
   const version = await preferredVersion(client, { group: "policy" }, {});
   if (version === null) return false;
@@ -133,7 +133,7 @@ async function needsEviction({ client, state }: WorkloadRestart): Promise<boolea
     `/apis/policy/${version}/namespaces/${path.namespace}/poddisruptionbudgets`,
   );
   for (const { spec } of budgets.items) {
-    const labelSelector = selectorOf(objectOf(objectOf(spec)["selector"]));
+    const labelSelector = formatLabelSelector(objectOrEmpty(objectOrEmpty(spec)["selector"]));
     const { items } = await client.list(`/api/v1/namespaces/${path.namespace}/pods`, { labelSelector });
     if (items.some((pod) => own.has(podUid(pod)))) return true;
   }
@@ -161,11 +161,11 @@ async function requestEviction(
   pod: Json,
   version = "v1",
 ): Promise<boolean> {
-  const { name, namespace } = objectOf(pod["metadata"]);
+  const { name, namespace } = objectOrEmpty(pod["metadata"]);
   const eviction = {
     apiVersion: `policy/${version}`,
     kind: "Eviction",
-    metadata: { name: textOf(name), namespace: textOf(namespace) },
+    metadata: { name: stringOrEmpty(name), namespace: stringOrEmpty(namespace) },
     deleteOptions: { preconditions: { uid: podUid(pod) } },
   };
   try {

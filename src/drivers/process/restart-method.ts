@@ -1,6 +1,6 @@
 // Chooses how the processes of a workload are restarted without losing etcd's data.
 import { isAppError } from "../../core/model/errors.ts";
-import { type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import { type EtcdContainer, findEtcdContainers } from "../shared/kubernetes/etcd-containers.ts";
 import type { ObjectPath } from "../shared/kubernetes/paths.ts";
@@ -43,22 +43,24 @@ export function findUnrestartable(state: WorkloadState): ReadonlySet<string> {
 }
 
 export function isOnDelete({ spec }: Json): boolean {
-  return objectOf(objectOf(spec)["updateStrategy"])["type"] === "OnDelete";
+  return objectOrEmpty(objectOrEmpty(spec)["updateStrategy"])["type"] === "OnDelete";
 }
 
 export function readPartition({ spec }: Json): number {
-  return Number(objectOf(objectOf(objectOf(spec)["updateStrategy"])["rollingUpdate"])["partition"] ?? 0);
+  return Number(
+    objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["updateStrategy"])["rollingUpdate"])["partition"] ?? 0,
+  );
 }
 
 export function readTemplateSpec({ spec }: Json): Json {
-  return objectOf(objectOf(objectOf(spec)["template"])["spec"]);
+  return objectOrEmpty(objectOrEmpty(objectOrEmpty(spec)["template"])["spec"]);
 }
 
 /** Finds the etcd containers in the template and in the pods, which may have been created from an older template. */
 function findEtcd({ object, pods }: WorkloadState): readonly EtcdContainer[] {
   return [
     ...findEtcdContainers(readTemplateSpec(object), readClaimNames(object)),
-    ...pods.filter(isActive).flatMap(({ spec }) => findEtcdContainers(objectOf(spec))),
+    ...pods.filter(isActive).flatMap(({ spec }) => findEtcdContainers(objectOrEmpty(spec))),
   ];
 }
 
@@ -69,14 +71,14 @@ async function staysOnNode(client: KubeClient, { path, object, pods }: WorkloadS
   if (path.kind === "daemonsets") return true;
   const template = readTemplateSpec(object);
   const isOnlyNode = (node: string): boolean =>
-    pods.filter(isActive).every(({ spec }) => (objectOf(spec)["nodeName"] ?? node) === node);
-  if (textOf(template["nodeName"]) !== "") return isOnlyNode(textOf(template["nodeName"]));
-  const labelSelector = Object.entries(objectOf(template["nodeSelector"]))
-    .map(([label, value]) => `${label}=${textOf(value)}`)
+    pods.filter(isActive).every(({ spec }) => (objectOrEmpty(spec)["nodeName"] ?? node) === node);
+  if (stringOrEmpty(template["nodeName"]) !== "") return isOnlyNode(stringOrEmpty(template["nodeName"]));
+  const labelSelector = Object.entries(objectOrEmpty(template["nodeSelector"]))
+    .map(([label, value]) => `${label}=${stringOrEmpty(value)}`)
     .join(",");
   try {
     const { items } = await client.list("/api/v1/nodes", labelSelector === "" ? {} : { labelSelector });
-    return items.length === 1 && isOnlyNode(textOf(objectOf(items[0]?.["metadata"])["name"]));
+    return items.length === 1 && isOnlyNode(stringOrEmpty(objectOrEmpty(items[0]?.["metadata"])["name"]));
   } catch (error) {
     if (isAppError(error, "api-refused") && error.params.status === 403) return false;
     throw error;

@@ -1,13 +1,13 @@
 // Restarts the pods of a workload one at a time, either by deleting them or by restarting their containers in place.
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import {
-  containersOf,
+  readContainerStatuses,
   isActive,
   isReady,
   podName,
   podPath,
-  podsOf,
+  listWorkloadPods,
   podUid,
 } from "../shared/kubernetes/pods.ts";
 import { findUnrestartable } from "./restart-method.ts";
@@ -39,7 +39,7 @@ export async function restartContainers(restart: WorkloadRestart): Promise<void>
 }
 
 /** Restarts the containers of a pod that has no controller, in the same way as {@link restartContainers}. */
-export async function restartLonePod(restart: WorkloadRestart, pod: Json): Promise<void> {
+export async function restartUnmanagedPod(restart: WorkloadRestart, pod: Json): Promise<void> {
   await refreshVolumes(restart);
   await restartContainersOfPod(restart, pod);
 }
@@ -65,13 +65,13 @@ export async function restartInTurn(
   const results = await Promise.allSettled(pods.filter((pod) => !isReady(pod)).map(restartPod));
   for (const result of results) if (result.status === "rejected") throw result.reason;
   // An earlier attempt can have deleted a pod that has no replacement yet.
-  const { replicas = objectOf(state.object["status"])["desiredNumberScheduled"] } = objectOf(
+  const { replicas = objectOrEmpty(state.object["status"])["desiredNumberScheduled"] } = objectOrEmpty(
     state.object["spec"],
   );
   const wanted = Number(replicas ?? pods.length);
   for (const pod of pods.filter(isReady)) {
     const areAllReady = await waitUntil(restart, async () => {
-      const current = await podsOf(client, state.path);
+      const current = await listWorkloadPods(client, state.path);
       return current.filter((each) => isActive(each) && isReady(each)).length >= wanted;
     });
     if (!areAllReady)
@@ -102,12 +102,12 @@ async function restartContainersOfPod(restart: WorkloadRestart, { metadata }: Js
   await client.patch(path, changes.flatMap(toPatch));
   const reverted = new Set<string>();
   const isRestarted = await waitUntil(restart, async () => {
-    const statuses = containersOf((await client.get(path))?.["status"]);
+    const statuses = readContainerStatuses((await client.get(path))?.["status"]);
     const pending = changes
       .map((change) => ({ change, status: statuses.find(({ name }) => name === change.name) ?? {} }))
       .filter(({ change, status }) => Number(status["restartCount"] ?? 0) <= change.restartCount);
     for (const { change, status } of pending) {
-      const reason = textOf(objectOf(objectOf(status["state"])["waiting"])["reason"]);
+      const reason = stringOrEmpty(objectOrEmpty(objectOrEmpty(status["state"])["waiting"])["reason"]);
       if (!imageFailure.test(reason) || reverted.has(change.name)) continue;
       // The old container has stopped by now, so the previous name starts a new one too.
       reverted.add(change.name);
@@ -133,14 +133,14 @@ function toPatch({ index, from, to }: ImageChange): readonly Json[] {
  */
 function planImageChanges({ state }: WorkloadRestart, pod: Json): readonly ImageChange[] {
   const unrestartable = findUnrestartable(state);
-  const statuses = containersOf(pod["status"]);
-  return arrayOf(objectOf(pod["spec"])["containers"])
-    .map(objectOf)
+  const statuses = readContainerStatuses(pod["status"]);
+  return arrayOrEmpty(objectOrEmpty(pod["spec"])["containers"])
+    .map(objectOrEmpty)
     .flatMap((container, index): readonly ImageChange[] => {
-      const [name, from] = [textOf(container["name"]), textOf(container["image"])];
+      const [name, from] = [stringOrEmpty(container["name"]), stringOrEmpty(container["image"])];
       const status = statuses.find((each) => each["name"] === name) ?? {};
       // dockershim puts docker-pullable:// or docker:// in front.
-      const imageId = textOf(status["imageID"]).replace(/^[\w-]+:\/\//, "");
+      const imageId = stringOrEmpty(status["imageID"]).replace(/^[\w-]+:\/\//, "");
       if (unrestartable.has(name) || imageId === "") return [];
       const to = chooseOtherName(from, imageId);
       return [{ index, name, from, to, restartCount: Number(status["restartCount"] ?? 0) }];

@@ -1,16 +1,22 @@
 // Restarts a workload through its controller, as `kubectl rollout restart` does, and reports the status of a rollout.
 import { isAppError } from "../../core/model/errors.ts";
-import { arrayOf, type Json, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  type Json,
+  tryParseJsonBytes,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../core/model/untrusted-json.ts";
 import { type Reason, type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
-import { type ObjectPath, resourceOf } from "../shared/kubernetes/paths.ts";
+import { type ObjectPath, objectApiPath } from "../shared/kubernetes/paths.ts";
 import {
   findCondition,
   isActive,
   isReady,
   isTerminating,
   podPath,
-  podsOf,
+  listWorkloadPods,
 } from "../shared/kubernetes/pods.ts";
 import { isOnDelete, readPartition, readTemplateSpec } from "./restart-method.ts";
 import { waitUntil, type WorkloadRestart } from "./workload-restart.ts";
@@ -20,7 +26,7 @@ const notObserved: Reason = "its controller has not started the rollout";
 /** Starts the rollout. The caller checks that the new pods become healthy. */
 export async function rollOut(restart: WorkloadRestart): Promise<void> {
   const { client, state, annotations } = restart;
-  const path = resourceOf(state.path);
+  const path = objectApiPath(state.path);
   await client.patch(path, { spec: { template: { metadata: { annotations } } } });
   const hasStarted = await waitUntil(restart, async () => {
     const current = await client.get(path);
@@ -34,9 +40,9 @@ export async function rollOut(restart: WorkloadRestart): Promise<void> {
 
 /** Checks whether a rollout removes an old pod only after its replacement is Ready. */
 export function keepsAllAvailable(deployment: Json): boolean {
-  const { replicas = 1, strategy } = objectOf(deployment["spec"]);
-  const { type, rollingUpdate } = objectOf(strategy);
-  const { maxUnavailable = "25%" } = objectOf(rollingUpdate);
+  const { replicas = 1, strategy } = objectOrEmpty(deployment["spec"]);
+  const { type, rollingUpdate } = objectOrEmpty(strategy);
+  const { maxUnavailable = "25%" } = objectOrEmpty(rollingUpdate);
   return (
     type !== "Recreate" &&
     countUnavailable(maxUnavailable, Number(replicas)) === 0 &&
@@ -46,14 +52,17 @@ export function keepsAllAvailable(deployment: Json): boolean {
 
 /** Checks whether an old pod can keep its replacement from being scheduled. */
 function canBlockOwnPods(deployment: Json): boolean {
-  if (objectOf(objectOf(deployment["spec"])["strategy"])["type"] === "Recreate") return false;
+  if (objectOrEmpty(objectOrEmpty(deployment["spec"])["strategy"])["type"] === "Recreate") return false;
   const { affinity, containers, hostNetwork } = readTemplateSpec(deployment);
-  const rules = objectOf(objectOf(affinity)["podAntiAffinity"])[
+  const rules = objectOrEmpty(objectOrEmpty(affinity)["podAntiAffinity"])[
     "requiredDuringSchedulingIgnoredDuringExecution"
   ];
-  const ports = arrayOf(containers).flatMap((container) => arrayOf(objectOf(container)["ports"]));
+  const ports = arrayOrEmpty(containers).flatMap((container) =>
+    arrayOrEmpty(objectOrEmpty(container)["ports"]),
+  );
   return (
-    arrayOf(rules).length > 0 || ports.some((port) => hostNetwork === true || "hostPort" in objectOf(port))
+    arrayOrEmpty(rules).length > 0 ||
+    ports.some((port) => hostNetwork === true || "hostPort" in objectOrEmpty(port))
   );
 }
 
@@ -67,14 +76,14 @@ const savedMaxUnavailable = "perennial/max-unavailable";
  */
 async function makeRoom(restart: WorkloadRestart): Promise<void> {
   const { client, state } = restart;
-  const path = resourceOf(state.path);
+  const path = objectApiPath(state.path);
   try {
     await waitUntil(restart, async () => {
-      const [deployment, pods] = await Promise.all([client.get(path), podsOf(client, state.path)]);
-      const { replicas = 0, updatedReplicas = 0 } = objectOf(deployment?.["status"]);
-      const { replicas: wanted = 1, strategy } = objectOf(deployment?.["spec"]);
+      const [deployment, pods] = await Promise.all([client.get(path), listWorkloadPods(client, state.path)]);
+      const { replicas = 0, updatedReplicas = 0 } = objectOrEmpty(deployment?.["status"]);
+      const { replicas: wanted = 1, strategy } = objectOrEmpty(deployment?.["spec"]);
       if (deployment === null || (replicas === updatedReplicas && updatedReplicas === wanted)) return true;
-      const { maxUnavailable = "25%" } = objectOf(objectOf(strategy)["rollingUpdate"]);
+      const { maxUnavailable = "25%" } = objectOrEmpty(objectOrEmpty(strategy)["rollingUpdate"]);
       if (countUnavailable(maxUnavailable, Number(wanted)) === 0 && pods.some(isBlockedByPod))
         await client.patch(path, strategyPatch(1, JSON.stringify(maxUnavailable)));
       return false;
@@ -105,7 +114,7 @@ function isBlockedByPod(pod: Json): boolean {
 /** Returns the scheduler's message for an unschedulable pod, or an empty string. */
 export function readSchedulingFailure(pod: Json): string {
   const { reason, message } = findCondition(pod, "PodScheduled");
-  return isActive(pod) && reason === "Unschedulable" ? textOf(message) : "";
+  return isActive(pod) && reason === "Unschedulable" ? stringOrEmpty(message) : "";
 }
 
 function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
@@ -117,11 +126,11 @@ function strategyPatch(maxUnavailable: unknown, saved: string | null): Json {
 
 /** Restores a `maxUnavailable` that a rollout changed, even if that run was killed. Returns whether anything was restored. */
 export async function restoreStrategy(client: KubeClient, workload: ObjectPath): Promise<boolean> {
-  const path = resourceOf(workload);
-  const { annotations } = objectOf((await client.get(path))?.["metadata"]);
-  const saved = textOf(objectOf(annotations)[savedMaxUnavailable]);
+  const path = objectApiPath(workload);
+  const { annotations } = objectOrEmpty((await client.get(path))?.["metadata"]);
+  const saved = stringOrEmpty(objectOrEmpty(annotations)[savedMaxUnavailable]);
   if (saved === "") return false;
-  await client.patch(path, strategyPatch(jsonIn(Buffer.from(saved)), null));
+  await client.patch(path, strategyPatch(tryParseJsonBytes(Buffer.from(saved)), null));
   return true;
 }
 
@@ -135,7 +144,7 @@ const maxPolls = 8;
  */
 async function shortenTermination({ client, timer, pollMs, state }: WorkloadRestart): Promise<void> {
   for (let polls = 0; polls < maxPolls; polls++) {
-    const terminating = (await podsOf(client, state.path)).filter(isTerminating);
+    const terminating = (await listWorkloadPods(client, state.path)).filter(isTerminating);
     for (const pod of terminating.filter((each) => !isReady(each))) {
       // Without the right to delete pods the run waits instead.
       await client
@@ -150,23 +159,26 @@ async function shortenTermination({ client, timer, pollMs, state }: WorkloadRest
 }
 
 function isObserved({ metadata, status }: Json): boolean {
-  return Number(objectOf(status)["observedGeneration"] ?? 0) >= Number(objectOf(metadata)["generation"] ?? 0);
+  return (
+    Number(objectOrEmpty(status)["observedGeneration"] ?? 0) >=
+    Number(objectOrEmpty(metadata)["generation"] ?? 0)
+  );
 }
 
 /** Returns what a rollout still waits for, or null when it is complete (kubectl pkg/polymorphichelpers/rollout_status.go). */
 export function readRolloutStatus({ kind }: ObjectPath, workload: Json): ReasonOrText | null {
   if (!isObserved(workload)) return notObserved;
-  const status = objectOf(workload["status"]);
+  const status = objectOrEmpty(workload["status"]);
   const count = (name: string): number => Number(status[name] ?? 0);
-  const stuck = arrayOf(status["conditions"])
-    .map(objectOf)
+  const stuck = arrayOrEmpty(status["conditions"])
+    .map(objectOrEmpty)
     .find(({ reason }) => reason === "ProgressDeadlineExceeded");
-  if (stuck !== undefined) return textOf(stuck["message"]);
+  if (stuck !== undefined) return stringOrEmpty(stuck["message"]);
   const [wanted, updated, ready] =
     kind === "daemonsets"
       ? [count("desiredNumberScheduled"), count("updatedNumberScheduled"), count("numberAvailable")]
       : [
-          Number(objectOf(workload["spec"])["replicas"] ?? 1),
+          Number(objectOrEmpty(workload["spec"])["replicas"] ?? 1),
           count("updatedReplicas"),
           count(kind === "deployments" ? "availableReplicas" : "readyReplicas"),
         ];

@@ -7,7 +7,7 @@ import { AppError } from "../../core/model/errors.ts";
 import type { RunningCommand } from "../../core/model/processes.ts";
 import { running } from "../../core/shell/shell.gen.ts";
 import type { Host } from "../shared/ssh/host.ts";
-import { travelling } from "../shared/ssh/quote.ts";
+import { minifyShell } from "../shared/ssh/quote.ts";
 import { readOrEmpty } from "../shared/processes.ts";
 
 /** Matches a command line that may name a certificate, a kubeconfig or a configuration file. `grep -E` uses it too. */
@@ -29,7 +29,7 @@ done`;
  * Lists the local processes outside containers that are Kubernetes or etcd programs, or whose arguments may lead to a
  * certificate. Returns an empty list if there is no /proc.
  */
-export function runningCommands(proc: string): readonly RunningCommand[] {
+export function listRunningCommands(proc: string): readonly RunningCommand[] {
   return entriesOf(proc).flatMap((entry): readonly RunningCommand[] => {
     const folder = join(proc, entry);
     const words = wordsIn(readOrEmpty(join(folder, "cmdline")));
@@ -42,7 +42,7 @@ export function runningCommands(proc: string): readonly RunningCommand[] {
       {
         pid: Number(entry),
         words,
-        folder: folderOf(folder),
+        folder: readWorkingDirectory(folder),
         environment: new Map(variables.filter(([name]) => name.startsWith("ETCD_"))),
         unit: /\/([^/\n]+\.service)$/m.exec(readOrEmpty(join(folder, "cgroup")))?.[1] ?? null,
         ...(uid === undefined ? {} : { uid: Number(uid) }),
@@ -60,7 +60,7 @@ function entriesOf(proc: string): readonly string[] {
 }
 
 /** Returns a process's working directory, or "" if it is unreadable. Only root can read it for other users' processes. */
-function folderOf(process: string): string {
+function readWorkingDirectory(process: string): string {
   try {
     return readlinkSync(join(process, "cwd"));
   } catch {
@@ -70,12 +70,12 @@ function folderOf(process: string): string {
 
 /** Checks whether a process has a different root directory, as in another node's container. False if its root is not readable. */
 function hasOtherRoot(folder: string): boolean {
-  const [theirs, ours] = [placeOf(join(folder, "root")), placeOf("/")];
+  const [theirs, ours] = [readFileIdentity(join(folder, "root")), readFileIdentity("/")];
   return theirs !== null && theirs !== ours;
 }
 
 /** Returns the device and inode of a path, or null if it cannot be read. */
-function placeOf(path: string): string | null {
+function readFileIdentity(path: string): string | null {
   try {
     const { dev, ino } = statSync(path);
     return `${dev}:${ino}`;
@@ -103,8 +103,10 @@ function environmentIn(text: string): Readonly<Record<string, string>> {
 }
 
 /** Lists the same processes on a host, in one round trip. */
-export async function runningCommandsOn(host: Host): Promise<readonly RunningCommand[]> {
-  const { code, stdout, stderr } = await host.sh(`${travelling(running)}running\n${runningOthers}\nexit 0\n`);
+export async function listRunningCommandsOnHost(host: Host): Promise<readonly RunningCommand[]> {
+  const { code, stdout, stderr } = await host.sh(
+    `${minifyShell(running)}running\n${runningOthers}\nexit 0\n`,
+  );
   if (code !== 0) throw new AppError("command-failed", { command: "sh", reason: `${host.name}: ${stderr}` });
   const byPid = new Map<number, RunningCommand>();
   // A process can be in both lists. Only the first has its variables, and only the second its user.

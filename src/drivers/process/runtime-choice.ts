@@ -1,6 +1,6 @@
 // Determines which container runtime the kubelet uses. Several are often installed, but only one runs the pods.
 import { AppError } from "../../core/model/errors.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { PodListing, PodRuntime } from "./pod-runtime.ts";
 
@@ -64,7 +64,7 @@ async function ask(
   } catch (error) {
     if (!(error instanceof AppError)) throw error;
     signal?.throwIfAborted();
-    tried.push(makeReason("{}: {}", runtime.through, wordsOf(error)));
+    tried.push(makeReason("{}: {}", runtime.through, toFailureReason(error)));
     return null;
   }
 }

@@ -1,13 +1,13 @@
 // Controls a consumer that runs as a static pod. Finds, stops and removes its containers through the container runtime, and
-// restarts it by moving its manifest (manifest-bounce.ts).
+// restarts it by moving its manifest (manifest-restart.ts).
 import { AppError } from "../../core/model/errors.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { ProcessInstance, StopOptions } from "../../engine/ports/node-processes.ts";
 import { newestFirst, waitUntil, type ConsumerDriver } from "./consumer-driver.ts";
-import { bounceManifest, type BounceOptions } from "./manifest-bounce.ts";
+import { restartByMovingManifest, type ManifestRestartOptions } from "./manifest-restart.ts";
 import type { PodContainer, PodListing, PodRuntime } from "./pod-runtime.ts";
-import { idOf, livesOf, type ProcessGround } from "./plain-process.ts";
+import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
 import type { RuntimeChoice } from "./runtime-choice.ts";
 
 export interface StaticPodOptions {
@@ -21,10 +21,10 @@ export interface StaticPodOptions {
   readonly runtimes: RuntimeChoice;
   readonly pollMs: number;
   /** The options for moving the manifest away and back. */
-  readonly bounce: Omit<BounceOptions, "runtime" | "pod" | "marks" | "timeoutSeconds" | "signal">;
-  readonly ground: ProcessGround;
+  readonly bounce: Omit<ManifestRestartOptions, "runtime" | "pod" | "marks" | "timeoutSeconds" | "signal">;
+  readonly ground: ProcLocation;
   /** The restart method to use if moving the manifest is unsafe; otherwise null. */
-  readonly insteadOfBounce: ((options: { readonly timeoutSeconds: number }) => Promise<void>) | null;
+  readonly alternativeRestart: ((options: { readonly timeoutSeconds: number }) => Promise<void>) | null;
 }
 
 /** How long stopped containers may take to disappear from the listing. */
@@ -35,7 +35,7 @@ const goneSeconds = 30;
  */
 const looksAfterComplaint = 20;
 
-export function staticPod(options: StaticPodOptions): ConsumerDriver {
+export function createStaticPodDriver(options: StaticPodOptions): ConsumerDriver {
   const { consumer, runtimes, pollMs } = options;
 
   const mine = (listing: PodListing): readonly PodContainer[] =>
@@ -80,17 +80,17 @@ export function staticPod(options: StaticPodOptions): ConsumerDriver {
     startability: () => Promise.resolve({ state: "can" }),
     async revive({ timeoutSeconds, signal }) {
       const { runtime, listing } = await find(signal);
-      if (options.insteadOfBounce) {
+      if (options.alternativeRestart) {
         if (mine(listing).length > 0) {
           await stop({ graceSeconds: options.bounce.graceSeconds, ...(signal && { signal }) });
         }
-        await options.insteadOfBounce({ timeoutSeconds });
+        await options.alternativeRestart({ timeoutSeconds });
         return;
       }
       const found = mine(listing);
       const pod = found[0]?.pod ?? options.pod ?? "";
       const marks = await marksOf(found, listing, options.ground);
-      await bounceManifest({
+      await restartByMovingManifest({
         ...options.bounce,
         runtime,
         pod,
@@ -118,10 +118,10 @@ function ofNewestPod({ containers, sandboxes }: PodListing, container: string): 
 async function marksOf(
   found: readonly PodContainer[],
   { sandboxes }: PodListing,
-  ground: ProcessGround,
+  ground: ProcLocation,
 ): Promise<readonly string[]> {
   const uids = new Set(found.map(({ podUid }) => podUid));
-  const lives = await livesOf(
+  const lives = await findRunningProcesses(
     ground,
     found.flatMap(({ pid }) => (pid === null ? [] : [pid])),
   );
@@ -132,7 +132,7 @@ async function marksOf(
   ];
   // Drop IDs that are short enough to match anything, or that are not a single shell word.
   return [
-    ...lives.map((life) => `pid=${idOf(life)}`),
+    ...lives.map((life) => `pid=${formatProcessId(life)}`),
     ...new Set(groups.filter((mark) => /^[\w-]{12,}$/.test(mark))),
   ];
 }
@@ -232,5 +232,5 @@ export async function stopContainers(
 
 function complaint(error: unknown): ReasonOrText {
   if (!(error instanceof AppError)) throw error;
-  return wordsOf(error);
+  return toFailureReason(error);
 }

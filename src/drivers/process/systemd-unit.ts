@@ -1,7 +1,7 @@
 // Controls a consumer that runs as a systemd unit, such as the kubelet or an etcd without a manifest, through systemctl.
 import { AppError } from "../../core/model/errors.ts";
 import type { ConsumerDriver, ConsumerObservation } from "./consumer-driver.ts";
-import { complaintOf, type CommandResult, type RunCommand } from "./commands.ts";
+import { describeCommandFailure, type CommandResult, type RunCommand } from "./commands.ts";
 
 export interface SystemdOptions {
   readonly consumer: string;
@@ -64,10 +64,10 @@ async function showUnit(
 
 /** Returns systemctl's error message without the trailing "See ... for details." line. */
 function reasonOf(result: CommandResult): string {
-  return complaintOf({ ...result, stderr: result.stderr.replace(/^See .* for details\.$/m, "") });
+  return describeCommandFailure({ ...result, stderr: result.stderr.replace(/^See .* for details\.$/m, "") });
 }
 
-export function systemdUnit(options: SystemdOptions): ConsumerDriver {
+export function createSystemdDriver(options: SystemdOptions): ConsumerDriver {
   const { consumer, unit, program, run, bootAt } = options;
   const through = `systemd ${unit}`;
 

@@ -3,19 +3,19 @@
 import { join } from "node:path";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ProcessCommands } from "../../core/model/live.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import type { StopOptions } from "../../engine/ports/node-processes.ts";
 import { waitUntil, type ConsumerDriver, type ConsumerObservation } from "./consumer-driver.ts";
-import { type CommandResult, complaintOf, runLineOn, runOn } from "./commands.ts";
-import { idOf, livesOf, type ProcessGround } from "./plain-process.ts";
+import { type CommandResult, describeCommandFailure, runShellLine, createCommandRunner } from "./commands.ts";
+import { formatProcessId, findRunningProcesses, type ProcLocation } from "./plain-process.ts";
 
 export interface UserCommandOptions {
   readonly consumer: string;
   readonly commands: ProcessCommands;
   /** Opens the default driver. Called only for operations that have no command. */
   readonly usual: () => Promise<ConsumerDriver>;
-  readonly ground: ProcessGround;
+  readonly ground: ProcLocation;
   /** The absolute path of the work directory on the node. It is created with mode 0700. */
   readonly workFolder: string;
   readonly pollMs: number;
@@ -28,11 +28,11 @@ const notRunning = 3;
 /** The time allowed for the stop command, in addition to the grace period. */
 const stopSeconds = 120;
 
-export function userCommands(options: UserCommandOptions): ConsumerDriver {
+export function createUserCommandDriver(options: UserCommandOptions): ConsumerDriver {
   const { consumer, commands, usual, ground, pollMs } = options;
 
   const shell = (what: "stop" | "start", line: string, seconds: number): Promise<CommandResult> =>
-    runLineOn(ground.host, line, {
+    runShellLine(ground.host, line, {
       name: `${consumer}.${what}`,
       timeoutMs: seconds * 1000,
       log: join(options.workFolder, `${consumer}-${what}.log`),
@@ -58,15 +58,15 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
         { cause },
       );
     };
-    const result = await runOn(ground.host)("/bin/sh", ["-c", commands.status], {
+    const result = await createCommandRunner(ground.host)("/bin/sh", ["-c", commands.status], {
       timeoutMs: statusTimeoutMs,
       signal,
     }).catch((error: unknown) => {
       if (!isAppError(error, "command-failed")) throw error;
       signal?.throwIfAborted();
-      return tell(wordsOf(error), error);
+      return tell(toFailureReason(error), error);
     });
-    if (result.code !== 0 && result.code !== notRunning) tell(complaintOf(result));
+    if (result.code !== 0 && result.code !== notRunning) tell(describeCommandFailure(result));
     const life = result.code === 0 ? lifeIn(result.stdout) : null;
     return { through, instances: life === null ? [] : [await instanceOf(life, ground)] };
   }
@@ -83,7 +83,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
     const result = await shell("stop", commands.stop, graceSeconds + stopSeconds).catch((error: unknown) =>
       fail(reasonIn(error)),
     );
-    if (result.code !== 0) fail(complaintOf(result));
+    if (result.code !== 0) fail(describeCommandFailure(result));
     const isGone = await waitUntil(
       async () => {
         const now = (await idsNow()) ?? [];
@@ -115,7 +115,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
       const result = await shell("start", start, timeoutSeconds).catch((error: unknown) =>
         fail(reasonIn(error)),
       );
-      if (result.code !== 0) fail(complaintOf(result));
+      if (result.code !== 0) fail(describeCommandFailure(result));
     },
     startability: async () =>
       commands.start === undefined ? (await usual()).startability() : { state: "can" },
@@ -123,7 +123,7 @@ export function userCommands(options: UserCommandOptions): ConsumerDriver {
 }
 
 function reasonIn(error: unknown): ReasonOrText {
-  if (isAppError(error, "command-failed")) return wordsOf(error);
+  if (isAppError(error, "command-failed")) return toFailureReason(error);
   throw error;
 }
 
@@ -142,11 +142,11 @@ function lifeIn(stdout: string): string | null {
 /** Builds an instance from the status output. A PID is combined with its start time, because PIDs are reused. */
 async function instanceOf(
   text: string,
-  ground: ProcessGround,
+  ground: ProcLocation,
 ): Promise<ConsumerObservation["instances"][number]> {
-  const [life] = /^\d{1,10}$/.test(text) ? await livesOf(ground, [Number(text)]) : [];
+  const [life] = /^\d{1,10}$/.test(text) ? await findRunningProcesses(ground, [Number(text)]) : [];
   return {
-    id: life ? idOf(life) : text,
+    id: life ? formatProcessId(life) : text,
     state: "running",
     startedAt: life?.startedAt ?? null,
     image: null,

@@ -1,14 +1,19 @@
 // Reads the state of processes that run in a workload's pods, and restarts them.
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
 import type { Startability } from "../../core/model/live.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { Timer } from "../../engine/ports/live.ts";
 import type { NodeProcesses, ProcessInstance, ReviveOptions } from "../../engine/ports/node-processes.ts";
-import type { Access, Asking, KubeClient } from "../shared/kubernetes/client.ts";
-import { objectAt, type ObjectPath, pathOf, resourceOf } from "../shared/kubernetes/paths.ts";
-import { containersOf, isRunning, podName, podsOf } from "../shared/kubernetes/pods.ts";
+import type { Access, KubeRequestOptions, KubeClient } from "../shared/kubernetes/client.ts";
+import {
+  parseHostedPath,
+  type ObjectPath,
+  formatHostedPath,
+  objectApiPath,
+} from "../shared/kubernetes/paths.ts";
+import { readContainerStatuses, isRunning, podName, listWorkloadPods } from "../shared/kubernetes/pods.ts";
 import {
   chooseRestartMethod,
   findUnrestartable,
@@ -39,13 +44,13 @@ const workloadGone: Reason = "its workload no longer exists";
 
 export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
   const { client, consumers, now } = options;
-  const read = (consumer: string, asking: Asking = {}): Promise<WorkloadState> => {
-    const path = objectAt(consumers.find(({ name }) => name === consumer)?.manifest ?? "");
+  const read = (consumer: string, asking: KubeRequestOptions = {}): Promise<WorkloadState> => {
+    const path = parseHostedPath(consumers.find(({ name }) => name === consumer)?.manifest ?? "");
     if (path === null) throw new TypeError(`unknown consumer ${consumer}`);
     return query(consumer, async () => {
       const [object, pods] = await Promise.all([
-        client.get(resourceOf(path), asking),
-        podsOf(client, path, asking),
+        client.get(objectApiPath(path), asking),
+        listWorkloadPods(client, path, asking),
       ]);
       return { path, object: object ?? {}, pods };
     });
@@ -54,7 +59,7 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
     returnsByItself: () => false,
     look: async (consumer, asking) => {
       const state = await read(consumer, asking);
-      const isOff = state.pods.length === 0 && objectOf(state.object["spec"])["replicas"] === 0;
+      const isOff = state.pods.length === 0 && objectOrEmpty(state.object["spec"])["replicas"] === 0;
       return {
         consumer,
         through: describeWorkload(state.path),
@@ -83,7 +88,7 @@ export function openWorkloads(options: WorkloadsOptions): NodeProcesses {
     restore: async () => {
       const restored: string[] = [];
       for (const { name, manifest } of consumers) {
-        const path = objectAt(manifest);
+        const path = parseHostedPath(manifest);
         if (path?.kind === "deployments" && (await query(name, () => restoreStrategy(client, path))))
           restored.push(manifest);
       }
@@ -101,7 +106,7 @@ async function query<T>(consumer: string, request: () => Promise<T>): Promise<T>
     return await request();
   } catch (error) {
     if (!isAppError(error)) throw error;
-    throw new AppError("process-unknowable", { consumer, tried: [wordsOf(error)] }, { cause: error });
+    throw new AppError("process-unknowable", { consumer, tried: [toFailureReason(error)] }, { cause: error });
   }
 }
 
@@ -110,21 +115,24 @@ async function query<T>(consumer: string, request: () => Promise<T>): Promise<T>
  * files.
  */
 function toInstance(pod: Json, consumer: string, state: WorkloadState): ProcessInstance {
-  const all = containersOf(pod["status"]);
+  const all = readContainerStatuses(pod["status"]);
   const restarts = all.reduce((sum, { restartCount }) => sum + Number(restartCount ?? 0), 0);
   // Ignore an etcd that is never restarted: its start time is unrelated to that of the pod's other containers.
   const ignored = isReloadOnly(consumer, state) ? new Set() : findUnrestartable(state);
-  const containers = all.filter(({ name }) => !ignored.has(textOf(name)));
+  const containers = all.filter(({ name }) => !ignored.has(stringOrEmpty(name)));
   const starts = containers
-    .map((status) => Date.parse(textOf(objectOf(objectOf(status["state"])["running"])["startedAt"])))
+    .map((status) =>
+      Date.parse(stringOrEmpty(objectOrEmpty(objectOrEmpty(status["state"])["running"])["startedAt"])),
+    )
     .filter((at) => !Number.isNaN(at));
   // The replacement of a StatefulSet's pod has the same name.
-  const uid = state.path.kind === "statefulsets" ? `/${textOf(objectOf(pod["metadata"])["uid"])}` : "";
+  const uid =
+    state.path.kind === "statefulsets" ? `/${stringOrEmpty(objectOrEmpty(pod["metadata"])["uid"])}` : "";
   return {
     id: `${podName(pod)}${uid}@${restarts}`,
     state: isRunning(pod) ? "running" : "exited",
     startedAt: starts.length === 0 ? null : Math.min(...starts),
-    image: textOf(containers[0]?.["image"]) || null,
+    image: stringOrEmpty(containers[0]?.["image"]) || null,
     pid: null,
   };
 }
@@ -132,8 +140,8 @@ function toInstance(pod: Json, consumer: string, state: WorkloadState): ProcessI
 /** Checks whether the consumer is an etcd that would lose its data in any kind of restart. */
 function isReloadOnly(consumer: string, state: WorkloadState): boolean {
   const unrestartable = findUnrestartable(state);
-  const containers = arrayOf(readTemplateSpec(state.object)["containers"]).map(objectOf);
-  const isAlone = containers.every(({ name }) => unrestartable.has(textOf(name)));
+  const containers = arrayOrEmpty(readTemplateSpec(state.object)["containers"]).map(objectOrEmpty);
+  const isAlone = containers.every(({ name }) => unrestartable.has(stringOrEmpty(name)));
   return unrestartable.size > 0 && (consumer === "etcd" || isAlone);
 }
 
@@ -154,7 +162,7 @@ async function checkRestart(
   if (!(await client.may(needed[method])))
     return { state: "cannot", why: method === "rollout" ? "forbidden" : "pods-forbidden" };
   if (method !== "rollout") return { state: "can", method };
-  return objectOf(state.object["spec"])["paused"] === true
+  return objectOrEmpty(state.object["spec"])["paused"] === true
     ? { state: "cannot", why: "paused" }
     : { state: "can" };
 }
@@ -180,7 +188,7 @@ async function restartWorkload(
       stage: "return",
       where: describeWorkload(state.path),
       reason,
-      workload: pathOf(state.path),
+      workload: formatHostedPath(state.path),
     });
   if (!("spec" in state.object)) throw failure(workloadGone);
   if (isReloadOnly(consumer, state))
@@ -200,7 +208,7 @@ async function restartWorkload(
       failure,
     });
   } catch (error) {
-    if (isAppError(error, "api-refused")) throw failure(wordsOf(error));
+    if (isAppError(error, "api-refused")) throw failure(toFailureReason(error));
     throw error;
   }
 }
@@ -212,5 +220,5 @@ const maxTerminationMs = 60_000;
  * Checks whether a deleted pod will be killed soon, by its `deletionTimestamp`. It keeps using its old certificates until then.
  */
 function terminatesSoon({ metadata }: Json, now: number): boolean {
-  return Date.parse(textOf(objectOf(metadata)["deletionTimestamp"])) - now < maxTerminationMs;
+  return Date.parse(stringOrEmpty(objectOrEmpty(metadata)["deletionTimestamp"])) - now < maxTerminationMs;
 }

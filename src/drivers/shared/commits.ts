@@ -1,14 +1,14 @@
 // Derives a store's `commit` and `commitAll` from one function that commits a batch.
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import type { CommitAllOptions, CommitReport, WritableStore } from "../../engine/ports/store.ts";
 
 export interface Committed extends CommitReport {
   /** The committed objects that were not live already. */
-  readonly written: readonly Staged[];
+  readonly written: readonly StagedFile[];
 }
 
-export function commitsOf(
-  commit: (all: readonly Staged[], options: CommitAllOptions) => Promise<Committed>,
+export function createCommitMethods(
+  commit: (all: readonly StagedFile[], options: CommitAllOptions) => Promise<Committed>,
 ): Pick<Required<WritableStore>, "commit" | "commitAll"> {
   return {
     commit: async (staged, options) => {

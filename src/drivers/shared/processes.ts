@@ -2,13 +2,13 @@
 import { readFileSync } from "node:fs";
 import { hostname, userInfo } from "node:os";
 import type { Actor } from "../../core/model/run.ts";
-import type { Life, Processes } from "../../engine/ports/state.ts";
+import type { ProcessLiveness, Processes } from "../../engine/ports/state.ts";
 import { errnoOf } from "./files/directory-handles.ts";
 
 /** Returns the `Processes` port for this machine. */
 export function systemProcesses(
   env: NodeJS.ProcessEnv = process.env,
-): Processes & { isAlive(actor: Actor): Life } {
+): Processes & { isAlive(actor: Actor): ProcessLiveness } {
   const bootId = readOrEmpty("/proc/sys/kernel/random/boot_id").trim();
   return {
     self: () => ({
@@ -24,22 +24,22 @@ export function systemProcesses(
   };
 }
 
-function isAlive(actor: Actor, bootId: string): Life {
-  return lifeOn({ host: hostname(), bootId }, actor, {
+function isAlive(actor: Actor, bootId: string): ProcessLiveness {
+  return determineLiveness({ host: hostname(), bootId }, actor, {
     stat: () => readOrEmpty(`/proc/${actor.pid}/stat`),
     isGone: () => isGone(actor.pid),
   });
 }
 
 /** Checks whether a process is running. Returns `unknown` if it is on a machine that was not queried. */
-export type LifeOf = (actor: Actor) => Promise<Life>;
+export type LivenessCheck = (actor: Actor) => Promise<ProcessLiveness>;
 
 /** Determines whether a process is running on a given host and boot. `stat` returns its proc_pid_stat(5) text, or "" if none. */
-export function lifeOn(
+export function determineLiveness(
   { host, bootId }: Pick<Actor, "host" | "bootId">,
   actor: Actor,
   { stat, isGone: isGoneThere }: { readonly stat: () => string; readonly isGone: () => boolean },
-): Life {
+): ProcessLiveness {
   if (actor.host !== host || actor.bootId === "" || bootId === "") return "unknown";
   if (actor.bootId !== bootId) return "dead";
   const found = parseStat(stat());
@@ -74,7 +74,7 @@ export function isGone(pid: number): boolean {
 }
 
 /** Sends a signal, ignoring a process that has already exited. A negative pid is a process group. */
-export function send(pid: number, signal: NodeJS.Signals): void {
+export function sendSignal(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch (error) {

@@ -12,9 +12,9 @@ import {
   workloadResources,
 } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../core/model/foreign-json.ts";
-import type { Staged } from "../../core/model/run.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../core/model/untrusted-json.ts";
+import type { StagedFile } from "../../core/model/run.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
@@ -28,40 +28,40 @@ import type {
   StageOptions,
   WritableStore,
 } from "../../engine/ports/store.ts";
-import { type Committed, commitsOf } from "../shared/commits.ts";
+import { type Committed, createCommitMethods } from "../shared/commits.ts";
 import type { KubeClient } from "../shared/kubernetes/client.ts";
 import {
-  isHolder,
+  isDataObjectKind,
   isWorkload,
-  objectAt,
+  parseHostedPath,
   type ObjectPath,
-  pathOf,
-  resourceOf,
+  formatHostedPath,
+  objectApiPath,
 } from "../shared/kubernetes/paths.ts";
-import { podOfWorkload } from "../shared/kubernetes/pod-of-workload.ts";
+import { buildWorkloadPod } from "../shared/kubernetes/pod-of-workload.ts";
 import { type ObjectReader, openObjectReader } from "../shared/kubernetes/read-objects.ts";
-import { keysOf, valueOf } from "../shared/kubernetes/values.ts";
+import { listDataKeys, decodeDataValue } from "../shared/kubernetes/values.ts";
 import {
-  type Holder,
+  type DataObjectName,
   isOwn,
   updateValues,
   type Values,
   writeValues,
 } from "../shared/kubernetes/write-values.ts";
-import { gatherCalls } from "../shared/gather-calls.ts";
+import { batchCalls } from "../shared/batch-calls.ts";
 
 export interface ClusterStoreOptions {
   readonly client: KubeClient;
   /** The name of the place in addresses. */
   readonly node: string;
   /** The object that holds staged values until they are committed. It must be a Secret, because they include private keys. */
-  readonly staging: Holder;
+  readonly staging: DataObjectName;
 }
 
 export type ClusterStore = WritableStore & PreflightStore & ListingStore & { close(): void };
 
 /** The maximum data size of one object (apimachinery pkg/apis/core/types.go, MaxSecretSize). */
-const mostBytes = 2 ** 20;
+const maxObjectBytes = 2 ** 20;
 
 /** Error parameters that mark an address as belonging to an API object, so that it can be decoded. */
 const inObject = encodeCapabilities({ storesObjects: true });
@@ -69,8 +69,8 @@ const inObject = encodeCapabilities({ storesObjects: true });
 export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
   const { client, node } = options;
   const reader = openObjectReader(client);
-  const stageOne = gatherCalls((asked: readonly Staging[]) => stageAll(options, asked));
-  const preflightOne = gatherCalls((asked: readonly Planned[]) => preflightAll(options, asked));
+  const stageOne = batchCalls((asked: readonly Staging[]) => stageAll(options, asked));
+  const preflightOne = batchCalls((asked: readonly Planned[]) => preflightAll(options, asked));
   return {
     id: `cluster:${node}`,
     read: (address, wanted) => read(reader, address, wanted),
@@ -82,7 +82,7 @@ export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
       return outcome.staged;
     },
     together: 64,
-    ...commitsOf((all, wanted) => commit(options, all, wanted)),
+    ...createCommitMethods((all, wanted) => commit(options, all, wanted)),
     adopt: (staged, token) => adopt(options, staged, token),
     discard: (staged) => clear(options, (key) => key === keyIn(staged)),
     remove: (address, wanted) => remove(options, address, wanted),
@@ -92,7 +92,7 @@ export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
       await clear(options, (key) => {
         const [older = "", hash = ""] = key.split(".");
         const isOlder = Number(older) < token && own.has(hash);
-        if (isOlder) swept.push(pathOf(options.staging, key));
+        if (isOlder) swept.push(formatHostedPath(options.staging, key));
         return isOlder;
       });
       return [...new Set(swept)];
@@ -105,12 +105,12 @@ export function openClusterStore(options: ClusterStoreOptions): ClusterStore {
 async function read(
   reader: ObjectReader,
   address: StoredAddress,
-  { signal, limitBytes = mostBytes }: ReadOptions = {},
+  { signal, limitBytes = maxObjectBytes }: ReadOptions = {},
 ): Promise<Observation> {
   signal?.throwIfAborted();
-  const at = objectAt(address.path);
+  const at = parseHostedPath(address.path);
   const absent = { state: "absent", address, danglingLink: null } as const;
-  if (at === null || (isHolder(at.kind) && at.key === null)) return absent;
+  if (at === null || (isDataObjectKind(at.kind) && at.key === null)) return absent;
   const object = await readable(address, () => reader.get(at));
   if (object === null) return absent;
   const bytes = await readable(address, () => bytesOf(reader, object, at));
@@ -133,13 +133,13 @@ async function read(
 }
 
 async function bytesOf(reader: ObjectReader, object: Json, at: ObjectPath): Promise<Uint8Array | undefined> {
-  if (isHolder(at.kind)) return valueOf(at.kind, object, at.key ?? "");
-  const keys = async (holder: Pick<Holder, "kind" | "name">): Promise<readonly string[]> => {
+  if (isDataObjectKind(at.kind)) return decodeDataValue(at.kind, object, at.key ?? "");
+  const keys = async (holder: Pick<DataObjectName, "kind" | "name">): Promise<readonly string[]> => {
     const name = { namespace: at.namespace, ...holder };
     const found = (await reader.list(name))?.get(holder.name) ?? (await reader.get(name));
-    return found ? keysOf(found) : [];
+    return found ? listDataKeys(found) : [];
   };
-  return Buffer.from(`${JSON.stringify(await podOfWorkload(object, at, keys), null, 2)}\n`);
+  return Buffer.from(`${JSON.stringify(await buildWorkloadPod(object, at, keys), null, 2)}\n`);
 }
 
 /**
@@ -147,14 +147,16 @@ async function bytesOf(reader: ObjectReader, object: Json, at: ObjectPath): Prom
  * counts.
  */
 function changedAt({ metadata }: Json, key: string | null): number {
-  const { managedFields, creationTimestamp } = objectOf(metadata);
+  const { managedFields, creationTimestamp } = objectOrEmpty(metadata);
   const isWriter = ({ fieldsV1 }: Json): boolean => {
-    const fields = objectOf(fieldsV1);
-    return key === null || ["f:data", "f:binaryData"].some((part) => `f:${key}` in objectOf(fields[part]));
+    const fields = objectOrEmpty(fieldsV1);
+    return (
+      key === null || ["f:data", "f:binaryData"].some((part) => `f:${key}` in objectOrEmpty(fields[part]))
+    );
   };
-  const writers = arrayOf(managedFields).map(objectOf).filter(isWriter);
-  const times = [textOf(creationTimestamp), ...writers.map(({ time }) => textOf(time))].map((time) =>
-    Date.parse(time),
+  const writers = arrayOrEmpty(managedFields).map(objectOrEmpty).filter(isWriter);
+  const times = [stringOrEmpty(creationTimestamp), ...writers.map(({ time }) => stringOrEmpty(time))].map(
+    (time) => Date.parse(time),
   );
   return Math.max(0, ...times.filter((time) => !Number.isNaN(time)));
 }
@@ -166,19 +168,19 @@ async function list(reader: ObjectReader, address: StoredAddress): Promise<reado
     resource: kind,
     name: holder,
   } = splitObjectPath(address.path.replace(/\/$/, "")) ?? {};
-  const at = objectAt(address.path);
+  const at = parseHostedPath(address.path);
   if (kind === undefined)
     return namespace === "" ? null : [...dataResources, ...workloadResources].toSorted();
-  if (holder === undefined && (isHolder(kind) || isWorkload(kind))) {
+  if (holder === undefined && (isDataObjectKind(kind) || isWorkload(kind))) {
     const found = await readable(address, () => reader.list({ namespace, kind }));
     // Skip Perennial's own objects, so that they are not mistaken for copies.
     if (found !== null)
       return [...found].flatMap(([name, object]) => (isOwn(object) ? [] : [name])).toSorted();
     throw unreadable(address, `the API forbids to list ${kind}`);
   }
-  if (at === null || !isHolder(at.kind) || at.key !== null) return null;
+  if (at === null || !isDataObjectKind(at.kind) || at.key !== null) return null;
   const object = await readable(address, () => reader.get(at));
-  return object === null ? null : keysOf(object);
+  return object === null ? null : listDataKeys(object);
 }
 
 /** Runs a read and converts an API rejection to `store-unreadable`. Other errors, such as an unreachable API, propagate. */
@@ -186,7 +188,7 @@ async function readable<T>(address: StoredAddress, ask: () => Promise<T>): Promi
   try {
     return await ask();
   } catch (error) {
-    throw isAppError(error, "api-refused") ? unreadable(address, wordsOf(error)) : error;
+    throw isAppError(error, "api-refused") ? unreadable(address, toFailureReason(error)) : error;
   }
 }
 
@@ -205,7 +207,7 @@ interface Staging {
   readonly options: StageOptions;
 }
 
-type StagingOutcome = { readonly staged: Staged } | { readonly error: unknown };
+type StagingOutcome = { readonly staged: StagedFile } | { readonly error: unknown };
 
 /** Stages a batch of values with one dry run per object, and saves them all in the staging Secret. */
 async function stageAll(
@@ -239,7 +241,7 @@ async function tryWrites(
   asked: readonly Staging[],
 ): Promise<ReadonlyMap<Staging, StagingOutcome>> {
   const holder = holderOf(asked[0]?.address.path ?? "");
-  const found = await client.get(resourceOf(holder));
+  const found = await client.get(objectApiPath(holder));
   const outcomes = asked.map((one): readonly [Staging, StagingOutcome] => {
     const { address, bytes, options } = one;
     const { expect } = options;
@@ -251,7 +253,10 @@ async function tryWrites(
         { error: new AppError("store-conflict", { address: object, expected: expect, found: live }) },
       ];
     const sha256 = sha256Hex(bytes);
-    const temporary = pathOf(staging, `${String(options.token).padStart(8, "0")}.${hashOf(address)}`);
+    const temporary = formatHostedPath(
+      staging,
+      `${String(options.token).padStart(8, "0")}.${hashOf(address)}`,
+    );
     return [one, { staged: { object, temporary, expect, sha256, unchanged: sha256 === live } }];
   });
   const values = new Map(
@@ -266,11 +271,11 @@ async function tryWrites(
 /** Commits the staged values one object at a time, in the order in which the objects first appear. */
 async function commit(
   store: ClusterStoreOptions,
-  all: readonly Staged[],
+  all: readonly StagedFile[],
   { signal, fence }: CommitAllOptions,
 ): Promise<Committed> {
-  const committed = new Set<Staged>(all.filter(({ unchanged }) => unchanged));
-  const written: Staged[] = [];
+  const committed = new Set<StagedFile>(all.filter(({ unchanged }) => unchanged));
+  const written: StagedFile[] = [];
   const report = (failure: CommitReport["failure"]): Committed => ({
     committed: all.filter((one) => committed.has(one)),
     written,
@@ -285,7 +290,7 @@ async function commit(
   };
   try {
     signal?.throwIfAborted();
-    const waiting = await store.client.get(resourceOf(store.staging));
+    const waiting = await store.client.get(objectApiPath(store.staging));
     const open = all.filter((one) => !committed.has(one));
     for (const [, own] of byObject(open, ({ object }) => parseAddress(object).path)) {
       written.push(...(await makeLive(store, own, { waiting, guard })));
@@ -313,12 +318,12 @@ interface Making {
  */
 async function makeLive(
   { client }: ClusterStoreOptions,
-  own: readonly Staged[],
+  own: readonly StagedFile[],
   { waiting, guard }: Making,
-): Promise<readonly Staged[]> {
+): Promise<readonly StagedFile[]> {
   const holder = holderOf(parseAddress(own[0]?.object ?? "").path);
   for (;;) {
-    const found = await client.get(resourceOf(holder));
+    const found = await client.get(objectApiPath(holder));
     const open = own.filter(({ object, expect, sha256 }) => {
       const live = revisionIn(found, holder, parseAddress(object));
       if (live === sha256) return false;
@@ -334,8 +339,8 @@ async function makeLive(
   }
 }
 
-function waitingBytes(waiting: Json | null, staged: Staged): Uint8Array {
-  const bytes = waiting === null ? undefined : valueOf("secrets", waiting, keyIn(staged));
+function waitingBytes(waiting: Json | null, staged: StagedFile): Uint8Array {
+  const bytes = waiting === null ? undefined : decodeDataValue("secrets", waiting, keyIn(staged));
   if (bytes !== undefined && sha256Hex(bytes) === staged.sha256) return bytes;
   const cause = bytes === undefined ? "ENOENT" : "other bytes";
   throw new AppError("store-write-failed", {
@@ -346,16 +351,16 @@ function waitingBytes(waiting: Json | null, staged: Staged): Uint8Array {
   });
 }
 
-async function adopt(store: ClusterStoreOptions, staged: Staged, token: number): Promise<Staged> {
+async function adopt(store: ClusterStoreOptions, staged: StagedFile, token: number): Promise<StagedFile> {
   const hash = hashOf(parseAddress(staged.object));
   const name = `${String(token).padStart(8, "0")}.${hash}`;
   await updateValues(store.client, store.staging, (found) => {
-    const keys = (found === null ? [] : keysOf(found)).filter((key) => key.endsWith(`.${hash}`));
+    const keys = (found === null ? [] : listDataKeys(found)).filter((key) => key.endsWith(`.${hash}`));
     const from = keys.find((key) => {
-      const bytes = found === null ? undefined : valueOf("secrets", found, key);
+      const bytes = found === null ? undefined : decodeDataValue("secrets", found, key);
       return Number.parseInt(key, 10) <= token && bytes !== undefined && sha256Hex(bytes) === staged.sha256;
     });
-    const bytes = found === null || from === undefined ? undefined : valueOf("secrets", found, from);
+    const bytes = found === null || from === undefined ? undefined : decodeDataValue("secrets", found, from);
     if (from === undefined || bytes === undefined)
       throw new AppError("store-write-failed", {
         address: staged.object,
@@ -366,7 +371,7 @@ async function adopt(store: ClusterStoreOptions, staged: Staged, token: number):
     const values: Values = new Map<string, Uint8Array | null>([[from, null]]).set(name, bytes);
     return { values: from === name ? null : values, result: null };
   });
-  return { ...staged, temporary: pathOf(store.staging, name) };
+  return { ...staged, temporary: formatHostedPath(store.staging, name) };
 }
 
 /** Removes the matching keys from the staging Secret. */
@@ -375,7 +380,7 @@ async function clear(
   isWanted: (key: string) => boolean,
 ): Promise<void> {
   await updateValues(client, staging, (found) => {
-    const keys = (found === null ? [] : keysOf(found)).filter(isWanted);
+    const keys = (found === null ? [] : listDataKeys(found)).filter(isWanted);
     return { values: keys.length === 0 ? null : new Map(keys.map((key) => [key, null])), result: null };
   });
 }
@@ -388,7 +393,7 @@ async function remove(
   const holder = holderOf(address.path);
   for (;;) {
     signal?.throwIfAborted();
-    const found = await client.get(resourceOf(holder));
+    const found = await client.get(objectApiPath(holder));
     const live = revisionIn(found, holder, address);
     if (live === "absent") return;
     if (live !== expect)
@@ -441,7 +446,7 @@ async function obstacleTo(
   const holder = holderOf(own[0]?.address.path ?? "");
   const bytes = own.reduce((sum, one) => sum + one.bytes, 0);
   const [found, isAllowed] = await Promise.all([
-    client.get(resourceOf(holder)),
+    client.get(objectApiPath(holder)),
     client.may({
       verb: "patch",
       group: "",
@@ -452,34 +457,35 @@ async function obstacleTo(
   ]);
   if (!isAllowed) return `the API forbids to patch ${holder.kind}/${holder.name}`;
   if (found?.["immutable"] === true) return makeReason("{} is immutable", `${holder.kind}/${holder.name}`);
-  const size = found === null ? 0 : keysOf(found).reduce((sum, key) => sum + sizeOf(found, holder, key), 0);
-  return size + bytes > mostBytes ? `${holder.kind}/${holder.name} would be larger than 1 MiB` : null;
+  const size =
+    found === null ? 0 : listDataKeys(found).reduce((sum, key) => sum + sizeOf(found, holder, key), 0);
+  return size + bytes > maxObjectBytes ? `${holder.kind}/${holder.name} would be larger than 1 MiB` : null;
 }
 
-function sizeOf(found: Json, { kind }: Holder, key: string): number {
-  return valueOf(kind, found, key)?.length ?? 0;
+function sizeOf(found: Json, { kind }: DataObjectName, key: string): number {
+  return decodeDataValue(kind, found, key)?.length ?? 0;
 }
 
-function holderOf(path: string): Holder {
-  const at = objectAt(path);
-  if (at !== null && isHolder(at.kind) && at.key !== null) return { ...at, kind: at.kind };
+function holderOf(path: string): DataObjectName {
+  const at = parseHostedPath(path);
+  if (at !== null && isDataObjectKind(at.kind) && at.key !== null) return { ...at, kind: at.kind };
   throw new TypeError(`no value of a Secret or ConfigMap: ${path}`);
 }
 
 function keyOf(path: string): string {
-  return objectAt(path)?.key ?? "";
+  return parseHostedPath(path)?.key ?? "";
 }
 
 /** Returns the revision of a value, as `revisionOf` would: its SHA-256, or `absent`. */
-function revisionIn(found: Json | null, { kind }: Holder, { path }: StoredAddress): string {
-  const bytes = found === null ? undefined : valueOf(kind, found, keyOf(path));
+function revisionIn(found: Json | null, { kind }: DataObjectName, { path }: StoredAddress): string {
+  const bytes = found === null ? undefined : decodeDataValue(kind, found, keyOf(path));
   return bytes === undefined ? "absent" : sha256Hex(bytes);
 }
 
 function byObject<T>(all: readonly T[], pathOfOne: (one: T) => string): ReadonlyMap<string, readonly T[]> {
   const parts = new Map<string, T[]>();
   for (const one of all) {
-    const object = resourceOf(holderOf(pathOfOne(one)));
+    const object = objectApiPath(holderOf(pathOfOne(one)));
     parts.set(object, [...(parts.get(object) ?? []), one]);
   }
   return parts;
@@ -490,6 +496,6 @@ function hashOf(address: StoredAddress): string {
   return sha256Hex(new TextEncoder().encode(formatAddress(address))).slice(0, 32);
 }
 
-function keyIn({ temporary }: Staged): string {
+function keyIn({ temporary }: StagedFile): string {
   return keyOf(temporary);
 }

@@ -4,15 +4,15 @@ import { formatAddress, type StoredAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
-import type { Collected, CollectedFile } from "../../core/policy/collected.ts";
-import type { ListingStore, Observation, Present } from "../../engine/ports/store.ts";
+import type { CollectedNodeData, CollectedFile } from "../../core/policy/collected.ts";
+import type { ListingStore, Observation, PresentObject } from "../../engine/ports/store.ts";
 import { defaultTrees } from "../shared/files/node-files.ts";
 
 /**
  * Opens collected files as a store. Private keys appear as their public keys. A file that was not collected is
  * `store-unreadable`, not absent.
  */
-export function openFactsStore(collected: Collected, node: string): ListingStore & { close(): void } {
+export function openFactsStore(collected: CollectedNodeData, node: string): ListingStore & { close(): void } {
   return {
     id: `facts:${node}`,
     async read(address) {
@@ -40,7 +40,7 @@ function pathOf(address: StoredAddress, node: string): string {
 }
 
 /** Checks whether a collected directory listing shows that the path does not exist. */
-function isKnownAbsent({ folders }: Collected, path: string): boolean {
+function isKnownAbsent({ folders }: CollectedNodeData, path: string): boolean {
   for (let at = path; at !== "/" && at !== "."; at = posix.dirname(at)) {
     const folder = folders.get(posix.dirname(at));
     if (folder?.state === "absent") return true;
@@ -69,7 +69,7 @@ function observationOf(file: CollectedFile, address: StoredAddress): Observation
   }
 }
 
-function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: StoredAddress): Present {
+function presentOf(file: Extract<CollectedFile, { state: "found" }>, address: StoredAddress): PresentObject {
   const { mode, uid, gid, mtimeMs, link } = file;
   const bytes = Uint8Array.from(file.bytes);
   return {

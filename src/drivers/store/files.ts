@@ -4,7 +4,7 @@
 import { fsyncSync, unlinkSync } from "node:fs";
 import { parseAddress, type StoredAddress } from "../../core/model/address.ts";
 import { isAppError, type AppError } from "../../core/model/errors.ts";
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import type {
   CommitOptions,
   ListingStore,
@@ -12,28 +12,32 @@ import type {
   PreflightStore,
   WritableStore,
 } from "../../engine/ports/store.ts";
-import type { Failpoints } from "../../engine/ports/world.ts";
+import type { Failpoints } from "../../engine/ports/environment.ts";
 import { childPath, syncDirectory } from "../shared/files/directory-handles.ts";
-import { rememberingLabels, systemLabels, type Labels } from "../shared/files/file-labels.ts";
+import { cacheLabels, systemLabels, type Labels } from "../shared/files/file-labels.ts";
 import { linkFile } from "../shared/files/file-link.ts";
 import { preflightFile } from "../shared/files/file-preflight.ts";
-import { failForMissingDirectory, unlinkIfThere, type Replacing } from "../shared/files/file-replacing.ts";
+import {
+  failForMissingDirectory,
+  unlinkIfThere,
+  type FileStoreContext,
+} from "../shared/files/file-replacing.ts";
 import { stageFile } from "../shared/files/file-staging.ts";
 import {
   expectLive,
-  expectStill,
+  recheckTarget,
   makeLive,
   nameOfTemporary,
-  revisionOf,
-  statsOf,
+  targetRevision,
+  lstatIfPresent,
   verifyTemporary,
   withTarget,
   type Target,
 } from "../shared/files/file-target.ts";
 import { adoptFile, discardFile, sweepFiles } from "../shared/files/file-temporaries.ts";
-import { withMissingFolder } from "../shared/files/missing-folder.ts";
+import { withMissingDirectory } from "../shared/files/missing-directory.ts";
 import { openNodeFiles } from "../shared/files/node-files.ts";
-import { attempt, hit } from "../shared/files/temporary-file.ts";
+import { withWriteErrors, hit } from "../shared/files/temporary-file.ts";
 
 export interface FileStoreOptions {
   /** The node's root directory; `/` for the live system. */
@@ -55,9 +59,9 @@ export type FileStore = WritableStore & PreflightStore & ListingStore & { close(
  * Throws `not-a-node`. An address of another store or node, or one with an entry, is a TypeError.
  */
 export function openFileStore(options: FileStoreOptions): FileStore {
-  const labels = rememberingLabels(options.labels ?? systemLabels());
+  const labels = cacheLabels(options.labels ?? systemLabels());
   const files = openNodeFiles({ ...options, labels });
-  const replacing: Replacing = {
+  const replacing: FileStoreContext = {
     files,
     labels,
     failpoints: options.failpoints,
@@ -80,8 +84,8 @@ export function openFileStore(options: FileStoreOptions): FileStore {
 }
 
 async function commit(
-  store: Replacing,
-  staged: Staged,
+  store: FileStoreContext,
+  staged: StagedFile,
   options: CommitOptions,
 ): Promise<"written" | "unchanged"> {
   options.signal?.throwIfAborted();
@@ -98,10 +102,10 @@ async function commit(
     await options.fence();
     options.signal?.throwIfAborted();
     // Nothing is awaited between here and the rename.
-    expectStill(store.files, target);
+    recheckTarget(store.files, target);
     makeLive(target, staged);
     await hit(store.failpoints, "file.after-rename");
-    attempt(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
     await hit(store.failpoints, "file.after-directory-sync");
     return "written";
   });
@@ -111,20 +115,20 @@ async function commit(
  * Checks whether a staged change has been applied. If only the mode or owner changes, a remaining temporary file means it has
  * not.
  */
-function isAlreadyLive(target: Target, staged: Staged): boolean {
-  if (revisionOf(target) !== staged.sha256) return false;
+function isAlreadyLive(target: Target, staged: StagedFile): boolean {
+  if (targetRevision(target) !== staged.sha256) return false;
   if (staged.unchanged || staged.expect !== staged.sha256) return true;
-  return statsOf(childPath(target.place.directory, nameOfTemporary(staged))) === null;
+  return lstatIfPresent(childPath(target.place.directory, nameOfTemporary(staged))) === null;
 }
 
 /** Completes an interrupted commit, which may have left the temporary name behind or not synced the directory. */
-function finishEarlier(store: Replacing, target: Target, staged: Staged): void {
+function finishEarlier(store: FileStoreContext, target: Target, staged: StagedFile): void {
   unlinkIfThere(target.place, nameOfTemporary(staged), target.object);
-  attempt(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+  withWriteErrors(target.object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
 }
 
 async function remove(
-  store: Replacing,
+  store: FileStoreContext,
   address: StoredAddress,
   options: { readonly expect: string } & CommitOptions,
 ): Promise<void> {
@@ -134,14 +138,14 @@ async function remove(
     expectLive(target, object, options.expect);
     await options.fence();
     options.signal?.throwIfAborted();
-    expectStill(store.files, target);
-    attempt(object, "unlink", () => unlinkSync(childPath(target.place.directory, target.place.name)));
-    attempt(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    recheckTarget(store.files, target);
+    withWriteErrors(object, "unlink", () => unlinkSync(childPath(target.place.directory, target.place.name)));
+    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
   });
 }
 
 async function preflight(
-  store: Replacing,
+  store: FileStoreContext,
   address: StoredAddress,
   options: PreflightOptions = {},
 ): Promise<AppError | null> {
@@ -150,7 +154,7 @@ async function preflight(
     await withTarget(store.files, address, (target, object) => {
       const bytes = options.bytes ?? 64 * 1024;
       if (target) return preflightFile(target, bytes);
-      withMissingFolder(store.files, address, (place) => {
+      withMissingDirectory(store.files, address, (place) => {
         if (!place) failForMissingDirectory(object);
         preflightFile({ object, place, content: null }, bytes);
       });

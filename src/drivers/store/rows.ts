@@ -11,7 +11,7 @@ import {
   type StoredAddress,
 } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type {
@@ -22,18 +22,18 @@ import type {
   StageOptions,
   WritableStore,
 } from "../../engine/ports/store.ts";
-import { type Committed, commitsOf } from "../shared/commits.ts";
+import { type Committed, createCommitMethods } from "../shared/commits.ts";
 import { dialFailure } from "../shared/network/dial.ts";
 import {
   type Columns,
-  columnsOf,
+  readTableColumns,
   type Connection,
   type Connections,
   openConnections,
-  textOf,
+  decodeSqlText,
   transaction,
 } from "../shared/sql/connections.ts";
-import { type Database, type Part, SqlError } from "../shared/sql/database.ts";
+import { type Database, type StatementPart, SqlError } from "../shared/sql/database.ts";
 
 export interface RowStoreOptions {
   /** The name of the place in addresses. */
@@ -45,12 +45,12 @@ export interface RowStoreOptions {
 export type RowStore = WritableStore & PreflightStore & { close(): void };
 
 export function openRowStore({ node, connect }: RowStoreOptions): RowStore {
-  const own: Own = { node, ...openConnections(connect) };
+  const own: RowStoreContext = { node, ...openConnections(connect) };
   return {
     id: `rows:${node}`,
     read: (address, wanted) => read(own, address, wanted),
     stage: (address, bytes, wanted) => stage(own, address, bytes, wanted),
-    ...commitsOf((all, wanted) => commit(own, all, wanted)),
+    ...createCommitMethods((all, wanted) => commit(own, all, wanted)),
     adopt: (staged, token) => adopt(own, staged, token),
     discard: (staged) => discard(own, staged),
     remove: (address, wanted) => remove(own, address, wanted),
@@ -60,19 +60,21 @@ export function openRowStore({ node, connect }: RowStoreOptions): RowStore {
   };
 }
 
-interface Own extends Connections {
+interface RowStoreContext extends Connections {
   readonly node: string;
 }
 
 async function read(
-  own: Own,
+  own: RowStoreContext,
   address: StoredAddress,
   { signal, limitBytes = 2 ** 20 }: ReadOptions = {},
 ): Promise<Observation> {
   signal?.throwIfAborted();
   const row = rowOf(address);
   const bytes =
-    row === null ? null : await told(address, () => own.on(row.database, (to) => valueOf(to, row, address)));
+    row === null
+      ? null
+      : await guardRead(address, () => own.on(row.database, (to) => valueOf(to, row, address)));
   if (bytes === null) return { state: "absent", address, danglingLink: null };
   if (bytes.length > limitBytes) {
     const at = formatAddress(address);
@@ -100,7 +102,7 @@ async function valueOf(
 ): Promise<Uint8Array | null> {
   const { database } = connection;
   const { dialect } = database;
-  const columns = await columnsOf(connection, row.table);
+  const columns = await readTableColumns(connection, row.table);
   if (columns.size === 0) return null;
   const column = columns.get(row.column);
   if (column === undefined || !columns.has(row.keyColumn))
@@ -135,7 +137,7 @@ function unreadable(address: StoredAddress, reason: ReasonOrText): AppError<"sto
 }
 
 /** Runs a read. Returns null if the database or table does not exist, and converts other server errors to `store-unreadable`. */
-async function told<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T | null> {
+async function guardRead<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();
   } catch (error) {
@@ -145,7 +147,7 @@ async function told<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T
 }
 
 /** Runs a write and converts server errors to `store-write-failed`. */
-async function toldWriting<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
+async function guardWrite<T>(address: StoredAddress, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (error) {
@@ -178,7 +180,7 @@ function revisionOf(bytes: Uint8Array | null): string {
 }
 
 /** The location of a staged value: `/DATABASE/perennial_RUN/token=TOKEN/PATH`. */
-interface Waiting {
+interface StagedLocation {
   readonly database: string;
   readonly table: string;
   readonly token: number;
@@ -187,14 +189,14 @@ interface Waiting {
 
 const waitingPattern = /^\/([^/]+)\/([^/]+)\/token=(\d+)(\/.+)$/s;
 
-function waitingAt({ temporary }: Pick<Staged, "temporary">): Waiting {
+function waitingAt({ temporary }: Pick<StagedFile, "temporary">): StagedLocation {
   const [, database, table, token, path] = waitingPattern.exec(temporary) ?? [];
   if (database === undefined || table === undefined || path === undefined)
     throw new TypeError(`no value waits at ${temporary}`);
   return { database: decodeURIComponent(database), table, token: Number(token), path };
 }
 
-function placeOf({ database, table, token, path }: Waiting): string {
+function formatStagedPath({ database, table, token, path }: StagedLocation): string {
   return `/${encodeURIComponent(database)}/${table}/token=${token}${path}`;
 }
 
@@ -202,20 +204,20 @@ const tablePrefix = "perennial_";
 /** The token under which a run's table stores the original values. */
 const saved = 0;
 
-const isAt = ({ dialect }: Database, { token, path }: Pick<Waiting, "path" | "token">): readonly Part[] => [
-  `token = ${token} AND `,
-  ...dialect.is("path", path),
-];
+const isAt = (
+  { dialect }: Database,
+  { token, path }: Pick<StagedLocation, "path" | "token">,
+): readonly StatementPart[] => [`token = ${token} AND `, ...dialect.is("path", path)];
 
 async function stage(
-  own: Own,
+  own: RowStoreContext,
   address: StoredAddress,
   bytes: Uint8Array,
   { signal, expect, run, token }: StageOptions,
-): Promise<Staged> {
+): Promise<StagedFile> {
   signal?.throwIfAborted();
   const row = rowToWrite(address);
-  const waiting: Waiting = {
+  const waiting: StagedLocation = {
     database: row.database,
     table: `${tablePrefix}${run.replaceAll(/[^\w]/g, "_")}`,
     token,
@@ -223,19 +225,19 @@ async function stage(
   };
   const sha256 = sha256Hex(bytes);
   const object = formatAddress(address);
-  return toldWriting(address, () =>
+  return guardWrite(address, () =>
     own.on(row.database, async (connection) => {
       const live = revisionOf(await valueOf(connection, row, address));
       if (live !== expect) throw conflict(address, expect, live);
-      const staged: Staged = {
+      const staged: StagedFile = {
         object,
-        temporary: placeOf(waiting),
+        temporary: formatStagedPath(waiting),
         expect,
         sha256,
         unchanged: live === sha256,
       };
       if (staged.unchanged) return staged;
-      const short = tooShort(await columnsOf(connection, row.table), row, bytes);
+      const short = tooShort(await readTableColumns(connection, row.table), row, bytes);
       if (short !== null) throw unwritten(address, short);
       const { database } = connection;
       const { dialect } = database;
@@ -276,12 +278,12 @@ function lettersIn(utf8: Uint8Array): number {
 
 /** Commits the values with one transaction per database, and stops at the first failure. */
 async function commit(
-  own: Own,
-  all: readonly Staged[],
+  own: RowStoreContext,
+  all: readonly StagedFile[],
   { signal, fence }: CommitAllOptions,
 ): Promise<Committed> {
   const committed = all.filter(({ unchanged }) => unchanged);
-  const written: Staged[] = [];
+  const written: StagedFile[] = [];
   try {
     signal?.throwIfAborted();
     const open = all.filter(({ unchanged }) => !unchanged);
@@ -307,8 +309,11 @@ async function commit(
 }
 
 /** Returns the staged values that still need to be written. @throws AppError `store-conflict`, `store-write-failed` */
-async function compareAll(connection: Connection, these: readonly Staged[]): Promise<readonly Staged[]> {
-  const open: Staged[] = [];
+async function compareAll(
+  connection: Connection,
+  these: readonly StagedFile[],
+): Promise<readonly StagedFile[]> {
+  const open: StagedFile[] = [];
   for (const staged of these) {
     const address = parseAddress(staged.object);
     const live = revisionOf(await valueOf(connection, rowToWrite(address), address));
@@ -320,7 +325,7 @@ async function compareAll(connection: Connection, these: readonly Staged[]): Pro
   return open;
 }
 
-async function writeAll(connection: Connection, these: readonly Staged[]): Promise<void> {
+async function writeAll(connection: Connection, these: readonly StagedFile[]): Promise<void> {
   for (const staged of these) {
     const address = parseAddress(staged.object);
     const row = rowToWrite(address);
@@ -350,7 +355,7 @@ async function write(
 ): Promise<void> {
   const { database } = connection;
   const { dialect } = database;
-  const columns = await columnsOf(connection, row.table);
+  const columns = await readTableColumns(connection, row.table);
   const table = dialect.name(row.table);
   const where = dialect.is(row.keyColumn, row.key);
   const as = columns.get(row.column)?.isText === true ? "text" : "bytes";
@@ -373,9 +378,9 @@ async function write(
 /** Backs up the value from before the run. Deletes the backup when that value is being restored. */
 async function save(
   { database }: Connection,
-  { table, path }: Waiting,
+  { table, path }: StagedLocation,
   before: Uint8Array | null,
-  { sha256 }: Staged,
+  { sha256 }: StagedFile,
 ): Promise<void> {
   const { dialect } = database;
   const at = isAt(database, { path, token: saved });
@@ -395,7 +400,7 @@ async function save(
 }
 
 /** Reads a staged value. @throws AppError `store-write-failed` if it is missing or has changed */
-async function waitingBytes({ database }: Connection, staged: Staged): Promise<Uint8Array> {
+async function waitingBytes({ database }: Connection, staged: StagedFile): Promise<Uint8Array> {
   const waiting = waitingAt(staged);
   const name = database.dialect.name(waiting.table);
   const found = await orNone(
@@ -420,11 +425,11 @@ async function orNone<T>(asked: Promise<readonly T[]>): Promise<readonly T[]> {
   }
 }
 
-async function adopt(own: Own, staged: Staged, token: number): Promise<Staged> {
+async function adopt(own: RowStoreContext, staged: StagedFile, token: number): Promise<StagedFile> {
   const waiting = waitingAt(staged);
   const address = parseAddress(staged.object);
-  const adopted = { ...staged, temporary: placeOf({ ...waiting, token }) };
-  await toldWriting(address, () =>
+  const adopted = { ...staged, temporary: formatStagedPath({ ...waiting, token }) };
+  await guardWrite(address, () =>
     own.on(waiting.database, async (connection) => {
       const { database } = connection;
       const name = database.dialect.name(waiting.table);
@@ -439,25 +444,25 @@ async function adopt(own: Own, staged: Staged, token: number): Promise<Staged> {
       );
       const from = found.find(([, value]) => value != null && sha256Hex(value) === staged.sha256)?.[0];
       if (from == null) throw unwritten(address, "the new value is gone", "verify-temporary");
-      if (Number(textOf(from)) !== token)
+      if (Number(decodeSqlText(from)) !== token)
         await database.run(
           `UPDATE ${name} SET token = ${token} WHERE `,
-          ...isAt(database, { ...waiting, token: Number(textOf(from)) }),
+          ...isAt(database, { ...waiting, token: Number(decodeSqlText(from)) }),
         );
     }),
   );
   return adopted;
 }
 
-async function discard(own: Own, staged: Staged): Promise<void> {
+async function discard(own: RowStoreContext, staged: StagedFile): Promise<void> {
   const waiting = waitingAt(staged);
-  await toldWriting(parseAddress(staged.object), () =>
+  await guardWrite(parseAddress(staged.object), () =>
     own.on(waiting.database, (connection) => forget(connection, waiting)),
   );
 }
 
 /** Deletes a staged value and drops its table if that is now empty. */
-async function forget({ database }: Connection, waiting: Waiting): Promise<void> {
+async function forget({ database }: Connection, waiting: StagedLocation): Promise<void> {
   const name = database.dialect.name(waiting.table);
   const left = await orNone(
     database
@@ -466,11 +471,11 @@ async function forget({ database }: Connection, waiting: Waiting): Promise<void>
       .then(({ rows }) => rows),
   );
   const [count] = left[0] ?? [];
-  if (textOf(count) === "0") await database.run(`DROP TABLE ${name}`);
+  if (decodeSqlText(count) === "0") await database.run(`DROP TABLE ${name}`);
 }
 
 async function remove(
-  own: Own,
+  own: RowStoreContext,
   address: StoredAddress,
   { expect, fence, signal }: Parameters<WritableStore["remove"]>[1],
 ): Promise<void> {
@@ -482,7 +487,7 @@ async function remove(
     if (live !== "absent" && live !== expect) throw conflict(address, expect, live);
     return live !== "absent";
   };
-  await toldWriting(address, async () => {
+  await guardWrite(address, async () => {
     if (!(await own.on(row.database, (to) => isThere(to)))) return;
     await fence();
     signal?.throwIfAborted();
@@ -495,7 +500,7 @@ async function remove(
 }
 
 async function sweep(
-  own: Own,
+  own: RowStoreContext,
   addresses: readonly StoredAddress[],
   token: number,
 ): Promise<readonly string[]> {
@@ -506,7 +511,7 @@ async function sweep(
     const older = await own.on(name, (connection) => olderThan(connection, { name, paths, token }));
     for (const waiting of older) {
       await own.on(name, (connection) => forget(connection, waiting));
-      swept.push(placeOf(waiting));
+      swept.push(formatStagedPath(waiting));
     }
   }
   return swept.toSorted();
@@ -521,10 +526,12 @@ interface Sweeping {
 async function olderThan(
   { database }: Connection,
   { name, paths, token }: Sweeping,
-): Promise<readonly Waiting[]> {
+): Promise<readonly StagedLocation[]> {
   const { dialect } = database;
   const tables = await database.run(`SELECT table_name FROM information_schema.tables WHERE ${dialect.here}`);
-  const own = tables.rows.map(([table]) => textOf(table)).filter((table) => table.startsWith(tablePrefix));
+  const own = tables.rows
+    .map(([table]) => decodeSqlText(table))
+    .filter((table) => table.startsWith(tablePrefix));
   const found = own.map(async (table) => {
     const { rows } = await database.run(
       `SELECT token, ${dialect.read("path", true)} FROM ${dialect.name(table)} WHERE token <> ${saved} AND token < ${token}`,
@@ -532,17 +539,21 @@ async function olderThan(
     return rows.map(([at, path]) => ({
       database: name,
       table,
-      token: Number(textOf(at)),
-      path: textOf(path),
+      token: Number(decodeSqlText(at)),
+      path: decodeSqlText(path),
     }));
   });
   return (await Promise.all(found)).flat().filter(({ path }) => paths.has(path));
 }
 
-async function preflight(own: Own, address: StoredAddress, bytes: number): Promise<AppError | null> {
+async function preflight(
+  own: RowStoreContext,
+  address: StoredAddress,
+  bytes: number,
+): Promise<AppError | null> {
   const row = rowToWrite(address);
-  const columns = await toldWriting(address, () =>
-    own.on(row.database, (connection) => columnsOf(connection, row.table)),
+  const columns = await guardWrite(address, () =>
+    own.on(row.database, (connection) => readTableColumns(connection, row.table)),
   );
   const short = tooShort(columns, row, new Uint8Array(bytes));
   return short === null ? null : unwritten(address, short);

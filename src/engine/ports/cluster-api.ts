@@ -2,7 +2,7 @@
 import type { ApiObject, CustomResource, Field, ObjectRef } from "../../core/model/api-object.ts";
 import type { PodInputs, PublishedCa, Workload } from "../../core/model/ca-copies.ts";
 import type { ReasonOrText } from "../../core/model/reason.ts";
-import type { ApiPlace, ObjectSelector, Unchecked } from "../../core/model/stage.ts";
+import type { ApiPlace, ObjectSelector, UncheckedItem } from "../../core/model/stage.ts";
 import type { Timer } from "./live.ts";
 
 export interface ObjectQuery extends ObjectSelector {
@@ -28,7 +28,7 @@ export interface ClusterApi {
   scanCustom(
     resources: readonly CustomResource[],
     visit: (object: ApiObject) => void,
-  ): Promise<readonly Unchecked[]>;
+  ): Promise<readonly UncheckedItem[]>;
   read(object: ObjectRef): Promise<ApiObject | null>;
   /** Replaces the fields in one write. Returns false, with nothing written, if the object has changed since it was read. */
   write(object: ApiObject, fields: readonly Field[]): Promise<boolean>;

@@ -8,7 +8,7 @@ import type { NodeName } from "../../core/model/address.ts";
 import type { Actor, RunId } from "../../core/model/run.ts";
 import type { StateDirectory, Processes } from "./state.ts";
 import type { WritableStore } from "./store.ts";
-import type { Audience, Clock, Failpoints, KeyGenerator, Randomness } from "./world.ts";
+import type { RunEventSink, Clock, Failpoints, KeyGenerator, Randomness } from "./environment.ts";
 
 export interface EnginePorts {
   /** The store for every address in the plan. To use several stores, pass one that delegates to them. */
@@ -26,7 +26,7 @@ export interface EnginePorts {
   readonly randomness: Randomness;
   readonly keys: KeyGenerator;
   readonly failpoints: Failpoints;
-  readonly audience: Audience;
+  readonly audience: RunEventSink;
   /** Access to the running nodes; absent in a files-only run. */
   readonly live?: LiveNodes;
   /** The Kubernetes APIs that later stages use; absent in a files-only run. */
@@ -54,10 +54,10 @@ export interface RunCopies {
    * Returns null if the local journal is the newest. Call it under the lock, before opening an existing run.
    * @throws AppError `journal-damaged` if the newest copy cannot be determined; the error of a node that cannot be queried
    */
-  adopt(run: RunId, claim: { readonly at: number; readonly token: number }): Promise<Adopted | null>;
+  adopt(run: RunId, claim: { readonly at: number; readonly token: number }): Promise<AdoptedRun | null>;
 }
 
-export interface Adopted {
+export interface AdoptedRun {
   readonly run: RunId;
   readonly from: NodeName;
   readonly begunBy: Actor;

@@ -8,9 +8,9 @@ import type { ReasonOrText } from "../../core/model/reason.ts";
 import type { NodeProcesses } from "./node-processes.ts";
 
 /** Returns the ports of a running node. @throws TypeError if the node was not opened */
-export type LiveNodes = (node: NodeName) => Live;
+export type LiveNodes = (node: NodeName) => LiveNodePorts;
 
-export interface Live {
+export interface LiveNodePorts {
   readonly processes: NodeProcesses;
   readonly probes: Probes;
   /** `probes` with shorter timeouts, for processes that are restarted whatever the result. Absent for local listeners. */
@@ -36,7 +36,7 @@ export interface Probes {
    * Returns null when a GET of `path` returns 200, otherwise the reason. After 401 or 403 the request is repeated with the node's
    * client certificates. The server is not verified, and no secret is sent.
    */
-  ailment(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<ReasonOrText | null>;
+  checkHealth(endpoint: Endpoint, path: string, signal?: AbortSignal): Promise<ReasonOrText | null>;
 }
 
 /** Connection settings for an etcd member. The server is verified by public key or CA, ignoring dates: it may have expired. */
@@ -53,14 +53,14 @@ export interface EtcdTarget {
 
 export interface EtcdMember {
   /** Checks health with a linearizable read. Returns null on success, otherwise the reason. */
-  ailment(target: EtcdTarget, signal?: AbortSignal): Promise<ReasonOrText | null>;
+  checkHealth(target: EtcdTarget, signal?: AbortSignal): Promise<ReasonOrText | null>;
   /**
    * Streams a snapshot into `file` (absolute path, mode 0600), syncs it, reads it back and verifies its embedded checksum.
    * @throws AppError `snapshot-failed`, `endpoint-unreachable`, `rpc-failed`
    */
-  snapshot(target: EtcdTarget, file: string, signal?: AbortSignal): Promise<Saved>;
+  snapshot(target: EtcdTarget, file: string, signal?: AbortSignal): Promise<SavedEtcdData>;
   /** Returns the member's status and its view of the cluster. An unreachable member is a result, not an error. */
-  reading(target: EtcdTarget, signal?: AbortSignal): Promise<MemberReading["answer"]>;
+  readStatus(target: EtcdTarget, signal?: AbortSignal): Promise<MemberReading["answer"]>;
   /**
    * Transfers leadership to a voting member, and resolves when etcd confirms it. `target` must be the leader.
    * @throws AppError `etcd-not-supported` before 3.3, `rpc-failed`, `endpoint-unreachable`
@@ -72,7 +72,7 @@ export interface EtcdMember {
    * Copies the data files of a stopped member into `folder` (absolute path), then syncs and verifies them.
    * @throws AppError `snapshot-failed`
    */
-  coldCopy(dataDirectory: string, folder: string, signal?: AbortSignal): Promise<Saved>;
+  coldCopy(dataDirectory: string, folder: string, signal?: AbortSignal): Promise<SavedEtcdData>;
   /**
    * Lists the files of a cold copy that is stored on a remote node. Absent if copies are local. `sha256` is the copy's hash.
    * @throws AppError `store-mismatch` if the copy has changed; the node's errors
@@ -94,36 +94,36 @@ export interface CopiedFile {
   read(signal?: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
-export type Saved = Omit<Snapshot, "file" | "form">;
+export type SavedEtcdData = Omit<Snapshot, "file" | "form">;
 
 export interface ApiServer {
   /**
    * Creates and deletes an object with the kubeconfig's credentials. Returns null if both succeed, otherwise the reason. The
    * server's certificate must be signed by the CA in the kubeconfig.
    */
-  writeFailure(request: WriteProof, signal?: AbortSignal): Promise<ReasonOrText | null>;
+  writeFailure(request: WriteCheckRequest, signal?: AbortSignal): Promise<ReasonOrText | null>;
   /**
    * Returns the status of all nodes, or of one; an unknown node gives an empty list. A failed request is returned as `failure`.
    */
   nodeReports(
-    request: NodesQuestion,
+    request: NodeReportsRequest,
     signal?: AbortSignal,
   ): Promise<{ readonly nodes: readonly NodeReport[] } | { readonly failure: ReasonOrText }>;
   /** Returns the leader leases of the given components, omitting those without one. Absent if no API server can be queried. */
   leases?(
-    question: LeasesQuestion,
+    question: LeasesRequest,
     signal?: AbortSignal,
   ): Promise<{ readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText }>;
   /** Clears the holder of a leader lease if that holder is known to be gone. Returns whether it did. */
   releaseLease?(request: LeaseRelease, signal?: AbortSignal): Promise<boolean>;
   /** Returns true only if the node's kubelet responds to the API server with 401. */
   isRejectedByKubelet?(
-    question: Omit<WriteProof, "name"> & { readonly node: NodeName },
+    question: Omit<WriteCheckRequest, "name"> & { readonly node: NodeName },
     signal?: AbortSignal,
   ): Promise<boolean>;
 }
 
-export interface LeaseRelease extends Omit<WriteProof, "name"> {
+export interface LeaseRelease extends Omit<WriteCheckRequest, "name"> {
   readonly consumer: string;
   /** The lease is released only if a process on this node holds it. */
   readonly node: NodeName;
@@ -131,7 +131,7 @@ export interface LeaseRelease extends Omit<WriteProof, "name"> {
   readonly goneBy: number;
 }
 
-export interface LeasesQuestion extends Omit<WriteProof, "name"> {
+export interface LeasesRequest extends Omit<WriteCheckRequest, "name"> {
   /** Component names: `kube-scheduler`, `kube-controller-manager`. */
   readonly consumers: readonly string[];
 }
@@ -145,12 +145,12 @@ export interface LeaderLease {
   readonly durationSeconds: number;
 }
 
-export interface NodesQuestion extends Omit<WriteProof, "name"> {
+export interface NodeReportsRequest extends Omit<WriteCheckRequest, "name"> {
   /** The node to query; null for all nodes. */
   readonly name: string | null;
 }
 
-export interface WriteProof {
+export interface WriteCheckRequest {
   readonly kubeconfig: Uint8Array;
   readonly user: string;
   readonly endpoint: Endpoint;

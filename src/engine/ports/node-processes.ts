@@ -29,7 +29,7 @@ export interface ProcessObservation {
   readonly hasFailed?: true;
 }
 
-export interface LookOptions {
+export interface ProcessQueryOptions {
   readonly signal?: AbortSignal;
 }
 
@@ -66,7 +66,7 @@ export interface ReviveOptions {
 export interface NodeProcesses {
   /** Returns true if the consumer is restarted automatically after a stop, as the kubelet does with static pods. */
   returnsByItself(consumer: string): boolean;
-  look(consumer: string, options?: LookOptions): Promise<ProcessObservation>;
+  look(consumer: string, options?: ProcessQueryOptions): Promise<ProcessObservation>;
   /** Checks whether `revive` could start the consumer. Called before anything is written. Throws `process-unknowable`. */
   startability(consumer: string): Promise<Startability>;
   /** Stops the consumer and returns the ids of the instances that are gone. */
@@ -78,7 +78,7 @@ export interface NodeProcesses {
    */
   startsSoon?(consumer: string): Promise<boolean>;
   /** Describes what the consumer's supervisor is still waiting for; null if all is ready. Absent if it does not report this. */
-  lack?(consumer: string, options?: LookOptions): Promise<ReasonOrText | null>;
+  lack?(consumer: string, options?: ProcessQueryOptions): Promise<ReasonOrText | null>;
   /** Restores the files that an interrupted `revive` moved away, and returns their paths. */
   restore(): Promise<readonly string[]>;
 }

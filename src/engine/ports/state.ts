@@ -43,7 +43,7 @@ export interface StateDirectory {
   ): Promise<void>;
 }
 
-export type Life = "alive" | "dead" | "unknown";
+export type ProcessLiveness = "alive" | "dead" | "unknown";
 
 /** Identifies the current process, and checks whether the holder of a lock is still running. */
 export interface Processes {
@@ -52,5 +52,5 @@ export interface Processes {
    * Checks whether a process is running. Returns `unknown` if it is on another host or boot information is missing, and `dead` if
    * it belongs to an earlier boot.
    */
-  isAlive(actor: Actor): Life | Promise<Life>;
+  isAlive(actor: Actor): ProcessLiveness | Promise<ProcessLiveness>;
 }

@@ -1,11 +1,11 @@
 // The store port: where certificates, keys and kubeconfigs live. One contract suite runs against every store.
 import type { NodeName, StoredAddress } from "../../core/model/address.ts";
 import type { AppError } from "../../core/model/errors.ts";
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import type { Attributes, HardLinks, Permissions, WantedAttributes } from "../../core/model/file-record.ts";
 
 /** An existing object, with everything needed to undo a later write. */
-export interface Present {
+export interface PresentObject {
   readonly state: "present";
   readonly address: StoredAddress;
   /** A copy of the content that the caller owns and may overwrite. Keys are zeroed after use. */
@@ -32,13 +32,13 @@ export interface Present {
 }
 
 /** An object that does not exist. `danglingLink` is set if a broken symlink is in its place. */
-export interface Absent {
+export interface AbsentObject {
   readonly state: "absent";
   readonly address: StoredAddress;
   readonly danglingLink: string | null;
 }
 
-export type Observation = Present | Absent;
+export type Observation = PresentObject | AbsentObject;
 
 export interface ReadOptions {
   readonly signal?: AbortSignal;
@@ -80,7 +80,7 @@ export interface CommitAllOptions {
 /** The result of committing several objects. */
 export interface CommitReport {
   /** The objects that are now live, in the order given. */
-  readonly committed: readonly Staged[];
+  readonly committed: readonly StagedFile[];
   /** The error that stopped the commits; null if all succeeded. Objects not in `committed` may or may not be live. */
   readonly failure: { readonly error: unknown } | null;
 }
@@ -106,12 +106,12 @@ export interface Store {
 
 export interface WritableStore extends Store {
   /** Writes the new bytes next to the target, syncs them and reads them back. The live object is not changed. */
-  stage(address: StoredAddress, bytes: Uint8Array, options: StageOptions): Promise<Staged>;
+  stage(address: StoredAddress, bytes: Uint8Array, options: StageOptions): Promise<StagedFile>;
   /**
    * Makes staged bytes live. Returns "unchanged" if they are live already, as after a crash between the rename and its journal
    * entry. Throws `store-write-failed` if the temporary file is missing.
    */
-  commit(staged: Staged, options: CommitOptions): Promise<"written" | "unchanged">;
+  commit(staged: StagedFile, options: CommitOptions): Promise<"written" | "unchanged">;
   /**
    * Transfers a staged file to the holder of a newer lock, by atomically renaming it to its temporary name under `token`. A
    * paused writer that knows only the old name can then no longer commit it. The live object is not changed. Idempotent.
@@ -119,9 +119,9 @@ export interface WritableStore extends Store {
    * After a crash during an earlier adoption, the file may be named after any token from that of `staged` up to `token`. Throws
    * `store-write-failed` if there is no such file or its hash is not `staged.sha256`.
    */
-  adopt(staged: Staged, token: number): Promise<Staged>;
+  adopt(staged: StagedFile, token: number): Promise<StagedFile>;
   /** Removes the temporary file, if it is still there. */
-  discard(staged: Staged): Promise<void>;
+  discard(staged: StagedFile): Promise<void>;
   /**
    * Renames the file within its directory and puts a symlink in its place; `isUndone` reverses this. The path resolves to the
    * same bytes at every moment. Idempotent. Only file stores implement it.
@@ -141,7 +141,7 @@ export interface WritableStore extends Store {
    * given order, those of a group back to back, and stop at the first failure. Nodes run in parallel and fail independently.
    * Never rejects.
    */
-  commitAll?(groups: readonly (readonly Staged[])[], options: CommitAllOptions): Promise<CommitReport>;
+  commitAll?(groups: readonly (readonly StagedFile[])[], options: CommitAllOptions): Promise<CommitReport>;
 }
 
 /** A store whose objects are organized in directories. */

@@ -1,7 +1,7 @@
 // The entry gates of a stage: its API responds, and the controller-manager has published a renewed CA.
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { Stage } from "../../core/model/stage.ts";
-import { matchObject, type Sources } from "../../core/plan/copies/match.ts";
+import { matchObject, type CopySources } from "../../core/plan/copies/match.ts";
 import { clusterCaName } from "../../core/plan/copies/select.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
 import { checkSignal, type RunContext } from "../run-context.ts";
@@ -68,7 +68,7 @@ const publishedCopies: readonly ObjectQuery[] = [
  */
 export async function awaitPublishedCa(
   context: RunContext,
-  { stage, api, sources }: { readonly stage: Stage; readonly api: ClusterApi; readonly sources: Sources },
+  { stage, api, sources }: { readonly stage: Stage; readonly api: ClusterApi; readonly sources: CopySources },
 ): Promise<void> {
   const ca = sources.authorities.find(({ name }) => name === clusterCaName);
   if (ca?.replaces === undefined || stage.rule.workloads === null) return;
@@ -80,7 +80,7 @@ export async function awaitPublishedCa(
   }
 }
 
-async function countLate(api: ClusterApi, sources: Sources): Promise<number> {
+async function countLate(api: ClusterApi, sources: CopySources): Promise<number> {
   let late = 0;
   for (const query of publishedCopies) {
     await api

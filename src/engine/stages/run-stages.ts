@@ -1,28 +1,28 @@
 // Runs the stages that follow the nodes: gate, search, plan, steps.
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan.ts";
 import type { Stage, StaleCopy } from "../../core/model/stage.ts";
 import { planStage, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
-import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { checkSignal, type RunContext, currentRunView } from "../run-context.ts";
 import { runGroups, seal } from "../run-phases.ts";
 import { updateCopies } from "../update-copies.ts";
 import { awaitApi, awaitPublishedCa, describeGate, isApiError } from "./gate.ts";
 import { readSources } from "./sources.ts";
 import { enterStage, stageError } from "./stage-context.ts";
-import { search } from "./survey.ts";
+import { searchApi } from "./survey.ts";
 
 /** Runs the plan's unfinished stages. @throws AppError `stage-api-lost`, `interrupted`, and the journal's errors */
 export async function runStages(context: RunContext): Promise<void> {
   const { stages = [] } = context.plan;
   if (stages.length === 0) return;
-  if (!viewOf(context).areNodesDone) {
-    if (!viewOf(context).allStaged) await seal(context);
+  if (!currentRunView(context).areNodesDone) {
+    if (!currentRunView(context).allStaged) await seal(context);
     await endStage(context, "nodes");
   }
   for (const stage of stages) {
-    if (viewOf(context).stages.get(stage.id)?.isEnded === true) continue;
+    if (currentRunView(context).stages.get(stage.id)?.isEnded === true) continue;
     checkSignal(context);
     context.tell({ type: "stage-entered", stage: stage.id });
     await runStage(context, stage);
@@ -39,13 +39,13 @@ async function endStage(context: RunContext, stage: Stage["id"] | "nodes"): Prom
 /** If the connection is lost, the stage continues once more through its gate: another API server may still be up. */
 async function runStage(context: RunContext, stage: Stage, isRepeated = false): Promise<void> {
   const api = await awaitApi(context, stage, stage.gate.timeoutSeconds);
-  const begun = viewOf(context).stages.get(stage.id)?.plan;
+  const begun = currentRunView(context).stages.get(stage.id)?.plan;
   if (isAppError(api)) {
     if (stage.gate.otherwise === "stop" || begun !== undefined)
       throw stageError(context, stage, { cause: api, isRollback: false });
     const survey = unreachedSurvey(stage, {
       what: describeGate(stage),
-      reason: wordsOf(api),
+      reason: toFailureReason(api),
       isRequired: true,
     });
     return context.journal.append({ type: "stage-started", stage: stage.id, plan: { survey, phases: [] } });
@@ -71,7 +71,7 @@ async function startStage(context: RunContext, stage: Stage, api: ClusterApi): P
   const at = ports.clock.now();
   const isApproved = journal.entries().some(({ body }) => body.type === "run-started" && body.approvesCopies);
   const approve = (copies: readonly StaleCopy[]): Promise<boolean> => approveCopies(copies, isApproved);
-  const plan = planStage(stage, await search({ api, rule: stage.rule, sources, at, approve }), at);
+  const plan = planStage(stage, await searchApi({ api, rule: stage.rule, sources, at, approve }), at);
   checkSignal(context);
   await journal.append({ type: "stage-started", stage: stage.id, plan });
   await ports.failpoints.hit("stage.after-started");

@@ -8,7 +8,7 @@ import type { Certificate } from "../../core/pki/certificate.ts";
 import { authorityIdentity } from "../../core/pki/fingerprints.ts";
 import { type PrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
 import { isSignedBy, keyMatches } from "../../core/pki/verify.ts";
-import { isPending, type Source, type Sources } from "../../core/plan/copies/match.ts";
+import { isPending, type CopySource, type CopySources } from "../../core/plan/copies/match.ts";
 import { certificatesIn } from "../../core/policy/observe.ts";
 import type { Store } from "../ports/store.ts";
 
@@ -18,12 +18,12 @@ type Reader = Pick<Store, "read">;
  * Reads a rule's source certificates. Omits those that are missing, damaged, from another CA, or expired and not being replaced,
  * because no copy may be updated from them.
  */
-export async function readSources(store: Reader, rule: CopyRule, at: number): Promise<Sources> {
+export async function readSources(store: Reader, rule: CopyRule, at: number): Promise<CopySources> {
   const [authorities, leaves] = await Promise.all([
     Promise.all(rule.authorities.map((one) => readAuthority(store, one))),
     Promise.all(rule.leaves.map((one) => readLeaf(store, one))),
   ]);
-  const isUsable = (source: Source): boolean => isPending(source) || source.certificate.notAfter > at;
+  const isUsable = (source: CopySource): boolean => isPending(source) || source.certificate.notAfter > at;
   const issuers = authorities.flat();
   return {
     stored: { authorities: issuers, leaves: leaves.flat() },
@@ -42,7 +42,7 @@ export async function readSources(store: Reader, rule: CopyRule, at: number): Pr
 async function readAuthority(
   store: Reader,
   { name, certificate: address, identity, replaces, isSource }: RuleAuthority,
-): Promise<readonly (Source & { readonly isSource: boolean })[]> {
+): Promise<readonly (CopySource & { readonly isSource: boolean })[]> {
   const [certificate] = ((await parse(store, address, certificatesIn)) ?? [])
     .filter((one) => authorityIdentity(one) === identity)
     .toSorted((a, b) => b.notAfter - a.notAfter);
@@ -52,7 +52,7 @@ async function readAuthority(
 async function readLeaf(
   store: Reader,
   { slot, name, template, replaces }: RuleLeaf,
-): Promise<readonly Source[]> {
+): Promise<readonly CopySource[]> {
   const certificate: Certificate | null = await (template.form === "pem"
     ? parse(store, template.certificate, (bytes) => certificateAt(bytes, template.index))
     : parse(store, template.file, (bytes) => embeddedCertificate(bytes, template.user)));
@@ -63,7 +63,7 @@ async function readLeaf(
 export async function readSourceKey(
   store: Reader,
   { leaves }: CopyRule,
-  source: Source,
+  source: CopySource,
 ): Promise<PrivateKey> {
   const template = leaves.find(({ slot }) => slot === source.id)?.template;
   const address = template?.form === "kubeconfig" ? template.file : (template?.key ?? null);

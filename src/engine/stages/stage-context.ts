@@ -1,17 +1,17 @@
 // Gives the step runner a context in which one stage looks like a whole run.
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { Stage } from "../../core/model/stage.ts";
 import type { Journal } from "../journal.ts";
 import type { ClusterApi } from "../ports/cluster-api.ts";
-import { type RunContext, viewOf } from "../run-context.ts";
+import { type RunContext, currentRunView } from "../run-context.ts";
 
 export function enterStage(context: RunContext, stage: Stage, api: ClusterApi): RunContext {
   const journal: Journal = {
     append: (...bodies) => context.journal.append(...bodies.map((body) => ({ ...body, inStage: stage.id }))),
     entries: () => context.journal.entries().filter(({ body }) => body.inStage === stage.id),
     view: () => {
-      const { stages, state, rollback } = viewOf(context);
+      const { stages, state, rollback } = currentRunView(context);
       const own = stages.get(stage.id)?.view;
       return own === undefined ? null : { ...own, state, rollback };
     },
@@ -32,5 +32,9 @@ export function stageError(
   { id }: Stage,
   { cause, isRollback }: { readonly cause: AppError; readonly isRollback: boolean },
 ): AppError<"stage-api-lost"> {
-  return new AppError("stage-api-lost", { run, stage: id, isRollback, reason: wordsOf(cause) }, { cause });
+  return new AppError(
+    "stage-api-lost",
+    { run, stage: id, isRollback, reason: toFailureReason(cause) },
+    { cause },
+  );
 }

@@ -8,7 +8,7 @@ import {
   isSameObject,
 } from "../../core/model/api-object.ts";
 import { workloadObject } from "../../core/model/ca-copies.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import type {
   CopyRule,
@@ -16,20 +16,20 @@ import type {
   ObjectSelector,
   Stage,
   Survey,
-  Unchecked,
+  UncheckedItem,
   WorkloadRule,
 } from "../../core/model/stage.ts";
 import { findDueLeaf } from "../../core/plan/copies/due-leaves.ts";
-import type { Sources } from "../../core/plan/copies/match.ts";
+import type { CopySources } from "../../core/plan/copies/match.ts";
 import {
   type FoundCopy,
   type RunningPods,
   selectCopy,
   selectWorkloads,
 } from "../../core/plan/copies/select.ts";
-import { type Found, toSurvey, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
+import { type StageSearchResult, toSurvey, unreachedSurvey } from "../../core/plan/copies/stage-plan.ts";
 import { credentials } from "../../core/plan/copies/stages.ts";
-import { allOf } from "../batches.ts";
+import { mapInParallel } from "../batches.ts";
 import type { ClusterApi, ClusterApis, ObjectQuery } from "../ports/cluster-api.ts";
 import type { Store } from "../ports/store.ts";
 import { describeGate, isApiLost } from "./gate.ts";
@@ -45,10 +45,10 @@ const searchedResources = certificateResources.map((one): ObjectQuery => ({
   ...(one.resource === "secrets" && { fieldSelector: "type!=helm.sh/release.v1" }),
 }));
 
-export interface Search {
+export interface ApiSearch {
   readonly api: ClusterApi;
   readonly rule: CopyRule;
-  readonly sources: Sources;
+  readonly sources: CopySources;
   /** The current time in ms since the epoch. */
   readonly at: number;
   /** Decides whether objects that the rule does not name are updated. It is called only if the rule requires confirmation. */
@@ -59,9 +59,9 @@ export interface Search {
  * Finds stale copies and the workloads to restart. A denied request is reported as unchecked.
  * @throws AppError if the connection to the API is lost
  */
-export async function search(request: Search): Promise<Found> {
+export async function searchApi(request: ApiSearch): Promise<StageSearchResult> {
   const { rule, sources } = request;
-  const unchecked: Unchecked[] = [];
+  const unchecked: UncheckedItem[] = [];
   const { stale, dueLeaves } = await findObjects(request, unchecked);
   const copies = await withApproval(stale, request);
   if (rule.workloads === null) return { copies, dueLeaves, workloads: [], unchecked };
@@ -78,8 +78,8 @@ export async function search(request: Search): Promise<Found> {
 
 /** Returns the stale objects and the leaf certificates that are due, in the order of their objects' names. */
 export async function findObjects(
-  { api, rule: { named, others, dueWithinSeconds: withinSeconds }, sources, at }: Omit<Search, "approve">,
-  unchecked: Unchecked[],
+  { api, rule: { named, others, dueWithinSeconds: withinSeconds }, sources, at }: Omit<ApiSearch, "approve">,
+  unchecked: UncheckedItem[],
 ): Promise<{ readonly stale: readonly FoundCopy[]; readonly dueLeaves: readonly DueLeaf[] }> {
   const stale = new Map<string, FoundCopy>();
   const dueLeaves = new Map<string, DueLeaf>();
@@ -94,7 +94,7 @@ export async function findObjects(
     if (leaf !== null) dueLeaves.set(name, leaf);
   };
   if (others !== "ignore") {
-    await allOf(searchedResources, (query) =>
+    await mapInParallel(searchedResources, (query) =>
       unlessDenied(describeSelector(query), unchecked, () => api.scan(query, visit)),
     );
     // The credentials have their own stage.
@@ -104,7 +104,7 @@ export async function findObjects(
     unchecked.push(...(await api.scanCustom(candidates, visit)));
   }
   // Reading an object by name needs no permission to list, and its result replaces that of the search.
-  await allOf(named, async (selector) => {
+  await mapInParallel(named, async (selector) => {
     const what = describeSelector(selector);
     const version = custom.get(formatResource(selector))?.version;
     const count = await unlessDenied(what, unchecked, async () => {
@@ -131,7 +131,7 @@ function describeSelector({ name, ...selector }: ObjectSelector): string {
 
 async function withApproval(
   copies: readonly FoundCopy[],
-  { rule, approve }: Search,
+  { rule, approve }: ApiSearch,
 ): Promise<readonly FoundCopy[]> {
   const others = copies.filter(({ copy }) => copy.verdict === "not-named");
   if (rule.others !== "ask" || others.length === 0 || !(await approve(others.map(({ copy }) => copy))))
@@ -142,9 +142,9 @@ async function withApproval(
 }
 
 async function readRunning(
-  { api, at }: Search,
+  { api, at }: ApiSearch,
   { loopback }: WorkloadRule,
-  unchecked: Unchecked[],
+  unchecked: UncheckedItem[],
 ): Promise<RunningPods | null> {
   const listed = await unlessDenied("pods", unchecked, () => api.listPods());
   if (listed === null) return null;
@@ -156,7 +156,7 @@ async function readRunning(
 
 async function unlessDenied<T>(
   what: string,
-  unchecked: Unchecked[],
+  unchecked: UncheckedItem[],
   read: () => Promise<T>,
 ): Promise<T | null> {
   try {
@@ -164,7 +164,7 @@ async function unlessDenied<T>(
   } catch (error) {
     if (!isAppError(error) || isApiLost(error)) throw error;
     const isForbidden = isAppError(error, "api-refused") && error.params.status === 403;
-    unchecked.push({ what, reason: wordsOf(error), ...(!isForbidden && { isRequired: true }) });
+    unchecked.push({ what, reason: toFailureReason(error), ...(!isForbidden && { isRequired: true }) });
     return null;
   }
 }
@@ -179,7 +179,7 @@ export async function previewStage(
   try {
     api = await apis.connect(stage.place, stage.gate.path, signal);
     const sources = await readSources(store, stage.rule, at);
-    const found = await search({ api, rule: stage.rule, sources, at, approve: async () => true });
+    const found = await searchApi({ api, rule: stage.rule, sources, at, approve: async () => true });
     // Only a run is incomplete because a request failed.
     const unchecked = found.unchecked.map((one) =>
       one.isMissing ? one : { what: one.what, reason: one.reason },
@@ -187,7 +187,7 @@ export async function previewStage(
     return toSurvey(stage, { ...found, unchecked });
   } catch (error) {
     if (!isAppError(error)) throw error;
-    return unreachedSurvey(stage, { what: describeGate(stage), reason: wordsOf(error) });
+    return unreachedSurvey(stage, { what: describeGate(stage), reason: toFailureReason(error) });
   } finally {
     api?.close();
   }

@@ -3,9 +3,9 @@ import { type AppError, isAppError } from "../../core/model/errors.ts";
 import type { StagePlan } from "../../core/model/plan.ts";
 import type { Stage } from "../../core/model/stage.ts";
 import type { StageView } from "../derive-run.ts";
-import { groupsOf, stepsOf } from "../phases.ts";
-import { type RunContext, viewOf } from "../run-context.ts";
-import { handlerOf } from "../steps/handlers.ts";
+import { groupSteps, stepsOf } from "../phases.ts";
+import { type RunContext, currentRunView } from "../run-context.ts";
+import { getStepHandler } from "../steps/handlers.ts";
 import type { PreparedUndo, UndoCause } from "../steps/step-handler.ts";
 import { updateCopies } from "../update-copies.ts";
 import { awaitApi, isApiError } from "./gate.ts";
@@ -52,7 +52,7 @@ export async function undoStages(
 /** A stage with nothing left to undo is not contacted, because its API may be down with the restored certificates. */
 function stagesToUndo(context: RunContext): readonly { readonly stage: Stage; readonly plan: StagePlan }[] {
   return (context.plan.stages ?? []).toReversed().flatMap((stage) => {
-    const begun = viewOf(context).stages.get(stage.id);
+    const begun = currentRunView(context).stages.get(stage.id);
     return begun !== undefined && hasEffects(begun) ? [{ stage, plan: begun.plan }] : [];
   });
 }
@@ -90,7 +90,7 @@ async function prepare(
   cause: UndoCause,
 ): Promise<readonly PreparedUndo[]> {
   const undos: PreparedUndo[] = [];
-  for (const { kind, steps } of phases.flatMap(groupsOf))
-    undos.push(await handlerOf(kind).prepareUndo(own, steps, cause));
+  for (const { kind, steps } of phases.flatMap(groupSteps))
+    undos.push(await getStepHandler(kind).prepareUndo(own, steps, cause));
   return undos;
 }

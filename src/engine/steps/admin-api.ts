@@ -1,12 +1,12 @@
 // Calls a node's API server as its administrator, with the kubeconfig as it is stored at that moment.
 import { parseAddress } from "../../core/model/address.ts";
-import type { ProveLiveStep } from "../../core/model/live-step.ts";
+import type { VerifyLiveStep } from "../../core/model/live-step.ts";
 import { allSteps } from "../../core/plan/steps.ts";
-import type { WriteProof } from "../ports/live.ts";
+import type { WriteCheckRequest } from "../ports/live.ts";
 import { nodeOf, type RunContext } from "../run-context.ts";
 
-export type AdminAccess = NonNullable<ProveLiveStep["api"]>;
-export type AdminLogin = Omit<WriteProof, "name">;
+export type AdminAccess = NonNullable<VerifyLiveStep["api"]>;
+export type AdminLogin = Omit<WriteCheckRequest, "name">;
 
 /** Returns the access that the plan has for the node of a step; null if no administrator's kubeconfig is usable there. */
 export function adminAccessFor(context: RunContext, { id }: { readonly id: string }): AdminAccess | null {

@@ -5,12 +5,18 @@
 // Output: one file for the plan's recipients. A rollback never accesses it, so its directory may be gone by then.
 import { AppError } from "../../core/model/errors.ts";
 import type { ArchiveStep } from "../../core/model/plan.ts";
-import type { BeforeImage, Snapshot } from "../../core/model/run.ts";
+import type { ObjectBackup, Snapshot } from "../../core/model/run.ts";
 import { archiveFile } from "../../core/plan/archive-file.ts";
 import { snapshotSteps } from "../../core/plan/steps.ts";
-import { runFolder } from "../journal.ts";
+import { runDirectory } from "../journal.ts";
 import type { ArchivePart, ArchiveRequest } from "../ports/archives.ts";
-import { archivesOf, checkSignal, liveOf, viewOf, type RunContext } from "../run-context.ts";
+import {
+  requireArchives,
+  checkSignal,
+  livePortsForStep,
+  currentRunView,
+  type RunContext,
+} from "../run-context.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 import { ownerOnly } from "../../core/model/file-record.ts";
 
@@ -35,7 +41,7 @@ async function writeAll(context: RunContext, steps: readonly ArchiveStep[]): Pro
 
 async function writeOne(context: RunContext, step: ArchiveStep): Promise<void> {
   const { ports, journal, signal, tell } = context;
-  const archives = archivesOf(context, step);
+  const archives = requireArchives(context, step);
   const written = await archives.write(await requestOf(context, step), signal);
   const { temporary: _, ...made } = written;
   try {
@@ -52,7 +58,7 @@ async function writeOne(context: RunContext, step: ArchiveStep): Promise<void> {
 }
 
 function ownHashes(context: RunContext): readonly string[] {
-  return viewOf(context).archives.map(({ sha256 }) => sha256);
+  return currentRunView(context).archives.map(({ sha256 }) => sha256);
 }
 
 async function requestOf(context: RunContext, step: ArchiveStep): Promise<ArchiveRequest> {
@@ -63,14 +69,14 @@ async function requestOf(context: RunContext, step: ArchiveStep): Promise<Archiv
     recipients: step.recipients,
     own: ownHashes(context),
     top: `perennial-${run}`,
-    folder: `${ports.state.path}/${runFolder(run)}`,
+    folder: `${ports.state.path}/${runDirectory(run)}`,
     parts: await partsOf(context, step),
   };
 }
 
 /** Lists the archive's parts. The manifest is first, so that a streaming reader gets it before gigabytes of etcd data. */
 async function partsOf(context: RunContext, step: ArchiveStep): Promise<readonly ArchivePart[]> {
-  const { images, snapshots } = viewOf(context);
+  const { images, snapshots } = currentRunView(context);
   const kept = [...images.values()];
   const at = context.ports.clock.now();
   const bytes = new TextEncoder().encode(
@@ -90,7 +96,7 @@ async function partsOf(context: RunContext, step: ArchiveStep): Promise<readonly
 function keptPart(
   { found }: RunContext,
   { id }: ArchiveStep,
-  { object, file, sha256 }: BeforeImage,
+  { object, file, sha256 }: ObjectBackup,
 ): readonly ArchivePart[] {
   if (file === null) return [];
   const observation = found.get(object);
@@ -111,8 +117,8 @@ async function savedParts(
     ];
   const { ports, plan, run, signal } = context;
   const [taken] = snapshotSteps(plan);
-  const etcd = taken && liveOf(context, taken).etcd;
-  const folder = `${ports.state.path}/${runFolder(run)}/${file}`;
+  const etcd = taken && livePortsForStep(context, taken).etcd;
+  const folder = `${ports.state.path}/${runDirectory(run)}/${file}`;
   const files = await etcd?.copied?.(folder, sha256, signal);
   if (files === undefined) return [{ form: "tree", path: file }];
   const at = ports.clock.now();
@@ -129,7 +135,7 @@ async function savedParts(
 /** Builds the manifest, which includes what tar headers cannot hold: labels, links and absent objects. */
 function manifestOf(
   { plan, run, ports }: RunContext,
-  images: readonly BeforeImage[],
+  images: readonly ObjectBackup[],
   snapshots: readonly Snapshot[],
 ): unknown {
   const { cluster, root, digest } = plan;

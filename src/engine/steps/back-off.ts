@@ -1,17 +1,17 @@
 // Clears the kubelet's back-off. A crashed container waits up to five minutes to be restarted while it is still listed.
 import { isAppError } from "../../core/model/errors.ts";
-import type { BounceStep } from "../../core/model/live-step.ts";
-import type { Live } from "../ports/live.ts";
+import type { RestartStep } from "../../core/model/live-step.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
 import type { ProcessInstance } from "../ports/node-processes.ts";
 import { eventNode, nodeOf, type RunContext } from "../run-context.ts";
 
 /** Longer than the gap between two instances of a healthy process. */
 const patienceMs = 5000;
 /** Limits the attempts, because more restarts do not fix a process that always crashes. */
-const helpsAtMost = 6;
+const maxBackOffClears = 6;
 const lookMs = 1000;
 
-export interface BackOffHelp {
+export interface BackOffClearer {
   /**
    * Handles the result of a poll. If only exited instances have been listed for a while, removes them, so that the kubelet starts
    * a new one immediately (contract item 4 of `NodeProcesses`).
@@ -26,12 +26,12 @@ export function isDown(instances: readonly ProcessInstance[]): boolean {
   return instances.length > 0 && instances.every(({ state }) => state === "exited");
 }
 
-export function backOffHelp(
+export function createBackOffClearer(
   context: RunContext,
-  { processes, timer }: Live,
-  { id, consumer, graceSeconds }: Pick<BounceStep, "id" | "consumer" | "graceSeconds">,
-): BackOffHelp {
-  let left = processes.returnsByItself(consumer) ? helpsAtMost : 0;
+  { processes, timer }: LiveNodePorts,
+  { id, consumer, graceSeconds }: Pick<RestartStep, "id" | "consumer" | "graceSeconds">,
+): BackOffClearer {
+  let left = processes.returnsByItself(consumer) ? maxBackOffClears : 0;
   let downSince: number | null = null;
   let lookedAt = Number.NEGATIVE_INFINITY;
 

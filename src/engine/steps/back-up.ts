@@ -5,13 +5,13 @@
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { BackUpStep } from "../../core/model/plan.ts";
-import type { BeforeImage } from "../../core/model/run.ts";
-import { allOf, batchesOf } from "../batches.ts";
-import { runFolder } from "../journal.ts";
+import type { ObjectBackup } from "../../core/model/run.ts";
+import { mapInParallel, splitIntoBatches } from "../batches.ts";
+import { runDirectory } from "../journal.ts";
 import type { Observation } from "../ports/store.ts";
 import { checkSignal, type RunContext } from "../run-context.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
-import { absentRecord, keptRecord, ownerOnly } from "../../core/model/file-record.ts";
+import { absentRecord, toBackupMetadata, ownerOnly } from "../../core/model/file-record.ts";
 
 export const backUp: StepHandler<BackUpStep> = {
   changesLive: false,
@@ -24,10 +24,13 @@ export const backUp: StepHandler<BackUpStep> = {
 /** Saves backups in batches of the size that the state directory allows, with one journal write per batch. */
 async function keepAll(context: RunContext, steps: readonly BackUpStep[]): Promise<void> {
   const { ports, journal, tell } = context;
-  for (const batch of batchesOf(steps, ports.state.together)) {
+  for (const batch of splitIntoBatches(steps, ports.state.together)) {
     checkSignal(context);
     for (const _ of batch) await ports.failpoints.hit("run.before-back-up");
-    const kept = await allOf(batch, async (step) => ({ step, image: await keepImage(context, step) }));
+    const kept = await mapInParallel(batch, async (step) => ({
+      step,
+      image: await keepImage(context, step),
+    }));
     for (const _ of batch) await ports.failpoints.hit("run.after-before-image");
     await journal.append(
       ...kept.map(({ step, image }) => ({ type: "before-image", step: step.id, image }) as const),
@@ -38,7 +41,7 @@ async function keepAll(context: RunContext, steps: readonly BackUpStep[]): Promi
   await ports.failpoints.hit("run.after-back-up");
 }
 
-async function keepImage({ ports, run, found }: RunContext, step: BackUpStep): Promise<BeforeImage> {
+async function keepImage({ ports, run, found }: RunContext, step: BackUpStep): Promise<ObjectBackup> {
   const observation = found.get(step.object);
   if (!observation)
     throw new AppError("step-failed", { step: step.id, reason: "the object was not looked at" });
@@ -46,16 +49,16 @@ async function keepImage({ ports, run, found }: RunContext, step: BackUpStep): P
   if (observation.state === "present" && image.file !== null) {
     const { folders, attributes = ownerOnly } = observation;
     const wanted = folders ? { ...attributes, folders } : attributes;
-    await ports.state.keep(`${runFolder(run)}/${image.file}`, observation.bytes, wanted);
+    await ports.state.keep(`${runDirectory(run)}/${image.file}`, observation.bytes, wanted);
   }
   return image;
 }
 
-function imageOf(object: string, observation: Observation): BeforeImage {
+function imageOf(object: string, observation: Observation): ObjectBackup {
   if (observation.state === "absent")
     return { object, file: null, sha256: "absent", link: null, ...absentRecord };
   const { sha256, link, attributes } = observation;
-  return { object, file: imageFile(object), sha256, link, ...keptRecord(attributes) };
+  return { object, file: imageFile(object), sha256, link, ...toBackupMetadata(attributes) };
 }
 
 /** Returns the backup's path, such as `before/NODE/etc/kubernetes/...`. Special characters in NODE are percent-encoded. */

@@ -3,13 +3,13 @@
 // A kubelet that has not reached the API since it started creates a mirror pod before it starts a static pod. An API server
 // without etcd accepts that request and does not respond. Stopping the API server makes the request fail, and the kubelet
 // continues.
-import type { BounceStep } from "../../core/model/live-step.ts";
+import type { RestartStep } from "../../core/model/live-step.ts";
 import { bounceSteps, planOfNode } from "../../core/plan/steps.ts";
-import type { Live } from "../ports/live.ts";
-import { nodeOf, type RunContext, viewOf } from "../run-context.ts";
-import type { BackOffHelp } from "./back-off.ts";
-import { stopIfThere, tellProcess } from "./change-life.ts";
-import { healthShortfall } from "./demands.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
+import { nodeOf, type RunContext, currentRunView } from "../run-context.ts";
+import type { BackOffClearer } from "./back-off.ts";
+import { stopIfThere, reportProcessState } from "./replace-process.ts";
+import { checkProcessHealth } from "./live-checks.ts";
 
 /** A kubelet that is not blocked replaces a stopped static pod within about three seconds. */
 const blockedAfterMs = 8000;
@@ -20,9 +20,9 @@ const blockedAfterMs = 8000;
  */
 export function withKubeletRelease(
   context: RunContext,
-  { live, step }: { readonly live: Live; readonly step: BounceStep },
-  help: BackOffHelp,
-): BackOffHelp {
+  { live, step }: { readonly live: LiveNodePorts; readonly step: RestartStep },
+  help: BackOffClearer,
+): BackOffClearer {
   if (step.consumer !== "etcd" || !live.processes.returnsByItself("etcd")) return help;
   let waitingSince: number | undefined;
   let isTried = false;
@@ -39,26 +39,26 @@ export function withKubeletRelease(
   };
 }
 
-function findPendingApiServer(context: RunContext, etcd: BounceStep): BounceStep | undefined {
+function findPendingApiServer(context: RunContext, etcd: RestartStep): RestartStep | undefined {
   return bounceSteps(planOfNode(context.plan, nodeOf(context, etcd.id))).find(
     ({ id, consumer, workload }) =>
       consumer === "kube-apiserver" &&
       workload === undefined &&
-      (viewOf(context).steps.get(id)?.effect ?? null) === null,
+      (currentRunView(context).steps.get(id)?.effect ?? null) === null,
   );
 }
 
-async function stopIfHanging(context: RunContext, live: Live, step: BounceStep): Promise<void> {
+async function stopIfHanging(context: RunContext, live: LiveNodePorts, step: RestartStep): Promise<void> {
   const { id, consumer, health: check } = step;
   // An old kubelet that has just started is slow for another reason, and a stop would make its attempt fail.
   if (!live.processes.returnsByItself(consumer) || (await live.processes.startsSoon?.("etcd")) === true)
     return;
   const { instances } = await live.processes.look(consumer);
   if (!instances.some(({ state }) => state === "running")) return;
-  if ((await healthShortfall(context, live, { consumer, check, access: null })) === null) return;
+  if ((await checkProcessHealth(context, live, { consumer, check, access: null })) === null) return;
   // The API server's own step then waits for the successor, and does not restart it again.
   await context.journal.append({ type: "bounce-begun", step: id, instances: instances.map((one) => one.id) });
   await context.lock.fence(nodeOf(context, id));
-  tellProcess(context, step, "stopping");
+  reportProcessState(context, step, "stopping");
   await stopIfThere(live, consumer, step.commands?.stop === undefined ? 0 : 1);
 }

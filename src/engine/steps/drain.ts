@@ -2,11 +2,11 @@
 //
 // Left running, it would accept requests that it cannot serve, and keep the connections of its clients. Its node's kubelet is one of them,
 // and can block on those requests for minutes instead of starting etcd.
-import type { BounceStep } from "../../core/model/live-step.ts";
+import type { RestartStep } from "../../core/model/live-step.ts";
 import { bounceSteps } from "../../core/plan/steps.ts";
-import type { Live } from "../ports/live.ts";
-import { type RunContext, viewOf } from "../run-context.ts";
-import { awaitSuccessor, gracePeriod, stopIfThere, tellProcess } from "./change-life.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
+import { type RunContext, currentRunView } from "../run-context.ts";
+import { awaitSuccessor, gracePeriod, stopIfThere, reportProcessState } from "./replace-process.ts";
 
 /** Time for requests in flight to finish after the listener has closed. */
 const inFlightMs = 2000;
@@ -18,18 +18,18 @@ const pollMs = 100;
  */
 export async function whileDrained<T>(
   context: RunContext,
-  { live, etcd }: { readonly live: Live; readonly etcd: BounceStep },
+  { live, etcd }: { readonly live: LiveNodePorts; readonly etcd: RestartStep },
   restartEtcd: () => Promise<T>,
 ): Promise<T> {
   const step = bounceSteps(context.plan).find(({ id }) => id === etcd.drains);
-  if (step === undefined || (viewOf(context).steps.get(step.id)?.effect ?? null) !== null)
+  if (step === undefined || (currentRunView(context).steps.get(step.id)?.effect ?? null) !== null)
     return restartEtcd();
   const { instances } = await live.processes.look(step.consumer);
   if (!instances.some(({ state }) => state === "running")) return restartEtcd();
   const graceSeconds = await gracePeriod(context, live, step);
   const before = instances.map(({ id }) => id);
   await context.journal.append({ type: "bounce-begun", step: step.id, instances: before });
-  tellProcess(context, step, "stopping");
+  reportProcessState(context, step, "stopping");
   const stopped = new AbortController();
   const stopping = stopIfThere(live, step.consumer, graceSeconds).finally(() => stopped.abort());
   const restarting = (async (): Promise<T> => {
@@ -46,8 +46,8 @@ export async function whileDrained<T>(
 
 /** Returns early once the process is gone. `--shutdown-delay-duration` keeps the listener open for a while. */
 async function untilDrained(
-  { probes, timer }: Live,
-  { step, graceSeconds }: { readonly step: BounceStep; readonly graceSeconds: number },
+  { probes, timer }: LiveNodePorts,
+  { step, graceSeconds }: { readonly step: RestartStep; readonly graceSeconds: number },
   stopped: AbortSignal,
 ): Promise<void> {
   const deadline = timer.elapsedMs() + graceSeconds * 1000;

@@ -1,13 +1,13 @@
 // Step kind `forget`: removes pending/NODE/NAME.{json,key} from the state directory once the certificate has been verified. The
 // CSR record is removed first, because a key without one is ignored.
-import type { ForgetStep } from "../../core/model/making-step.ts";
+import type { RemovePendingKeyStep } from "../../core/model/certificate-step.ts";
 import type { PhaseId, Plan } from "../../core/model/plan.ts";
 import { removePending } from "../pending-keys.ts";
 import { stepsOf } from "../phases.ts";
 import { checkSignal, type RunContext } from "../run-context.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
-export const forget: StepHandler<ForgetStep> = {
+export const forget: StepHandler<RemovePendingKeyStep> = {
   changesLive: false,
   apply: forgetAll,
   recover: forgetAll,
@@ -15,7 +15,7 @@ export const forget: StepHandler<ForgetStep> = {
   prepareUndo: nothingToUndo,
 };
 
-async function forgetAll(context: RunContext, steps: readonly ForgetStep[]): Promise<void> {
+async function forgetAll(context: RunContext, steps: readonly RemovePendingKeyStep[]): Promise<void> {
   const { ports, plan, tell } = context;
   for (const step of steps) {
     checkSignal(context);
@@ -27,6 +27,6 @@ async function forgetAll(context: RunContext, steps: readonly ForgetStep[]): Pro
 }
 
 /** Returns the phase that contains the step, which is the plan's last phase. */
-function phaseOf(plan: Plan, step: ForgetStep): PhaseId {
+function phaseOf(plan: Plan, step: RemovePendingKeyStep): PhaseId {
   return plan.phases.find((phase) => stepsOf(phase).includes(step))?.id ?? "prove";
 }

@@ -1,14 +1,19 @@
 // Step kind `gate`: waits until etcd has the required health. `recover` queries again, so a gate never passes on an old result.
 import type { NodeName } from "../../core/model/address.ts";
 import type { GateStep } from "../../core/model/live-step.ts";
-import type { MemberReading, Objection } from "../../core/model/quorum.ts";
+import type { MemberReading, EtcdGateProblem } from "../../core/model/quorum.ts";
 import { canonicalJson } from "../../core/plan/digest.ts";
 import { allSteps, planOfNode } from "../../core/plan/steps.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
-import { instability, othersInstability, quorumLack, spareLack } from "../../core/policy/quorum.ts";
-import { gateRefused, readMembers } from "../members.ts";
+import {
+  findEtcdInstability,
+  othersInstability,
+  checkEtcdQuorum,
+  checkSpareVoter,
+} from "../../core/policy/quorum.ts";
+import { createGateError, readMembers } from "../members.ts";
 import { isNodeDone, isTouched } from "../node-progress.ts";
-import { checkSignal, liveOf, nodeOf, type RunContext } from "../run-context.ts";
+import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../run-context.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
 const pollMs = 300;
@@ -31,7 +36,7 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
       step: step.id,
       sha256: sha256Hex(new TextEncoder().encode(text)),
     });
-    const demand = instability(readings).length === 0 ? step.demand : "quorum";
+    const demand = findEtcdInstability(readings).length === 0 ? step.demand : "quorum";
     context.tell({ type: "gate-passed", step: step.id, demand, members: readings.length });
     context.tell({ type: "step-done", phase: "gate", step, changed: false });
     await context.ports.failpoints.hit("run.after-gate");
@@ -40,7 +45,7 @@ async function passAll(context: RunContext, steps: readonly GateStep[]): Promise
 
 /** Polls the members until the gate passes. @throws AppError `gate-refused` on timeout */
 async function pass(context: RunContext, step: GateStep): Promise<readonly MemberReading[]> {
-  const { timer } = liveOf(context, step);
+  const { timer } = livePortsForStep(context, step);
   const end = timer.elapsedMs() + step.timeoutSeconds * 1000;
   for (;;) {
     const readings = await readMembers(context);
@@ -48,7 +53,7 @@ async function pass(context: RunContext, step: GateStep): Promise<readonly Membe
     if (objections.length === 0) return readings;
     checkSignal(context);
     if (timer.elapsedMs() >= end)
-      throw await gateRefused(context, readings, {
+      throw await createGateError(context, readings, {
         step: step.id,
         node: nodeOf(context, step.id),
         objections,
@@ -65,12 +70,12 @@ function objectionsTo(
   context: RunContext,
   { id, demand }: GateStep,
   readings: readonly MemberReading[],
-): readonly Objection[] {
-  if (demand === "quorum") return quorumLack(readings);
+): readonly EtcdGateProblem[] {
+  if (demand === "quorum") return checkEtcdQuorum(readings);
   const node = nodeOf(context, id);
   const isMended = !isFinished(context, node) && (isTouched(context, node) || renewsEtcd(context, node));
-  const objections = isMended ? othersInstability(readings, node) : instability(readings);
-  return objections.length === 0 ? [] : [...objections, ...spareLack(readings)];
+  const objections = isMended ? othersInstability(readings, node) : findEtcdInstability(readings);
+  return objections.length === 0 ? [] : [...objections, ...checkSpareVoter(readings)];
 }
 
 /** Returns true if the plan restarts the node's etcd. The node may have been unreachable when the others were renewed. */

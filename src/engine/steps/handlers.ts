@@ -51,7 +51,7 @@ export function isKnownKind(kind: string): boolean {
 }
 
 /** Returns the handler of a step kind. Pass it only steps of that kind. */
-export function handlerOf(kind: AnyStep["kind"]): StepHandler {
+export function getStepHandler(kind: AnyStep["kind"]): StepHandler {
   // The table pairs each kind with its own step type, which the union of handlers cannot express.
   return handlers[kind];
 }

@@ -1,15 +1,15 @@
 // Step kind `install`: combines a certificate signed by an external CA with its key. Later steps treat it like an issued one.
-import { answerAt } from "../../core/plan/answer-certificates.ts";
+import { findPlannedCertificate } from "../../core/plan/signed-certificate-file.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { InstallStep } from "../../core/model/making-step.ts";
+import type { InstallStep } from "../../core/model/certificate-step.ts";
 import type { Reason } from "../../core/model/reason.ts";
-import type { Issued } from "../../core/model/run.ts";
+import type { IssuedCertificateInfo } from "../../core/model/run.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { encodePrivateKey, readPrivateKey, type PrivateKey } from "../../core/pki/keys.ts";
 import { keyMatches } from "../../core/pki/verify.ts";
 import { checkSignal, type RunContext } from "../run-context.ts";
 import { oldKey } from "./issue.ts";
-import { factsOf, foundBytes } from "./issued-facts.ts";
+import { describeIssued, guardedBytes } from "./issued-facts.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 import { isExpired, isNotYetValid } from "../../core/model/validity.ts";
 
@@ -23,7 +23,7 @@ export const install: StepHandler<InstallStep> = {
 
 async function installAll(context: RunContext, steps: readonly InstallStep[]): Promise<void> {
   checkSignal(context);
-  const bytes = foundBytes(context);
+  const bytes = guardedBytes(context);
   const made = steps.map((step) => ({ step, facts: take(context, step, bytes) }));
   await context.journal.append(
     ...made.map(({ step, facts }) => ({ type: "issued", step: step.id, issued: facts }) as const),
@@ -35,18 +35,22 @@ async function installAll(context: RunContext, steps: readonly InstallStep[]): P
   await context.ports.failpoints.hit("run.after-issue");
 }
 
-function take(context: RunContext, step: InstallStep, bytes: ReadonlyMap<string, Uint8Array>): Issued {
-  const certificate = answerAt(bytes.get(step.answer.file), step.answer);
+function take(
+  context: RunContext,
+  step: InstallStep,
+  bytes: ReadonlyMap<string, Uint8Array>,
+): IssuedCertificateInfo {
+  const certificate = findPlannedCertificate(bytes.get(step.answer.file), step.answer);
   checkDates(context, step, certificate);
   const key = keyOf(step, bytes);
   if (!keyMatches(certificate, key)) throw failed(step, "the key does not match the answer");
   context.memory.material.set(step.slot, {
     certificateDer: certificate.der,
-    chainDer: step.chain.map((place) => answerAt(bytes.get(place.file), place).der),
+    chainDer: step.chain.map((place) => findPlannedCertificate(bytes.get(place.file), place).der),
     keyPem: encodePrivateKey(key.keyObject, key.format),
     keyKept: step.key.mode === "keep",
   });
-  return factsOf(step, certificate);
+  return describeIssued(step, certificate);
 }
 
 /** Checks that the certificate is valid now, because a plan may be applied days after it was made. */

@@ -1,18 +1,18 @@
 // Step kind `issue`: generates all keys in parallel, and signs each certificate when its key is ready. Both stay in memory.
 import { authoritySlotOf, findAuthority, issuedHere } from "../../core/plan/authority.ts";
-import { isTemplate } from "../../core/plan/template-of.ts";
-import { pkiCorrection } from "../../core/plan/corrected.ts";
+import { isTemplate } from "../../core/plan/slot-template.ts";
+import { toPkiCorrection } from "../../core/plan/corrections.ts";
 import { oldCertificate } from "../../core/plan/verify-set.ts";
 import { isAuthorityStep, issueSteps } from "../../core/plan/steps.ts";
 import { AppError, attempt, isAppError } from "../../core/model/errors.ts";
-import type { IssueStep, IssueTemplate } from "../../core/model/making-step.ts";
+import type { IssueStep, IssueTemplate } from "../../core/model/certificate-step.ts";
 import type { Plan } from "../../core/model/plan.ts";
 import type { SlotId } from "../../core/model/inventory.ts";
-import type { Issued } from "../../core/model/run.ts";
+import type { IssuedCertificateInfo } from "../../core/model/run.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { parseCertificate, type Certificate } from "../../core/pki/certificate.ts";
 import { renewCertificate } from "../../core/pki/issue.ts";
-import { issueAuthority, issueLeaf } from "../../core/pki/issue-anew.ts";
+import { issueAuthority, issueLeaf } from "../../core/pki/issue-from-scratch.ts";
 import {
   encodePrivateKey,
   parseKeySpec,
@@ -25,7 +25,7 @@ import { keyMatches } from "../../core/pki/verify.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
 import { backdateMs, newSerial, wholeSeconds } from "../issuing.ts";
 import { checkSignal, type RunContext, type RunMemory } from "../run-context.ts";
-import { factsOf, foundBytes } from "./issued-facts.ts";
+import { describeIssued, guardedBytes } from "./issued-facts.ts";
 import { renewAuthorities } from "./renew-authority.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 import { embeddedKey } from "../../core/codec/kubeconfig.ts";
@@ -85,7 +85,7 @@ interface Issuers {
 }
 
 function issuersOf(context: RunContext): Issuers {
-  const bytes = foundBytes(context);
+  const bytes = guardedBytes(context);
   const known = new Map<string, PrivateKey>();
   return {
     keyAt(address) {
@@ -99,7 +99,7 @@ function issuersOf(context: RunContext): Issuers {
 function keyFor(context: RunContext, step: IssueStep): Promise<PrivateKey> {
   const begun = context.memory.keys.get(step.id);
   if (begun) return begun;
-  const old = oldKey(foundBytes(context), step.template);
+  const old = oldKey(guardedBytes(context), step.template);
   if (old === null) throw new AppError("step-failed", { step: step.id, reason: "there is no key to keep" });
   return Promise.resolve(old);
 }
@@ -107,7 +107,7 @@ function keyFor(context: RunContext, step: IssueStep): Promise<PrivateKey> {
 function sign(
   context: RunContext,
   { step, issuers, key }: { readonly step: IssueStep; readonly issuers: Issuers; readonly key: PrivateKey },
-): { readonly step: IssueStep; readonly facts: Issued } {
+): { readonly step: IssueStep; readonly facts: IssuedCertificateInfo } {
   const old = oldOf(context, step);
   const keyKept = step.key.mode === "keep";
   if (keyKept && (old === null || !keyMatches(old, key))) {
@@ -128,7 +128,7 @@ function sign(
     keyKept,
     ...(chainDer ? { chainDer } : {}),
   });
-  return { step, facts: factsOf(step, parseCertificate(certificateDer)) };
+  return { step, facts: describeIssued(step, parseCertificate(certificateDer)) };
 }
 
 /** Reuses the certificate issued for another node. The key is copied, because each copy is zeroed separately. */
@@ -136,18 +136,18 @@ function shared(
   { memory: { material } }: RunContext,
   step: IssueStep,
   original: SlotId,
-): { readonly step: IssueStep; readonly facts: Issued } {
+): { readonly step: IssueStep; readonly facts: IssuedCertificateInfo } {
   const own = material.get(original);
   if (!own)
     throw new AppError("step-failed", { step: step.id, reason: makeReason("{} was not made", original) });
   material.set(step.slot, { ...own, keyPem: Uint8Array.from(own.keyPem) });
-  return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
+  return { step, facts: describeIssued(step, parseCertificate(own.certificateDer)) };
 }
 
 /** Returns the certificate being replaced; null if the new one is not based on an old one. */
 function oldOf(context: RunContext, { slot, template }: IssueStep): Certificate | null {
   if (!isTemplate(template)) return null;
-  return oldCertificate(foundBytes(context), { slot, template });
+  return oldCertificate(guardedBytes(context), { slot, template });
 }
 
 function certify(
@@ -173,7 +173,7 @@ function certify(
   const signed = { ...common, ...issuerOf(context, step, issuers), publicKeySpki: key.spkiDer };
   if (template.form === "profile") return issueLeaf({ ...signed, ...template, sans: step.addSans });
   if (old === null) throw new TypeError(`${step.id} has a template and no old certificate`);
-  const correction = pkiCorrection(step.correction);
+  const correction = toPkiCorrection(step.correction);
   return renewCertificate({ ...signed, old, addSans: step.addSans, correction });
 }
 
@@ -191,7 +191,7 @@ function issuerOf(
       });
     return { issuer: parseCertificate(made.certificateDer), issuerKey: readPrivateKey(made.keyPem) };
   }
-  const bytes = foundBytes(context);
+  const bytes = guardedBytes(context);
   return {
     issuer: findAuthority(bytes.get(step.authorityCertificate) ?? new Uint8Array(), step),
     issuerKey: issuers.keyAt(step.authorityKey),
@@ -200,7 +200,7 @@ function issuerOf(
 
 /** Returns the old key's format, for the new key; null if the old key is missing or damaged. An encrypted key stops the run. */
 function oldFormat(context: RunContext, step: IssueStep): KeyFormat | null {
-  const old = attempt(() => oldKey(foundBytes(context), step.template));
+  const old = attempt(() => oldKey(guardedBytes(context), step.template));
   if (isAppError(old, "key-encrypted")) throw old;
   return isAppError(old) ? null : (old?.format ?? null);
 }

@@ -1,12 +1,12 @@
 // Helpers for the steps that provide certificates: the guarded objects' bytes, and certificate metadata for the journal.
-import type { MakingStep } from "../../core/model/making-step.ts";
-import type { Issued } from "../../core/model/run.ts";
+import type { CertificateStep } from "../../core/model/certificate-step.ts";
+import type { IssuedCertificateInfo } from "../../core/model/run.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { RunContext } from "../run-context.ts";
 
 /** Returns the bytes of the guarded objects that exist, by address. */
-export function foundBytes({ found }: RunContext): ReadonlyMap<string, Uint8Array> {
+export function guardedBytes({ found }: RunContext): ReadonlyMap<string, Uint8Array> {
   const present = [...found].flatMap(([address, observation]) =>
     observation.state === "present" ? [[address, observation.bytes] as const] : [],
   );
@@ -14,7 +14,7 @@ export function foundBytes({ found }: RunContext): ReadonlyMap<string, Uint8Arra
 }
 
 /** Returns the public metadata of a certificate, for the journal. */
-export function factsOf(step: MakingStep, certificate: Certificate): Issued {
+export function describeIssued(step: CertificateStep, certificate: Certificate): IssuedCertificateInfo {
   return {
     slot: step.slot,
     serialHex: certificate.serialHex,

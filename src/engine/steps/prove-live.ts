@@ -1,20 +1,25 @@
 // Step kind `prove-live`: verifies the running node. It checks every listener and etcd, and creates and deletes an API object.
 import { AppError } from "../../core/model/errors.ts";
-import type { ProveLiveStep } from "../../core/model/live-step.ts";
+import type { VerifyLiveStep } from "../../core/model/live-step.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { canonicalJson } from "../../core/plan/digest.ts";
-import type { Live } from "../ports/live.ts";
-import { checkSignal, liveOf, eventNode, type RunContext, viewOf } from "../run-context.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
+import { checkSignal, livePortsForStep, eventNode, type RunContext, currentRunView } from "../run-context.ts";
 import { asAdmin } from "./admin-api.ts";
-import { proveLeading } from "./leading.ts";
-import { healthShortfall, type Shortfall, servedShortfall, untilSatisfied } from "./demands.ts";
+import { verifyLeaders } from "./leader-election.ts";
+import {
+  checkProcessHealth,
+  type FailedLiveCheck,
+  checkServedCertificate,
+  pollUntilPassing,
+} from "./live-checks.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
 /** The last process may have only just become healthy, and a new API server needs time before it authorizes administrators. */
 const patienceMs = 60_000;
 
-export const proveLive: StepHandler<ProveLiveStep> = {
+export const proveLive: StepHandler<VerifyLiveStep> = {
   changesLive: false,
   apply: proveAll,
   recover: proveRest,
@@ -22,22 +27,27 @@ export const proveLive: StepHandler<ProveLiveStep> = {
 };
 
 /** Runs the verifications that are not in the journal yet. Those recorded before a crash still count. */
-async function proveRest(context: RunContext, steps: readonly ProveLiveStep[]): Promise<void> {
-  const view = viewOf(context);
+async function proveRest(context: RunContext, steps: readonly VerifyLiveStep[]): Promise<void> {
+  const view = currentRunView(context);
   await proveAll(
     context,
     steps.filter(({ id }) => (view.steps.get(id)?.proof ?? null) === null),
   );
 }
 
-async function proveAll(context: RunContext, steps: readonly ProveLiveStep[]): Promise<void> {
+async function proveAll(context: RunContext, steps: readonly VerifyLiveStep[]): Promise<void> {
   const { ports, journal, tell } = context;
   const last = steps.findLast(({ api }) => api !== null);
   for (const step of steps) {
     checkSignal(context);
     await ports.failpoints.hit("run.before-prove-live");
-    const live = liveOf(context, step);
-    const shortfall = await untilSatisfied(live, patienceMs, () => look(context, live, step), context.signal);
+    const live = livePortsForStep(context, step);
+    const shortfall = await pollUntilPassing(
+      live,
+      patienceMs,
+      () => look(context, live, step),
+      context.signal,
+    );
     checkSignal(context);
     if (shortfall)
       throw new AppError("live-proof-failed", { where: shortfall.where, reason: shortfall.reason });
@@ -49,7 +59,7 @@ async function proveAll(context: RunContext, steps: readonly ProveLiveStep[]): P
       wrote: step.api !== null,
     });
     // Leadership is cluster-wide, so check it once, at the last node with API access.
-    if (step === last) await proveLeading(context, step);
+    if (step === last) await verifyLeaders(context, step);
     await journal.append({ type: "proof", step: step.id, sha256: hashOf(served) });
     tell({ type: "step-done", phase: "prove-live", step, changed: false });
     await ports.failpoints.hit("run.after-prove-live");
@@ -60,20 +70,26 @@ function hashOf(value: unknown): string {
   return sha256Hex(new TextEncoder().encode(canonicalJson(value)));
 }
 
-async function look(context: RunContext, live: Live, step: ProveLiveStep): Promise<Shortfall | null> {
+async function look(
+  context: RunContext,
+  live: LiveNodePorts,
+  step: VerifyLiveStep,
+): Promise<FailedLiveCheck | null> {
   const { access } = step;
   const answers = await Promise.all([
-    ...step.demands.map((demand) => servedShortfall(context, live, demand)),
-    ...step.health.map(({ consumer, check }) => healthShortfall(context, live, { consumer, check, access })),
+    ...step.demands.map((demand) => checkServedCertificate(context, live, demand)),
+    ...step.health.map(({ consumer, check }) =>
+      checkProcessHealth(context, live, { consumer, check, access }),
+    ),
   ]);
   return answers.find((answer) => answer !== null) ?? (await writeShortfall(context, live, step));
 }
 
 async function writeShortfall(
   context: RunContext,
-  live: Live,
-  { api }: ProveLiveStep,
-): Promise<Shortfall | null> {
+  live: LiveNodePorts,
+  { api }: VerifyLiveStep,
+): Promise<FailedLiveCheck | null> {
   if (api === null) return null;
   const name = `perennial-proof-${context.run.toLowerCase()}`;
   const failure = await asAdmin(context, api, (login) =>

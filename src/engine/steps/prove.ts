@@ -1,7 +1,7 @@
 // Step kind `prove`: rereads every written object and verifies the stored set as a whole.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Plan, ProveStep } from "../../core/model/plan.ts";
+import type { Plan, VerifyStoredStep } from "../../core/model/plan.ts";
 import {
   installSteps,
   issueSteps,
@@ -13,14 +13,14 @@ import {
 } from "../../core/plan/steps.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import { verifySet } from "../../core/plan/verify-set.ts";
-import { allOf } from "../batches.ts";
+import { mapInParallel } from "../batches.ts";
 import type { EnginePorts } from "../ports/engine-ports.ts";
-import { checkSignal, nodeOf, viewOf, type RunContext } from "../run-context.ts";
+import { checkSignal, nodeOf, currentRunView, type RunContext } from "../run-context.ts";
 import type { RunView } from "../derive-run.ts";
 import { revisionOf } from "../revision.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
-export const prove: StepHandler<ProveStep> = {
+export const prove: StepHandler<VerifyStoredStep> = {
   changesLive: false,
   apply: proveAll,
   recover: proveRest,
@@ -28,22 +28,22 @@ export const prove: StepHandler<ProveStep> = {
 };
 
 /** Skips the verification if it is already recorded, because the kubelet may have rotated its own file since then. */
-async function proveRest(context: RunContext, steps: readonly ProveStep[]): Promise<void> {
-  const view = viewOf(context);
-  const isProved = ({ id }: ProveStep): boolean => (view.steps.get(id)?.proof ?? null) !== null;
+async function proveRest(context: RunContext, steps: readonly VerifyStoredStep[]): Promise<void> {
+  const view = currentRunView(context);
+  const isProved = ({ id }: VerifyStoredStep): boolean => (view.steps.get(id)?.proof ?? null) !== null;
   if (!steps.every(isProved)) return proveAll(context, steps);
   for (const step of steps) context.tell({ type: "step-done", phase: "prove", step, changed: false });
 }
 
-async function proveAll(context: RunContext, steps: readonly ProveStep[]): Promise<void> {
+async function proveAll(context: RunContext, steps: readonly VerifyStoredStep[]): Promise<void> {
   const { ports, journal, tell } = context;
   checkSignal(context);
   await ports.failpoints.hit("run.before-prove");
-  const view = viewOf(context);
+  const view = currentRunView(context);
   // Other nodes, and deferred swaps on this node, may not have reached this point yet.
   const plan = planUpTo(context.plan, steps[0]?.id ?? "");
   const nodes = [...new Set(steps.map(({ id }) => nodeOf(context, id)))];
-  await allOf(nodes, (node) => verifyLive(context.ports, planOfNode(plan, node), view));
+  await mapInParallel(nodes, (node) => verifyLive(context.ports, planOfNode(plan, node), view));
   // Use one write, so that a crash leaves all of these entries or none.
   await journal.append(
     ...steps.map((step) => ({ type: "proof", step: step.id, sha256: provedHash(view, step) }) as const),
@@ -58,7 +58,7 @@ async function proveAll(context: RunContext, steps: readonly ProveStep[]): Promi
 
 async function verifyLive({ store }: EnginePorts, plan: Plan, view: RunView): Promise<void> {
   const addresses = [...provenObjects(plan)];
-  const observations = await allOf(addresses, (address) => store.read(parseAddress(address)));
+  const observations = await mapInParallel(addresses, (address) => store.read(parseAddress(address)));
   const objects = new Map<string, Uint8Array>();
   for (const [index, observation] of observations.entries())
     if (observation.state === "present") objects.set(addresses[index] ?? "", observation.bytes);
@@ -78,7 +78,7 @@ function expectStaged({ staged }: RunView, address: string, found: string): void
 }
 
 /** Returns the hash of the slot's issued certificate. A copy has none, and gets the hash of the whole staged set. */
-function provedHash(view: RunView, { slot }: ProveStep): string {
+function provedHash(view: RunView, { slot }: VerifyStoredStep): string {
   const issued = view.issued.get(slot)?.certificateSha256;
   if (issued !== undefined) return issued;
   const hashes = [...view.staged.values()].map(({ object, sha256 }) => `${sha256}  ${object}\n`).toSorted();

@@ -6,9 +6,16 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { ApiAccess, ReadyStep } from "../../core/model/live-step.ts";
 import type { NodeReport, Readiness, ReadyCount } from "../../core/model/readiness.ts";
 import { type ReasonOrText, joinReasons, makeReason } from "../../core/model/reason.ts";
-import { neededOf, readinessOf } from "../../core/policy/readiness.ts";
+import { countRequiredNodes, evaluateNodeReadiness } from "../../core/policy/readiness.ts";
 import { allSteps } from "../../core/plan/steps.ts";
-import { checkSignal, liveOf, liveOn, nodeOf, type RunContext, viewOf } from "../run-context.ts";
+import {
+  checkSignal,
+  livePortsForStep,
+  livePortsForNode,
+  nodeOf,
+  type RunContext,
+  currentRunView,
+} from "../run-context.ts";
 import { asAdmin } from "./admin-api.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
@@ -34,7 +41,7 @@ export async function noteHeartbeats(context: RunContext): Promise<void> {
 
 /** Skips single nodes that have already reported since their restart, but repeats cluster-wide counts. */
 async function passRest(context: RunContext, steps: readonly ReadyStep[]): Promise<void> {
-  const view = viewOf(context);
+  const view = currentRunView(context);
   await passAll(
     context,
     steps.filter(({ id, of }) => of === "cluster" || (view.steps.get(id)?.proof ?? null) === null),
@@ -55,7 +62,7 @@ async function passAll(context: RunContext, steps: readonly ReadyStep[]): Promis
 
 /** Polls until enough nodes report. @throws AppError `nodes-not-ready` on timeout */
 async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
-  const { timer } = liveOf(context, step);
+  const { timer } = livePortsForStep(context, step);
   const first = step.of === "node" ? new Map<string, string>() : context.memory.firstHeartbeats;
   const begin = timer.elapsedMs();
   for (;;) {
@@ -69,7 +76,7 @@ async function pass(context: RunContext, step: ReadyStep): Promise<ReadyCount> {
   }
 }
 
-interface Look {
+interface ReadinessPoll {
   readonly readiness: Readiness;
   /** Why no API server could be queried; null if one responded. */
   readonly problem: ReasonOrText | null;
@@ -77,7 +84,7 @@ interface Look {
 
 function isPassed(
   { settleSeconds, timeoutSeconds }: ReadyStep,
-  { readiness: { ready: reported, silent }, problem }: Look,
+  { readiness: { ready: reported, silent }, problem }: ReadinessPoll,
   { count, waitedMs }: { readonly count: ReadyCount; readonly waitedMs: number },
 ): boolean {
   if (problem === null && silent.length === 0 && reported.length > 0) return true;
@@ -89,7 +96,7 @@ function isPassed(
 function countOf({ minReady }: RunContext, step: ReadyStep, readiness: Readiness): ReadyCount {
   const of = readiness.ready.length + readiness.silent.length;
   const need = step.need !== null && minReady !== undefined ? minReady : step.need;
-  const ofCluster = need === null ? null : neededOf(need, of);
+  const ofCluster = need === null ? null : countRequiredNodes(need, of);
   return {
     ready: readiness.ready.length,
     of,
@@ -100,7 +107,7 @@ function countOf({ minReady }: RunContext, step: ReadyStep, readiness: Readiness
 
 function refusal(
   step: ReadyStep,
-  { problem }: Look,
+  { problem }: ReadinessPoll,
   { ready: reported, of, needed, silent }: ReadyCount,
 ): AppError {
   return new AppError("nodes-not-ready", {
@@ -114,7 +121,11 @@ function refusal(
 }
 
 /** Queries the API servers until one responds. Records each node's first observed heartbeat in `first`. */
-async function look(context: RunContext, step: ReadyStep, first: Map<string, string>): Promise<Look> {
+async function look(
+  context: RunContext,
+  step: ReadyStep,
+  first: Map<string, string>,
+): Promise<ReadinessPoll> {
   const problems: ReasonOrText[] = [];
   for (const api of step.apis) {
     const answer = await ask(context, step, api);
@@ -124,7 +135,7 @@ async function look(context: RunContext, step: ReadyStep, first: Map<string, str
     }
     for (const { name, heartbeat } of answer.nodes) if (!first.has(name)) first.set(name, heartbeat);
     return {
-      readiness: withMissing(context, step, readinessOf(first, answer.nodes, step.without)),
+      readiness: withMissing(context, step, evaluateNodeReadiness(first, answer.nodes, step.without)),
       problem: null,
     };
   }
@@ -147,7 +158,7 @@ async function ask(context: RunContext, step: ReadyStep, api: ApiAccess): Promis
   const name = step.of === "node" ? nodeOf(context, step.id) : null;
   try {
     const answer = await asAdmin(context, api, (login) =>
-      liveOn(context, api.node).api.nodeReports({ ...login, name }, context.signal),
+      livePortsForNode(context, api.node).api.nodeReports({ ...login, name }, context.signal),
     );
     return answer ?? { failure: makeReason("{} is not there", api.kubeconfig) };
   } catch (error) {

@@ -2,22 +2,22 @@
 // signed is reread and must remain valid under the new one.
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
-import type { Issued } from "../../core/model/run.ts";
+import type { IssuedCertificateInfo } from "../../core/model/run.ts";
 import { makeReason } from "../../core/model/reason.ts";
 import type { AuthorityStep } from "../../core/plan/steps.ts";
 import { type Certificate, parseCertificate } from "../../core/pki/certificate.ts";
 import { renewAuthority } from "../../core/pki/issue.ts";
 import { encodePrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
-import { holdsUnder, isSignedBy } from "../../core/pki/verify.ts";
+import { verifiesAgainstCa, isSignedBy } from "../../core/pki/verify.ts";
 import { backdateMs, newSerial, wholeSeconds } from "../issuing.ts";
 import type { RunContext } from "../run-context.ts";
-import { factsOf, foundBytes } from "./issued-facts.ts";
+import { describeIssued, guardedBytes } from "./issued-facts.ts";
 import { certificateAt } from "../../core/codec/pem.ts";
 import { embeddedCertificate } from "../../core/codec/kubeconfig.ts";
 
 interface Renewed {
   readonly step: AuthorityStep;
-  readonly facts: Issued;
+  readonly facts: IssuedCertificateInfo;
 }
 
 /** Renews the CA certificates. @throws AppError `step-failed` if a certificate that a CA signed would become invalid */
@@ -38,14 +38,14 @@ export async function renewAuthorities(
       });
     // Copy the key, because each copy is zeroed separately.
     material.set(slot, template.sameAs === undefined ? own : { ...own, keyPem: Uint8Array.from(own.keyPem) });
-    return { step, facts: factsOf(step, parseCertificate(own.certificateDer)) };
+    return { step, facts: describeIssued(step, parseCertificate(own.certificateDer)) };
   });
 }
 
 type Material = RunContext["memory"]["material"] extends Map<string, infer M> ? M : never;
 
 async function renewed(context: RunContext, step: AuthorityStep): Promise<Material> {
-  const bytes = foundBytes(context);
+  const bytes = guardedBytes(context);
   const { template } = step;
   const old = certificateAt(bytes.get(template.certificate) ?? new Uint8Array(), template.index);
   const key = readPrivateKey(bytes.get(step.authorityKey) ?? new Uint8Array());
@@ -82,7 +82,7 @@ async function checkBelow(
       template.form === "pem"
         ? certificateAt(object.bytes, template.index)
         : embeddedCertificate(object.bytes, template.user);
-    if (isSignedBy(leaf, old) && !holdsUnder(leaf, successor))
+    if (isSignedBy(leaf, old) && !verifiesAgainstCa(leaf, successor))
       throw new AppError("step-failed", {
         step: id,
         reason: makeReason("{} would not hold under the new CA", slot),

@@ -1,7 +1,7 @@
 // Step kind `restart-workload`: replaces pods that hold an outdated certificate in memory.
 import type { RestartWorkloadStep } from "../../core/model/stage.ts";
-import { allOf, batchesOf } from "../batches.ts";
-import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { mapInParallel, splitIntoBatches } from "../batches.ts";
+import { checkSignal, type RunContext, currentRunView } from "../run-context.ts";
 import { currentStage } from "../stages/stage-context.ts";
 import { updateCopies } from "../update-copies.ts";
 import type { PreparedUndo, StepHandler } from "./step-handler.ts";
@@ -20,7 +20,7 @@ function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly Rest
   const rank = ({ workload: { kind, namespace } }: RestartWorkloadStep): number =>
     namespace === "kube-system" ? Number(kind !== "daemonset") : 2;
   return [0, 1, 2].flatMap((wanted) =>
-    batchesOf(
+    splitIntoBatches(
       steps.filter((step) => rank(step) === wanted),
       atOnce,
     ),
@@ -29,7 +29,7 @@ function inOrder(steps: readonly RestartWorkloadStep[]): readonly (readonly Rest
 
 async function restartAll(context: RunContext, steps: readonly RestartWorkloadStep[]): Promise<void> {
   const { ports, journal, lock, tell } = context;
-  const isDone = (id: string): boolean => viewOf(context).steps.get(id)?.proof != null;
+  const isDone = (id: string): boolean => currentRunView(context).steps.get(id)?.proof != null;
   const due = steps.filter(
     ({ id, isUnconditional, after }) => !isDone(id) && (isUnconditional || after.some(isDone)),
   );
@@ -39,7 +39,7 @@ async function restartAll(context: RunContext, steps: readonly RestartWorkloadSt
     await updateCopies(context);
     await ports.failpoints.hit("workload.before-restart");
     await lock.fence();
-    await allOf(batch, async ({ id, workload, pods, markedAt }) => {
+    await mapInParallel(batch, async ({ id, workload, pods, markedAt }) => {
       tell({ type: "workload", workload, state: "restarting" });
       const reason = await currentStage(context).api.restart({ workload, pods, markedAt });
       await ports.failpoints.hit("workload.after-restart");
@@ -63,7 +63,7 @@ async function prepareUndo(
   steps: readonly RestartWorkloadStep[],
 ): Promise<PreparedUndo> {
   const { ports, journal, lock, tell } = context;
-  const { steps: records } = viewOf(context);
+  const { steps: records } = currentRunView(context);
   const begun = steps.filter(
     ({ id, after }) =>
       after.length > 0 && records.get(id)?.intent === true && records.get(id)?.undone !== true,
@@ -72,7 +72,7 @@ async function prepareUndo(
     for (const batch of inOrder(begun)) {
       checkSignal(context);
       await lock.fence();
-      await allOf(batch, async ({ id, workload, restoredUntil }) => {
+      await mapInParallel(batch, async ({ id, workload, restoredUntil }) => {
         const markedAt = ports.clock.now();
         if (restoredUntil > markedAt) {
           tell({ type: "workload", workload, state: "restarting" });

@@ -3,15 +3,22 @@ import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { SnapshotStep } from "../../core/model/live-step.ts";
 import type { MemberReading } from "../../core/model/quorum.ts";
 import type { Snapshot } from "../../core/model/run.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { isAuthorityStep, issueSteps } from "../../core/plan/steps.ts";
 import { isEtcdDenial } from "../etcd-denial.ts";
 import { withEtcd } from "../etcd-target.ts";
-import { runFolder } from "../journal.ts";
-import { type Live, type Saved } from "../ports/live.ts";
-import { membersOf, readMembers } from "../members.ts";
-import { checkSignal, liveOf, liveOn, eventNode, nodeOf, type RunContext } from "../run-context.ts";
+import { runDirectory } from "../journal.ts";
+import { type LiveNodePorts, type SavedEtcdData } from "../ports/live.ts";
+import { plannedEtcdMembers, readMembers } from "../members.ts";
+import {
+  checkSignal,
+  livePortsForStep,
+  livePortsForNode,
+  eventNode,
+  nodeOf,
+  type RunContext,
+} from "../run-context.ts";
 import { nothingToUndo, type StepHandler } from "./step-handler.ts";
 
 const copyAttempts = 5;
@@ -39,7 +46,7 @@ async function saveAll(context: RunContext, steps: readonly SnapshotStep[]): Pro
 }
 
 interface Source {
-  readonly live: Live;
+  readonly live: LiveNodePorts;
   readonly step: SnapshotStep;
   /** True if the cluster member was just queried and did not respond. */
   readonly isSilent: boolean;
@@ -55,11 +62,15 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
   const isWell = (answer: MemberReading["answer"]): boolean =>
     !("unreachable" in answer) && answer.readFailure === null;
   const well = readings.find(({ answer }) => isWell(answer));
-  const other = membersOf(context).find(({ node }) => node === well?.node);
+  const other = plannedEtcdMembers(context).find(({ node }) => node === well?.node);
   if (other === undefined || (own !== undefined && isWell(own)))
-    return { live: liveOf(context, step), step, isSilent: own !== undefined && "unreachable" in own };
+    return {
+      live: livePortsForStep(context, step),
+      step,
+      isSilent: own !== undefined && "unreachable" in own,
+    };
   return {
-    live: liveOn(context, other.node),
+    live: livePortsForNode(context, other.node),
     step: { ...step, access: other.access, dataDirectory: null },
     isSilent: false,
   };
@@ -68,7 +79,7 @@ async function sourceOf(context: RunContext, step: SnapshotStep): Promise<Source
 /** Takes a snapshot of a responding member, or copies the files of a stopped one. Fails if a member runs but does not respond. */
 async function save(context: RunContext, { live, step, isSilent }: Source): Promise<Snapshot> {
   const { ports, run, signal } = context;
-  const at = (name: string): string => `${ports.state.path}/${runFolder(run)}/${name}`;
+  const at = (name: string): string => `${ports.state.path}/${runDirectory(run)}/${name}`;
   // Without a quorum, a started member neither serves nor applies anything, so its files can be copied.
   const isIdle = context.plan.nodes?.order === "outage" && isSilent;
   if (isIdle && step.dataDirectory !== null)
@@ -90,7 +101,11 @@ async function save(context: RunContext, { live, step, isSilent }: Source): Prom
     if ((isRunning && !hasExpiredCa(context, step)) || step.dataDirectory === null)
       throw new AppError(
         "snapshot-failed",
-        { step: step.id, reason: wordsOf(error), ...(isAlone(context, isRunning) ? { isAlone: true } : {}) },
+        {
+          step: step.id,
+          reason: toFailureReason(error),
+          ...(isAlone(context, isRunning) ? { isAlone: true } : {}),
+        },
         { cause: error },
       );
   }
@@ -116,9 +131,13 @@ function isAlone({ plan }: RunContext, isRunning: boolean): boolean {
 }
 
 /** Copies the data directory. Retries if it changes meanwhile, because a member without a leader still writes occasionally. */
-async function copyFiles(context: RunContext, live: Live, dataDirectory: string): Promise<Saved> {
+async function copyFiles(
+  context: RunContext,
+  live: LiveNodePorts,
+  dataDirectory: string,
+): Promise<SavedEtcdData> {
   const { ports, run, signal } = context;
-  const folder = `${ports.state.path}/${runFolder(run)}/etcd-data`;
+  const folder = `${ports.state.path}/${runDirectory(run)}/etcd-data`;
   for (let attempt = 1; ; attempt++) {
     try {
       return await live.etcd.coldCopy(dataDirectory, folder, signal);
@@ -129,6 +148,6 @@ async function copyFiles(context: RunContext, live: Live, dataDirectory: string)
   }
 }
 
-function described(form: Snapshot["form"], file: string, saved: Saved): Snapshot {
+function described(form: Snapshot["form"], file: string, saved: SavedEtcdData): Snapshot {
   return { form, file, ...saved };
 }

@@ -5,14 +5,14 @@
 import { parseAddress } from "../../core/model/address.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
 import type { StageStep } from "../../core/model/plan.ts";
-import type { Staged } from "../../core/model/run.ts";
-import { allSteps, installSteps, liveSources, sourcesOf, swapSteps } from "../../core/plan/steps.ts";
+import type { StagedFile } from "../../core/model/run.ts";
+import { allSteps, installSteps, liveSources, listInstallSources, swapSteps } from "../../core/plan/steps.ts";
 import { equalBytes } from "../../core/pki/der.ts";
-import { allOf, batchesOf } from "../batches.ts";
+import { mapInParallel, splitIntoBatches } from "../batches.ts";
 import { readGuards } from "../guards.ts";
 import type { StageOptions } from "../ports/store.ts";
 import { revisionOf } from "../revision.ts";
-import { checkSignal, viewOf, type RunContext } from "../run-context.ts";
+import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
 import { sweepOlder } from "../sweep.ts";
 import type { PreparedUndo, StepHandler } from "./step-handler.ts";
 import { composeObject } from "../../core/codec/content.ts";
@@ -29,11 +29,11 @@ export const stage: StepHandler<StageStep> = {
 /** Stages objects in batches of the size that the store allows. Composition is in order, because one may use another. */
 async function stageAll(context: RunContext, steps: readonly StageStep[]): Promise<void> {
   const { ports, tell, memory } = context;
-  for (const batch of batchesOf(steps, ports.store.together)) {
+  for (const batch of splitIntoBatches(steps, ports.store.together)) {
     checkSignal(context);
     for (const _ of batch) await ports.failpoints.hit("run.before-stage");
     const composed = batch.map((step) => ({ step, ...compose(context, step) }));
-    const done = await allOf(composed, async (each) => {
+    const done = await mapInParallel(composed, async (each) => {
       const staged = await stageObject(context, each);
       memory.staged.set(each.step.object, staged);
       return { step: each.step, staged };
@@ -47,7 +47,7 @@ async function stageAll(context: RunContext, steps: readonly StageStep[]): Promi
 
 interface StagedStep {
   readonly step: StageStep;
-  readonly staged: Staged;
+  readonly staged: StagedFile;
 }
 
 /** Journals the staged files. If the lock was lost, removes them: files that the journal does not list would stay forever. */
@@ -92,7 +92,7 @@ function compose(context: RunContext, step: StageStep): Omit<Composed, "step"> {
 function stageObject(
   { ports, run, lock, signal }: RunContext,
   { step, bytes, attributes, expect }: Composed,
-): Promise<Staged> {
+): Promise<StagedFile> {
   const options = { expect, attributes, run, token: lock.token };
   return ports.store.stage(
     parseAddress(step.object),
@@ -116,7 +116,7 @@ function bytesAt({ found, memory }: RunContext, step: StageStep, address: string
  */
 async function adoptAll(context: RunContext, steps: readonly StageStep[]): Promise<void> {
   await checkReadGuards(context);
-  const known = viewOf(context).staged;
+  const known = currentRunView(context).staged;
   for (const step of steps) {
     checkSignal(context);
     const staged = known.get(step.object);
@@ -130,17 +130,17 @@ async function adoptAll(context: RunContext, steps: readonly StageStep[]): Promi
 /** Returns true if the journal records the swap. There is then nothing to adopt, and `prove` checks the live object later. */
 function isSwapped({ plan, ...context }: RunContext, { object }: StageStep): boolean {
   const step = swapSteps(plan).find((each) => each.object === object);
-  return step !== undefined && (viewOf(context).steps.get(step.id)?.effect ?? null) !== null;
+  return step !== undefined && (currentRunView(context).steps.get(step.id)?.effect ?? null) !== null;
 }
 
-async function adoptOne(context: RunContext, step: StageStep, staged: Staged): Promise<void> {
+async function adoptOne(context: RunContext, step: StageStep, staged: StagedFile): Promise<void> {
   if (await isLive(context, staged)) return;
   const adopted = await adoptUnlessLive(context, staged);
   if (adopted !== null) await context.journal.append({ type: "staged", step: step.id, staged: adopted });
 }
 
 /** Checks whether the staged bytes are live. @throws AppError `store-conflict` if the live bytes are neither new nor old */
-async function isLive({ ports }: RunContext, { object, sha256, expect }: Staged): Promise<boolean> {
+async function isLive({ ports }: RunContext, { object, sha256, expect }: StagedFile): Promise<boolean> {
   const found = revisionOf(await ports.store.read(parseAddress(object)));
   if (found !== sha256 && found !== expect)
     throw new AppError("store-conflict", { address: object, expected: expect, found });
@@ -148,7 +148,7 @@ async function isLive({ ports }: RunContext, { object, sha256, expect }: Staged)
 }
 
 /** Adopts a staged file. Returns null if a stale writer that had passed its fence committed it just before. */
-async function adoptUnlessLive(context: RunContext, staged: Staged): Promise<Staged | null> {
+async function adoptUnlessLive(context: RunContext, staged: StagedFile): Promise<StagedFile | null> {
   try {
     return await context.ports.store.adopt(staged, context.lock.token);
   } catch (error) {
@@ -163,7 +163,7 @@ async function adoptUnlessLive(context: RunContext, staged: Staged): Promise<Sta
  */
 async function checkReadGuards(context: RunContext): Promise<void> {
   const { ports, plan, signal } = context;
-  const used = new Set(installSteps(plan).flatMap(sourcesOf));
+  const used = new Set(installSteps(plan).flatMap(listInstallSources));
   const asking = new Set(allSteps(plan).flatMap(liveSources));
   const isDone = isProved(context);
   const read = plan.guards.filter(
@@ -176,21 +176,21 @@ async function checkReadGuards(context: RunContext): Promise<void> {
 }
 
 function isProved({ plan, ...context }: RunContext): boolean {
-  const { steps } = viewOf(context);
+  const { steps } = currentRunView(context);
   const proofs = allSteps(plan).filter(({ kind }) => kind === "prove");
   return proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
 }
 
 /** Removes all temporary files of the run, including those missing from the journal. Adopted files use their newest name. */
 export async function discardStaged(context: RunContext): Promise<void> {
-  const all = new Map([...viewOf(context).staged, ...context.memory.staged]);
+  const all = new Map([...currentRunView(context).staged, ...context.memory.staged]);
   await discardEach(context, [...all.values()]);
 }
 
-async function discardEach({ ports }: RunContext, all: readonly Staged[]): Promise<void> {
+async function discardEach({ ports }: RunContext, all: readonly StagedFile[]): Promise<void> {
   const written = all.filter(({ unchanged }) => !unchanged);
-  for (const batch of batchesOf(written, ports.store.together))
-    await allOf(batch, (staged) => ports.store.discard(staged));
+  for (const batch of splitIntoBatches(written, ports.store.together))
+    await mapInParallel(batch, (staged) => ports.store.discard(staged));
 }
 
 async function prepareDiscard(context: RunContext): Promise<PreparedUndo> {

@@ -11,12 +11,12 @@
 import { type NodeName, parseAddress } from "../../core/model/address.ts";
 import { AppError } from "../../core/model/errors.ts";
 import type { SwapStep } from "../../core/model/plan.ts";
-import type { Staged } from "../../core/model/run.ts";
+import type { StagedFile } from "../../core/model/run.ts";
 import { swapGroups } from "../../core/plan/steps.ts";
-import { batchesOf } from "../batches.ts";
+import { splitIntoBatches } from "../batches.ts";
 import { linkSwapped } from "../linked-name.ts";
 import type { CommitReport } from "../ports/store.ts";
-import { checkSignal, viewOf, type RunContext } from "../run-context.ts";
+import { checkSignal, currentRunView, type RunContext } from "../run-context.ts";
 import { prepareUndoSwaps } from "../undo-swaps.ts";
 import type { StepHandler } from "./step-handler.ts";
 
@@ -29,14 +29,14 @@ export const swap: StepHandler<SwapStep> = {
 
 interface OpenSwap {
   readonly step: SwapStep;
-  readonly staged: Staged;
+  readonly staged: StagedFile;
 }
 
 /** Swaps one group at a time, or all groups at once if the store can commit them in one round trip. */
 async function swapAll(context: RunContext, steps: readonly SwapStep[]): Promise<void> {
   const groups = swapGroups(context.plan, steps);
   const isBatch = context.ports.store.commitAll !== undefined;
-  for (const batch of batchesOf(groups, isBatch ? groups.length : 1)) {
+  for (const batch of splitIntoBatches(groups, isBatch ? groups.length : 1)) {
     // Check only here, so that an abort never separates a key from its certificate.
     checkSignal(context);
     const open = batch
@@ -51,7 +51,7 @@ async function swapAll(context: RunContext, steps: readonly SwapStep[]): Promise
 
 /** Returns the pending swap; empty if the journal records it as done or the object is unchanged. */
 function openSwap(context: RunContext, step: SwapStep): readonly OpenSwap[] {
-  const view = viewOf(context);
+  const view = currentRunView(context);
   const staged = view.staged.get(step.object);
   if (!staged) throw new AppError("step-failed", { step: step.id, reason: "nothing is staged for it" });
   const isDone = (view.steps.get(step.id)?.effect ?? null) !== null;

@@ -1,16 +1,16 @@
 // Step kind `take`: reads an unchanged certificate and its key, so that their copies can be updated.
 import { AppError } from "../../core/model/errors.ts";
-import type { TakeStep } from "../../core/model/making-step.ts";
+import type { ReuseCertificateStep } from "../../core/model/certificate-step.ts";
 import type { Certificate } from "../../core/pki/certificate.ts";
 import { encodePrivateKey, readPrivateKey } from "../../core/pki/keys.ts";
 import { keyMatches } from "../../core/pki/verify.ts";
 import { type RunContext, checkSignal } from "../run-context.ts";
-import { foundBytes } from "./issued-facts.ts";
+import { guardedBytes } from "./issued-facts.ts";
 import { type StepHandler, nothingToUndo } from "./step-handler.ts";
 import { certificateAt } from "../../core/codec/pem.ts";
 import { embeddedCertificate, embeddedKey } from "../../core/codec/kubeconfig.ts";
 
-export const take: StepHandler<TakeStep> = {
+export const take: StepHandler<ReuseCertificateStep> = {
   changesLive: false,
   apply: takeAll,
   // After `all-staged`, the copies are staged or live.
@@ -18,10 +18,10 @@ export const take: StepHandler<TakeStep> = {
   prepareUndo: nothingToUndo,
 };
 
-async function takeAll(context: RunContext, steps: readonly TakeStep[]): Promise<void> {
+async function takeAll(context: RunContext, steps: readonly ReuseCertificateStep[]): Promise<void> {
   for (const step of steps) {
     checkSignal(context);
-    const { certificate, keyPem } = originalOf(foundBytes(context), step);
+    const { certificate, keyPem } = originalOf(guardedBytes(context), step);
     const key = readPrivateKey(keyPem);
     if (!keyMatches(certificate, key)) {
       throw new AppError("step-failed", {
@@ -41,7 +41,7 @@ async function takeAll(context: RunContext, steps: readonly TakeStep[]): Promise
 
 function originalOf(
   bytes: ReadonlyMap<string, Uint8Array>,
-  { id, template }: TakeStep,
+  { id, template }: ReuseCertificateStep,
 ): { readonly certificate: Certificate; readonly keyPem: Uint8Array } {
   const read = (address: string | null): Uint8Array => {
     const found = address === null ? undefined : bytes.get(address);

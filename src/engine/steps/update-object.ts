@@ -3,21 +3,26 @@
 //   read ─▶ as planned? ─▶ back up ─▶ intent ─▶ write if the resourceVersion still holds ─▶ read back ─▶ proof
 import { compareObject, hashFields, type ObjectState } from "../../core/codec/object-field.ts";
 import { type ApiObject, type Field, type FieldRef, formatObjectName } from "../../core/model/api-object.ts";
-import { wordsOf } from "../../core/model/error-reason.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../core/model/errors.ts";
-import { arrayOf, jsonIn, objectOf, textOf } from "../../core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  tryParseJsonBytes,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../core/model/untrusted-json.ts";
 import type { Reason, ReasonOrText } from "../../core/model/reason.ts";
 import type { UpdateObjectStep } from "../../core/model/stage.ts";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
 import type { PrivateKey } from "../../core/pki/keys.ts";
-import { matchObject, type Sources, updateFields } from "../../core/plan/copies/match.ts";
+import { matchObject, type CopySources, updateFields } from "../../core/plan/copies/match.ts";
 import { isOpen } from "../derive-run.ts";
-import { runFolder } from "../journal.ts";
-import { checkSignal, type RunContext, viewOf } from "../run-context.ts";
+import { runDirectory } from "../journal.ts";
+import { checkSignal, type RunContext, currentRunView } from "../run-context.ts";
 import { isApiLost } from "../stages/gate.ts";
 import { readSourceKey, readSources } from "../stages/sources.ts";
 import { currentStage } from "../stages/stage-context.ts";
-import { readImage } from "../undo-swaps.ts";
+import { readBackupFile } from "../undo-swaps.ts";
 import { updateCopies } from "../update-copies.ts";
 import type { PreparedUndo, StepHandler } from "./step-handler.ts";
 
@@ -41,7 +46,7 @@ async function updateAll(context: RunContext, steps: readonly UpdateObjectStep[]
   const { ports, journal, tell } = context;
   const sources = await readSources(ports.store, currentStage(context).definition.rule, ports.clock.now());
   for (const step of steps) {
-    if (viewOf(context).steps.get(step.id)?.proof != null) continue;
+    if (currentRunView(context).steps.get(step.id)?.proof != null) continue;
     checkSignal(context);
     const reason = await update(context, step, sources);
     if (reason !== null) await journal.append({ type: "left", step: step.id, reason: String(reason) });
@@ -53,7 +58,7 @@ async function updateAll(context: RunContext, steps: readonly UpdateObjectStep[]
 async function update(
   context: RunContext,
   step: UpdateObjectStep,
-  sources: Sources,
+  sources: CopySources,
 ): Promise<ReasonOrText | null> {
   const { api } = currentStage(context);
   let failure: ReasonOrText | null = null;
@@ -70,7 +75,7 @@ async function update(
     failure = await write(context, step, { object, sources }).catch((error: unknown) => {
       const isOfObject = isAppError(error, "api-refused") || isAppError(error, "step-failed");
       if (!isOfObject || isApiLost(error)) throw error;
-      return wordsOf(error);
+      return toFailureReason(error);
     });
   }
   return changedByOthers;
@@ -80,7 +85,7 @@ async function update(
 async function write(
   context: RunContext,
   step: UpdateObjectStep,
-  { object, sources }: { readonly object: ApiObject; readonly sources: Sources },
+  { object, sources }: { readonly object: ApiObject; readonly sources: CopySources },
 ): Promise<Reason | null> {
   const { ports, lock } = context;
   const fields = await compose(context, object, sources);
@@ -94,10 +99,14 @@ async function write(
 }
 
 function compare(context: RunContext, step: UpdateObjectStep, object: ApiObject | null): ObjectState {
-  return compareObject(step, object, viewOf(context).staged.get(addressOf(context, step))?.sha256);
+  return compareObject(step, object, currentRunView(context).staged.get(addressOf(context, step))?.sha256);
 }
 
-async function compose(context: RunContext, object: ApiObject, sources: Sources): Promise<readonly Field[]> {
+async function compose(
+  context: RunContext,
+  object: ApiObject,
+  sources: CopySources,
+): Promise<readonly Field[]> {
   const matches = matchObject(object, sources);
   const keys = new Map<string, PrivateKey>();
   for (const { source, key } of matches) {
@@ -118,14 +127,14 @@ async function backUp(
 ): Promise<void> {
   const { ports, journal, run } = context;
   const address = addressOf(context, step);
-  if (viewOf(context).staged.get(address)?.sha256 === sha256) return;
+  if (currentRunView(context).staged.get(address)?.sha256 === sha256) return;
   const { node, place } = currentStage(context).definition;
   const patch = object.fields
     .filter((field) => step.fields.some(({ pointer }) => pointer === field.pointer))
     .map(({ pointer, value }) => ({ op: "replace", path: pointer, value }));
   const bytes = new TextEncoder().encode(`${JSON.stringify(patch, null, 2)}\n`);
   const file = `before/${node}/${place.id}-api/${formatObjectName(step.object)}/patch.json`;
-  await ports.state.replace(`${runFolder(run)}/${file}`, bytes);
+  await ports.state.replace(`${runDirectory(run)}/${file}`, bytes);
   const staged = { object: address, temporary: "", expect: step.sha256, sha256, unchanged: false };
   await journal.append(
     {
@@ -141,7 +150,7 @@ async function backUp(
 
 /** Refuses an object that another writer changed after this run. One that the run found changed, or that was deleted, is left alone. */
 async function prepareUndo(context: RunContext, steps: readonly UpdateObjectStep[]): Promise<PreparedUndo> {
-  const view = viewOf(context);
+  const view = currentRunView(context);
   const { state } = view;
   const begun = steps.filter(
     ({ id }) => view.steps.get(id)?.intent === true && view.steps.get(id)?.undone !== true,
@@ -168,11 +177,14 @@ async function prepareUndo(context: RunContext, steps: readonly UpdateObjectStep
 }
 
 async function readBackup(context: RunContext, step: UpdateObjectStep): Promise<readonly Field[]> {
-  const image = viewOf(context).images.get(addressOf(context, step));
-  const patch = image === undefined ? [] : arrayOf(jsonIn(await readImage(context, image))).map(objectOf);
+  const image = currentRunView(context).images.get(addressOf(context, step));
+  const patch =
+    image === undefined
+      ? []
+      : arrayOrEmpty(tryParseJsonBytes(await readBackupFile(context, image))).map(objectOrEmpty);
   return step.fields.map((field) => ({
     ...field,
-    value: textOf(patch.find(({ path }) => path === field.pointer)?.["value"]),
+    value: stringOrEmpty(patch.find(({ path }) => path === field.pointer)?.["value"]),
   }));
 }
 

@@ -2,15 +2,18 @@
 import { posix } from "node:path";
 import { isIP } from "node:net";
 import type { StaticContainer, StaticPod } from "../../core/kubeconfig/manifest.ts";
-import { nearOf, usualPorts, type LabPorts } from "../lab-node.ts";
+import { loopbackFor, kubeadmDefaultPorts, type LabPorts } from "../lab-node.ts";
 import type { CollectedHost } from "./read-facts.ts";
 
 /** Returns the static pod container that runs `program`, whatever the container's name, or null. */
-export function containerOf({ pods }: Pick<CollectedHost, "pods">, program: string): StaticContainer | null {
-  return podOf({ pods }, program)?.containers.find((one) => programOf(one) === program) ?? null;
+export function findProgramContainer(
+  { pods }: Pick<CollectedHost, "pods">,
+  program: string,
+): StaticContainer | null {
+  return findProgramPod({ pods }, program)?.containers.find((one) => programOf(one) === program) ?? null;
 }
 
-export function podOf({ pods }: Pick<CollectedHost, "pods">, program: string): StaticPod | null {
+export function findProgramPod({ pods }: Pick<CollectedHost, "pods">, program: string): StaticPod | null {
   return (
     [...pods.values()].find(({ containers }) => containers.some((one) => programOf(one) === program)) ?? null
   );
@@ -32,9 +35,9 @@ const urlFlags = [
 ] as const;
 
 /** Returns a node's own IP addresses, the primary one first. It is empty if none is configured, as on a worker. */
-export function addressesOf(host: CollectedHost): readonly string[] {
-  const apiServer = containerOf(host, "kube-apiserver");
-  const etcd = containerOf(host, "etcd");
+export function findNodeAddresses(host: CollectedHost): readonly string[] {
+  const apiServer = findProgramContainer(host, "kube-apiserver");
+  const etcd = findProgramContainer(host, "etcd");
   const { config, flags } = host.kubelet;
   const found = [
     flagOf(apiServer, "advertise-address"),
@@ -65,35 +68,35 @@ function hostOf(url: URL): string {
 }
 
 /** Returns the ports of a collected node. `etcdMetrics` is 0 if etcd has no metrics listener on loopback. */
-export function portsOf(host: CollectedHost): LabPorts {
-  const etcd = containerOf(host, "etcd");
+export function findNodePorts(host: CollectedHost): LabPorts {
+  const etcd = findProgramContainer(host, "etcd");
   const port = (program: string, usual: number): number =>
-    Number(flagOf(containerOf(host, program), "secure-port") ?? usual);
+    Number(flagOf(findProgramContainer(host, program), "secure-port") ?? usual);
   const first = (flag: string, usual: number): number => Number(urlsIn(flagOf(etcd, flag))[0]?.port ?? usual);
   const { config } = host.kubelet;
-  const near = nearOf(addressesOf(host)[0] ?? "127.0.0.1");
+  const near = loopbackFor(findNodeAddresses(host)[0] ?? "127.0.0.1");
   const metrics = urlsIn(flagOf(etcd, "listen-metrics-urls")).find((url) => hostOf(url) === near);
   return {
-    etcd: first("advertise-client-urls", usualPorts.etcd),
-    etcdPeer: first("initial-advertise-peer-urls", usualPorts.etcdPeer),
+    etcd: first("advertise-client-urls", kubeadmDefaultPorts.etcd),
+    etcdPeer: first("initial-advertise-peer-urls", kubeadmDefaultPorts.etcdPeer),
     etcdMetrics: Number(metrics?.port ?? 0),
-    apiServer: port("kube-apiserver", usualPorts.apiServer),
-    controllerManager: port("kube-controller-manager", usualPorts.controllerManager),
-    scheduler: port("kube-scheduler", usualPorts.scheduler),
-    kubelet: Number(config?.port ?? usualPorts.kubelet),
-    kubeletHealth: Number(config?.healthzPort ?? usualPorts.kubeletHealth),
+    apiServer: port("kube-apiserver", kubeadmDefaultPorts.apiServer),
+    controllerManager: port("kube-controller-manager", kubeadmDefaultPorts.controllerManager),
+    scheduler: port("kube-scheduler", kubeadmDefaultPorts.scheduler),
+    kubelet: Number(config?.port ?? kubeadmDefaultPorts.kubelet),
+    kubeletHealth: Number(config?.healthzPort ?? kubeadmDefaultPorts.kubeletHealth),
   };
 }
 
-export interface Front {
+export interface LoadBalancerEndpoint {
   /** A host name, or an IP address that belongs to no node. */
   readonly host: string;
   readonly port: number;
 }
 
 /** Returns the load balancers: the servers in kubeconfigs that are not one of the nodes. */
-export function frontsOf(hosts: readonly CollectedHost[]): readonly Front[] {
-  const own = new Set(hosts.flatMap((host) => [host.name, ...addressesOf(host)]));
+export function findLoadBalancers(hosts: readonly CollectedHost[]): readonly LoadBalancerEndpoint[] {
+  const own = new Set(hosts.flatMap((host) => [host.name, ...findNodeAddresses(host)]));
   const servers = hosts.flatMap(({ kubeconfigs }) =>
     [...kubeconfigs.values()].flatMap(({ clusters }) => clusters.map(({ server }) => server ?? "")),
   );

@@ -3,12 +3,12 @@ import { createHash, randomUUID } from "node:crypto";
 import { isIP } from "node:net";
 import { imageVersion } from "../../core/kubeconfig/manifest.ts";
 import { labAddresses } from "../hosts-plan.ts";
-import { runtimeSockets, usualPorts } from "../lab-node.ts";
-import type { Lab, LabFront, LabHost } from "../places.ts";
-import { addressesOf, containerOf, frontsOf, portsOf } from "./addresses.ts";
+import { runtimeSockets, kubeadmDefaultPorts } from "../lab-node.ts";
+import type { Lab, BalancerAddress, LabHost } from "../lab-file.ts";
+import { findNodeAddresses, findProgramContainer, findLoadBalancers, findNodePorts } from "./addresses.ts";
 import type { CollectedHost } from "./read-facts.ts";
 
-export interface RehearsalWish {
+export interface RehearsalPlanOptions {
   /** Absolute. */
   readonly directory: string;
   readonly pace: number;
@@ -23,12 +23,15 @@ const programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kube-sch
 const firstWithoutDockershim = 24;
 const usualSocket = "/run/containerd/containerd.sock";
 
-export function planRehearsal({ directory, pace }: RehearsalWish, hosts: readonly CollectedHost[]): Lab {
+export function planRehearsal(
+  { directory, pace }: RehearsalPlanOptions,
+  hosts: readonly CollectedHost[],
+): Lab {
   const digest = createHash("sha256").update(directory).digest();
   const at = labAddresses({ kind: "rooms", family: "ipv4" }, digest);
   const endpoint = at(endpointNumber);
   const isOld = hosts.some(isBefore124);
-  const fronts = frontsOf(hosts).map(({ host, port }): LabFront =>
+  const fronts = findLoadBalancers(hosts).map(({ host, port }): BalancerAddress =>
     isIP(host) > 0 ? { address: host, port, name: null } : { address: endpoint, port, name: host },
   );
   return {
@@ -45,7 +48,7 @@ export function planRehearsal({ directory, pace }: RehearsalWish, hosts: readonl
       gateway: at(gatewayNumber),
       prefixLength: 24,
       endpoint,
-      port: usualPorts.apiServer,
+      port: kubeadmDefaultPorts.apiServer,
       fronts,
     },
   };
@@ -55,19 +58,19 @@ function labHost(host: CollectedHost, way: string, isOld: boolean): LabHost {
   const { config, flags } = host.kubelet;
   const told = flags.get("container-runtime-endpoint") ?? config?.containerRuntimeEndpoint;
   const socket = told?.replace(/^unix:(\/\/)?/, "") ?? (isOld ? runtimeSockets.docker : usualSocket);
-  const present = programs.filter((name) => containerOf(host, name) !== null);
-  const addresses = addressesOf(host);
+  const present = programs.filter((name) => findProgramContainer(host, name) !== null);
+  const addresses = findNodeAddresses(host);
   return {
     name: host.name,
     role: present.some((name) => name === "etcd" || name === "kube-apiserver") ? "control-plane" : "worker",
     address: addresses[0] ?? way,
-    ports: portsOf(host),
+    ports: findNodePorts(host),
     rehearsed: { way, addresses, socket, programs: present },
   };
 }
 
 function isBefore124(host: CollectedHost): boolean {
-  const image = containerOf(host, "kube-apiserver")?.image;
+  const image = findProgramContainer(host, "kube-apiserver")?.image;
   const version = image === undefined ? undefined : imageVersion(image);
   return version !== undefined && version.major === 1 && version.minor < firstWithoutDockershim;
 }

@@ -11,12 +11,12 @@ import {
   parseKubeletFlags,
 } from "../../core/kubeconfig/kubelet-config.ts";
 import { type Kubeconfig, parseKubeconfig } from "../../core/kubeconfig/kubeconfig.ts";
-import type { Collected } from "../../core/policy/collected.ts";
+import type { CollectedNodeData } from "../../core/policy/collected.ts";
 
 export interface CollectedHost {
   readonly name: string;
   readonly profile: string;
-  readonly collected: Collected;
+  readonly collected: CollectedNodeData;
   /** The static pods in the kubelet's manifest directory, by path. */
   readonly pods: ReadonlyMap<string, StaticPod>;
   readonly kubeconfigs: ReadonlyMap<string, Kubeconfig>;
@@ -92,7 +92,7 @@ const flagFiles = [
   "/etc/sysconfig/kubelet",
 ] as const;
 
-function kubeletOf(collected: Collected): CollectedHost["kubelet"] {
+function kubeletOf(collected: CollectedNodeData): CollectedHost["kubelet"] {
   const [config = null] = readable(
     collected,
     (path) => path === "/var/lib/kubelet/config.yaml",
@@ -107,7 +107,7 @@ function kubeletOf(collected: Collected): CollectedHost["kubelet"] {
 
 /** Parses the matching files. Invalid ones are skipped here, because `check` reports them. */
 function readable<T>(
-  { files }: Collected,
+  { files }: CollectedNodeData,
   isMeant: (path: string) => boolean,
   parse: (bytes: Uint8Array) => T,
 ): ReadonlyMap<string, T> {

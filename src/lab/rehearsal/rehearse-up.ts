@@ -7,15 +7,22 @@ import { AppError } from "../../core/model/errors.ts";
 import { openCri } from "../cri-client.ts";
 import { restartKubelet } from "../hosts-expire.ts";
 import { writeClusterFile, writeSsh } from "../hosts-ssh.ts";
-import { hostsStatus, isAllWell } from "../hosts-status.ts";
-import { furnish } from "../hosts-tree.ts";
-import { startRooms } from "../hosts-up.ts";
-import { firstLifeMark } from "../kubelet.ts";
-import { type Lab, type LabHost, type LabNetwork, rootOf, socketOf, writeLab } from "../places.ts";
-import { canHaveRooms } from "../rooms.ts";
-import { makeEmpty } from "../up.ts";
-import { foundEtcd, membersOf } from "./found-etcd.ts";
-import type { MadeUp } from "../../core/model/made-up.ts";
+import { hostsStatus, areAllHostsHealthy } from "../hosts-status.ts";
+import { prepareRootFileSystem } from "../hosts-tree.ts";
+import { startNamespacedHosts } from "../hosts-up.ts";
+import { firstStartMarker } from "../kubelet.ts";
+import {
+  type Lab,
+  type LabHost,
+  type LabNetwork,
+  hostRootDirectory,
+  runtimeSocketPath,
+  writeLab,
+} from "../lab-file.ts";
+import { canUseNamespaces } from "../namespaces.ts";
+import { createLabDirectory } from "../up.ts";
+import { bootstrapEtcd, listCollectedMembers } from "./bootstrap-etcd.ts";
+import type { SubstitutedFile } from "../../core/model/substituted-file.ts";
 import { makeMaterials } from "./materials.ts";
 import { planRehearsal } from "./plan-rehearsal.ts";
 import { type CollectedHost, readCollectedHosts } from "./read-facts.ts";
@@ -35,7 +42,7 @@ export interface RehearseOptions {
 
 export interface Rehearsal {
   readonly lab: Lab;
-  readonly madeUp: readonly MadeUp[];
+  readonly madeUp: readonly SubstitutedFile[];
 }
 
 const settleMs = 30_000;
@@ -47,16 +54,18 @@ const pollMs = 700;
  */
 export async function rehearseUp(options: RehearseOptions): Promise<Rehearsal> {
   const { facts, isFilesOnly, now } = options;
-  if (!isFilesOnly && !canHaveRooms()) {
+  if (!isFilesOnly && !canUseNamespaces()) {
     const expected = "root, namespaces, iproute2 and sshd" as const;
     throw new AppError("value-invalid", { what: "--like", value: facts[0] ?? "", expected });
   }
   const hosts = await readCollectedHosts(facts, now);
   const planned = planRehearsal(options, hosts);
   const lab = isFilesOnly ? withoutRooms(planned) : planned;
-  const [longest] = lab.hosts.toSorted((a, b) => socketOf(lab, b).length - socketOf(lab, a).length);
+  const [longest] = lab.hosts.toSorted(
+    (a, b) => runtimeSocketPath(lab, b).length - runtimeSocketPath(lab, a).length,
+  );
   if (!longest || !lab.network) throw new TypeError("a rehearsal has nodes");
-  makeEmpty(lab, longest);
+  createLabDirectory(lab, longest);
   writeLab(lab);
   const trees = await writeTrees(lab, hosts);
   if (isFilesOnly) finishFiles(lab, trees);
@@ -73,7 +82,9 @@ type Trees = ReadonlyMap<string, TreeReport>;
 
 async function writeTrees(lab: Lab, hosts: readonly CollectedHost[]): Promise<Trees> {
   const materials = await makeMaterials(hosts);
-  return new Map(hosts.map((host) => [host.name, writeTree(rootOf(lab, place(lab, host)), host, materials)]));
+  return new Map(
+    hosts.map((host) => [host.name, writeTree(hostRootDirectory(lab, place(lab, host)), host, materials)]),
+  );
 }
 
 function place(lab: Lab, { name }: CollectedHost): LabHost {
@@ -83,7 +94,7 @@ function place(lab: Lab, { name }: CollectedHost): LabHost {
 }
 
 function finishFiles(lab: Lab, trees: Trees): void {
-  for (const host of lab.hosts) writeLinks(rootOf(lab, host), trees.get(host.name)?.links ?? []);
+  for (const host of lab.hosts) writeLinks(hostRootDirectory(lab, host), trees.get(host.name)?.links ?? []);
   writeClusterFile(lab);
 }
 
@@ -92,23 +103,23 @@ async function start(
   network: LabNetwork,
   { hosts, trees }: { readonly hosts: readonly CollectedHost[]; readonly trees: Trees },
 ): Promise<void> {
-  await foundEtcd(lab, membersOf(lab, hosts));
+  await bootstrapEtcd(lab, listCollectedMembers(lab, hosts));
   for (const host of lab.hosts) furnishRehearsed(lab, host);
   writeSsh(lab);
   writeClusterFile(lab);
-  for (const host of lab.hosts) writeLinks(rootOf(lab, host), trees.get(host.name)?.links ?? []);
-  await startRooms(lab, network);
+  for (const host of lab.hosts) writeLinks(hostRootDirectory(lab, host), trees.get(host.name)?.links ?? []);
+  await startNamespacedHosts(lab, network);
   await untilStarted(lab);
-  for (const host of lab.hosts) rmSync(join(rootOf(lab, host), firstLifeMark));
+  for (const host of lab.hosts) rmSync(join(hostRootDirectory(lab, host), firstStartMarker));
   await Promise.all(lab.hosts.map((host) => restartKubelet(lab, host)));
   await untilSettled(lab, network);
 }
 
 function furnishRehearsed(lab: Lab, host: LabHost): void {
-  const root = rootOf(lab, host);
-  furnish(lab, host);
+  const root = hostRootDirectory(lab, host);
+  prepareRootFileSystem(lab, host);
   symlinkSync("../run", join(root, "var/run"));
-  writeFileSync(join(root, firstLifeMark), "");
+  writeFileSync(join(root, firstStartMarker), "");
   mkdirSync(join(root, "var/lib/kubelet"), { recursive: true });
 }
 
@@ -122,7 +133,7 @@ async function untilStarted(lab: Lab): Promise<void> {
 }
 
 async function containersOf(lab: Lab, host: LabHost): Promise<number> {
-  const cri = openCri(socketOf(lab, host));
+  const cri = openCri(runtimeSocketPath(lab, host));
   try {
     return (await cri.containers()).length;
   } catch {
@@ -136,5 +147,5 @@ async function containersOf(lab: Lab, host: LabHost): Promise<number> {
 /** Waits until the lab is healthy, or long enough for failures to show. An API server waits twenty seconds for etcd. */
 async function untilSettled(lab: Lab, network: LabNetwork): Promise<void> {
   const end = performance.now() + 5000 + 25_000 * lab.pace;
-  while (performance.now() < end && !isAllWell(await hostsStatus(lab, network))) await sleep(pollMs);
+  while (performance.now() < end && !areAllHostsHealthy(await hostsStatus(lab, network))) await sleep(pollMs);
 }

@@ -1,11 +1,11 @@
 // Substitutes disposable material in a collected file: certificates are reissued, and private keys, of which only the public key
 // was collected, are generated. Identical files stay identical.
 import { createPublicKey } from "node:crypto";
-import { collectedKeyOf } from "../../core/policy/collected-key.ts";
+import { parseCollectedKey } from "../../core/policy/collected-key.ts";
 import { encodePrivateKey, type PrivateKey } from "../../core/pki/keys.ts";
 import { encodePem, parsePem, replacePemBlocks, type PemBlock } from "../../core/pki/pem.ts";
-import { changePieces, publicKeyOf } from "./pem-pieces.ts";
-import type { Reissuer } from "./reissue-alike.ts";
+import { mapEmbeddedPem, extractSpki } from "./embedded-pem.ts";
+import type { Reissuer } from "./clone-certificate.ts";
 import type { ThrowAwayKeys } from "./throw-away-keys.ts";
 
 export interface Materials {
@@ -29,9 +29,9 @@ export function substitute(
 ): Uint8Array {
   // The certificate precedes its key in a kubeconfig, and usually in a PEM file too.
   let nearest = besides;
-  return changePieces(bytes, (piece) => {
+  return mapEmbeddedPem(bytes, (piece) => {
     const { blocks } = parsePem(piece);
-    nearest = blocks.map(publicKeyOf).find((spki) => spki !== null) ?? nearest;
+    nearest = blocks.map(extractSpki).find((spki) => spki !== null) ?? nearest;
     const pairs = blocks.flatMap((block): readonly (readonly [PemBlock, Uint8Array])[] => {
       const next = successor(block, materials, nearest);
       return next === null ? [] : [[block, next]];
@@ -45,12 +45,12 @@ function successor(block: PemBlock, materials: Materials, nearest: Uint8Array | 
   const { reissuer, keys } = materials;
   switch (block.label) {
     case "CERTIFICATE": {
-      const der = publicKeyOf(block) === null ? null : reissuer.successorOf(block.der);
+      const der = extractSpki(block) === null ? null : reissuer.successorOf(block.der);
       return der && encodePem("CERTIFICATE", der);
     }
     case "PUBLIC KEY":
     case "RSA PUBLIC KEY": {
-      const spki = publicKeyOf(block);
+      const spki = extractSpki(block);
       const key = spki && keys.of(spki);
       return key && publicPem(key, block.label);
     }
@@ -69,7 +69,7 @@ function publicPem(key: PrivateKey, label: "PUBLIC KEY" | "RSA PUBLIC KEY"): Uin
 
 /** Returns a substitute key with the same defect, if any, as the node's key. */
 function keyPem(block: PemBlock, keys: ThrowAwayKeys, own: PrivateKey): Uint8Array | null {
-  const collected = collectedKeyOf(encodePem(block.label, block.der));
+  const collected = parseCollectedKey(encodePem(block.label, block.der));
   if (collected === null) return null;
   const whole = (key: PrivateKey): Buffer => Buffer.from(encodePrivateKey(key.keyObject, key.format));
   switch (collected.state) {

@@ -1,7 +1,7 @@
 // Generates a disposable private key of the same type and size for every collected public key.
 import { createPublicKey } from "node:crypto";
 import { sha256Hex } from "../../core/pki/fingerprints.ts";
-import { asPrivateKey, keySpecOfSpki, type KeySpec, type PrivateKey } from "../../core/pki/keys.ts";
+import { asPrivateKey, readKeySpec, type KeySpec, type PrivateKey } from "../../core/pki/keys.ts";
 import { isAppError } from "../../core/model/errors.ts";
 import { generateFor } from "../lab-issuer.ts";
 
@@ -32,7 +32,7 @@ async function makeLike(spki: Uint8Array): Promise<PrivateKey | null> {
 
 function specOrNull(spki: Uint8Array): KeySpec | null {
   try {
-    return keySpecOfSpki(spki);
+    return readKeySpec(spki);
   } catch (error) {
     if (isAppError(error, "key-unsupported") || isAppError(error, "der-malformed")) return null;
     throw error;

@@ -16,16 +16,16 @@ import {
 } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import type { CollectedFile } from "../../core/policy/collected.ts";
-import { blocksOf, publicKeyOf } from "./pem-pieces.ts";
-import type { MadeUp, MadeUpWhat } from "../../core/model/made-up.ts";
-import { type Link, linksOf, placeOf } from "./places-of-node.ts";
+import { listAllPemBlocks, extractSpki } from "./embedded-pem.ts";
+import type { SubstitutedFile, SubstitutionKind } from "../../core/model/substituted-file.ts";
+import { type Link, inferSymlinks, toSafeNodePath } from "./node-paths.ts";
 import type { CollectedHost } from "./read-facts.ts";
 import { type Materials, substitute } from "./substitute.ts";
 
-type Found = Extract<CollectedFile, { readonly state: "found" }>;
+type FoundCollectedFile = Extract<CollectedFile, { readonly state: "found" }>;
 
 export interface TreeReport {
-  readonly madeUp: readonly MadeUp[];
+  readonly madeUp: readonly SubstitutedFile[];
   /** The symlinks to create after all other files. */
   readonly links: readonly Link[];
 }
@@ -33,11 +33,11 @@ export interface TreeReport {
 /** Writes a node's files, except symlinks. `root` is created, and must not contain any of them yet. */
 export function writeTree(root: string, host: CollectedHost, materials: Materials): TreeReport {
   const { collected, name: node } = host;
-  const madeUp: MadeUp[] = [];
-  const say = (path: string, what: MadeUpWhat): void => void madeUp.push({ node, path, what });
+  const madeUp: SubstitutedFile[] = [];
+  const say = (path: string, what: SubstitutionKind): void => void madeUp.push({ node, path, what });
   mkdirSync(root, { recursive: true });
   const files = [...collected.files.values()].flatMap((file) => {
-    const isPlaced = placeOf(file.path) !== null && placeOf(linkOf(file) ?? file.path) !== null;
+    const isPlaced = toSafeNodePath(file.path) !== null && toSafeNodePath(linkOf(file) ?? file.path) !== null;
     if (!isPlaced && file.state !== "absent") say(file.path, "left-out");
     return isPlaced ? [file] : [];
   });
@@ -46,8 +46,8 @@ export function writeTree(root: string, host: CollectedHost, materials: Material
     else writeOdd(root, file, say);
   }
   writeFolders(root, host, say);
-  const linked = files.map((file) => ({ path: placeOf(file.path) ?? "", real: linkOf(file) }));
-  return { madeUp, links: linksOf(linked) };
+  const linked = files.map((file) => ({ path: toSafeNodePath(file.path) ?? "", real: linkOf(file) }));
+  return { madeUp, links: inferSymlinks(linked) };
 }
 
 /** Returns a file's resolved path or dangling target, or null if no symlink is involved. */
@@ -59,18 +59,18 @@ function linkOf(file: CollectedFile): string | null {
 interface Writing {
   readonly host: CollectedHost;
   readonly materials: Materials;
-  readonly say: (path: string, what: MadeUpWhat) => void;
+  readonly say: (path: string, what: SubstitutionKind) => void;
 }
 
-function writeFound(root: string, file: Found, { host, materials, say }: Writing): void {
-  const at = join(root, placeOf(file.link ?? file.path) ?? "");
+function writeFound(root: string, file: FoundCollectedFile, { host, materials, say }: Writing): void {
+  const at = join(root, toSafeNodePath(file.link ?? file.path) ?? "");
   // Two paths that lead to one file are one file.
   if (lstatSync(at, { throwIfNoEntry: false })) return;
   const content = file.hasContent ? file.bytes : emptyKubeconfig;
   const bytes = substitute(content, materials, besides(file.path, host));
   mkdirSync(dirname(at), { recursive: true });
   writeFileSync(at, bytes, { mode: 0o600, flag: "wx" });
-  dress(at, file);
+  applyFileMetadata(at, file);
   for (const what of whatIsMadeUp(file, materials)) say(file.path, what);
 }
 
@@ -79,18 +79,21 @@ const emptyKubeconfig = Buffer.from(
   '{"apiVersion":"v1","kind":"Config","clusters":[],"contexts":[],"users":[]}\n',
 );
 
-function dress(at: string, { mode, uid, gid, mtimeMs }: Found): void {
+function applyFileMetadata(at: string, { mode, uid, gid, mtimeMs }: FoundCollectedFile): void {
   if (process.getuid?.() === 0) lchownSync(at, uid, gid);
   // Drop the setuid, setgid and sticky bits, because the facts are untrusted.
   chmodSync(at, mode & 0o777);
   utimesSync(at, mtimeMs / 1000, mtimeMs / 1000);
 }
 
-function whatIsMadeUp({ bytes, size, hasContent }: Found, { keys }: Materials): readonly MadeUpWhat[] {
-  const blocks = blocksOf(bytes);
+function whatIsMadeUp(
+  { bytes, size, hasContent }: FoundCollectedFile,
+  { keys }: Materials,
+): readonly SubstitutionKind[] {
+  const blocks = listAllPemBlocks(bytes);
   const labels = new Set(blocks.map(({ label }) => label));
   const isFaulty = ["ENCRYPTED", "TRUNCATED", "BROKEN"].some((word) => labels.has(`PERENNIAL ${word} KEY`));
-  const isKept = blocks.map(publicKeyOf).some((spki) => spki !== null && keys.of(spki) === null);
+  const isKept = blocks.map(extractSpki).some((spki) => spki !== null && keys.of(spki) === null);
   const isLeftOut = !hasContent || Buffer.from(bytes).equals(Buffer.from(`${size} bytes left out\n`));
   return [
     ...(labels.has("PERENNIAL PUBLIC HALF") ? (["key"] as const) : []),
@@ -106,7 +109,7 @@ function besides(path: string, { collected }: CollectedHost): Uint8Array | null 
   const stem = path.replace(/\.key$/, "");
   const neighbours = [".crt", ".pem", ".cert"].map((ending) => collected.files.get(`${stem}${ending}`));
   const keys = neighbours.flatMap((file) =>
-    file?.state === "found" ? blocksOf(file.bytes).map(publicKeyOf) : [],
+    file?.state === "found" ? listAllPemBlocks(file.bytes).map(extractSpki) : [],
   );
   return keys.find((spki) => spki !== null) ?? null;
 }
@@ -114,10 +117,10 @@ function besides(path: string, { collected }: CollectedHost): Uint8Array | null 
 /** Recreates a path that is not a readable regular file, such as a directory, a FIFO or an oversized file. */
 function writeOdd(
   root: string,
-  file: Exclude<CollectedFile, Found>,
-  say: (path: string, what: MadeUpWhat) => void,
+  file: Exclude<CollectedFile, FoundCollectedFile>,
+  say: (path: string, what: SubstitutionKind) => void,
 ): void {
-  const at = join(root, placeOf(file.path) ?? "");
+  const at = join(root, toSafeNodePath(file.path) ?? "");
   switch (file.state) {
     case "absent":
       return;
@@ -151,15 +154,15 @@ function writeSparse(at: string, size: number): void {
 function writeFolders(
   root: string,
   { collected }: CollectedHost,
-  say: (path: string, what: MadeUpWhat) => void,
+  say: (path: string, what: SubstitutionKind) => void,
 ): void {
   for (const [folder, found] of collected.folders) {
-    const place = placeOf(folder);
+    const place = toSafeNodePath(folder);
     if (found.state !== "found" || place === null || isBehindLink(folder, collected)) continue;
     mkdirSync(join(root, place), { recursive: true });
     for (const name of found.names) {
       const path = posix.join(folder, name);
-      const at = placeOf(path);
+      const at = toSafeNodePath(path);
       if (at === null || collected.files.has(path) || lstatSync(join(root, at), { throwIfNoEntry: false }))
         continue;
       say(path, "name");

@@ -64,7 +64,7 @@ export function locate(actions: readonly Action[], runOn: RunOn): readonly Actio
 }
 
 /** Returns where to run the commands for a node: on this machine if `node` is null or empty, otherwise on that node. */
-export function placeOfNode(node: string | null): RunOn {
+export function runOnNode(node: string | null): RunOn {
   return node === null || node === "" ? { place: "here" } : { place: "node", node };
 }
 

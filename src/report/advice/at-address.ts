@@ -2,7 +2,7 @@
 import { formatAddress, tryParseAddress } from "../../core/model/address.ts";
 import { belowRoot } from "../below-root.ts";
 import type { Tool } from "../tool-command.ts";
-import { type Action, locate, placeOfNode } from "./action.ts";
+import { type Action, locate, runOnNode } from "./action.ts";
 
 /** Calls `advise` with the path of `params.address` on this machine, and locates the actions on the node that has the file. */
 export function atAddress<P extends object>(
@@ -12,8 +12,8 @@ export function atAddress<P extends object>(
 ): readonly Action[] {
   const address = tryParseAddress("address" in params ? String(params.address) : "");
   if (address?.store !== "file" || !address.path.startsWith("/"))
-    return locate(advise(params), placeOfNode(null));
+    return locate(advise(params), runOnNode(null));
   const { node, path } = address;
   const local = { ...params, address: formatAddress({ ...address, path: belowRoot(tool.root, path) }) };
-  return locate(advise(local), placeOfNode(tool.isCluster ? node : null));
+  return locate(advise(local), runOnNode(tool.isCluster ? node : null));
 }

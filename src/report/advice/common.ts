@@ -1,11 +1,11 @@
 // Actions that findings, refusals and errors share.
 import { initCommands } from "./commands/cluster-file.ts";
 import type { Owner } from "../../core/model/owner.ts";
-import type { EtcdClient, Objection } from "../../core/model/quorum.ts";
+import type { EtcdClient, EtcdGateProblem } from "../../core/model/quorum.ts";
 import { flags } from "../flags.ts";
-import { renewAuthorities, renewTogether } from "./commands/authorities.ts";
+import { renewCasCommand, renewClusterCommand } from "./commands/ca-renewal.ts";
 import { logCommand } from "./commands/processes.ts";
-import { cureOf } from "./commands/etcdctl.ts";
+import { objectionRemedyCommand } from "./commands/etcdctl.ts";
 import { shellQuote } from "../shell.ts";
 import { sudoCommand, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, onNode, run, shell, when } from "./action.ts";
@@ -93,18 +93,18 @@ export function requestFromExternalCa(tool: Tool, names = ""): readonly Action[]
 /** Returns the actions that write a cluster file with `init` and then renew all nodes in one run. */
 export function renewAllNodes(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
   if (initCommands(tool).length === 0) return [renewControlPlane(tool, authorities)];
-  return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewTogether(authorities))];
+  return [run("write-cluster-file", tool("init")), run("renew-all-nodes", renewClusterCommand(authorities))];
 }
 
 /** Returns the two commands of {@link renewAllNodes} as one action, for a finding that the next step already covers. */
 export function renewControlPlane(tool: Tool, authorities: readonly string[]): Action {
-  return run("renew-control-plane", [...initCommands(tool), renewTogether(authorities)].join(" && "));
+  return run("renew-control-plane", [...initCommands(tool), renewClusterCommand(authorities)].join(" && "));
 }
 
 /** Returns the actions that renew CAs. `isShared` is true if they are also on other nodes and no cluster file is in use. */
 export function renewCas(names: readonly string[], tool: Tool, isShared = false): readonly Action[] {
   if (isShared) return renewAllNodes(tool, names);
-  return [run("renew-ca", renewAuthorities(names, tool))];
+  return [run("renew-ca", renewCasCommand(names, tool))];
 }
 
 /**
@@ -112,7 +112,7 @@ export function renewCas(names: readonly string[], tool: Tool, isShared = false)
  * use.
  */
 export function renewFromControlPlane(tool: Tool, authorities: readonly string[] = []): readonly Action[] {
-  return when(!tool.isCluster, onControlPlane(run("renew-worker", renewTogether(authorities))));
+  return when(!tool.isCluster, onControlPlane(run("renew-worker", renewClusterCommand(authorities))));
 }
 
 /** Returns the procedures of a distribution that renews its own certificates. The first action is the usual one. */
@@ -139,11 +139,11 @@ export function freeEtcdSpace(command: string, client: EtcdClient | undefined): 
 
 /** Returns the commands that resolve objections of the quorum gate. */
 export function etcdRemedies(
-  objections: readonly Objection[],
+  objections: readonly EtcdGateProblem[],
   client: EtcdClient | undefined,
 ): readonly Action[] {
   const actions = objections.flatMap((objection) => {
-    const command = cureOf(objection, client);
+    const command = objectionRemedyCommand(objection, client);
     if (command === null) return [];
     return objection.code === "alarm"
       ? freeEtcdSpace(command, client)

@@ -1,17 +1,17 @@
 // Builds the command that `diagnose` recommends for the diagnosed node. It is the same in every language.
 import { baseName } from "../../core/kubeconfig/program.ts";
-import type { OtherFault, Step } from "../../core/model/diagnosis.ts";
-import { etcdctl, makeRoom } from "./commands/etcdctl.ts";
-import type { UnreadForm } from "../../core/model/unread-form.ts";
+import type { OtherFault, DiagnosisStep } from "../../core/model/diagnosis.ts";
+import { etcdctl, freeEtcdSpaceCommand } from "./commands/etcdctl.ts";
+import type { UnreadableInput } from "../../core/model/unreadable-input.ts";
 import { belowRoot } from "../below-root.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { plainTool, remoteTool, toolCommand } from "../tool-command.ts";
 import type { Tool } from "../tool-command.ts";
-import { openingCommand } from "./commands/unpack.ts";
-import { diagnoseJournal, kubectlAs, logCommand, runtimeStates } from "./commands/processes.ts";
-import { kubectlBeside } from "./commands/kubectl-query.ts";
+import { convertFileCommand } from "./commands/unpack.ts";
+import { diagnoseJournal, kubectlAs, logCommand, listRuntimeUnitsCommand } from "./commands/processes.ts";
+import { kubectlForTool } from "./commands/kubectl-query.ts";
 import { renewalCommands, repairStepCommand } from "./next-step.ts";
 import type { Renewal } from "../../core/model/next-step.ts";
 
@@ -24,18 +24,18 @@ export interface StepContext {
 }
 
 type Commands = {
-  readonly [C in Step["code"]]: (
-    step: Extract<Step, { readonly code: C }>,
+  readonly [C in DiagnosisStep["code"]]: (
+    step: Extract<DiagnosisStep, { readonly code: C }>,
     context: StepContext,
   ) => string | null;
 };
 
 /** Returns the command for a step, or null if there is nothing to do. The strings in `step` must already be safe to display. */
-export function stepCommand(step: Step, context: StepContext): string | null {
+export function stepCommand(step: DiagnosisStep, context: StepContext): string | null {
   const { code } = step;
   // The table's type ties code and step together; the compiler cannot follow that through the union.
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion
-  const say = commands[code] as (step: Step, context: StepContext) => string | null;
+  const say = commands[code] as (step: DiagnosisStep, context: StepContext) => string | null;
   return say(step, context);
 }
 
@@ -129,7 +129,7 @@ function onAllNodes(args: string, tool: Tool): string {
 
 /** Prefers the node's admin kubeconfig: root often has no default kubeconfig, and another machine's may name another cluster. */
 function kubectl({ tool, root, admin }: StepContext): string {
-  return admin === undefined ? kubectlBeside(tool) : kubectlAs({ path: belowRoot(root, admin) });
+  return admin === undefined ? kubectlForTool(tool) : kubectlAs({ path: belowRoot(root, admin) });
 }
 
 /** Keeps the node prefix with a cluster file, where a bare name would select the certificate on all nodes. */
@@ -143,11 +143,11 @@ function addSan(name: string, san: string): string {
 }
 
 /** Returns the command that unpacks and diagnoses a file. For a format without text, it diagnoses the kubelet's journal. */
-function unpackCommand(path: string, { form, isPacked }: UnreadForm): string {
+function unpackCommand(path: string, { form, isPacked }: UnreadableInput): string {
   if (form === "damaged") return `gzip -tv ${shellQuote(path)}`;
-  const opened = openingCommand(isPacked ? "-" : path, form);
+  const opened = convertFileCommand(isPacked ? "-" : path, form);
   if (opened === null) return diagnoseJournal("kubelet");
-  const packed = isPacked ? [openingCommand(path, "gzip")] : [];
+  const packed = isPacked ? [convertFileCommand(path, "gzip")] : [];
   return [...packed, opened, plainTool("diagnose -")].join(" | ");
 }
 
@@ -155,7 +155,7 @@ function unpackCommand(path: string, { form, isPacked }: UnreadForm): string {
 function faultCommand(fault: OtherFault, context: StepContext): string {
   const { root } = context;
   const lookers: Readonly<Record<OtherFault, string>> = {
-    "etcd-full": makeRoom(),
+    "etcd-full": freeEtcdSpaceCommand(),
     "disk-full": "df -h",
     evicted: "df -h",
     swap: "swapon --show",
@@ -167,7 +167,7 @@ function faultCommand(fault: OtherFault, context: StepContext): string {
     "admin-unbound": `${kubectlAs({ path: belowRoot(root, "/etc/kubernetes/super-admin.conf") })} create clusterrolebinding kubeadm:cluster-admins --clusterrole=cluster-admin --group=kubeadm:cluster-admins`,
     "out-of-memory": "free -m",
     "handshake-timeout": "grep -H . /sys/class/net/*/mtu",
-    "runtime-down": runtimeStates,
+    "runtime-down": listRuntimeUnitsCommand,
   };
   return lookers[fault];
 }

@@ -1,5 +1,5 @@
 // Advice for errors of `perennial serve`.
-import type { NotNow, RequestFault } from "../../core/model/faults.ts";
+import type { RequestConflict, RequestFault } from "../../core/model/faults.ts";
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, toolCommand } from "../tool-command.ts";
@@ -22,7 +22,7 @@ const requestAdvisers: Readonly<Record<RequestFault, (detail: string) => readonl
   "not-there": () => [note("reload-removed")],
 };
 
-const stateAdvisers: Readonly<Record<NotNow, (path: string) => Action>> = {
+const stateAdvisers: Readonly<Record<RequestConflict, (path: string) => Action>> = {
   answered: () => note("reopen-plans"),
   "plan-ambiguous": () => note("use-plan-id"),
   "nothing-due": (path) => run("renew-anyway", toolCommand(["-f", path])("renew --all")),

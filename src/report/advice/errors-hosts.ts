@@ -1,5 +1,5 @@
 // Advice for errors of machines that are reached over SSH.
-import type { WayByHand } from "../../core/model/errors.ts";
+import type { ManualSshArgs } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool } from "../tool-command.ts";
@@ -7,7 +7,7 @@ import { type Action, note, run, when } from "./action.ts";
 import { listRuns, resumeRun } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
 
-type Connection = WayByHand & { readonly host: string };
+type Connection = ManualSshArgs & { readonly host: string };
 
 /** Returns the ssh command for the connection that the cluster file describes. */
 function sshCommand({ host, ssh = [host] }: Connection, options = "-v", command = "true"): string {

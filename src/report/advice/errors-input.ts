@@ -3,9 +3,9 @@ import type { ErrorParams } from "../../core/model/errors.ts";
 import type { NamedCluster } from "../../core/model/named-cluster.ts";
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
-import { kubectlBeside } from "./commands/kubectl-query.ts";
-import { openingCommand } from "./commands/unpack.ts";
-import { holdsForAll } from "./commands/files.ts";
+import { kubectlForTool } from "./commands/kubectl-query.ts";
+import { convertFileCommand } from "./commands/unpack.ts";
+import { appliesToAllCertificates } from "./commands/files.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, remoteTool, toolCommand } from "../tool-command.ts";
 import { type Action, note, run, when } from "./action.ts";
@@ -84,7 +84,7 @@ export const inputAdvisers = {
   "not-kubeadm": ({ owner }) => ownerProcedure(owner),
   "place-unknown": ({ known, profile, param }, tool) =>
     known.length === 0
-      ? [run("choose-other-context", `${kubectlBeside(tool)} config get-contexts`)]
+      ? [run("choose-other-context", `${kubectlForTool(tool)} config get-contexts`)]
       : known.map((name) =>
           run(
             "choose-place",
@@ -108,14 +108,14 @@ export const inputAdvisers = {
   ],
   "no-password": () => [note("give-password")],
   "input-packed": ({ path, form }) => [
-    run("unpack-facts", `${openingCommand(path, form) ?? ""} | ${plainTool(`check ${flags.facts} -`)}`),
+    run("unpack-facts", `${convertFileCommand(path, form) ?? ""} | ${plainTool(`check ${flags.facts} -`)}`),
   ],
   "facts-damaged": () => [
     note("copy-section-again"),
     run("collect-to-file", `${remoteTool("collect")} > facts.txt`),
   ],
   refused: ({ refusals }, tool) =>
-    when(!refusals.some(holdsForAll), run("renew-others", tool("renew NAME ..."))),
+    when(!refusals.some(appliesToAllCertificates), run("renew-others", tool("renew NAME ..."))),
   "out-failed": ({ path }) => [
     run(
       "check-output-directory",

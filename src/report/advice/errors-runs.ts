@@ -1,8 +1,8 @@
 // Advice for errors of locks, plans and runs.
 import type { ErrorParams } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
-import { lockingPod } from "./commands/kubectl-query.ts";
-import { setAside } from "./commands/files.ts";
+import { lockingPodCommands } from "./commands/kubectl-query.ts";
+import { setRunAsideCommand } from "./commands/files.ts";
 import { shellQuote } from "../shell.ts";
 import { nextWindow } from "../time.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
@@ -33,7 +33,7 @@ export function awaitHolder({
 }
 
 function adviseLock(lock: ErrorParams["locked"], tool: Tool): readonly Action[] {
-  const pod = lockingPod(lock, tool);
+  const pod = lockingPodCommands(lock, tool);
   const option = flags.breakLock;
   if (pod !== null) return [run("await-pod", pod.log), run("delete-locking-pod", pod.end)];
   if (lock.pid === 0)
@@ -79,7 +79,7 @@ function adviseForeignRun({
     onNode(where, run("finish-run", remoteTool(`resume${file}`))),
     onNode(where, rollBack(remoteTool(`rollback ${id}${file}`))),
     cluster === "" ? note("repeat-after-run", { path }) : note("repeat-after-cluster-run", { path }),
-    ...when(cluster !== "", onNode(node, run("set-run-aside", setAside(path), { cluster }))),
+    ...when(cluster !== "", onNode(node, run("set-run-aside", setRunAsideCommand(path), { cluster }))),
   ];
 }
 

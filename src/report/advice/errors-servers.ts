@@ -1,10 +1,16 @@
 // Advice for errors of processes and of the servers that the tool queries.
 import type { ErrorParams } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
-import { kindsQuestion, kubectlBeside, rawQuestion, rightQuestion } from "./commands/kubectl-query.ts";
-import { journalEnd, kubeletSays, runtimeStates, stopperLog, unitAsked } from "./commands/processes.ts";
+import { apiResourcesCommand, kubectlForTool, getRawCommand, canICommand } from "./commands/kubectl-query.ts";
+import {
+  journalTailCommand,
+  grepKubeletLogCommand,
+  listRuntimeUnitsCommand,
+  supervisorLogCommand,
+  parseSystemdUnit,
+} from "./commands/processes.ts";
 import { shellQuote } from "../shell.ts";
-import { plainTool, rootWord, type Tool } from "../tool-command.ts";
+import { plainTool, quotedRootPrefix, type Tool } from "../tool-command.ts";
 import { type Action, note, onControlPlane, run, shell, when } from "./action.ts";
 import { readLog, resumeOrRollBack } from "./common.ts";
 import type { ErrorAdvisers } from "./errors.ts";
@@ -38,45 +44,47 @@ function adviseApiStatus(params: ErrorParams["api-refused"], tool: Tool): readon
         ? note("replace-token-pod")
         : run("inspect-credentials", plainTool(`inspect ${shellQuote(credentials)}`)),
     ];
-  if (status === 403) return [run("request-permission", rightQuestion(params))];
+  if (status === 403) return [run("request-permission", canICommand(params))];
   if (status === 404)
     return [
-      verb === "list" || verb === "watch" ? run("list-kinds", kindsQuestion(params)) : note("parent-missing"),
+      verb === "list" || verb === "watch"
+        ? run("list-kinds", apiResourcesCommand(params))
+        : note("parent-missing"),
     ];
   if (status === 409) return [note("repeat-after-conflict")];
   if (status !== 429 && status < 500) return [note("request-rejected")];
   return [
-    run("query-health", rawQuestion(params, "/readyz?verbose")),
+    run("query-health", getRawCommand(params, "/readyz?verbose")),
     onControlPlane(readLog({ consumer: "kube-apiserver" }, tool)),
   ];
 }
 
 export const serverAdvisers = {
   "process-unknowable": () => [
-    shell("check-runtime", runtimeStates),
+    shell("check-runtime", listRuntimeUnitsCommand),
     shell("list-sockets", "ss -lx | grep -E 'containerd|docker|crio'"),
   ],
   "process-not-found": ({ through, consumer }, tool) => {
-    const unit = unitAsked(through);
-    if (unit !== null) return [readJournal(journalEnd([unit], tool))];
+    const unit = parseSystemdUnit(through);
+    if (unit !== null) return [readJournal(journalTailCommand([unit], tool))];
     return [
       shell(
         "check-manifest-and-kubelet",
-        `ls -l ${rootWord(tool)}/etc/kubernetes/manifests; systemctl --no-pager -l status kubelet`,
+        `ls -l ${quotedRootPrefix(tool)}/etc/kubernetes/manifests; systemctl --no-pager -l status kubelet`,
       ),
-      readJournal(kubeletSays(consumer, tool)),
+      readJournal(grepKubeletLogCommand(consumer, tool)),
     ];
   },
   "process-ambiguous": () => [note("find-other-pods")],
   "process-not-stopped": ({ through }, tool) => [
-    readJournal(stopperLog(through, tool)),
+    readJournal(supervisorLogCommand(through, tool)),
     ...resumeOrRollBack(tool),
   ],
   "process-not-revived": ({ through }, tool) => [
-    readJournal(journalEnd([unitAsked(through) ?? "kubelet"], tool, 100)),
+    readJournal(journalTailCommand([parseSystemdUnit(through) ?? "kubelet"], tool, 100)),
     ...when(
-      unitAsked(through) === null,
-      shell("find-manifest", `find ${rootWord(tool)}/etc/kubernetes/ -name '*.yaml'`),
+      parseSystemdUnit(through) === null,
+      shell("find-manifest", `find ${quotedRootPrefix(tool)}/etc/kubernetes/ -name '*.yaml'`),
     ),
     ...resumeOrRollBack(tool),
   ],
@@ -84,7 +92,7 @@ export const serverAdvisers = {
   "endpoint-unreachable": adviseEndpoint,
   "rpc-failed": (_, tool) => [
     onControlPlane(readLog({ consumer: "etcd" }, tool)),
-    onControlPlane(run("read-etcd-unit-log", journalEnd(["etcd"], tool))),
+    onControlPlane(run("read-etcd-unit-log", journalTailCommand(["etcd"], tool))),
   ],
   "api-refused": adviseApiStatus,
   "job-not-started": ({ image, namespace, pod, job, node }, tool) =>
@@ -92,7 +100,7 @@ export const serverAdvisers = {
       ? [
           run(
             "describe-job",
-            `${kubectlBeside(tool)} -n ${namespace} describe ${pod === "" ? `job ${job}` : `pod ${pod}`}`,
+            `${kubectlForTool(tool)} -n ${namespace} describe ${pod === "" ? `job ${job}` : `pod ${pod}`}`,
           ),
         ]
       : [
@@ -101,7 +109,7 @@ export const serverAdvisers = {
           note("name-image", { option: `${flags.image} REGISTRY/perennial:VERSION` }),
         ],
   "api-answer-too-large": (params) => [
-    run("measure-response", `${rawQuestion(params, params.path)} | wc -c`),
+    run("measure-response", `${getRawCommand(params, params.path)} | wc -c`),
   ],
   "protobuf-malformed": () => [note("other-server"), listListeners("-lntxp")],
   "etcd-not-supported": () => [note("leader-is-reelected")],

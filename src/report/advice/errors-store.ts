@@ -30,8 +30,8 @@ function adviseUnlessFile(failure: Failure, verb: "get" | "patch", tool: Tool): 
   const commands = address.kind === "object" ? objectCommands(address, tool) : null;
   if (commands === null) return null;
   return hasReason(failure.cause, "{} is immutable")
-    ? run("make-mutable", commands.thaw)
-    : run("check-permission", commands.may(verb));
+    ? run("make-mutable", commands.makeMutable)
+    : run("check-permission", commands.canI(verb));
 }
 
 function adviseWriteFailure({ address, cause }: Failure, operation: string): readonly Action[] {

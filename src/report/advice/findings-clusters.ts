@@ -2,7 +2,7 @@
 import type { FindingParams } from "../../core/model/finding.ts";
 import { flags } from "../flags.ts";
 import { etcdctl } from "./commands/etcdctl.ts";
-import { toolForRun } from "./commands/own-run.ts";
+import { toolForRun } from "./commands/run-tool.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool } from "../tool-command.ts";
 import { type Action, note, onNode, run, shell } from "./action.ts";

@@ -1,8 +1,8 @@
 // Advice for findings about copies, permissions, platforms, and certificates that a check does not cover.
 import { hasSystemCode } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
-import { awayCommand } from "./commands/move-manifests.ts";
-import { kubeletSays, stopPodCommand, unitText } from "./commands/processes.ts";
+import { moveManifestsCommand } from "./commands/move-manifests.ts";
+import { grepKubeletLogCommand, stopPodCommand, showUnitCommand } from "./commands/processes.ts";
 import { searchCommand } from "./commands/search-manifest.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
@@ -52,7 +52,7 @@ export function searchManifest(component: string, path: string, tool: Tool): Act
 }
 
 export function moveManifestCopies(paths: readonly string[]): Action {
-  return shell("move-manifest-copy", awayCommand(paths));
+  return shell("move-manifest-copy", moveManifestsCommand(paths));
 }
 
 export function useKubeadmProfile(command: string): Action {
@@ -68,7 +68,7 @@ export function adviseOldPlatform(command: string, tool: Tool): readonly Action[
 }
 
 export function showUnit(path: string, tool: Tool): readonly Action[] {
-  return [shell("show-unit", unitText(path, tool)), run("inspect-each", tool("inspect FILE"))];
+  return [shell("show-unit", showUnitCommand(path, tool)), run("inspect-each", tool("inspect FILE"))];
 }
 
 export const copyAdvisers = {
@@ -147,7 +147,7 @@ export const copyAdvisers = {
   "rotation-overdue": ({ target, tool }) => [
     renewDue(tool(`renew ${target}`)),
     run("list-csrs", "kubectl get csr"),
-    shell("read-rotation-log", kubeletSays("rotat", tool)),
+    shell("read-rotation-log", grepKubeletLogCommand("rotat", tool)),
   ],
   "platform-recognised": ({ params: { role } }) => [
     ...when(role !== "standalone", note("platform-keys-in-config-map")),

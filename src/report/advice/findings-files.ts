@@ -3,10 +3,10 @@ import { decodeAddress } from "../../core/model/address.ts";
 import type { FindingParams } from "../../core/model/finding.ts";
 import { isForbidden } from "../../core/policy/unreadable.ts";
 import { flags } from "../flags.ts";
-import { journalEnd, kubeletSays } from "./commands/processes.ts";
+import { journalTailCommand, grepKubeletLogCommand } from "./commands/processes.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { kubeadmPhase } from "./commands/kubeadm.ts";
-import { asideCommand, decryptCommand, replaceDirectoryCommand } from "./commands/files.ts";
+import { moveAsideCommand, decryptCommand, replaceDirectoryCommand } from "./commands/files.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
 import { type Action, note, renew, shell, when, run } from "./action.ts";
@@ -40,8 +40,9 @@ export function recreate(command: string): Action {
  */
 export function recreateDamaged(path: string, renewal: string, tool: Tool): readonly Action[] {
   // With a cluster file, the two parts are typed on different machines.
-  if (tool.isCluster) return [shell("move-damaged-aside", asideCommand(path)), run("then-recreate", renewal)];
-  return [run("recreate-damaged", `${asideCommand(path)} && ${renewal}`)];
+  if (tool.isCluster)
+    return [shell("move-damaged-aside", moveAsideCommand(path)), run("then-recreate", renewal)];
+  return [run("recreate-damaged", `${moveAsideCommand(path)} && ${renewal}`)];
 }
 
 export function renewWithNewKey(command: string): Action {
@@ -89,7 +90,7 @@ function replaceTruncated(subject: Subject<"file-truncated">): readonly Action[]
       return [shell("copy-from-control-plane", copies.join(" && "))];
     }
     case "restart-kubelet": {
-      const moves = repair.files.map((file) => asideCommand(root + file));
+      const moves = repair.files.map((file) => moveAsideCommand(root + file));
       return [shell("regenerate-kubelet-serving", [...moves, "systemctl restart kubelet"].join(" && "))];
     }
     case "renew-from-control-plane":
@@ -180,10 +181,10 @@ export const fileAdvisers = {
   "kubeconfig-broken": (subject) => replaceDamaged(subject.params.path, subject),
   "manifest-broken": ({ tool }) => [correctManifest(tool), checkAgain(tool)],
   "kubelet-config-broken": ({ params, tool }) => [
-    shell("correct-kubelet-config", journalEnd(["kubelet"], tool), { path: params.path }),
+    shell("correct-kubelet-config", journalTailCommand(["kubelet"], tool), { path: params.path }),
   ],
 } satisfies Partial<FindingAdvisers>;
 
 export function correctManifest(tool: Tool): Action {
-  return shell("correct-manifest", kubeletSays("manifest", tool));
+  return shell("correct-manifest", grepKubeletLogCommand("manifest", tool));
 }

@@ -15,11 +15,11 @@ function restoreObject({ object }: ObjectCommands): Action {
   return note("restore-object", { object });
 }
 
-function inspectObject({ look }: ObjectCommands): Action {
+function inspectObject({ inspect: look }: ObjectCommands): Action {
   return run("inspect-object", look);
 }
 
-function removeValue({ drop }: ObjectCommands): Action {
+function removeValue({ removeField: drop }: ObjectCommands): Action {
   return run("remove-value", drop);
 }
 
@@ -52,7 +52,7 @@ const advisers: { readonly [C in FindingCode]?: Adviser<C> } = {
   "kubeconfig-broken": ({ target, tool }, object) => [
     inspectObject(object),
     restoreObject(object),
-    run("remove-value-with-copy", object.drop, { namespace: object.namespace }),
+    run("remove-value-with-copy", object.removeField, { namespace: object.namespace }),
     run("then-recreate", tool(`renew ${target}`)),
   ],
   "key-broken": ({ target, tool }, object) => [

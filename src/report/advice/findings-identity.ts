@@ -1,7 +1,7 @@
 // Advice for findings about key pairs, issuers, identities and kubeconfigs.
 import { urlHost } from "../../core/model/live.ts";
 import { flags } from "../flags.ts";
-import { authorityFrom } from "./commands/authorities.ts";
+import { extractCaCommand } from "./commands/ca-renewal.ts";
 import { linkCommand } from "./commands/kubelet-link.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
@@ -68,7 +68,7 @@ export const identityAdvisers = {
   "authority-renamed": ({ params: { original }, path, tool }) => [
     original === undefined
       ? note("restore-old-ca", { path })
-      : shell("extract-old-ca", authorityFrom(original, path)),
+      : shell("extract-old-ca", extractCaCommand(original, path)),
     checkAgain(tool),
   ],
   "authority-is-leaf": ({ path }) => [

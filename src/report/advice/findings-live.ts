@@ -1,8 +1,8 @@
 // Advice for findings about running processes, and about what `verify` reads through the API.
 import { flags } from "../flags.ts";
 import { diagnoseJournal, kubectlAs, stopCommand } from "./commands/processes.ts";
-import { makeRoom } from "./commands/etcdctl.ts";
-import { deletePod, isMirror, kubectlLogs, sweepQuestion } from "./commands/pods.ts";
+import { freeEtcdSpaceCommand } from "./commands/etcdctl.ts";
+import { deletePod, isMirror, kubectlLogs, repeatQueryCommand } from "./commands/pods.ts";
 import { isEtcdFull } from "../../core/policy/api-outage.ts";
 import { shellQuote } from "../shell.ts";
 import { plainTool, remoteTool, type Tool } from "../tool-command.ts";
@@ -88,7 +88,7 @@ export const liveAdvisers = {
           ),
         ],
   "etcd-unwell": ({ params, node, tool }) => [
-    ...when(isEtcdFull(params), freeEtcdSpace(makeRoom(params.client), params.client)),
+    ...when(isEtcdFull(params), freeEtcdSpace(freeEtcdSpaceCommand(params.client), params.client)),
     readLog({ ...params, consumer: "etcd" }, tool),
     explainLogs(tool, node),
   ],
@@ -115,6 +115,6 @@ export const liveAdvisers = {
   "sweep-incomplete": ({ params }) => [
     params.resource === "globalCluster"
       ? note("check-global-cluster")
-      : shell("repeat-query", sweepQuestion(params)),
+      : shell("repeat-query", repeatQueryCommand(params)),
   ],
 } satisfies Partial<FindingAdvisers>;

@@ -3,7 +3,7 @@ import type { AnyFinding, FindingCode } from "../../core/model/finding.ts";
 import { belowRoot } from "../below-root.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
-import { type Action, distinctActions, locate, placeOfNode, type RunOn, note } from "./action.ts";
+import { type Action, distinctActions, locate, runOnNode, type RunOn, note } from "./action.ts";
 import { apiAdvisers } from "./findings-api.ts";
 import { clusterAdvisers } from "./findings-clusters.ts";
 import { copyAdvisers } from "./findings-copies.ts";
@@ -134,11 +134,11 @@ function widenToCluster(actions: readonly Action[], { tool, clusterRenewal }: Sc
 }
 
 function placeOfFindings(findings: readonly AnyFinding[], { nodes }: Scope): RunOn {
-  if (nodes.length < 2) return placeOfNode(null);
+  if (nodes.length < 2) return runOnNode(null);
   const [node = "", ...others] = new Set(
     findings.map(({ params, node: own }) => ("askedOn" in params ? params.askedOn : own)),
   );
-  return others.length === 0 ? placeOfNode(node) : { place: "each-node" };
+  return others.length === 0 ? runOnNode(node) : { place: "each-node" };
 }
 
 /** Parameters that name files on which commands work. */

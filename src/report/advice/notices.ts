@@ -5,7 +5,7 @@ import { flags } from "../flags.ts";
 import { kubectlAs } from "./commands/processes.ts";
 import { shellQuote } from "../shell.ts";
 import type { Tool } from "../tool-command.ts";
-import { type Action, locate, note, onNode, placeOfNode, run, shell, when } from "./action.ts";
+import { type Action, locate, note, onNode, runOnNode, run, shell, when } from "./action.ts";
 import { renewAllNodes, startFailedUnit } from "./common.ts";
 import { moveManifestCopies } from "./findings-copies.ts";
 import { belowRoot, bundleBelow } from "../below-root.ts";
@@ -115,5 +115,5 @@ function withLocalPaths(notice: Notice, root: string): Notice {
 
 /** Returns the actions for a notice. `root` is the root of the plan. */
 export function adviseNotice(notice: Notice, root: string, tool: Tool): readonly Action[] {
-  return locate(adviseUnlocated(withLocalPaths(notice, root), tool), placeOfNode(null));
+  return locate(adviseUnlocated(withLocalPaths(notice, root), tool), runOnNode(null));
 }

@@ -2,7 +2,7 @@
 import type { Obstacle } from "../../core/model/finding.ts";
 import { assertNever } from "../../core/model/errors.ts";
 import { flags } from "../flags.ts";
-import { kubeletLogin } from "./commands/kubeadm.ts";
+import { kubeletKubeconfigCommand } from "./commands/kubeadm.ts";
 import { shellQuote } from "../shell.ts";
 import { remoteTool, type Tool } from "../tool-command.ts";
 import { type Action, distinctActions, note, onControlPlane, run, shell, when } from "./action.ts";
@@ -29,7 +29,9 @@ export function adviseObstacle(obstacle: Obstacle, tool: Tool): readonly Action[
     case "kubelet-elsewhere":
       return [
         onControlPlane(
-          run("create-kubelet-kubeconfig", kubeletLogin(obstacle.node), { authority: obstacle.authority }),
+          run("create-kubelet-kubeconfig", kubeletKubeconfigCommand(obstacle.node), {
+            authority: obstacle.authority,
+          }),
         ),
         shell("install-kubelet-kubeconfig", "systemctl restart kubelet"),
       ];

@@ -12,15 +12,15 @@ import {
 import { bundleBelow } from "../below-root.ts";
 import { flags } from "../flags.ts";
 import { objectCommands } from "./commands/kubectl-object.ts";
-import { renewAuthorities } from "./commands/authorities.ts";
-import { authorityCopies } from "./commands/authority-copies.ts";
-import { keepStopped } from "./commands/processes.ts";
+import { renewCasCommand } from "./commands/ca-renewal.ts";
+import { restoreCaCommands } from "./commands/restore-ca.ts";
+import { keepStoppedCommand } from "./commands/processes.ts";
 import { clockCommand } from "./commands/clock.ts";
 import { kubeadmPhase } from "./commands/kubeadm.ts";
 import { installCommand } from "./commands/files.ts";
 import { shellQuote } from "../shell.ts";
-import { rootWord, type Tool } from "../tool-command.ts";
-import { type Action, locate, note, onNode, placeOfNode, run, shell, when } from "./action.ts";
+import { quotedRootPrefix, type Tool } from "../tool-command.ts";
+import { type Action, locate, note, onNode, runOnNode, run, shell, when } from "./action.ts";
 import { atAddress } from "./at-address.ts";
 import {
   allowLink,
@@ -60,7 +60,7 @@ export function adviseRefusal(refusal: Refusal, tool: Tool, all: readonly Refusa
       ? [allowLink(...links)]
       : callForRefusal(refusalAdvisers, one, tool);
   return notAtAddress.has(refusal.code)
-    ? locate(advise(refusal), placeOfNode(null))
+    ? locate(advise(refusal), runOnNode(null))
     : atAddress(refusal, tool, advise);
 }
 
@@ -98,13 +98,13 @@ const setClock: Adviser = () => [
 function nameCaKey({ slots }: SlotsAt, tool: Tool): Action {
   return run(
     "name-ca-key",
-    `${renewAuthorities([...new Set(slots.map(certificateName))], tool)} ${flags.authorityKey} FILE`,
+    `${renewCasCommand([...new Set(slots.map(certificateName))], tool)} ${flags.authorityKey} FILE`,
   );
 }
 
 /** `found` is an old certificate of the CA with its key next to it. */
 function restoreCa(address: string, found: string | null, tool: Tool): readonly Action[] {
-  const { far, near } = authorityCopies(decodeAddress(address).path, found ?? "", tool);
+  const { far, near } = restoreCaCommands(decodeAddress(address).path, found ?? "", tool);
   return [...when(found !== null, shell("use-old-ca", near)), shell("copy-ca-with-key", far)];
 }
 
@@ -132,7 +132,7 @@ function adviseStart({ subject, because }: Refusal<"process-not-startable">, too
 }
 
 const adviseSnapshot: Adviser<"snapshot-impossible"> = (refusal, tool) => {
-  const stop = refusal.process === undefined ? null : keepStopped(refusal.process);
+  const stop = refusal.process === undefined ? null : keepStoppedCommand(refusal.process);
   const stopEtcd = note("stop-etcd");
   return [
     note("sign-snapshot-client"),
@@ -209,7 +209,7 @@ export const refusalAdvisers: RefusalTable<readonly Action[], [tool: Tool]> = {
   ],
   "manifest-missing": ({ nodes, path, component }, tool) => [
     ...nodes.map((node) => onNode(node, searchManifest(component, path, tool))),
-    note("install-manifest", { path: `${rootWord(tool)}${shellQuote(path)}` }),
+    note("install-manifest", { path: `${quotedRootPrefix(tool)}${shellQuote(path)}` }),
   ],
   "shared-file-wrong": (_, tool) => [run("show-repair", tool(""))],
   "identity-unproven": () => [note("restore-worker-pair"), note("investigate-worker")],

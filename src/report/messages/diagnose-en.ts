@@ -4,16 +4,16 @@ import type {
   Certainty,
   Diagnosis,
   Evidence,
-  HarmCode,
-  Refusal,
+  ImpactCode,
+  RejectionReason,
   Service,
-  SparedCode,
+  UnaffectedCode,
 } from "../../core/model/diagnosis.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { formatDate, spanEn } from "../time.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { clockAheadEn } from "./clock-ahead.ts";
-import { isOtherFault } from "../../core/policy/diagnose/other-faults.ts";
+import { isOtherFault } from "../../core/policy/diagnose/unrelated-failures.ts";
 import { explanationsEn } from "./explanations-en.ts";
 import { otherFaultsEn } from "./other-faults.ts";
 import { outageMessages } from "./outage.ts";
@@ -34,7 +34,7 @@ const certainties: Readonly<Record<Certainty, string>> = {
   rejected: "RULED OUT",
 };
 
-const refusals: Readonly<Record<Refusal, string>> = {
+const refusals: Readonly<Record<RejectionReason, string>> = {
   expired: "it has expired",
   "not-yet-valid": "it is not valid yet",
   "unknown-authority": "whoever asks does not know the CA that signed it",
@@ -231,7 +231,7 @@ const evidence: EvidenceMessages = {
   "no-facts": () => "no node was looked at: run it on the node, or with the root of its files, to be sure",
 };
 
-const harms: Readonly<Record<HarmCode, string>> = {
+const harms: Readonly<Record<ImpactCode, string>> = {
   "api-refused": "the API server is refused by kubectl, kubelets and controllers",
   "api-down": "the API server cannot reach etcd and exits",
   "etcd-clients": "etcd is refused by its clients",
@@ -265,7 +265,7 @@ const harms: Readonly<Record<HarmCode, string>> = {
   unknown: "the connection that the line is about",
 };
 
-const spares: Readonly<Record<SparedCode, string>> = {
+const spares: Readonly<Record<UnaffectedCode, string>> = {
   containers: "running containers and their traffic",
   data: "etcd's data",
   tokens: "service-account keys",

@@ -1,9 +1,9 @@
 // English: the description printed above the command that `diagnose` recommends.
 import { faultNotesEn } from "./other-faults.ts";
-import type { Step } from "../../core/model/diagnosis.ts";
+import type { DiagnosisStep } from "../../core/model/diagnosis.ts";
 
 export type StepNotes = {
-  readonly [C in Step["code"]]: (step: Extract<Step, { readonly code: C }>) => string;
+  readonly [C in DiagnosisStep["code"]]: (step: Extract<DiagnosisStep, { readonly code: C }>) => string;
 };
 
 export const stepNotesEn: StepNotes = {

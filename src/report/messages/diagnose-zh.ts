@@ -1,11 +1,11 @@
 // Chinese: the messages of `diagnose`.
-import type { Refusal, Service } from "../../core/model/diagnosis.ts";
+import type { RejectionReason, Service } from "../../core/model/diagnosis.ts";
 import type { FindingCode } from "../../core/model/finding.ts";
 import { formatDateIso, spanZh } from "../time.ts";
 import type { diagnoseEn } from "./diagnose-en.ts";
 import { isExpired } from "../../core/model/validity.ts";
 import { clockAheadZh } from "./clock-ahead.ts";
-import { isOtherFault } from "../../core/policy/diagnose/other-faults.ts";
+import { isOtherFault } from "../../core/policy/diagnose/unrelated-failures.ts";
 import { explanationsZh } from "./explanations-zh.ts";
 import { otherFaultsZh } from "./other-faults.ts";
 import { outageMessages } from "./outage.ts";
@@ -36,7 +36,7 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "kubelet-embedded": "证书内嵌在文件中，轮换不会更新它",
 };
 
-const refusals: Readonly<Record<Refusal, string>> = {
+const refusals: Readonly<Record<RejectionReason, string>> = {
   expired: "已过期",
   "not-yet-valid": "尚未生效",
   "unknown-authority": "访问方不信任签发它的 CA",

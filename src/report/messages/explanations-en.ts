@@ -1,5 +1,5 @@
 // English: the specific cause that a log line shows, and its remedy.
-import type { Explanation, ExplanationCode, Holder } from "../../core/model/explanation.ts";
+import type { Explanation, ExplanationCode, CertificatePresenter } from "../../core/model/explanation.ts";
 import { formatDate, spanEn } from "../time.ts";
 
 export interface Explained {
@@ -10,7 +10,7 @@ export interface Explained {
 
 export type ExplanationMessages = Readonly<Record<ExplanationCode, (explanation: Explanation) => Explained>>;
 
-const certificates: Readonly<Record<Holder, string>> = {
+const certificates: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": "the API server's serving certificate",
   "etcd-server": "etcd's serving certificate",
   "etcd-peer": "an etcd member's peer certificate",
@@ -35,7 +35,7 @@ const onControlPlane = "Reissue it from the existing CA on each control-plane no
 const inSecret =
   "Reissue it in the Secret that its pod mounts, restart the pod, and update caBundle if the CA changed.";
 
-const reissue: Readonly<Record<Holder, string>> = {
+const reissue: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": `${onControlPlane} kube-apiserver.`,
   "etcd-server": "Reissue it from etcd's CA, then restart the members one at a time.",
   "etcd-peer": "Reissue it on that member from etcd's CA, then restart the member.",
@@ -66,7 +66,7 @@ const reissue: Readonly<Record<Holder, string>> = {
 const clientCa = "the API server's --client-ca-file";
 
 /** Where the peer stores the CA that it uses to verify this holder's certificate. */
-const trust: Readonly<Record<Holder, string>> = {
+const trust: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": "certificate-authority-data in the client's kubeconfig",
   "etcd-server": "the client's CA file (--etcd-cafile of the API server, --cacert of etcdctl)",
   "etcd-peer": "--peer-trusted-ca-file of every member",
@@ -88,7 +88,7 @@ const trust: Readonly<Record<Holder, string>> = {
   unknown: "the CA bundle of the program that logged the error",
 };
 
-const otherIssuers: Partial<Readonly<Record<Holder, string>>> = {
+const otherIssuers: Partial<Readonly<Record<CertificatePresenter, string>>> = {
   "api-server":
     " If the cluster was reinstalled, fetch a new kubeconfig. If the issuer is not the cluster's CA, a load balancer or HTTPS proxy terminates TLS: use TCP passthrough or NO_PROXY.",
   server: " The server also has to send its intermediate certificates.",

@@ -1,9 +1,9 @@
 // Chinese: the specific cause that a log line shows, and its remedy.
-import type { Explanation, Holder } from "../../core/model/explanation.ts";
+import type { Explanation, CertificatePresenter } from "../../core/model/explanation.ts";
 import { formatDateIso, spanZh } from "../time.ts";
 import type { ExplanationMessages } from "./explanations-en.ts";
 
-const certificates: Readonly<Record<Holder, string>> = {
+const certificates: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": "API 服务器的服务端证书",
   "etcd-server": "etcd 的服务端证书",
   "etcd-peer": "etcd 成员的对等证书",
@@ -27,7 +27,7 @@ const certificates: Readonly<Record<Holder, string>> = {
 const onControlPlane = "在每个控制平面节点上用现有 CA 重新签发，然后重启";
 const inSecret = "重新签发其 Pod 挂载的 Secret 中的证书并重启 Pod；如果 CA 变了，还要更新 caBundle。";
 
-const reissue: Readonly<Record<Holder, string>> = {
+const reissue: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": `${onControlPlane} kube-apiserver。`,
   "etcd-server": "用 etcd 的 CA 重新签发，然后逐个重启成员。",
   "etcd-peer": "在该成员上用 etcd 的 CA 重新签发，然后重启该成员。",
@@ -54,7 +54,7 @@ const reissue: Readonly<Record<Holder, string>> = {
 
 const clientCa = "API 服务器的 --client-ca-file";
 
-const trust: Readonly<Record<Holder, string>> = {
+const trust: Readonly<Record<CertificatePresenter, string>> = {
   "api-server": "客户端 kubeconfig 的 certificate-authority-data",
   "etcd-server": "客户端的 CA 文件（API 服务器的 --etcd-cafile，etcdctl 的 --cacert）",
   "etcd-peer": "每个成员的 --peer-trusted-ca-file",
@@ -76,7 +76,7 @@ const trust: Readonly<Record<Holder, string>> = {
   unknown: "报错程序的 CA 证书包",
 };
 
-const otherIssuers: Partial<Readonly<Record<Holder, string>>> = {
+const otherIssuers: Partial<Readonly<Record<CertificatePresenter, string>>> = {
   "api-server":
     "如果集群重装过，请获取新的 kubeconfig。如果签发者不是集群 CA，说明负载均衡器或 HTTPS 代理终止了 TLS：请改用 TCP 透传或设置 NO_PROXY。",
   server: "服务端还必须发送中间证书。",

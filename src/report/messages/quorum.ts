@@ -1,6 +1,6 @@
 // English and Chinese: problems with etcd, with one message for each objection of a quorum check.
-import { quorumOf } from "../../core/policy/quorum.ts";
-import { type Objection, formatMemberId } from "../../core/model/quorum.ts";
+import { quorumSize } from "../../core/policy/quorum.ts";
+import { type EtcdGateProblem, formatMemberId } from "../../core/model/quorum.ts";
 import type { MessagesOf } from "./types.ts";
 
 /** Formats a member's name and ID. A learner that has never started has no name. */
@@ -8,7 +8,7 @@ function memberText(name: string, id: string): string {
   return name === "" ? formatMemberId(id) : `${name} (${formatMemberId(id)})`;
 }
 
-export const objectionsEn: MessagesOf<Objection> = {
+export const objectionsEn: MessagesOf<EtcdGateProblem> = {
   "member-unreachable": (o) => `the member on ${o.node} does not answer: ${o.reason}`,
   "member-unhealthy": (o) => `the member on ${o.node} is unhealthy: ${o.reason}`,
   "no-leader": (o) => `the member on ${o.node} knows no leader`,
@@ -21,12 +21,12 @@ export const objectionsEn: MessagesOf<Objection> = {
   "members-differ": (o) => `the members on ${o.nodes.join(", ")} list different members`,
   "member-unknown": (o) => `member ${memberText(o.name, o.memberId)} is on no node of the plan`,
   "no-spare-voter": (o) =>
-    `only ${o.healthy} of ${o.voters} voters are healthy and ${o.needed} are needed (${o.voters}/2+1=${quorumOf(o.voters)}): none of them can be spared`,
+    `only ${o.healthy} of ${o.voters} voters are healthy and ${o.needed} are needed (${o.voters}/2+1=${quorumSize(o.voters)}): none of them can be spared`,
   "too-few-voters": (o) =>
-    `${o.healthy} of ${o.voters} voters would be healthy, ${o.needed} are needed (${o.voters}/2+1=${quorumOf(o.voters)})`,
+    `${o.healthy} of ${o.voters} voters would be healthy, ${o.needed} are needed (${o.voters}/2+1=${quorumSize(o.voters)})`,
 };
 
-export const objectionsZh: MessagesOf<Objection> = {
+export const objectionsZh: MessagesOf<EtcdGateProblem> = {
   "member-unreachable": (o) => `${o.node} 上的成员无应答：${o.reason}`,
   "member-unhealthy": (o) => `${o.node} 上的成员状态异常：${o.reason}`,
   "no-leader": (o) => `${o.node} 上的成员没有 leader`,
@@ -39,19 +39,19 @@ export const objectionsZh: MessagesOf<Objection> = {
   "members-differ": (o) => `${o.nodes.join("、")} 上的成员列表不一致`,
   "member-unknown": (o) => `成员 ${memberText(o.name, o.memberId)} 不在计划的任何节点上`,
   "no-spare-voter": (o) =>
-    `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumOf(o.voters)}），一个也不能再少`,
+    `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumSize(o.voters)}），一个也不能再少`,
   "too-few-voters": (o) =>
-    `${o.voters} 个投票成员中只会有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumOf(o.voters)}）`,
+    `${o.voters} 个投票成员中只会有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumSize(o.voters)}）`,
 };
 
 /** The objections as the daemon reports them for a cluster's current state, without mentioning a plan or a restart. */
-export const serveEn: MessagesOf<Objection> = {
+export const serveEn: MessagesOf<EtcdGateProblem> = {
   ...objectionsEn,
   "member-unknown": (o) => `member ${o.name} (${o.memberId}) is on no node that was asked`,
   "too-few-voters": (o) => `only ${o.healthy} of ${o.voters} voters are healthy, ${o.needed} are needed`,
 };
 
-export const serveZh: MessagesOf<Objection> = {
+export const serveZh: MessagesOf<EtcdGateProblem> = {
   ...objectionsZh,
   "member-unknown": (o) => `成员 ${o.name}（${o.memberId}）不在任何被询问的节点上`,
   "too-few-voters": (o) => `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个`,

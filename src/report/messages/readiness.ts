@@ -1,10 +1,10 @@
 // English and Chinese: the number and names of nodes that do not report as Ready.
-import type { SilentNode } from "../../core/model/readiness.ts";
+import type { UnreadyNode } from "../../core/model/readiness.ts";
 
 /** The maximum number of nodes to list by name. The rest are only counted. */
 const mostNames = 8;
 
-type Why = Readonly<Record<SilentNode["why"], (reason: string) => string>>;
+type Why = Readonly<Record<UnreadyNode["why"], (reason: string) => string>>;
 
 const whyEn: Why = {
   "not-ready": (reason) => (reason === "" ? "not Ready" : `not Ready: ${reason}`),
@@ -19,13 +19,13 @@ const whyZh: Why = {
 };
 
 /** Lists the nodes, as in `w3 (REASON), w7 (REASON) and 12 more`. Returns an empty string if there are none. */
-export function silentEn(silent: readonly SilentNode[]): string {
+export function silentEn(silent: readonly UnreadyNode[]): string {
   const more = silent.length - mostNames;
   const names = silent.slice(0, mostNames).map(({ node, why, reason }) => `${node} (${whyEn[why](reason)})`);
   return `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
-export function silentZh(silent: readonly SilentNode[]): string {
+export function silentZh(silent: readonly UnreadyNode[]): string {
   const more = silent.length - mostNames;
   const names = silent.slice(0, mostNames).map(({ node, why, reason }) => `${node}（${whyZh[why](reason)}）`);
   return `${names.join("、")}${more > 0 ? ` 等，另有 ${more} 个` : ""}`;

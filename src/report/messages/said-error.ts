@@ -1,6 +1,6 @@
 // Formats an error's message for use inside another message.
 import type { ErrorCode, ErrorParams } from "../../core/model/errors.ts";
-import type { Worded } from "../details.ts";
+import type { Worded } from "../display-data.ts";
 import type { ErrorMessages } from "./types.ts";
 
 interface Coded<C extends ErrorCode> {

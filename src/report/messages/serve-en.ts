@@ -1,12 +1,12 @@
 // English: the daemon's messages, such as the status of a cluster.
-import type { StandingDetail, StandingReason } from "../serve-words.ts";
+import type { ClusterStatusDetail, ClusterStatusReason } from "../cluster-status-text.ts";
 import { localTime } from "../local-time.ts";
 import type { MessagesOf } from "./types.ts";
 
 const certificates = (count: number): string => (count === 1 ? "1 certificate" : `${count} certificates`);
 
 /** Returns the messages for status reasons. Times are formatted relative to `now`. */
-const reasons = (now: number): MessagesOf<StandingReason> => {
+const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
   const { day, moment, isToday } = localTime(now, "en");
   const when = (at: number): string => `${isToday(at) ? "at" : "on"} ${moment(at)}`;
   return {
@@ -45,7 +45,7 @@ const reasons = (now: number): MessagesOf<StandingReason> => {
   };
 };
 
-const details = (now: number): MessagesOf<StandingDetail> => ({
+const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
   "pods-go-on": () => "Running pods go on. kubectl and new pods fail.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
   "restart-only": () => "One restart.",

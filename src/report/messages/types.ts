@@ -6,7 +6,7 @@ import type { Notice } from "../../core/model/notice.ts";
 import type { FindingCode, FindingParams } from "../../core/model/finding.ts";
 import type { Connective, ReasonTemplate } from "../../core/model/reasons.ts";
 import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
-import type { Worded } from "../details.ts";
+import type { Worded } from "../display-data.ts";
 
 /** Message parameters that are all strings. */
 export type Texts<K extends string> = Readonly<Record<K, string>>;

@@ -1,8 +1,8 @@
 // English: the results of the checks that `verify` runs against a live node.
-import type { Proof, SkippedBecause } from "../../core/model/verification.ts";
+import type { VerificationResult, SkipReason } from "../../core/model/verification.ts";
 import { formatDate } from "../time.ts";
 
-const outcomes: Readonly<Record<Proof["outcome"], string>> = {
+const outcomes: Readonly<Record<VerificationResult["outcome"], string>> = {
   proved: "proved",
   failed: "FAILED",
   skipped: "not looked at",
@@ -40,7 +40,7 @@ export const verifyEn = {
     "no-identity": "nobody to ask as: no API server here, or no usable admin.conf or etcd client",
     "pod-ip-only": "it listens on the pod IP only, which a port-forward cannot reach",
     "no-global-cluster": "the cluster file has no globalCluster",
-  } satisfies Readonly<Record<SkippedBecause, string>>,
+  } satisfies Readonly<Record<SkipReason, string>>,
   nothingThere: "nothing was there to look at",
   summary: (proved: number, failed: number, skipped: number) =>
     `${proved} proved on the running node, ${failed} failed, ${skipped} not looked at`,

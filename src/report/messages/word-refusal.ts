@@ -1,6 +1,6 @@
 // Selects the sentence for a refusal.
 import type { Refusal, RefusalCode } from "../../core/model/refusal.ts";
-import type { Worded } from "../details.ts";
+import type { Worded } from "../display-data.ts";
 import type { RefusalMessages } from "./types.ts";
 
 export function wordRefusal<C extends RefusalCode>(

@@ -1,30 +1,35 @@
 // Generates the script's lookup functions for a running node: processes, health checks, expected certificates and etcd access.
 import { type Endpoint, type HealthCheck, urlHost } from "../../core/model/live.ts";
-import type { BounceStep, EtcdAccess, ProveLiveStep, ServedDemand } from "../../core/model/live-step.ts";
+import type {
+  RestartStep,
+  EtcdAccess,
+  VerifyLiveStep,
+  ServedExpectation,
+} from "../../core/model/live-step.ts";
 import type { Plan, Step } from "../../core/model/plan.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { containerSelector } from "../runbook-live.ts";
 import { shellQuote } from "../shell.ts";
-import { inCase, type Numbers, placeOf, slotNumber } from "./tables.ts";
+import { caseFunction, type ScriptNumbering, resolvedNodePath, slotNumber } from "./tables.ts";
 
-export function liveTables(plan: Plan, numbers: Numbers): readonly string[] {
+export function liveTables(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const steps = allSteps(plan);
   const bounces = steps.filter((step) => step.kind === "bounce");
   const snapshots = steps.filter((step) => step.kind === "snapshot");
   const proofs = steps.filter((step) => step.kind === "prove-live");
   return [
-    ...inCase("process_of", bounces.map(processWords)),
-    ...inCase(
+    ...caseFunction("process_of", bounces.map(processWords)),
+    ...caseFunction(
       "well",
       bounces.map(({ health, demands, access }) => [
         conditions([...healthChecks(health, access, plan), ...demandChecks(demands, numbers)]),
       ]),
     ),
-    ...inCase(
+    ...caseFunction(
       "live",
       proofs.map((step) => [conditions(proofChecks(step, plan, numbers))]),
     ),
-    ...inCase(
+    ...caseFunction(
       "etcd_of",
       snapshots.map(({ access, dataDirectory }) => etcdWords(access, dataDirectory, plan)),
     ),
@@ -32,7 +37,7 @@ export function liveTables(plan: Plan, numbers: Numbers): readonly string[] {
 }
 
 /** Checks whether the script connects to any IPv6 address. */
-export function dialsIpv6(plan: Plan): boolean {
+export function connectsToIpv6(plan: Plan): boolean {
   return allSteps(plan)
     .flatMap(endpointsOf)
     .some(({ host }) => host.includes(":"));
@@ -51,7 +56,7 @@ function askedBy(check: HealthCheck): readonly Endpoint[] {
   return check.form === "http" ? [check.endpoint] : [];
 }
 
-function processWords(step: BounceStep): readonly string[] {
+function processWords(step: RestartStep): readonly string[] {
   const { when, graceSeconds, reloadSeconds, timeoutSeconds } = step;
   return [
     `consumer=${shellQuote(containerSelector(step))} when=${when} grace_of=${graceSeconds} reload=${reloadSeconds} timeout=${timeoutSeconds}`,
@@ -68,7 +73,7 @@ function healthChecks(health: HealthCheck, access: EtcdAccess | null, plan: Plan
     const [api] = allSteps(plan).flatMap((step) => (step.kind === "prove-live" ? (step.api ?? []) : []));
     const user =
       api && scheme === "https"
-        ? ` ${shellQuote(placeOf(api.kubeconfig, plan))} ${shellQuote(api.user)}`
+        ? ` ${shellQuote(resolvedNodePath(api.kubeconfig, plan))} ${shellQuote(api.user)}`
         : "";
     return [`answers ${scheme} ${shellQuote(urlHost(host))} ${port} GET ${shellQuote(health.path)}${user}`];
   }
@@ -76,7 +81,7 @@ function healthChecks(health: HealthCheck, access: EtcdAccess | null, plan: Plan
   if (health.form === "none" || !endpoint || !access?.client) return [];
   const { certificate, key } = access.client;
   return [
-    `etcd_reads ${where(endpoint)} ${shellQuote(placeOf(certificate, plan))} ${shellQuote(placeOf(key, plan))}`,
+    `etcd_reads ${where(endpoint)} ${shellQuote(resolvedNodePath(certificate, plan))} ${shellQuote(resolvedNodePath(key, plan))}`,
   ];
 }
 
@@ -84,7 +89,7 @@ function where({ host, port }: Endpoint): string {
   return `${shellQuote(urlHost(host))} ${port}`;
 }
 
-function demandChecks(demands: readonly ServedDemand[], numbers: Numbers): readonly string[] {
+function demandChecks(demands: readonly ServedExpectation[], numbers: ScriptNumbering): readonly string[] {
   return demands.map(({ endpoint, slot, sha256 }) => {
     const wanted =
       slot === null ? shellQuoteOrEmpty(sha256 ?? "") : `"$(slot_print ${slotNumber(numbers, slot)})"`;
@@ -96,7 +101,7 @@ function shellQuoteOrEmpty(text: string): string {
   return text === "" ? "''" : shellQuote(text);
 }
 
-function proofChecks(step: ProveLiveStep, plan: Plan, numbers: Numbers): readonly string[] {
+function proofChecks(step: VerifyLiveStep, plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const { api } = step;
   return [
     ...demandChecks(step.demands, numbers),
@@ -104,7 +109,7 @@ function proofChecks(step: ProveLiveStep, plan: Plan, numbers: Numbers): readonl
     ...(api === null
       ? []
       : [
-          `api_write ${shellQuote(placeOf(api.kubeconfig, plan))} ${shellQuote(api.user)} ${where(api.endpoint)}`,
+          `api_write ${shellQuote(resolvedNodePath(api.kubeconfig, plan))} ${shellQuote(api.user)} ${where(api.endpoint)}`,
         ]),
   ];
 }
@@ -113,7 +118,7 @@ function etcdWords(access: EtcdAccess, dataDirectory: string | null, plan: Plan)
   const [endpoint] = access.endpoints;
   return [
     `etcd_host=${shellQuoteOrEmpty(endpoint ? urlHost(endpoint.host) : "")} etcd_port=${endpoint?.port ?? 2379} etcd_name=${shellQuote(access.commonName)}`,
-    `etcd_ca=${shellQuote(placeOf(access.authorityCertificate, plan))} etcd_key=${access.authorityKey === null ? "''" : shellQuote(placeOf(access.authorityKey, plan))}`,
+    `etcd_ca=${shellQuote(resolvedNodePath(access.authorityCertificate, plan))} etcd_key=${access.authorityKey === null ? "''" : shellQuote(resolvedNodePath(access.authorityKey, plan))}`,
     `etcd_data=${shellQuoteOrEmpty(dataDirectory ?? "")} etcd_spki='${access.serverKeys.filter((key) => /^[0-9a-f]{64}$/.test(key)).join(" ")}'`,
   ];
 }

@@ -12,21 +12,21 @@ import { messagesFor } from "../messages.ts";
 import { shortDigest } from "../runbook-helpers.ts";
 import { containerSelector } from "../runbook-live.ts";
 import { shellQuote } from "../shell.ts";
-import { dialsIpv6, liveTables } from "./live-tables.ts";
+import { connectsToIpv6, liveTables } from "./live-tables.ts";
 import { scriptHeader, scriptMessages } from "./messages.ts";
 import {
   contentTables,
   guardLines,
   keyTable,
-  type Numbers,
-  numbersOf,
+  type ScriptNumbering,
+  numberPlanItems,
   objectNumber,
   objectTable,
-  placeOf,
+  resolvedNodePath,
   slotTable,
 } from "./tables.ts";
-import { rowOf, unsupportedSteps } from "../steps.ts";
-import { usersOf } from "../../core/codec/content.ts";
+import { stepRenderers, unsupportedSteps } from "../steps.ts";
+import { listContentUsers } from "../../core/codec/content.ts";
 
 export interface ScriptOptions {
   readonly lang: Language;
@@ -49,7 +49,7 @@ export const shellLive = [
  */
 export function renderScript(plan: Plan, { lang, stateDirectory, again }: ScriptOptions): string {
   if (plan.refusals.length > 0) throw new AppError("refused", { refusals: plan.refusals });
-  const numbers = numbersOf(plan);
+  const numbers = numberPlanItems(plan);
   const steps = unsupportedSteps(plan, numbers);
   if (steps.length > 0) throw new AppError("script-unsupported", { steps });
   const isLive = hasLiveSteps(plan);
@@ -126,7 +126,7 @@ function followUp(plan: Plan, lang: Language, again: readonly string[]): readonl
   return ["follow_up() {", "  cat <<'END'", "", section.heading, ...indented, "END", "}"];
 }
 
-function values(plan: Plan, numbers: Numbers): readonly string[] {
+function values(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const ends = allSteps(plan).flatMap((step) =>
     step.kind === "issue" && step.old ? [step.old.notAfter] : [],
   );
@@ -142,13 +142,13 @@ function values(plan: Plan, numbers: Numbers): readonly string[] {
     `OBJECTS='${numbers.objects.map((_, index) => index + 1).join(" ")}'`,
     `SWAPPED='${[...swaps].reverse().join(" ")}'`,
     `BOUNCED=${bounced.length === 0 ? "''" : shellQuote(bounced.reverse().join(" "))}`,
-    `DIALS_IPV6=${dialsIpv6(plan) ? 1 : "''"}`,
+    `DIALS_IPV6=${connectsToIpv6(plan) ? 1 : "''"}`,
     `OLD_END=${Math.floor(Math.min(...ends, 253_402_300_799_000) / 1000)}`,
     `RESTART=${restarts.length === 0 ? "''" : shellQuote(restarts.join(", "))}`,
   ];
 }
 
-function tables(plan: Plan, numbers: Numbers): readonly string[] {
+function tables(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   return [
     ...shellFunction("guards_read", guardLines(plan, "read")),
     ...shellFunction("guards_written", guardLines(plan, "written")),
@@ -167,19 +167,20 @@ function shellFunction(name: string, lines: readonly string[]): readonly string[
 /** Returns the checks that awk can parse every kubeconfig that is read or written. They run before any change. */
 function layoutLines(plan: Plan): readonly string[] {
   const places = allSteps(plan).flatMap((step): readonly (readonly [string, string])[] => {
-    if (step.kind === "stage") return usersOf(step.content).map((user) => [step.object, user]);
+    if (step.kind === "stage") return listContentUsers(step.content).map((user) => [step.object, user]);
     if ((step.kind === "issue" || step.kind === "take") && step.template.form === "kubeconfig")
       return [[step.template.file, step.template.user]];
     return step.kind === "prove-live" && step.api ? [[step.api.kubeconfig, step.api.user]] : [];
   });
   const lines = places.map(
-    ([file, user]) => `kube_plain "$ROOT"${shellQuote(placeOf(file, plan))} ${shellQuote(user)} || return 1`,
+    ([file, user]) =>
+      `kube_plain "$ROOT"${shellQuote(resolvedNodePath(file, plan))} ${shellQuote(user)} || return 1`,
   );
   return [...new Set(lines)];
 }
 
 /** Returns one shell function per phase. Phases that the plan does not have get an empty function. */
-function phases(plan: Plan, numbers: Numbers): readonly string[] {
+function phases(plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const planned = new Set(plan.phases.map(({ id }) => id));
   const missing = (Object.keys(messagesFor("en").phases) as PhaseId[]).filter((id) => !planned.has(id));
   const name = (id: PhaseId): string => `phase_${id.replaceAll("-", "_")}`;
@@ -189,11 +190,11 @@ function phases(plan: Plan, numbers: Numbers): readonly string[] {
   ];
 }
 
-function phaseLines(phase: Phase, plan: Plan, numbers: Numbers): readonly string[] {
+function phaseLines(phase: Phase, plan: Plan, numbers: ScriptNumbering): readonly string[] {
   const steps = phase.nodes.flatMap((node) => node.steps);
   return steps.flatMap((step, index) => [
     `# step ${safeText(step.id)}`,
-    ...(rowOf(step).script(step, { plan, numbers, number: index + 1 }) ?? []).map(
+    ...(stepRenderers(step).script(step, { plan, numbers, number: index + 1 }) ?? []).map(
       (command) => `step ${shellQuote(step.id)} ${command} || return 1`,
     ),
   ]);

@@ -1,21 +1,21 @@
 // Generates the script's lookup functions for the plan's objects, slots and guards. Every value is quoted as one shell word.
 import { parseAddress } from "../../core/model/address.ts";
 import type { Content, Guard, Plan, StageStep } from "../../core/model/plan.ts";
-import type { IssueStep, TakeStep, Template } from "../../core/model/making-step.ts";
+import type { IssueStep, ReuseCertificateStep, Template } from "../../core/model/certificate-step.ts";
 import { allSteps } from "../../core/plan/steps.ts";
 import { tryParseIpAddress } from "../../core/pki/ip-address.ts";
 import { encodeGeneralName } from "../../core/pki/extensions.ts";
 import { newKey } from "../runbook-issue.ts";
 import { shellQuote } from "../shell.ts";
-import { partsOf } from "../../core/codec/content.ts";
+import { listContentParts } from "../../core/codec/content.ts";
 
 /** The objects and slots of a plan. The script refers to them by position, starting at 1. */
-export interface Numbers {
+export interface ScriptNumbering {
   readonly objects: readonly StageStep[];
-  readonly slots: readonly (IssueStep | TakeStep)[];
+  readonly slots: readonly (IssueStep | ReuseCertificateStep)[];
 }
 
-export function numbersOf(plan: Plan): Numbers {
+export function numberPlanItems(plan: Plan): ScriptNumbering {
   const steps = allSteps(plan);
   return {
     objects: steps.filter((step) => step.kind === "stage"),
@@ -23,16 +23,16 @@ export function numbersOf(plan: Plan): Numbers {
   };
 }
 
-export function objectNumber({ objects }: Numbers, object: string): number {
+export function objectNumber({ objects }: ScriptNumbering, object: string): number {
   return objects.findIndex((stage) => stage.object === object) + 1;
 }
 
-export function slotNumber({ slots }: Numbers, slot: string): number {
+export function slotNumber({ slots }: ScriptNumbering, slot: string): number {
   return slots.findIndex((step) => step.slot === slot) + 1;
 }
 
 /** Returns the path of an object relative to the root, with symlinks resolved. */
-export function placeOf(address: string, plan: Plan): string {
+export function resolvedNodePath(address: string, plan: Plan): string {
   const guard = plan.guards.find((one) => one.address === address);
   return guard?.link ?? parseAddress(address).path;
 }
@@ -53,11 +53,11 @@ function plainMode(mode = ""): string {
   return mode.replace(/^0+(?=.)/, "");
 }
 
-export function objectTable(plan: Plan, { objects }: Numbers): readonly string[] {
-  return inCase(
+export function objectTable(plan: Plan, { objects }: ScriptNumbering): readonly string[] {
+  return caseFunction(
     "object",
     objects.map(({ object, mode }) => {
-      const place = placeOf(object, plan);
+      const place = resolvedNodePath(object, plan);
       const slash = place.lastIndexOf("/") + 1;
       const guard = plan.guards.find((one) => one.address === object);
       return [
@@ -70,8 +70,8 @@ export function objectTable(plan: Plan, { objects }: Numbers): readonly string[]
   );
 }
 
-export function slotTable(plan: Plan, { slots }: Numbers): readonly string[] {
-  return inCase(
+export function slotTable(plan: Plan, { slots }: ScriptNumbering): readonly string[] {
+  return caseFunction(
     "slot",
     slots.map((step) => [
       `name=${shellQuote(step.slot)}`,
@@ -86,18 +86,18 @@ export function slotTable(plan: Plan, { slots }: Numbers): readonly string[] {
 function templateWords(template: Template, plan: Plan): readonly string[] {
   if (template.form === "kubeconfig")
     return [
-      `form=kubeconfig file=${shellQuote(placeOf(template.file, plan))} user=${shellQuote(template.user)}`,
+      `form=kubeconfig file=${shellQuote(resolvedNodePath(template.file, plan))} user=${shellQuote(template.user)}`,
     ];
-  const key = placeOf(template.key ?? template.certificate, plan);
+  const key = resolvedNodePath(template.key ?? template.certificate, plan);
   return [
-    `form=pem file=${shellQuote(placeOf(template.certificate, plan))} index=${template.index} key_file=${shellQuote(key)}`,
+    `form=pem file=${shellQuote(resolvedNodePath(template.certificate, plan))} index=${template.index} key_file=${shellQuote(key)}`,
   ];
 }
 
 function issueWords(step: IssueStep, plan: Plan): readonly string[] {
   const add = step.addSans.map((san) => Buffer.from(encodeGeneralName(san)).toString("hex")).join(" ");
   return [
-    `ca=${shellQuote(placeOf(step.authorityCertificate, plan))} ca_print=${printOf(step.authoritySha256)} ca_key=${shellQuote(placeOf(step.authorityKey, plan))}`,
+    `ca=${shellQuote(resolvedNodePath(step.authorityCertificate, plan))} ca_print=${printOf(step.authoritySha256)} ca_key=${shellQuote(resolvedNodePath(step.authorityKey, plan))}`,
     `key_mode=${step.key.mode} algorithm=${shellQuote(step.key.algorithm)} seconds=${Math.floor(step.validitySeconds)} cap=${Math.floor(step.notAfterCap / 1000)}`,
     `self=${step.isSelfSigned ? 1 : "''"} add='${add}' add_text=${shellQuote(step.addSans.map(sanText).join(","))}`,
   ];
@@ -120,7 +120,7 @@ function sanText({ kind, value }: IssueStep["addSans"][number]): string {
 }
 
 /** Returns the shell function `new_key`, which generates `$t.key` with the algorithm of the current slot. */
-export function keyTable({ slots }: Numbers): readonly string[] {
+export function keyTable({ slots }: ScriptNumbering): readonly string[] {
   const algorithms = new Set(
     slots.flatMap((step) =>
       step.kind === "issue" && step.key.mode === "generate" ? [step.key.algorithm] : [],
@@ -139,24 +139,24 @@ export function keyTable({ slots }: Numbers): readonly string[] {
 }
 
 /** Returns two shell functions: `content N` prints an object's new content, and `check_content N FILE` verifies it in a file. */
-export function contentTables(numbers: Numbers): readonly string[] {
+export function contentTables(numbers: ScriptNumbering): readonly string[] {
   return [
-    ...inCase(
+    ...caseFunction(
       "content",
       numbers.objects.map(({ content }, index) => [
         `object ${index + 1} && ${contentCommand(content, numbers)}`,
       ]),
     ),
-    ...inCase(
+    ...caseFunction(
       "check_content",
-      numbers.objects.map(({ content }) => [checksOf(content, numbers, '"$2"').join(" && ")]),
+      numbers.objects.map(({ content }) => [contentCheckCommands(content, numbers, '"$2"').join(" && ")]),
     ),
   ];
 }
 
 /** Returns the command that applies each part of the content to the output of the previous part. */
-function contentCommand(content: Content, numbers: Numbers): string {
-  const commands = partsOf(content).map((part, at, { length }) => {
+function contentCommand(content: Content, numbers: ScriptNumbering): string {
+  const commands = listContentParts(content).map((part, at, { length }) => {
     const from = at === 0 ? '"$real"' : `"$W/new-part.${at - 1}"`;
     const to = at === length - 1 ? "" : ` >"$W/new-part.${at}"`;
     const pair = `"$W/slot-${slotNumber(numbers, part.slot)}`;
@@ -172,8 +172,12 @@ function contentCommand(content: Content, numbers: Numbers): string {
 }
 
 /** Returns the commands that check that `file` contains the certificates and keys of `content`. */
-export function checksOf(content: Content, numbers: Numbers, file: string): readonly string[] {
-  return partsOf(content).map((part) => {
+export function contentCheckCommands(
+  content: Content,
+  numbers: ScriptNumbering,
+  file: string,
+): readonly string[] {
+  return listContentParts(content).map((part) => {
     const slot = slotNumber(numbers, part.slot);
     if (part.kind === "key") return `has_key ${file} ${slot}`;
     const where = part.kind === "user" ? `kubeconfig ${shellQuote(part.user)}` : `pem ${part.index}`;
@@ -182,7 +186,7 @@ export function checksOf(content: Content, numbers: Numbers, file: string): read
 }
 
 /** Returns a shell function that runs one of `bodies`, selected by its first argument (starting at 1). */
-export function inCase(name: string, bodies: readonly (readonly string[])[]): readonly string[] {
+export function caseFunction(name: string, bodies: readonly (readonly string[])[]): readonly string[] {
   return [
     `${name}() {`,
     "  case $1 in",

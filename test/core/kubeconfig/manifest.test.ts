@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { hostPathOf, imageVersion, parseManifest } from "../../../src/core/kubeconfig/manifest.ts";
+import { resolveHostPath, imageVersion, parseManifest } from "../../../src/core/kubeconfig/manifest.ts";
 import type { StaticPod } from "../../../src/core/kubeconfig/manifest.ts";
 import { bytesOf, faultOf, hostileMs, sample, spentMs } from "./support.ts";
 
@@ -109,7 +109,7 @@ describe("parseManifest", () => {
     const apiserver = parseManifest(sample("tos-apiserver.manifest"));
     expect(apiserver.containers[0]?.flags.get("etcd-certfile")).toEqual(["/srv/kubernetes/etcd.pem"]);
     expect(apiserver.containers[0]?.command[0]).toBe("/usr/local/bin/kube-apiserver");
-    expect(hostPathOf(apiserver, "/srv/kubernetes/etcd.pem")).toBe("/srv/kubernetes/etcd.pem");
+    expect(resolveHostPath(apiserver, "/srv/kubernetes/etcd.pem")).toBe("/srv/kubernetes/etcd.pem");
   });
 
   it("takes the first Pod of several documents", () => {
@@ -273,7 +273,7 @@ describe("hostPathOf", () => {
     ["/tmp/x", "/tmp/x"],
     ["relative", "relative"],
   ])("maps %s to %s", (containerPath, hostPath) => {
-    expect(hostPathOf(pod, containerPath)).toBe(hostPath);
+    expect(resolveHostPath(pod, containerPath)).toBe(hostPath);
   });
 
   it("maps through a mount of the whole node", () => {
@@ -281,13 +281,13 @@ describe("hostPathOf", () => {
       { volumeMounts },
       { volumes: [...volumes, { name: "root", hostPath: { path: "/host" } }] },
     );
-    expect(hostPathOf(whole, "/etc/x")).toBe("/host/etc/x");
-    expect(hostPathOf(whole, "/")).toBe("/host");
+    expect(resolveHostPath(whole, "/etc/x")).toBe("/host/etc/x");
+    expect(resolveHostPath(whole, "/")).toBe("/host");
   });
 
   it("uses only the mounts of the requested container", () => {
-    expect(hostPathOf(pod, "/pki/ca.crt", "c")).toBe("/etc/kubernetes/pki/ca.crt");
-    expect(hostPathOf(pod, "/pki/ca.crt", "other")).toBe("/pki/ca.crt");
+    expect(resolveHostPath(pod, "/pki/ca.crt", "c")).toBe("/etc/kubernetes/pki/ca.crt");
+    expect(resolveHostPath(pod, "/pki/ca.crt", "other")).toBe("/pki/ca.crt");
   });
 });
 

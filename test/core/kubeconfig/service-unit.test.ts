@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { etcdConfiguration, etcdSettings } from "../../../src/core/kubeconfig/etcd-settings.ts";
 import {
-  commandOf,
+  expandUnitCommand,
   parseEnvironmentFile,
   parseServiceUnit,
 } from "../../../src/core/kubeconfig/service-unit.ts";
@@ -61,7 +61,7 @@ describe("commandOf", () => {
 
   it("expands variables, splitting standalone ones into arguments but not embedded ones", () => {
     const start = "/usr/bin/etcd --cert-file=${ETCD_CERT_FILE} $ARGS --z=${ARGS} $NOTHING";
-    expect(commandOf({ start }, environment)).toEqual([
+    expect(expandUnitCommand({ start }, environment)).toEqual([
       "/usr/bin/etcd",
       "--cert-file=/etc/etcd/etcd.pem",
       "--x=1",
@@ -73,7 +73,7 @@ describe("commandOf", () => {
   it("unwraps a shell, as in the CentOS 7 unit", () => {
     const start =
       '/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name=\\"${ETCD_NAME}\\" --cert-file=$ETCD_CERT_FILE"';
-    expect(commandOf({ start }, environment)).toEqual([
+    expect(expandUnitCommand({ start }, environment)).toEqual([
       "/usr/bin/etcd",
       "--name=a",
       "--cert-file=/etc/etcd/etcd.pem",

@@ -1,9 +1,10 @@
 // Reading the database connection settings from a manager's files.
 import { describe, expect, it } from "vitest";
-import { loginIn, socketIn } from "../../../src/core/model/database-access.ts";
+import { parseDatabaseLogin, parseMysqlSocket } from "../../../src/core/model/database-access.ts";
 import { bytesOf } from "../../contract/store-contract.ts";
 
-const login = (...lines: readonly string[]) => loginIn(bytesOf(lines.join("\n")), "/etc/db.properties");
+const login = (...lines: readonly string[]) =>
+  parseDatabaseLogin(bytesOf(lines.join("\n")), "/etc/db.properties");
 
 describe("database credentials", () => {
   it("are read from Java properties under any name", () => {
@@ -36,7 +37,7 @@ describe("database credentials", () => {
   });
 
   it("include the MySQL socket when the options specify one", () => {
-    expect(socketIn(bytesOf("[client]\nport=1\n socket = /run/db.sock\n"))).toBe("/run/db.sock");
-    expect(socketIn(bytesOf("[client]\n#socket=/x\n"))).toBeNull();
+    expect(parseMysqlSocket(bytesOf("[client]\nport=1\n socket = /run/db.sock\n"))).toBe("/run/db.sock");
+    expect(parseMysqlSocket(bytesOf("[client]\n#socket=/x\n"))).toBeNull();
   });
 });

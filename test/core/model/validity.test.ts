@@ -1,6 +1,6 @@
 // Certificate validity boundaries, to the second.
 import { expect, it } from "vitest";
-import { endsWithin, isExpired, isNotYetValid } from "../../../src/core/model/validity.ts";
+import { expiresWithin, isExpired, isNotYetValid } from "../../../src/core/model/validity.ts";
 
 const notBefore = Date.UTC(2026, 0, 1);
 const notAfter = Date.UTC(2027, 0, 1);
@@ -11,6 +11,6 @@ it("is valid from notBefore through notAfter, inclusive", () => {
 });
 
 it("expires within a period longer than the remaining time, or if already expired", () => {
-  expect([1000, 1001].map((ms) => endsWithin({ notAfter }, notAfter - 1000, ms))).toEqual([false, true]);
-  expect(endsWithin({ notAfter }, notAfter + 1, 0)).toBe(true);
+  expect([1000, 1001].map((ms) => expiresWithin({ notAfter }, notAfter - 1000, ms))).toEqual([false, true]);
+  expect(expiresWithin({ notAfter }, notAfter + 1, 0)).toBe(true);
 });

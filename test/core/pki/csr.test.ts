@@ -7,7 +7,12 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
 import { findExtension } from "../../../src/core/pki/certificate.ts";
-import { asksTheSame, createRequest, isSelfSignedRequest, parseRequest } from "../../../src/core/pki/csr.ts";
+import {
+  matchesCsrContent,
+  createRequest,
+  isSelfSignedRequest,
+  parseRequest,
+} from "../../../src/core/pki/csr.ts";
 import { extensionOids } from "../../../src/core/pki/extensions.ts";
 import { requestedExtensions } from "../../../src/core/pki/renew-extensions.ts";
 import { encodePem, parsePem } from "../../../src/core/pki/pem.ts";
@@ -64,8 +69,8 @@ describe("a CSR that we generate", needs("openssl"), () => {
     const { certificate } = leafs.get("ECDSA-P256")!;
     const plain = { subjectDer: certificate.subjectDer, extensionsDer: requestedExtensions(certificate) };
     const more = parseRequest(requestOf("ECDSA-P256", [{ kind: "dns", value: "lb.example" }]));
-    expect(asksTheSame(parseRequest(requestOf("ECDSA-P256")), plain)).toBe(true);
-    expect(asksTheSame(more, plain)).toBe(false);
+    expect(matchesCsrContent(parseRequest(requestOf("ECDSA-P256")), plain)).toBe(true);
+    expect(matchesCsrContent(more, plain)).toBe(false);
     const path = join(dir, "more.csr");
     writeFileSync(path, encodePem("CERTIFICATE REQUEST", more.der));
     expect(openssl(["req", "-in", path, "-noout", "-text"])).toContain("DNS:lb.example");

@@ -12,7 +12,7 @@ import {
   asPrivateKey,
   encodePrivateKey,
   formatKeySpec,
-  keySpecOfSpki,
+  readKeySpec,
   parseKeySpec,
   readPrivateKey,
 } from "../../../src/core/pki/keys.ts";
@@ -233,18 +233,18 @@ describe("key specs", needs("openssl"), () => {
   });
 
   it("are derived from public keys, including unusual modulus sizes", () => {
-    expect(keySpecOfSpki(spki(newKeyPair("rsa", { modulusLength: 1023 })))).toEqual({
+    expect(readKeySpec(spki(newKeyPair("rsa", { modulusLength: 1023 })))).toEqual({
       kind: "rsa",
       bits: 1023,
     });
-    expect(keySpecOfSpki(spki(newKeyPair("ec", { namedCurve: "P-521" })))).toEqual({
+    expect(readKeySpec(spki(newKeyPair("ec", { namedCurve: "P-521" })))).toEqual({
       kind: "ecdsa",
       curve: "P-521",
     });
-    expect(() => keySpecOfSpki(spki(newKeyPair("rsa-pss", { modulusLength: 1024 })))).toThrowError(
+    expect(() => readKeySpec(spki(newKeyPair("rsa-pss", { modulusLength: 1024 })))).toThrowError(
       error("key-unsupported", { algorithm: "1.2.840.113549.1.1.10" }),
     );
     const strange = encodeSequence(encodeSequence(encodeOid("1.2.3")), encodeTlv(0x03, Uint8Array.of(0)));
-    expect(() => keySpecOfSpki(strange)).toThrowError(error("key-unsupported", { algorithm: "1.2.3" }));
+    expect(() => readKeySpec(strange)).toThrowError(error("key-unsupported", { algorithm: "1.2.3" }));
   });
 });

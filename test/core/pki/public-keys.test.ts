@@ -1,7 +1,7 @@
 // SubjectPublicKeyInfo of public keys: byte for byte what OpenSSL writes.
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { isSamePublicKey, readPublicKey, spkiOf } from "../../../src/core/pki/public-keys.ts";
+import { isSamePublicKey, readPublicKey, exportSpki } from "../../../src/core/pki/public-keys.ts";
 import { newKeyPair } from "../../support/key-pair.ts";
 
 const curve = (namedCurve: string): KeyObject => newKeyPair("ec", { namedCurve }).publicKey;
@@ -20,7 +20,7 @@ const written = (key: KeyObject): Uint8Array => new Uint8Array(key.export({ type
 describe("a public key", () => {
   it.each(Object.entries(kinds))("%s is written and read as by OpenSSL", (_, make) => {
     const [one, other] = [make(), make()];
-    expect(spkiOf(one)).toEqual(written(one));
+    expect(exportSpki(one)).toEqual(written(one));
     expect(readPublicKey(written(one))?.equals(one)).toBe(true);
     expect(isSamePublicKey(written(one), written(one).slice())).toBe(true);
     expect(isSamePublicKey(written(one), written(other))).toBe(false);
@@ -29,7 +29,7 @@ describe("a public key", () => {
   it("keeps leading zeros in a coordinate", () => {
     let key = curve("P-256");
     while (written(key).at(-64) !== 0) key = curve("P-256");
-    expect(spkiOf(key)).toEqual(written(key));
+    expect(exportSpki(key)).toEqual(written(key));
   });
 
   it("equals the same key with a compressed point", () => {

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import { answerCertificates } from "../../../src/core/plan/answer-certificates.ts";
+import { parseSignedFile } from "../../../src/core/plan/signed-certificate-file.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { freshFolder, unpackFixtures } from "../../support/fixtures.ts";
 import { needs } from "../../support/prerequisites.ts";
@@ -31,7 +31,7 @@ const forms: readonly (readonly [string, () => Buffer])[] = [
 
 describe("a signed certificate", () => {
   it.each(forms)("is read from %s", (_, saved) => {
-    const { certificates, faults } = answerCertificates(saved());
+    const { certificates, faults } = parseSignedFile(saved());
     expect(faults).toEqual([]);
     expect(certificates.map((one) => one && sha256Hex(one.der))).toEqual([sha256Hex(der)]);
   });
@@ -41,7 +41,7 @@ describe("a signed certificate", () => {
     const [file, packed] = [join(folder, "a.crt"), join(folder, "a.p7b")];
     writeFileSync(file, pem);
     execFileSync("openssl", ["crl2pkcs7", "-nocrl", "-certfile", file, "-outform", "DER", "-out", packed]);
-    const { certificates, faults } = answerCertificates(readFileSync(packed));
+    const { certificates, faults } = parseSignedFile(readFileSync(packed));
     expect(certificates).toEqual([]);
     expect(faults).toEqual([
       "PKCS#7; convert it: openssl pkcs7 -inform DER -print_certs -in FILE -out FILE.pem",
@@ -50,6 +50,6 @@ describe("a signed certificate", () => {
 
   it("is not searched for in a note or an image next to it", () => {
     for (const note of [Buffer.from("signed today\n"), Buffer.from("\u0089PNG\r\n\u001a\n", "latin1")])
-      expect(answerCertificates(note)).toEqual({ certificates: [], faults: [] });
+      expect(parseSignedFile(note)).toEqual({ certificates: [], faults: [] });
   });
 });

@@ -3,12 +3,17 @@ import { createPrivateKey, createPublicKey } from "node:crypto";
 import { beforeAll, describe, expect, it } from "vitest";
 import { tryParseObjectName } from "../../../src/core/model/api-object.ts";
 import type { PodInputs, Workload } from "../../../src/core/model/ca-copies.ts";
-import type { Json } from "../../../src/core/model/foreign-json.ts";
+import type { Json } from "../../../src/core/model/untrusted-json.ts";
 import type { StaleCopy, WorkloadRule } from "../../../src/core/model/stage.ts";
 import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { findDueLeaf } from "../../../src/core/plan/copies/due-leaves.ts";
-import { matchObject, type Source, type Sources, updateFields } from "../../../src/core/plan/copies/match.ts";
+import {
+  matchObject,
+  type CopySource,
+  type CopySources,
+  updateFields,
+} from "../../../src/core/plan/copies/match.ts";
 import { selectCopy, selectWorkloads } from "../../../src/core/plan/copies/select.ts";
 import { toSurvey } from "../../../src/core/plan/copies/stage-plan.ts";
 import { copyFindings } from "../../../src/core/policy/verify/api-copies.ts";
@@ -25,13 +30,13 @@ import { surveyLines } from "../../../src/report/stage-text.ts";
 import { day, expired, now, valid, years } from "../../support/machine-time.ts";
 
 const identity = { commonName: "etcd-client", organizations: ["readers"], usages: ["clientAuth"] };
-const made = {} as { ca: LabPair; current: LabPair; old: LabPair; sources: Sources };
+const made = {} as { ca: LabPair; current: LabPair; old: LabPair; sources: CopySources };
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const pairOf = (pair: LabPair) => ({ crt: text(certificatePem(pair)), key: text(keyPem(pair)) });
 const leaf = (change: Partial<LeafRequest>, ca = made.ca) =>
   makeLeaf(ca, "ECDSA-P256", { ...identity, ...expired, ...change });
 
-function toSource(name: string, { certificateDer }: LabPair): Source {
+function toSource(name: string, { certificateDer }: LabPair): CopySource {
   return { id: name, name, certificate: parseCertificate(certificateDer), replaces: undefined };
 }
 

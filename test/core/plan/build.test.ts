@@ -8,7 +8,7 @@ import { isAppError } from "../../../src/core/model/errors.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { makeReason } from "../../../src/core/model/reason.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
-import { leftOutOf } from "../../../src/core/plan/left-out.ts";
+import { findSkippedCertificates } from "../../../src/core/plan/skipped-certificates.ts";
 import { canonicalJson, digestOfPlan, isIntact } from "../../../src/core/plan/digest.ts";
 import { sha256Hex } from "../../../src/core/pki/fingerprints.ts";
 import { parsePlan } from "../../../src/core/plan/parse-plan.ts";
@@ -139,7 +139,7 @@ describe("a problem with one CA or key while other certificates are due", () => 
     writeFileSync(pki(root, path), key.export(options));
   };
   const outOf = (plan: Plan): readonly string[] =>
-    leftOutOf(plan).map(
+    findSkippedCertificates(plan).map(
       ({ decision: { slot, reasons } }) =>
         `${slot.slice(3)} ${reasons.map((reason) => (reason.code === "refused" ? reason.refusal.code : reason.code)).join(" ")}`,
     );

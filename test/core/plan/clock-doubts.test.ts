@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { ClockWitness } from "../../../src/core/model/clock.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
-import { clockDoubts } from "../../../src/core/plan/clock-doubts.ts";
+import { checkClockWitnesses } from "../../../src/core/plan/clock-refusals.ts";
 import { hasChanges } from "../../../src/core/plan/steps.ts";
 import {
   apiserverLeaf,
@@ -19,7 +19,7 @@ import { renewRequest } from "../../support/renew-request.ts";
 const at = Date.UTC(2026, 10, 22, 16);
 const minute = 60_000;
 const codes = (...witnesses: readonly ClockWitness[]): readonly string[] =>
-  clockDoubts(witnesses, { node: "m1", at }).map(({ code }) => code);
+  checkClockWitnesses(witnesses, { node: "m1", at }).map(({ code }) => code);
 
 const file = (instant: number): ClockWitness => ({ kind: "file", path: "/etc/kubernetes/x", at: instant });
 const run = (instant: number): ClockWitness => ({ kind: "run", run: "20261122T160000Z-000000", at: instant });
@@ -49,7 +49,7 @@ describe("a clock", () => {
   });
 
   it("is reported with the object and the timestamp", () => {
-    expect(clockDoubts([file(at + day), run(at + day), peer(at + day)], { node: "m1", at })).toEqual([
+    expect(checkClockWitnesses([file(at + day), run(at + day), peer(at + day)], { node: "m1", at })).toEqual([
       {
         code: "clock-behind-file",
         nodes: ["m1"],

@@ -3,12 +3,12 @@ import { copyFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "nod
 import { dirname, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
-import { workersOf } from "../../../src/core/plan/arrange.ts";
+import { findWorkerNodes } from "../../../src/core/plan/arrange.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import { bounceSteps } from "../../../src/core/plan/steps.ts";
 import { controlPlane, day, issuedAt, pki, today } from "../../support/control-plane.ts";
 import { freshFolder } from "../../support/fixtures.ts";
-import { type Seen, seen } from "../../support/live-facts.ts";
+import { type FakeLiveScan, fakeLiveScan } from "../../support/live-facts.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 
 const certificate = {
@@ -35,14 +35,14 @@ function seenWith(
   root: string,
   consumers: readonly object[],
   { at = today, parent = "kubeadm" } = {},
-): Promise<Seen> {
+): Promise<FakeLiveScan> {
   const path = join(freshFolder(), "mine.json");
   const certificates = [{ ...certificate, authority: "ca", usages: ["serverAuth"], optional: true }];
   writeFileSync(path, JSON.stringify({ id: "mine", extends: parent, certificates, consumers }));
-  return seen(root, at, "m1", { id: path, params: {} });
+  return fakeLiveScan(root, at, "m1", { id: path, params: {} });
 }
 
-function plan({ facts, live }: Seen, request: Partial<RenewRequest> = { all: true }): Plan {
+function plan({ facts, live }: FakeLiveScan, request: Partial<RenewRequest> = { all: true }): Plan {
   const frame = { toolVersion: "1.2.3", root: "/", live: { facts: live, takesSnapshot: false } };
   return buildPlan(facts, { ...renewRequest, ...request }, frame);
 }
@@ -56,7 +56,7 @@ const many = {
 };
 const restarted = (made: Plan): readonly string[] => bounceSteps(made).map(({ consumer }) => consumer);
 const stepOf = (made: Plan, name: string) => bounceSteps(made).find(({ consumer }) => consumer === name);
-const consumersOf = ({ live }: Seen): readonly string[] =>
+const consumersOf = ({ live }: FakeLiveScan): readonly string[] =>
   live.inventory.processes.map(({ consumer }) => consumer);
 
 describe("a new consumer", () => {
@@ -170,7 +170,7 @@ describe("a new consumer", () => {
       });
       expect(facts.authorities.get("m1/ca")?.certificate.state).toBe("present");
       expect(facts.inventory.nodes).toMatchObject([{ isWorker: true }]);
-      expect(workersOf({ ...many, live: [live] }, ["m1"])).toEqual(["m1"]);
+      expect(findWorkerNodes({ ...many, live: [live] }, ["m1"])).toEqual(["m1"]);
     },
   );
 });

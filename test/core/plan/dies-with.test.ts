@@ -1,12 +1,12 @@
 // Which processes cannot work with expired certificates.
 import { describe, expect, it } from "vitest";
-import { diesWith, type EndedOnNode } from "../../../src/core/plan/dies-with.ts";
+import { findFailingProcesses, type NodeExpiryState } from "../../../src/core/plan/failing-processes.ts";
 import { builtinProfile } from "../../../src/core/profile/builtin.ts";
 
 const { profile } = builtinProfile("kubeadm");
 const all = ["kubelet", "etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"];
-const dead = (names: readonly string[], more: Partial<EndedOnNode> = {}): readonly string[] =>
-  diesWith(profile, {
+const dead = (names: readonly string[], more: Partial<NodeExpiryState> = {}): readonly string[] =>
+  findFailingProcesses(profile, {
     ended: new Set(names),
     known: all,
     inPods: new Map(),

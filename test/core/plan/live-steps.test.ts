@@ -6,7 +6,7 @@ import { attempt } from "../../../src/core/model/errors.ts";
 import { appendFileSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, it } from "vitest";
-import type { BounceStep, ProveLiveStep, SnapshotStep } from "../../../src/core/model/live-step.ts";
+import type { RestartStep, VerifyLiveStep, SnapshotStep } from "../../../src/core/model/live-step.ts";
 import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import type { Startability } from "../../../src/core/model/live.ts";
@@ -27,8 +27,8 @@ import { certificatePem, makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 import {
   livePhases,
-  type Seen,
-  seen,
+  type FakeLiveScan,
+  fakeLiveScan,
   startedAt,
   withProcess,
   withServed,
@@ -38,15 +38,15 @@ import { digestOfPlan } from "../../../src/core/plan/digest.ts";
 
 const frame = { toolVersion: "1.2.3", root: "/" };
 const late = issuedAt + 366 * day;
-const base = {} as { healthy: Seen; expired: Seen };
+const base = {} as { healthy: FakeLiveScan; expired: FakeLiveScan };
 
 beforeAll(async () => {
   const root = await controlPlane({ kubelet: "embedded" });
-  base.healthy = await seen(root);
-  base.expired = await seen(root, late);
+  base.healthy = await fakeLiveScan(root);
+  base.expired = await fakeLiveScan(root, late);
 });
 
-function planOf({ facts, live }: Seen, changes: Partial<RenewRequest> = {}): Plan {
+function planOf({ facts, live }: FakeLiveScan, changes: Partial<RenewRequest> = {}): Plan {
   const request = { ...renewRequest, ...changes };
   return buildPlan(facts, request, {
     ...frame,
@@ -54,9 +54,9 @@ function planOf({ facts, live }: Seen, changes: Partial<RenewRequest> = {}): Pla
   });
 }
 
-const bouncesOf = (plan: Plan): readonly BounceStep[] =>
+const bouncesOf = (plan: Plan): readonly RestartStep[] =>
   allSteps(plan).filter((step) => step.kind === "bounce");
-const proofOf = (plan: Plan): ProveLiveStep => allSteps(plan).find((step) => step.kind === "prove-live")!;
+const proofOf = (plan: Plan): VerifyLiveStep => allSteps(plan).find((step) => step.kind === "prove-live")!;
 const snapshotOf = (plan: Plan): SnapshotStep | undefined =>
   allSteps(plan).find((step) => step.kind === "snapshot");
 const phaseIds = (plan: Plan): readonly string[] => plan.phases.map(({ id }) => id);
@@ -65,13 +65,13 @@ const phaseIds = (plan: Plan): readonly string[] => plan.phases.map(({ id }) => 
 describe("a manifest that was moved away", () => {
   const manifest = "/etc/kubernetes/manifests/etcd.yaml";
 
-  async function without(kept: string | null): Promise<Seen> {
+  async function without(kept: string | null): Promise<FakeLiveScan> {
     const root = await controlPlane();
     mkdirSync(join(root, "var/lib/etcd/member"), { recursive: true });
     mkdirSync(join(root, "root/kept"), { recursive: true });
     if (kept === null) rmSync(join(root, manifest));
     else renameSync(join(root, manifest), join(root, kept));
-    return seen(root, late);
+    return fakeLiveScan(root, late);
   }
 
   it("is restored by the plan before its process is started and verified", async () => {
@@ -110,7 +110,7 @@ describe("a manifest that was moved away", () => {
 });
 
 describe("a process that cannot be started", () => {
-  const dead = (startability: Startability): Seen =>
+  const dead = (startability: Startability): FakeLiveScan =>
     withProcess(base.expired, { consumer: "kubelet", state: "absent", startability });
 
   it("causes the plan to be refused before any write, with its name and the reason", () => {
@@ -148,7 +148,7 @@ describe("a process that cannot be started", () => {
 });
 
 describe("the processes of a multi-node plan", () => {
-  function planOfMany({ facts, live }: Seen, changes: Partial<RenewRequest> = {}): Plan {
+  function planOfMany({ facts, live }: FakeLiveScan, changes: Partial<RenewRequest> = {}): Plan {
     const part = { members: [], unreachable: [], skipsUnreachable: false };
     const many = { ...part, live: [live], takesSnapshot: true, acceptOutage: true };
     return buildPlan(facts, { ...renewRequest, ...changes }, { ...frame, many });
@@ -273,7 +273,7 @@ describe("the plan of a live node whose certificates have expired", () => {
   it("writes to the API with the recreated kubeconfig if it had been deleted", async () => {
     const root = await controlPlane();
     rmSync(join(root, "etc/kubernetes/admin.conf"));
-    const { api } = proofOf(planOf(await seen(root, late)));
+    const { api } = proofOf(planOf(await fakeLiveScan(root, late)));
     expect(api).toMatchObject({ kubeconfig: "file:m1:/etc/kubernetes/admin.conf", user: "kubernetes-admin" });
   });
 
@@ -287,7 +287,7 @@ describe("the plan of a live node whose certificates have expired", () => {
       Buffer.from(certificatePem(each)).toString("base64"),
     );
     edit(root, "etc/kubernetes/admin.conf", from!, to!);
-    const found = await seen(root);
+    const found = await fakeLiveScan(root);
     // super-admin.conf works too.
     expect(proofOf(planOf(found, { names: ["apiserver"] })).api?.user).toBe("kubernetes-super-admin");
     expect(proofOf(planOf(found)).api?.user).toBe("kubernetes-admin");
@@ -371,7 +371,7 @@ describe("a plan that leaves a certificate expired", () => {
 
   it("does not check a kubelet serving certificate that is not renewed", async () => {
     const root = await controlPlane({ kubelet: "embedded" });
-    const situation = await seen(root);
+    const situation = await fakeLiveScan(root);
     const kubelet = situation.live.inventory.processes.find(({ consumer }) => consumer === "kubelet")!;
     const [endpoint] = kubelet.endpoints;
     expect(endpoint).toBeDefined();
@@ -434,7 +434,7 @@ describe("guards of a plan with live steps", () => {
   it("cover the stored etcd client certificate when there is no CA key to sign a new one", async () => {
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
-    const situation = withProcess(await seen(root), { consumer: "kube-scheduler", state: "exited" });
+    const situation = withProcess(await fakeLiveScan(root), { consumer: "kube-scheduler", state: "exited" });
     const plan = planOf(situation);
     expect(snapshotOf(plan)?.access).toMatchObject({
       authorityKey: null,
@@ -448,10 +448,10 @@ describe("guards of a plan with live steps", () => {
 });
 
 describe("etcd with an external CA and an expired client certificate", () => {
-  const external = async (): Promise<Seen> => {
+  const external = async (): Promise<FakeLiveScan> => {
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
-    return seen(root, late);
+    return fakeLiveScan(root, late);
   };
   const refusals = (plan: Plan): readonly object[] =>
     plan.refusals.map(encodeRefusal).map(({ code, slot, address }) => ({ code, slot, address }));
@@ -493,7 +493,7 @@ describe("etcd with an external CA and an expired client certificate", () => {
     expect(refusals(planOf(base.expired))).toEqual([]);
     const root = await controlPlane();
     rmSync(pki(root, "etcd/ca.key"));
-    expect(refusals(planOf(await seen(root), { names: ["apiserver"] }))).toEqual([]);
+    expect(refusals(planOf(await fakeLiveScan(root), { names: ["apiserver"] }))).toEqual([]);
   });
 });
 
@@ -560,7 +560,7 @@ describe("a refused plan of a live node", () => {
       notAfter: today - day,
     });
     rmSync(pki(root, "ca.key"));
-    const plan = planOf(await seen(root), { names: ["apiserver"] });
+    const plan = planOf(await fakeLiveScan(root), { names: ["apiserver"] });
     expect(plan.refusals).not.toEqual([]);
     expect([plan.phases, plan.restarts]).toEqual([[], []]);
   });
@@ -572,7 +572,7 @@ it.each([{}, { noSnapshot: true }] as const)(
   async (change) => {
     const root = await controlPlane();
     appendFileSync(pki(root, "ca.crt"), certificatePem(authorityIn(root, "front-proxy-ca")));
-    const plan = planOf(await seen(root), { names: ["controller-manager.conf"], ...change });
+    const plan = planOf(await fakeLiveScan(root), { names: ["controller-manager.conf"], ...change });
     expect(plan.refusals.map(({ code }) => code)).toEqual(["signing-bundle"]);
   },
 );

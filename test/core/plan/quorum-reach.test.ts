@@ -1,13 +1,13 @@
 // A plan whose nodes cannot reach quorum is refused before anything is renewed.
 import { describe, expect, it } from "vitest";
-import type { ManyPart } from "../../../src/core/plan/arrange.ts";
-import { quorumReach } from "../../../src/core/plan/quorum-reach.ts";
+import type { ClusterPlanInput } from "../../../src/core/plan/arrange.ts";
+import { refuseUnreachableQuorum } from "../../../src/core/plan/quorum-refusals.ts";
 
 const host = (
   node: string,
   told: number,
   consumers = ["etcd", "kube-apiserver"],
-): ManyPart["live"][number] => ({
+): ClusterPlanInput["live"][number] => ({
   inventory: {
     node,
     processes: consumers.map((consumer) => ({ consumer })) as never,
@@ -18,7 +18,11 @@ const host = (
   served: new Map(),
 });
 
-const part = (live: ManyPart["live"], away: readonly string[], more: Partial<ManyPart> = {}): ManyPart => ({
+const part = (
+  live: ClusterPlanInput["live"],
+  away: readonly string[],
+  more: Partial<ClusterPlanInput> = {},
+): ClusterPlanInput => ({
   live,
   takesSnapshot: true,
   members: [],
@@ -33,22 +37,28 @@ const outage = { order: "outage", members: [], acceptOutage: false } as const;
 describe("reachable control-plane nodes", () => {
   it("cause a refusal if too few for quorum, naming the missing nodes and the required count", () => {
     // kubeadm configures the first member with only itself as the initial cluster.
-    expect(quorumReach(outage, part([host("m1", 1)], ["m2", "m3"]))).toEqual([
+    expect(refuseUnreachableQuorum(outage, part([host("m1", 1)], ["m2", "m3"]))).toEqual([
       { code: "quorum-out-of-reach", nodes: ["m2", "m3"], coveredNodes: ["m1"], needed: 2, voters: 3 },
     ]);
   });
 
   it("cause no refusal if there are enough or they currently have quorum", () => {
-    expect(quorumReach(outage, part([host("m1", 1), host("m2", 2)], ["m3"]))).toEqual([]);
-    expect(quorumReach({ ...outage, order: "rolling" }, part([host("m1", 3)], ["m2", "m3"]))).toEqual([]);
+    expect(refuseUnreachableQuorum(outage, part([host("m1", 1), host("m2", 2)], ["m3"]))).toEqual([]);
+    expect(
+      refuseUnreachableQuorum({ ...outage, order: "rolling" }, part([host("m1", 3)], ["m2", "m3"])),
+    ).toEqual([]);
   });
 
   it("are enough when the unreachable nodes are workers or run no etcd member", () => {
-    expect(quorumReach(outage, part([host("m1", 1)], ["w1", "w2"], { workers: ["w1", "w2"] }))).toEqual([]);
-    expect(quorumReach(outage, part([host("e1", 1, ["etcd"])], ["m2", "m3"]))).toEqual([]);
+    expect(
+      refuseUnreachableQuorum(outage, part([host("m1", 1)], ["w1", "w2"], { workers: ["w1", "w2"] })),
+    ).toEqual([]);
+    expect(refuseUnreachableQuorum(outage, part([host("e1", 1, ["etcd"])], ["m2", "m3"]))).toEqual([]);
   });
 
   it("are assumed to be enough when the operator overrides the check", () => {
-    expect(quorumReach({ ...outage, acceptOutage: true }, part([host("m1", 3)], ["m2", "m3"]))).toEqual([]);
+    expect(
+      refuseUnreachableQuorum({ ...outage, acceptOutage: true }, part([host("m1", 3)], ["m2", "m3"])),
+    ).toEqual([]);
   });
 });

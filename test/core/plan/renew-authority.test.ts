@@ -21,7 +21,7 @@ import {
   today,
 } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
-import { seen, startedAt } from "../../support/live-facts.ts";
+import { fakeLiveScan, startedAt } from "../../support/live-facts.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 
 const asked = (...authorities: readonly string[]): RenewRequest => ({ ...renewRequest, authorities });
@@ -81,7 +81,7 @@ describe("the effects of a CA renewal", () => {
     ["ca", ["kubelet", "kube-apiserver", "kube-scheduler", "kube-controller-manager"]],
     ["front-proxy-ca", ["kube-apiserver", "kube-controller-manager"]],
   ] as const)("for %s include the processes that have it in memory", async (name, expected) => {
-    const { live, ...situation } = await seen(fixture("kubeadm-valid/m1"));
+    const { live, ...situation } = await fakeLiveScan(fixture("kubeadm-valid/m1"));
     const { facts } = renewAuthorities(situation.facts, asked(name));
     const decisions = decideRestarts({ facts, live, changed: new Set([`m1/${name}`]) });
     const notAfter = facts.authorities.get(`m1/${name}`)?.signing?.notAfter;
@@ -92,7 +92,7 @@ describe("the effects of a CA renewal", () => {
   });
 
   it("include the restarts even if the new certificate was installed by other means", async () => {
-    const { live, facts } = await seen(fixture("kubeadm-valid/m1"));
+    const { live, facts } = await fakeLiveScan(fixture("kubeadm-valid/m1"));
     const authority = facts.authorities.get("m1/etcd-ca");
     const signing = authority?.signing && { ...authority.signing, notBefore: startedAt + 1000 };
     const authorities = new Map([...facts.authorities, ["m1/etcd-ca", { ...authority, signing }]]);

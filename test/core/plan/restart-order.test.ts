@@ -4,19 +4,25 @@ import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import { bounceSteps } from "../../../src/core/plan/steps.ts";
 import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
-import { type Seen, seen, withProcess, withServed, withVersion } from "../../support/live-facts.ts";
+import {
+  type FakeLiveScan,
+  fakeLiveScan,
+  withProcess,
+  withServed,
+  withVersion,
+} from "../../support/live-facts.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 
-const base = {} as { healthy: Seen; expired: Seen };
+const base = {} as { healthy: FakeLiveScan; expired: FakeLiveScan };
 const loopback = "m1/kube-apiserver/127.0.0.1:6443@apiserver-loopback-client";
 
 beforeAll(async () => {
   const root = await controlPlane({ kubelet: "embedded", caIssuedAt: issuedAt - 400 * day });
-  base.healthy = await seen(root);
-  base.expired = await seen(root, issuedAt + 366 * day);
+  base.healthy = await fakeLiveScan(root);
+  base.expired = await fakeLiveScan(root, issuedAt + 366 * day);
 });
 
-function plan({ facts, live }: Seen, request: Partial<RenewRequest> = {}): Plan {
+function plan({ facts, live }: FakeLiveScan, request: Partial<RenewRequest> = {}): Plan {
   const frame = { toolVersion: "1.2.3", root: "/", live: { facts: live, takesSnapshot: true } };
   return buildPlan(facts, { ...renewRequest, all: true, ...request }, frame);
 }
@@ -27,7 +33,7 @@ const reasonsOf = (made: Plan, consumer: string) =>
 
 describe("the loopback certificate of an API server", () => {
   /** It was generated `ageDays` ago and lasts a year. */
-  const startedBefore = (ageDays: number): Seen =>
+  const startedBefore = (ageDays: number): FakeLiveScan =>
     withServed(
       withProcess(base.healthy, { consumer: "kube-apiserver", startedAt: today - ageDays * day }),
       loopback,
@@ -54,7 +60,7 @@ describe("the loopback certificate of an API server", () => {
 });
 
 describe("an API server with expired certificates", () => {
-  const lasting = (situation: Seen): Seen =>
+  const lasting = (situation: FakeLiveScan): FakeLiveScan =>
     withServed(situation, loopback, { notAfter: today + 2000 * day });
 
   it("gets five seconds to reload if it is healthy and watches its files", () => {
@@ -111,7 +117,7 @@ describe("the renewal of the CAs", () => {
 });
 
 describe("an API server whose own files do not change", () => {
-  const withDeadEtcd = (members: number): Seen => {
+  const withDeadEtcd = (members: number): FakeLiveScan => {
     const { facts, live } = withProcess(base.healthy, { consumer: "etcd", state: "exited" });
     const etcd = live.inventory.etcd && { ...live.inventory.etcd, members };
     return { facts, live: { ...live, inventory: { ...live.inventory, etcd } } };

@@ -3,12 +3,12 @@ import { beforeAll, describe, expect, it } from "vitest";
 import type { RestartDecision } from "../../../src/core/model/live.ts";
 import { makeReason } from "../../../src/core/model/reason.ts";
 import { decideRestarts } from "../../../src/core/plan/restarts.ts";
-import { reloadOf } from "../../../src/core/policy/reloads.ts";
+import { findReloadSupport } from "../../../src/core/policy/reloads.ts";
 import { controlPlane, day, issuedAt, today } from "../../support/control-plane.ts";
 import {
   rewritten,
-  type Seen,
-  seen,
+  type FakeLiveScan,
+  fakeLiveScan,
   startedAt,
   withProcess,
   withRotatedPair,
@@ -16,16 +16,16 @@ import {
   withVersion,
 } from "../../support/live-facts.ts";
 
-const base = {} as { healthy: Seen; expired: Seen };
+const base = {} as { healthy: FakeLiveScan; expired: FakeLiveScan };
 
 beforeAll(async () => {
   // No process started before the cluster's CAs were created.
   const root = await controlPlane({ kubelet: "embedded", caIssuedAt: issuedAt - 400 * day });
-  base.healthy = await seen(root);
-  base.expired = await seen(root, issuedAt + 366 * day);
+  base.healthy = await fakeLiveScan(root);
+  base.expired = await fakeLiveScan(root, issuedAt + 366 * day);
 });
 
-function decide(situation: Seen, changed: readonly string[] = []): readonly RestartDecision[] {
+function decide(situation: FakeLiveScan, changed: readonly string[] = []): readonly RestartDecision[] {
   return decideRestarts({ ...situation, changed: new Set(changed.map((name) => `m1/${name}`)) });
 }
 
@@ -150,8 +150,9 @@ describe("restarts", () => {
 
 describe("the API server's loopback certificate", () => {
   const id = "m1/kube-apiserver/127.0.0.1:6443@apiserver-loopback-client";
-  const at = (situation: Seen, notAfter: number) => withServed(situation, id, { notAfter });
-  const unseen = (situation: Seen) => withServed(situation, id, { state: "unreachable", reason: "x" });
+  const at = (situation: FakeLiveScan, notAfter: number) => withServed(situation, id, { notAfter });
+  const unseen = (situation: FakeLiveScan) =>
+    withServed(situation, id, { state: "unreachable", reason: "x" });
 
   it("is renewed by a restart when it expires within 30 days", () => {
     const decisions = decide(at(base.healthy, today + 30 * day));
@@ -195,7 +196,7 @@ describe("the kubelet", () => {
     expect(of("kubelet", decide(rewritten(pair, "m1/kubelet-client", startedAt + 1)))).toBe(
       "keep nothing-changes",
     );
-    const linked = await seen(await controlPlane({ kubelet: "linked" }));
+    const linked = await fakeLiveScan(await controlPlane({ kubelet: "linked" }));
     expect(of("kubelet", decide(rewritten(linked, "m1/kubelet.conf", startedAt + 1)))).toBe(
       "keep nothing-changes",
     );
@@ -225,7 +226,7 @@ describe("reloading", () => {
     ["kube-controller-manager", "1.34.0", null],
     ["kubelet", "1.34.0", null],
   ] as const)("of %s %s", (consumer, version, expected) => {
-    expect(reloadOf(slot(consumer, version))).toEqual(expected);
+    expect(findReloadSupport(slot(consumer, version))).toEqual(expected);
   });
 
   it.each([

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { gather } from "../../../src/app/read/gather.ts";
 import type { Plan } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
-import { stateNeedOf } from "../../../src/core/plan/state-need.ts";
+import { estimateStateSpace } from "../../../src/core/plan/state-space.ts";
 import { nodeAt, today } from "../../support/control-plane.ts";
 import { fixture } from "../../support/fixtures.ts";
 
@@ -33,12 +33,13 @@ describe("stateNeedOf", () => {
     const plan = await planOf(["apiserver"]);
     // Two backups and two staged files; the directories before, m1, etc, kubernetes and pki; plan and
     // journal; 16 for the rest.
-    expect(stateNeedOf(plan, sizesOf(plan, 1000), 4096).files).toBe(4 + 5 + 2 + 16);
+    expect(estimateStateSpace(plan, sizesOf(plan, 1000), 4096).files).toBe(4 + 5 + 2 + 16);
   });
 
   it("rounds each file to whole blocks", async () => {
     const plan = await planOf(["apiserver"]);
-    const need = (size: number, block: number): number => stateNeedOf(plan, sizesOf(plan, size), block).bytes;
+    const need = (size: number, block: number): number =>
+      estimateStateSpace(plan, sizesOf(plan, size), block).bytes;
     expect(need(4096, 4096)).toBe(need(1, 4096));
     // One more block for each of the two backups and two staged files.
     expect(need(4097, 4096) - need(4096, 4096)).toBe(4 * 4096);
@@ -47,7 +48,7 @@ describe("stateNeedOf", () => {
 
   it("needs more space when more is renewed", async () => {
     const [one, two] = [await planOf(["apiserver"]), await planOf(["apiserver", "front-proxy-client"])];
-    const need = (plan: Plan): number => stateNeedOf(plan, sizesOf(plan, 2000), 4096).bytes;
+    const need = (plan: Plan): number => estimateStateSpace(plan, sizesOf(plan, 2000), 4096).bytes;
     expect(need(two)).toBeGreaterThan(need(one));
   });
 });

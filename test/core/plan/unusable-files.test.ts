@@ -6,10 +6,10 @@ import type { Plan, RenewRequest } from "../../../src/core/model/plan.ts";
 import { buildPlan } from "../../../src/core/plan/build.ts";
 import { allSteps, bounceSteps } from "../../../src/core/plan/steps.ts";
 import { controlPlane, day, issuedAt, pki, today } from "../../support/control-plane.ts";
-import { rewritten, type Seen, seen, withProcess } from "../../support/live-facts.ts";
+import { rewritten, type FakeLiveScan, fakeLiveScan, withProcess } from "../../support/live-facts.ts";
 import { renewRequest } from "../../support/renew-request.ts";
 
-function createPlan({ facts, live }: Seen, request: Partial<RenewRequest> = {}): Plan {
+function createPlan({ facts, live }: FakeLiveScan, request: Partial<RenewRequest> = {}): Plan {
   const frame = { toolVersion: "1.2.3", root: "/", live: { facts: live, takesSnapshot: true } };
   return buildPlan(facts, { ...renewRequest, ...request }, frame);
 }
@@ -22,7 +22,7 @@ function listHealthChecks(plan: Plan): Record<string, string> {
 it("does not wait for an API server whose certificate is unreadable", async () => {
   const root = await controlPlane({ kubelet: "embedded" });
   writeFileSync(pki(root, "apiserver.crt"), "not a certificate\n");
-  const expired = await seen(root, issuedAt + 366 * day);
+  const expired = await fakeLiveScan(root, issuedAt + 366 * day);
 
   const plan = createPlan(withProcess(expired, { consumer: "kube-apiserver", state: "exited" }));
 
@@ -40,7 +40,7 @@ it("leaves a healthy scheduler running whose kubeconfig is invalid, and still ch
   const root = await controlPlane();
   writeFileSync(join(root, "etc/kubernetes/scheduler.conf"), "users: [\n");
 
-  const plan = createPlan(rewritten(await seen(root), "m1/scheduler.conf", today), { all: true });
+  const plan = createPlan(rewritten(await fakeLiveScan(root), "m1/scheduler.conf", today), { all: true });
 
   const restarted = bounceSteps(plan).map(({ consumer }) => consumer);
   expect(restarted).toContain("kube-controller-manager");
@@ -51,7 +51,10 @@ it("leaves a healthy scheduler running whose kubeconfig is invalid, and still ch
 it("does not restart an API server with a mismatched key that is not selected", async () => {
   const root = await controlPlane();
   copyFileSync(pki(root, "apiserver.key"), pki(root, "apiserver-etcd-client.key"));
-  const unhealthy = withProcess(await seen(root), { consumer: "kube-apiserver", ailment: "HTTP 500" });
+  const unhealthy = withProcess(await fakeLiveScan(root), {
+    consumer: "kube-apiserver",
+    ailment: "HTTP 500",
+  });
 
   expect(bounceSteps(createPlan(unhealthy, { names: ["admin.conf"] }))).toEqual([]);
   expect(bounceSteps(createPlan(unhealthy)).map(({ consumer }) => consumer)).toContain("kube-apiserver");

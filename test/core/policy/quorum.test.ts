@@ -3,14 +3,14 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { MemberReading, MemberStatus } from "../../../src/core/model/quorum.ts";
 import {
-  hasNothingToLose,
-  instability,
+  lacksEtcdQuorum,
+  findEtcdInstability,
   leaderNode,
-  quorumLack,
-  quorumOf,
-  spareLack,
+  checkEtcdQuorum,
+  quorumSize,
+  checkSpareVoter,
   stopObjections,
-  successorOf,
+  chooseNextLeader,
 } from "../../../src/core/policy/quorum.ts";
 
 function status(id: number, voters: number, change: Partial<MemberStatus> = {}): MemberStatus {
@@ -49,7 +49,7 @@ function codes(objections: readonly { readonly code: string }[]): readonly strin
 
 describe("the quorum", () => {
   it("matches the table in etcd's documentation", () => {
-    expect([1, 2, 3, 4, 5, 6, 7].map((n) => [n, quorumOf(n), n - quorumOf(n)])).toEqual([
+    expect([1, 2, 3, 4, 5, 6, 7].map((n) => [n, quorumSize(n), n - quorumSize(n)])).toEqual([
       [1, 1, 0],
       [2, 2, 0],
       [3, 2, 1],
@@ -61,8 +61,8 @@ describe("the quorum", () => {
   });
 
   it("is met with two of three members, but not with one", () => {
-    expect(quorumLack(cluster(3, { 2: "down" }))).toEqual([]);
-    expect(quorumLack(cluster(3, { 2: "down", 3: "down" }))).toEqual([
+    expect(checkEtcdQuorum(cluster(3, { 2: "down" }))).toEqual([]);
+    expect(checkEtcdQuorum(cluster(3, { 2: "down", 3: "down" }))).toEqual([
       { code: "member-unreachable", node: "m2", reason: "refused" },
       { code: "member-unreachable", node: "m3", reason: "refused" },
       { code: "too-few-voters", voters: 3, healthy: 1, needed: 2 },
@@ -71,15 +71,15 @@ describe("the quorum", () => {
 
   it("does not count a member that responds but has no leader or cannot serve a read", () => {
     const without = { leaderId: null };
-    expect(hasNothingToLose(cluster(3, { 1: without, 2: without, 3: without }))).toBe(true);
-    expect(hasNothingToLose(cluster(3, { 1: { readFailure: "timed out" }, 2: without }))).toBe(true);
-    expect(hasNothingToLose(cluster(3, { 1: without }))).toBe(false);
+    expect(lacksEtcdQuorum(cluster(3, { 1: without, 2: without, 3: without }))).toBe(true);
+    expect(lacksEtcdQuorum(cluster(3, { 1: { readFailure: "timed out" }, 2: without }))).toBe(true);
+    expect(lacksEtcdQuorum(cluster(3, { 1: without }))).toBe(false);
   });
 });
 
 describe("stability", () => {
   it("accepts three members that agree", () => {
-    expect(instability(cluster(3))).toEqual([]);
+    expect(findEtcdInstability(cluster(3))).toEqual([]);
   });
 
   it.each([
@@ -95,31 +95,35 @@ describe("stability", () => {
     ["alarm", { 2: { alarms: [{ memberId: "2", kind: "NOSPACE" }] } }],
     ["learner", { 1: { members: [{ id: "1", name: "m1", isLearner: true }] } }],
   ] as const)("reports a problem: %s", (code, changes) => {
-    expect(codes(instability(cluster(3, changes)))).toContain(code);
+    expect(codes(findEtcdInstability(cluster(3, changes)))).toContain(code);
   });
 
   it("names the node of an alarm's member, and no node for an unknown member", () => {
     const raised = (memberId: string) => cluster(3, { 1: { alarms: [{ memberId, kind: "NOSPACE" }] } });
-    expect(instability(raised("2"))).toEqual([{ code: "alarm", memberId: "2", on: "m2", kind: "NOSPACE" }]);
-    expect(instability(raised("7"))).toEqual([{ code: "alarm", memberId: "7", on: null, kind: "NOSPACE" }]);
+    expect(findEtcdInstability(raised("2"))).toEqual([
+      { code: "alarm", memberId: "2", on: "m2", kind: "NOSPACE" },
+    ]);
+    expect(findEtcdInstability(raised("7"))).toEqual([
+      { code: "alarm", memberId: "7", on: null, kind: "NOSPACE" },
+    ]);
   });
 
   it("includes the quorum calculation only once a voter is lost", () => {
     const needed = { code: "no-spare-voter", voters: 3, healthy: 2, needed: 2 };
-    expect(spareLack(cluster(3, { 2: "down" }))).toEqual([needed]);
-    expect(spareLack(cluster(3))).toEqual([]);
-    expect(spareLack(cluster(1))).toEqual([]);
-    expect(spareLack(cluster(5, { 2: "down" }))).toEqual([]);
+    expect(checkSpareVoter(cluster(3, { 2: "down" }))).toEqual([needed]);
+    expect(checkSpareVoter(cluster(3))).toEqual([]);
+    expect(checkSpareVoter(cluster(1))).toEqual([]);
+    expect(checkSpareVoter(cluster(5, { 2: "down" }))).toEqual([]);
   });
 
   it("reports no lag for a member before 3.4, which does not expose it", () => {
-    expect(instability(cluster(3, { 2: { appliedIndex: null } }))).toEqual([]);
+    expect(findEtcdInstability(cluster(3, { 2: { appliedIndex: null } }))).toEqual([]);
   });
 
   it("reports a member that is on no node of the plan, once all members respond", () => {
     const readings = cluster(4).slice(0, 3);
-    expect(instability(readings)).toEqual([{ code: "member-unknown", memberId: "4", name: "m4" }]);
-    expect(codes(instability(cluster(3, { 2: "down" })))).toEqual(["member-unreachable"]);
+    expect(findEtcdInstability(readings)).toEqual([{ code: "member-unknown", memberId: "4", name: "m4" }]);
+    expect(codes(findEtcdInstability(cluster(3, { 2: "down" })))).toEqual(["member-unreachable"]);
   });
 
   it("detects inconsistent member lists", () => {
@@ -127,7 +131,7 @@ describe("stability", () => {
       { id: "1", name: "m1", isLearner: false },
       { id: "2", name: "m2", isLearner: false },
     ];
-    expect(codes(instability(cluster(3, { 3: { members } })))).toContain("members-differ");
+    expect(codes(findEtcdInstability(cluster(3, { 3: { members } })))).toContain("members-differ");
   });
 });
 
@@ -157,9 +161,12 @@ describe("stopping a member", () => {
     expect(leaderNode(cluster(3))).toBe("m1");
     expect(leaderNode(cluster(3, { 2: { leaderId: "3" }, 3: { leaderId: "3" } }))).toBe("m3");
     expect(leaderNode(cluster(3, { 2: "down", 3: "down" }))).toBeNull();
-    expect(successorOf(cluster(3), "m1", (node) => node === "m3")).toEqual({ node: "m3", memberId: "3" });
-    expect(successorOf(cluster(3), "m1", () => false)).toEqual({ node: "m2", memberId: "2" });
-    expect(successorOf(cluster(3, { 2: "down", 3: "down" }), "m1", () => false)).toBeNull();
+    expect(chooseNextLeader(cluster(3), "m1", (node) => node === "m3")).toEqual({
+      node: "m3",
+      memberId: "3",
+    });
+    expect(chooseNextLeader(cluster(3), "m1", () => false)).toEqual({ node: "m2", memberId: "2" });
+    expect(chooseNextLeader(cluster(3, { 2: "down", 3: "down" }), "m1", () => false)).toBeNull();
   });
 });
 
@@ -169,7 +176,7 @@ type Act = "crash" | "return" | "hang" | "stop";
 function readingOf(state: readonly ("up" | "hung" | "down")[]): readonly MemberReading[] {
   const voters = state.length;
   const up = state.filter((each) => each === "up").length;
-  const leader = up >= quorumOf(voters) ? String(state.indexOf("up") + 1) : null;
+  const leader = up >= quorumSize(voters) ? String(state.indexOf("up") + 1) : null;
   return state.map((each, index) => {
     const node = `m${index + 1}`;
     if (each === "down") return { node, answer: { unreachable: "refused" } };
@@ -196,7 +203,7 @@ describe("1,000 random schedules", () => {
           if (what === "stop" && stopObjections(readingOf(state), `m${index + 1}`).length === 0) {
             state[index] = "down";
             stops += 1;
-            expect(state.filter((each) => each === "up").length).toBeGreaterThanOrEqual(quorumOf(voters));
+            expect(state.filter((each) => each === "up").length).toBeGreaterThanOrEqual(quorumSize(voters));
           }
         }
       }),

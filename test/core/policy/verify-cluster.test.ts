@@ -4,7 +4,7 @@ import type { MemberReading, MemberStatus } from "../../../src/core/model/quorum
 import {
   etcdClusterFindings,
   etcdClusterProofs,
-  etcdReportOf,
+  buildEtcdReport,
 } from "../../../src/core/policy/verify/cluster.ts";
 
 const members = ["1", "2", "3"].map((id) => ({ id, name: `m${id}`, isLearner: false }));
@@ -55,7 +55,7 @@ describe("the members of one cluster", () => {
     expect(etcdClusterProofs([member("1"), member("2"), away])).toMatchObject([
       { outcome: "failed", evidence: { healthy: 2, voters: 3 } },
     ]);
-    expect(etcdReportOf([away], "m3")).toEqual({ state: "failed", reason: "no route" });
+    expect(buildEtcdReport([away], "m3")).toEqual({ state: "failed", reason: "no route" });
   });
 
   it("are critical without quorum or when split into two clusters, and a warning when one lags", () => {
@@ -71,10 +71,10 @@ describe("the members of one cluster", () => {
 
   it("are reported per node in the form that etcd-unwell uses", () => {
     const alarm = { alarms: [{ kind: "NOSPACE", memberId: "255" }] };
-    expect(etcdReportOf([member("2", alarm)], "m2")).toMatchObject({
+    expect(buildEtcdReport([member("2", alarm)], "m2")).toMatchObject({
       state: "seen",
       value: { hasLeader: true, alarms: [{ kind: "NOSPACE", member: "ff" }] },
     });
-    expect(etcdReportOf([member("2")], "w1")).toEqual({ state: "skipped" });
+    expect(buildEtcdReport([member("2")], "w1")).toEqual({ state: "skipped" });
   });
 });

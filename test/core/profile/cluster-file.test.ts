@@ -1,8 +1,8 @@
 // Parsing cluster.yaml, and reporting every error with its line.
-import { defaultUpkeep } from "../../../src/core/model/upkeep.ts";
+import { defaultRenewalPolicy } from "../../../src/core/model/renewal-policy.ts";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { ClusterFault, ClusterNode } from "../../../src/core/model/cluster.ts";
+import type { ConfigProblem, ClusterNode } from "../../../src/core/model/cluster.ts";
 import { AppError } from "../../../src/core/model/errors.ts";
 import { parseCluster } from "../../../src/app/session/cluster-files.ts";
 import { renderError } from "../../../src/report/error-text.ts";
@@ -15,7 +15,7 @@ function nodesOf(...lines: readonly string[]): readonly ClusterNode[] {
   return parseCluster([...head, "nodes:", ...lines].join("\n"), path).nodes;
 }
 
-function faultsOf(text: string): readonly ClusterFault[] {
+function faultsOf(text: string): readonly ConfigProblem[] {
   try {
     parseCluster(text, path);
   } catch (error) {
@@ -55,7 +55,7 @@ describe("a cluster file", () => {
           reach: { ...byDefault, host: "m1" },
         },
       ],
-      upkeep: defaultUpkeep,
+      upkeep: defaultRenewalPolicy,
     });
   });
 

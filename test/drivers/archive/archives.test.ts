@@ -13,7 +13,7 @@ import {
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { openArchives } from "../../../src/drivers/archive/archives.ts";
-import { placeOf, refuseFull } from "../../../src/drivers/archive/target.ts";
+import { resolveArchiveDestination, assertFreeSpace } from "../../../src/drivers/archive/target.ts";
 import type { ArchiveRequest } from "../../../src/engine/ports/archives.ts";
 import { decrypt, person, type Person, unpack } from "../../support/age.ts";
 import { freshFolder } from "../../support/fixtures.ts";
@@ -226,9 +226,9 @@ describe("an encrypted archive", () => {
 describe("the archive destination", () => {
   it("can be an existing directory or a new file in one", () => {
     const out = freshFolder();
-    expect(placeOf(out)).toEqual({ directory: out, name: null });
-    expect(placeOf(`${out}/`)).toEqual({ directory: out, name: null });
-    expect(placeOf(join(out, "b.tar.age"))).toEqual({ directory: out, name: "b.tar.age" });
+    expect(resolveArchiveDestination(out)).toEqual({ directory: out, name: null });
+    expect(resolveArchiveDestination(`${out}/`)).toEqual({ directory: out, name: null });
+    expect(resolveArchiveDestination(join(out, "b.tar.age"))).toEqual({ directory: out, name: "b.tar.age" });
   });
 
   it("is rejected if it is missing, already taken or not a directory", () => {
@@ -236,7 +236,7 @@ describe("the archive destination", () => {
     const file = join(out, "there");
     writeFileSync(file, "");
     const refused = (path: string, where: string, problem: string): void =>
-      expect(() => placeOf(path)).toThrow(
+      expect(() => resolveArchiveDestination(path)).toThrow(
         expect.objectContaining({
           code: "archive-target",
           params: { path: where, problem, cause: "" },
@@ -250,7 +250,7 @@ describe("the archive destination", () => {
 
   it("is rejected if the disk is full", () => {
     const out = freshFolder();
-    expect(() => refuseFull(out, 2 ** 60)).toThrow(
+    expect(() => assertFreeSpace(out, 2 ** 60)).toThrow(
       expect.objectContaining({
         code: "archive-full",
         params: { path: out, needed: 2 ** 60, free: expect.any(Number) },

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { openNodeView } from "../../../src/app/read/node-view.ts";
 import { fileAddress } from "../../../src/core/model/address.ts";
-import { dependentsOf } from "../../../src/drivers/discovery/dependents.ts";
+import { findDependentContainers } from "../../../src/drivers/discovery/dependents.ts";
 import { observedSlot } from "../../../src/drivers/discovery/observed-slot.ts";
 import { openFileStore } from "../../../src/drivers/store/files.ts";
 import { freshFolder } from "../../support/fixtures.ts";
@@ -51,7 +51,7 @@ async function found(...containers: readonly Container[]) {
   }
   const store = openFileStore({ root, node: "m1" });
   try {
-    const pods = await dependentsOf(openNodeView(store, "m1"), [slot], new Set(["etcd"]));
+    const pods = await findDependentContainers(openNodeView(store, "m1"), [slot], new Set(["etcd"]));
     return pods.map(({ consumer, reads, graceSeconds }) => [consumer, reads, graceSeconds]);
   } finally {
     store.close();

@@ -9,11 +9,11 @@ import { gather, gatherLive } from "../../../src/app/read/gather.ts";
 import { parseRunning } from "../../../src/core/kubeconfig/running-commands.ts";
 import type { CheckResult } from "../../../src/core/model/check.ts";
 import { discoverLive } from "../../../src/drivers/discovery/live.ts";
-import { runningCommands } from "../../../src/drivers/process/running-commands.ts";
+import { listRunningCommands } from "../../../src/drivers/process/running-commands.ts";
 import { running as runningScript } from "../../../src/core/shell/shell.gen.ts";
 import { renderFindingGroups } from "../../../src/report/finding-text.ts";
-import { isMendedByRenewal } from "../../../src/core/policy/mended-by-renewal.ts";
-import type { NamingProcess, RunningCommand } from "../../../src/core/model/processes.ts";
+import { isFixedByRenewal } from "../../../src/core/policy/fixed-by-renewal.ts";
+import type { ConfiguredProcess, RunningCommand } from "../../../src/core/model/processes.ts";
 import {
   checked,
   choice,
@@ -45,7 +45,7 @@ async function byHand(folder = "srv/k8s"): Promise<string> {
   return root;
 }
 
-async function processesOf(root: string): Promise<readonly NamingProcess[]> {
+async function processesOf(root: string): Promise<readonly ConfiguredProcess[]> {
   return (await factsOf(root)).inventory.nodes[0]?.processes ?? [];
 }
 
@@ -120,7 +120,7 @@ describe("an API server that is not a static pod", () => {
         "[Service]\nEnvironmentFile=/etc/kubernetes/kube-apiserver.conf\nExecStart=/opt/kube-apiserver $KUBE_APISERVER_OPTS\n",
       );
       const { findings, nodes } = await checked(root);
-      expect(findings.map((one) => [one.code, isMendedByRenewal(one)])).toEqual([
+      expect(findings.map((one) => [one.code, isFixedByRenewal(one)])).toEqual([
         ["key-does-not-match", false],
       ]);
       const [told] = renderFindingGroups(findings, { at: today, nodes, root }, "en");
@@ -344,7 +344,7 @@ describe("a manually started process", () => {
 
   const lookedAt = async (root: string): Promise<CheckResult> => {
     const running = async (): Promise<readonly RunningCommand[]> =>
-      Promise.resolve(runningCommands(join(root, "proc")));
+      Promise.resolve(listRunningCommands(join(root, "proc")));
     const { facts } = await gather({ ...nodeAt(root), running }, choice, today);
     return checkResult(facts, { withinMs: 30 * day, root });
   };
@@ -385,7 +385,7 @@ describe("a manually started process", () => {
     process(root, 814, "etcd --name m1");
     const script = `${runningScript.replaceAll("/proc/", `${root}/proc/`)}\nrunning\n`;
     const text = execFileSync("sh", ["-c", script], { encoding: "utf8" });
-    expect(parseRunning(text)).toEqual(runningCommands(join(root, "proc")));
+    expect(parseRunning(text)).toEqual(listRunningCommands(join(root, "proc")));
     expect(parseRunning(text).map(({ pid, unit }) => [pid, unit])).toEqual([
       [812, "runit.service"],
       [814, null],

@@ -4,7 +4,12 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { bootCode, encodeFrame, loopLine, sudoLine } from "../../../src/drivers/exec/frame-loop.ts";
+import {
+  buildBootstrapCode,
+  encodeFrame,
+  buildLoopLine,
+  buildSudoLine,
+} from "../../../src/drivers/exec/frame-loop.ts";
 import { describeShells } from "../../support/local-shell.ts";
 import { needs } from "../../support/prerequisites.ts";
 
@@ -17,28 +22,30 @@ symlinkSync("/bin/bash", bashAsSh);
 const commands = { dash: ["dash"], bash: [bashAsSh], busybox: ["busybox", "sh"] } as const;
 
 function feed([program, ...args]: readonly [string, ...string[]], input: string): string {
-  return spawnSync(program, [...args, "-c", bootCode(word, "up")], { input, encoding: "utf8" }).stdout;
+  return spawnSync(program, [...args, "-c", buildBootstrapCode(word, "up")], { input, encoding: "utf8" })
+    .stdout;
 }
 
 describe("the text sent through a login shell", () => {
   it("contains nothing that sh, csh and fish interpret differently in single quotes", () => {
-    expect(bootCode(word, "up")).toMatch(/^[^'!\\\n]+$/);
+    expect(buildBootstrapCode(word, "up")).toMatch(/^[^'!\\\n]+$/);
   });
 
   it("does not contain the marker that it prints, so an echoed command is not mistaken for it", () => {
-    expect(bootCode(word, "up")).not.toContain(`${word}-up`);
-    expect(sudoLine(word)).not.toContain(`${word}-root`);
-    expect(loopLine(word)).not.toContain(`${word}-1`);
+    expect(buildBootstrapCode(word, "up")).not.toContain(`${word}-up`);
+    expect(buildSudoLine(word)).not.toContain(`${word}-root`);
+    expect(buildLoopLine(word)).not.toContain(`${word}-1`);
   });
 
   it("has one line per command", () => {
-    for (const line of [sudoLine(word), loopLine(word)]) expect(line.indexOf("\n")).toBe(line.length - 1);
+    for (const line of [buildSudoLine(word), buildLoopLine(word)])
+      expect(line.indexOf("\n")).toBe(line.length - 1);
   });
 
   for (const shell of ["tcsh", "fish", "zsh"] as const)
     it(`works under ${shell}`, needs(shell), () => {
-      const input = loopLine(word) + encodeFrame(word, frameOf("echo from the far side"), false);
-      const { stdout } = spawnSync(shell, ["-c", `exec sh -c '${bootCode(word, "up")}'`], {
+      const input = buildLoopLine(word) + encodeFrame(word, frameOf("echo from the far side"), false);
+      const { stdout } = spawnSync(shell, ["-c", `exec sh -c '${buildBootstrapCode(word, "up")}'`], {
         input,
         encoding: "utf8",
       });
@@ -59,11 +66,11 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
     ["bytes", true, "k".repeat(4000)],
   ])("executes no part of a truncated frame of %s", (_, byLength, input) => {
     const frame = encodeFrame(word, frameOf("echo RAN; cat", input), byLength);
-    expect(feed(shell, loopLine(word) + frame)).toContain("RAN");
+    expect(feed(shell, buildLoopLine(word) + frame)).toContain("RAN");
     const step = Math.ceil(frame.length / 12);
     const cuts = Array.from({ length: 12 }, (__, index) => Math.min(index * step, frame.length - 1));
     for (const cut of [...cuts, frame.length - 5, frame.length - 2, frame.length - 1]) {
-      const out = feed(shell, loopLine(word) + frame.slice(0, cut));
+      const out = feed(shell, buildLoopLine(word) + frame.slice(0, cut));
       expect(out, `cut after ${cut}`).toContain(`${word}-ready `);
       expect(out, `cut after ${cut}`).not.toContain("RAN");
     }
@@ -74,12 +81,12 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
   });
 
   it("reports missing tools", () => {
-    const out = feed(shell, loopLine(word, ["cat", "no-such-tool", "mv", "none-either"]));
+    const out = feed(shell, buildLoopLine(word, ["cat", "no-such-tool", "mv", "none-either"]));
     expect(out).toMatch(/-ready \d+ \d+ 1: no-such-tool none-either\n/);
   });
 
   it("reports its PID and process group", () => {
-    const [, pid, group] = /-ready (\d+) (\d+) /.exec(feed(shell, loopLine(word))) ?? [];
+    const [, pid, group] = /-ready (\d+) (\d+) /.exec(feed(shell, buildLoopLine(word))) ?? [];
     expect(Number(pid)).toBeGreaterThan(1);
     expect(Number(group)).toBeGreaterThan(1);
   });
@@ -87,7 +94,7 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
   it.each([true, false])("runs a script unchanged, regardless of its content (by length: %s)", (byLength) => {
     const odd = "ü \u{1f511} \\\\ \\n \u0081\u0088 %s $x `";
     const script = `x=0\nprintf '%s\\n' '${odd}'\n# ${"long ".repeat(2000)}\n\n`;
-    expect(feed(shell, loopLine(word) + encodeFrame(word, frameOf(script), byLength))).toContain(
+    expect(feed(shell, buildLoopLine(word) + encodeFrame(word, frameOf(script), byLength))).toContain(
       `${odd}\n\n${word}-1 0\n`,
     );
   });
@@ -97,7 +104,7 @@ describeShells(["dash", "bash", "busybox"], "the loop under %s", (name) => {
     const frames = [1, 2, 3].map((number) =>
       encodeFrame(word, { number, script: `echo ${number}; exit ${number}`, input: Buffer.from(long) }, true),
     );
-    const out = feed(shell, loopLine(word) + frames.join(""));
+    const out = feed(shell, buildLoopLine(word) + frames.join(""));
     expect(out).toContain(`1\n\n${word}-1 1\n2\n\n${word}-2 2\n3\n\n${word}-3 3\n`);
   });
 });

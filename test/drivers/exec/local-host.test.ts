@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { describeHost } from "../../contract/host-contract.ts";
 import { failureOf } from "../../support/failures.ts";
 import { describeShells } from "../../support/local-shell.ts";
@@ -18,14 +18,14 @@ const commands = { dash: ["dash"], bash: [bashAsSh], busybox: ["busybox", "sh"] 
 
 describeShells(["dash", "bash", "busybox"], "with %s", (name) => {
   describeHost(name, () => {
-    const host = localHost({ name: "here", shell: commands[name] });
+    const host = openLocalHost({ name: "here", shell: commands[name] });
     return Promise.resolve({ host, close: () => host.close() });
   });
 });
 
 describe("a local shell", () => {
   it("fails with host-unfit if the shell does not exist", async () => {
-    const host = localHost({ name: "bare", shell: ["/nonexistent/sh"] });
+    const host = openLocalHost({ name: "bare", shell: ["/nonexistent/sh"] });
     expect(await failureOf(host.sh(":"))).toMatchObject({ code: "host-unfit", missing: ["sh"] });
     await host.close();
     expect(await failureOf(host.sh(":"))).toEqual({
@@ -45,7 +45,7 @@ describe("a local shell", () => {
       CDPATH: "/tmp",
       LC_ALL: "de_DE.UTF-8",
     };
-    const host = localHost({ name: "here", shell: [bashAsSh], env, shells: 1 });
+    const host = openLocalHost({ name: "here", shell: [bashAsSh], env, shells: 1 });
     const pid = (await host.sh("echo $$")).stdout;
     await new Promise((resolve) => setTimeout(resolve, 1200));
     expect((await host.sh("echo $$")).stdout).toEqual(pid);

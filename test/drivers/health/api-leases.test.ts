@@ -1,8 +1,8 @@
 // Reading the leaders of the scheduler and the controller-manager from the API.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RequestListener } from "node:http";
-import { leaderLeases } from "../../../src/drivers/health/api-leases.ts";
-import type { LeasesQuestion } from "../../../src/engine/ports/live.ts";
+import { readLeaderLeases } from "../../../src/drivers/health/api-leases.ts";
+import type { LeasesRequest } from "../../../src/engine/ports/live.ts";
 import {
   certificatePem,
   keyPem,
@@ -30,7 +30,7 @@ afterAll(closeServers);
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString("base64");
 
 /** A fake API that serves these objects by path, ignoring the query. Other paths return 404. */
-async function serving(objects: Readonly<Record<string, object>>): Promise<LeasesQuestion> {
+async function serving(objects: Readonly<Record<string, object>>): Promise<LeasesRequest> {
   const answer: RequestListener = (request, response) => {
     const found = objects[(request.url ?? "").split("?")[0] ?? ""];
     response.writeHead(found ? 200 : 404).end(JSON.stringify(found ?? { kind: "Status" }));
@@ -54,7 +54,7 @@ const lease = {
 describe("leases", () => {
   it("report the leader and renewal time, omitting components without an election", async () => {
     const question = await serving({ [`${leasesPath}/kube-scheduler`]: lease });
-    expect(await leaderLeases(question)).toEqual({
+    expect(await readLeaderLeases(question)).toEqual({
       leases: [
         { consumer: "kube-scheduler", holder: "m1_x", renewed: "2026-01-01T00:00:00Z", durationSeconds: 20 },
       ],
@@ -66,7 +66,7 @@ describe("leases", () => {
     const annotations = { "control-plane.alpha.kubernetes.io/leader": text };
     const path = "/api/v1/namespaces/kube-system/endpoints/kube-controller-manager";
     const question = await serving({ [path]: { metadata: { annotations } } });
-    expect(await leaderLeases(question)).toMatchObject({
+    expect(await readLeaderLeases(question)).toMatchObject({
       leases: [{ consumer: "kube-controller-manager", holder: "m1_x", durationSeconds: 15 }],
     });
   });
@@ -77,14 +77,14 @@ describe("leases", () => {
       [`${leasesPath}/kube-scheduler`]: lease,
       "/api/v1/namespaces/kube-system/pods": { items: [{ spec: { containers: [{ command }] } }] },
     });
-    expect(await leaderLeases(question)).toEqual({ leases: [] });
+    expect(await readLeaderLeases(question)).toEqual({ leases: [] });
   });
 
   it("report a failure instead of a leader if they cannot be read", async () => {
     const question = await serving({});
 
-    expect(await leaderLeases({ ...question, endpoint: { ...question.endpoint, port: 1 } })).toHaveProperty(
-      "failure",
-    );
+    expect(
+      await readLeaderLeases({ ...question, endpoint: { ...question.endpoint, port: 1 } }),
+    ).toHaveProperty("failure");
   });
 });

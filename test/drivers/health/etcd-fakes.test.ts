@@ -7,11 +7,16 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { jsonReader, readAlarms, readMembers, readStatus } from "../../../src/drivers/health/etcd-answers.ts";
-import { coldCopy } from "../../../src/drivers/health/etcd-cold-copy.ts";
+import {
+  jsonReader,
+  readAlarms,
+  readMembers,
+  readStatus,
+} from "../../../src/drivers/health/etcd-responses.ts";
+import { listColdCopyFiles } from "../../../src/drivers/health/etcd-cold-copy.ts";
 import {
   type SnapshotSink,
-  snapshotTo,
+  writeVerifiedSnapshot,
   verifiedSnapshot,
   type Etcd,
   openEtcd,
@@ -357,7 +362,7 @@ describe("a snapshot", () => {
     const bytes = withTrailer(boltFile());
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(bytes), Status: [oldStatus("3.1.18")] });
     const sink = memorySink();
-    expect(await snapshotTo(etcd, sink)).toEqual({
+    expect(await writeVerifiedSnapshot(etcd, sink)).toEqual({
       sizeBytes: bytes.length,
       sha256: createHash("sha256").update(bytes).digest("hex"),
       pageSizeBytes: 4096,
@@ -368,7 +373,7 @@ describe("a snapshot", () => {
 
   it("is taken even if the member does not report its status", async () => {
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(withTrailer(boltFile())) });
-    expect((await snapshotTo(etcd, memorySink())).revisionAtLeast).toBeNull();
+    expect((await writeVerifiedSnapshot(etcd, memorySink())).revisionAtLeast).toBeNull();
   });
 
   const flipped = (bytes: Buffer, at: number) => {
@@ -408,7 +413,7 @@ describe("a snapshot", () => {
   it.each(damages)("with %s is rejected", async (_, bytes, reason, detail) => {
     const { etcd } = await fakeEtcd({ Snapshot: snapshotMessages(bytes) });
     const expected = ["snapshot-damaged", { source: etcd.endpoint, reason, detail }];
-    expect(await paramsOf(snapshotTo(etcd, memorySink()))).toEqual(expected);
+    expect(await paramsOf(writeVerifiedSnapshot(etcd, memorySink()))).toEqual(expected);
   });
 
   it("is verified regardless of chunk boundaries", async () => {
@@ -427,7 +432,7 @@ describe("a snapshot", () => {
     const other = withTrailer(boltFile((page) => page.writeUInt8(1, 5000)));
     expect(
       await paramsOf(
-        snapshotTo(
+        writeVerifiedSnapshot(
           etcd,
           memorySink(() => other),
         ),
@@ -435,7 +440,7 @@ describe("a snapshot", () => {
     ).toMatchObject(["snapshot-damaged", { source: "memory", reason: "read-back-differs" }]);
     expect(
       await paramsOf(
-        snapshotTo(
+        writeVerifiedSnapshot(
           etcd,
           memorySink((bytes) => flipped(bytes, 100)),
         ),
@@ -482,7 +487,7 @@ describe("a snapshot", () => {
         writeFileSync(path, flipped(good, 9000));
       },
     };
-    expect(await paramsOf(snapshotTo(etcd, lying))).toMatchObject([
+    expect(await paramsOf(writeVerifiedSnapshot(etcd, lying))).toMatchObject([
       "snapshot-damaged",
       { source: path, reason: "hash-differs" },
     ]);
@@ -517,7 +522,7 @@ describe("a cold copy", () => {
       "member/wal/0000000000000000-0000000000000000.wal": "wal",
       "member/wal/0.tmp": "x",
     });
-    const { files, missing } = await coldCopy(folder);
+    const { files, missing } = await listColdCopyFiles(folder);
     expect(files.map(({ name, sizeBytes }) => [name, sizeBytes])).toEqual([
       ["member/snap/0000000000000001-0000000000000002.snap", 1],
       ["member/snap/db", 2],
@@ -530,7 +535,7 @@ describe("a cold copy", () => {
   it("includes a write-ahead log in another directory", async () => {
     const folder = dataDir({ "member/snap/db": "db" });
     const walDir = dataDir({ "0000000000000000-0000000000000000.wal": "wal" });
-    const { files, missing } = await coldCopy(folder, { walDir });
+    const { files, missing } = await listColdCopyFiles(folder, { walDir });
     expect([files.at(-1), missing]).toEqual([
       {
         path: join(walDir, "0000000000000000-0000000000000000.wal"),
@@ -542,12 +547,12 @@ describe("a cold copy", () => {
   });
 
   it("reports missing parts, and fails if there is no data", async () => {
-    expect((await coldCopy(dataDir({ "member/other": "" }))).missing).toEqual([
+    expect((await listColdCopyFiles(dataDir({ "member/other": "" }))).missing).toEqual([
       "member/snap/db",
       "member/wal",
     ]);
     const nowhere = join(freshFolder(), "none");
-    expect(await paramsOf(coldCopy(nowhere))).toEqual([
+    expect(await paramsOf(listColdCopyFiles(nowhere))).toEqual([
       "store-unreadable",
       { address: nowhere, reason: "cold copy", cause: "ENOENT" },
     ]);
@@ -564,11 +569,11 @@ describe("a cold copy", () => {
       "member/snap/0000000000000001-0000000000000009.snap": raftSnapshot(v2Store({ Children: { old: {} } })),
       "member/snap/0000000000000001-000000000000000a.snap": newest,
     });
-    expect((await coldCopy(folder)).v2Keys).toBe(expected);
+    expect((await listColdCopyFiles(folder)).v2Keys).toBe(expected);
   });
 
   it("reports v2 keys as unknown without a raft snapshot", async () => {
-    expect((await coldCopy(dataDir({ "member/snap/db": "db" }))).v2Keys).toBe("unknown");
+    expect((await listColdCopyFiles(dataDir({ "member/snap/db": "db" }))).v2Keys).toBe("unknown");
   });
 
   it("detects v2 keys in the data of a real etcd", needs("etcd", "etcdctl"), async () => {
@@ -581,7 +586,7 @@ describe("a cold copy", () => {
       });
       for (const value of ["1", "2", "3", "4", "5"]) etcdctl("--endpoints", url, "put", "k", value);
       await etcd.stop();
-      expect((await coldCopy(etcd.dataDir)).v2Keys).toBe("present");
+      expect((await listColdCopyFiles(etcd.dataDir)).v2Keys).toBe("present");
     } finally {
       await etcd.remove();
     }

@@ -70,20 +70,20 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
   });
 
   it("is healthy for a client that pins its key", async () => {
-    expect(await member.ailment(target())).toBeNull();
+    expect(await member.checkHealth(target())).toBeNull();
   });
 
   it("is unhealthy for a client that pins another key, or whose certificate is missing or expired", async () => {
-    expect(await member.ailment(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReasonOrText);
-    expect(await member.ailment(target({ serverKeys: [] }))).toSatisfy(isReasonOrText);
-    expect(await member.ailment(target({ identity: null }))).toSatisfy(isReasonOrText);
+    expect(await member.checkHealth(target({ serverKeys: ["00".repeat(32)] }))).toSatisfy(isReasonOrText);
+    expect(await member.checkHealth(target({ serverKeys: [] }))).toSatisfy(isReasonOrText);
+    expect(await member.checkHealth(target({ identity: null }))).toSatisfy(isReasonOrText);
     const old = await clientPair(made.ca, expired);
-    expect(await member.ailment(target({ identity: old }))).toSatisfy(isReasonOrText);
+    expect(await member.checkHealth(target({ identity: old }))).toSatisfy(isReasonOrText);
   });
 
   it("is queried at the next endpoint if one does not respond", async () => {
     const [nobody = 0] = await freePorts(1);
-    expect(await member.ailment(target({ endpoints: [at(nobody), at(made.etcd.port)] }))).toBeNull();
+    expect(await member.checkHealth(target({ endpoints: [at(nobody), at(made.etcd.port)] }))).toBeNull();
     expect(
       await codeOf(member.snapshot(target({ endpoints: [at(nobody)] }), join(freshFolder(), "s.db"))),
     ).toBe("endpoint-unreachable");
@@ -99,7 +99,7 @@ describe("an etcd member whose server certificate has expired", needs("etcd", "e
     const { port } = silent.address() as AddressInfo;
     const elapsed = async (endpoints: EtcdTarget["endpoints"]) => {
       const since = performance.now();
-      const ailment = await member.ailment(target({ endpoints }));
+      const ailment = await member.checkHealth(target({ endpoints }));
       return { ailment, ms: performance.now() - since };
     };
     try {

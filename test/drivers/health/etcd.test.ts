@@ -6,9 +6,9 @@ import { createServer, request as requestOf, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { coldCopy } from "../../../src/drivers/health/etcd-cold-copy.ts";
-import { askGateway } from "../../../src/drivers/health/etcd-gateway.ts";
-import { snapshotTo, type Etcd, openEtcd } from "../../../src/drivers/health/etcd.ts";
+import { listColdCopyFiles } from "../../../src/drivers/health/etcd-cold-copy.ts";
+import { requestGateway } from "../../../src/drivers/health/etcd-gateway.ts";
+import { writeVerifiedSnapshot, type Etcd, openEtcd } from "../../../src/drivers/health/etcd.ts";
 import { createSnapshotFile } from "../../../src/drivers/health/snapshot-file.ts";
 import type { GrpcTarget } from "../../../src/drivers/shared/network/grpc.ts";
 import { certificatePem, type LabPair } from "../../../src/lab/lab-issuer.ts";
@@ -128,8 +128,12 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
   it("returns the same values through its gateway", async () => {
     await using(target(), async (etcd) => {
       const { through: _, ...status } = await etcd.status();
-      const { readStatus } = await import("../../../src/drivers/health/etcd-answers.ts");
-      const found = await askGateway(target(), { path: "/maintenance/status", body: {}, deadlineMs: 5000 });
+      const { readStatus } = await import("../../../src/drivers/health/etcd-responses.ts");
+      const found = await requestGateway(target(), {
+        path: "/maintenance/status",
+        body: {},
+        deadlineMs: 5000,
+      });
       expect(found.prefix).toBe("/v3");
       expect(readStatus(found.answer)).toEqual(status);
     });
@@ -203,7 +207,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
 
   it("responds over gRPC without a gateway", async () => {
     const pinned = target(1, { pinnedSpkiSha256: [made.expiredServer.spkiSha256] });
-    const asked = askGateway(pinned, { path: "/maintenance/status", body: {}, deadlineMs: 5000 });
+    const asked = requestGateway(pinned, { path: "/maintenance/status", body: {}, deadlineMs: 5000 });
     expect(await faultOf(asked)).toEqual(["rpc-failed", 12, "no gateway (HTTP status 404)"]);
     await using(pinned, async (etcd) => {
       expect((await etcd.linearizableRead()).through).toBe("grpc");
@@ -212,7 +216,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
 
   it("responds over gRPC, but with 503 at the gateway, if its server certificate lacks clientAuth", async () => {
     expect((await using(target(2), (etcd) => etcd.status())).through).toBe("grpc");
-    const asked = askGateway(target(2), { path: "/maintenance/status", body: {}, deadlineMs: 10_000 });
+    const asked = requestGateway(target(2), { path: "/maintenance/status", body: {}, deadlineMs: 10_000 });
     const [code, status] = (await faultOf(asked)) as readonly unknown[];
     expect([code, status]).toEqual(["rpc-failed", 14]);
   });
@@ -220,7 +224,7 @@ describe("etcd with certificates", needs("etcd", "etcdctl"), () => {
   it("returns a snapshot that is verified on disk and accepted by etcdctl", async () => {
     const path = join(freshFolder(), "snapshot.db");
     const sink = await createSnapshotFile(path);
-    const receipt = await using(target(), (etcd) => snapshotTo(etcd, sink));
+    const receipt = await using(target(), (etcd) => writeVerifiedSnapshot(etcd, sink));
     await sink.close();
     const bytes = readFileSync(path);
     expect(receipt).toEqual({
@@ -324,7 +328,7 @@ describe("etcd behind an HTTP/1.1-only proxy", needs("etcd", "etcdctl"), () => {
   it("is copied file by file when stopped, with a report on v2 keys", async () => {
     await held.etcd.stop();
     const { dataDir } = held.etcd;
-    const copy = await coldCopy(dataDir);
+    const copy = await listColdCopyFiles(dataDir);
     expect(copy.missing).toEqual([]);
     expect(copy.v2Keys).toBe("none-in-raft-snapshot");
     expect(copy.files.find(({ name }) => name === "member/snap/db")).toEqual({

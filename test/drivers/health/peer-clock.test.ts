@@ -2,8 +2,8 @@
 import { mkdirSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { newestBelow } from "../../../src/drivers/discovery/newest-change.ts";
-import { askTime } from "../../../src/drivers/health/peer-clock.ts";
+import { findNewestChangeUnder } from "../../../src/drivers/discovery/newest-change.ts";
+import { fetchPeerTime } from "../../../src/drivers/health/peer-clock.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { closeServers, http, silent } from "../../support/tls-server.ts";
 
@@ -20,7 +20,7 @@ describe("another machine", () => {
         response.writeHead(401, { date: new Date(at).toUTCString() }).end("no");
       }),
     );
-    const answer = await askTime(url);
+    const answer = await fetchPeerTime(url);
     expect(answer).toMatchObject({ endpoint: url, at });
     expect(Math.abs((answer?.askedAt ?? 0) - Date.now())).toBeLessThan(60_000);
   });
@@ -31,19 +31,19 @@ describe("another machine", () => {
       response.end();
     });
     const garbled = await http((_, response) => void response.writeHead(200, { date: "soon" }).end());
-    expect(await askTime(urlOf(undated))).toBeNull();
-    expect(await askTime(urlOf(garbled))).toBeNull();
-    expect(await askTime(urlOf(await silent()))).toBeNull();
-    expect(await askTime("http://127.0.0.1:1")).toBeNull();
-    expect(await askTime("not a url")).toBeNull();
-    expect(await askTime("file:///etc/passwd")).toBeNull();
+    expect(await fetchPeerTime(urlOf(undated))).toBeNull();
+    expect(await fetchPeerTime(urlOf(garbled))).toBeNull();
+    expect(await fetchPeerTime(urlOf(await silent()))).toBeNull();
+    expect(await fetchPeerTime("http://127.0.0.1:1")).toBeNull();
+    expect(await fetchPeerTime("not a url")).toBeNull();
+    expect(await fetchPeerTime("file:///etc/passwd")).toBeNull();
   });
 });
 
 describe("a local listener", () => {
   it("times out sooner than a remote one if it accepts connections but never responds", async () => {
     const from = performance.now();
-    expect(await askTime(urlOf(await silent()))).toBeNull();
+    expect(await fetchPeerTime(urlOf(await silent()))).toBeNull();
     expect(performance.now() - from).toBeLessThan(1900);
   });
 });
@@ -62,18 +62,21 @@ describe("the newest file in a directory", () => {
     put("elsewhere/d", 4000);
     symlinkSync("../../elsewhere", join(root, "var/log/link"));
     const until = Number.POSITIVE_INFINITY;
-    expect(newestBelow(root, "/var/log", { depth: 0, until })).toEqual({ path: "/var/log/a", at: 1_000_000 });
-    expect(newestBelow(root, "/var/log", { depth: 1, until })).toEqual({
+    expect(findNewestChangeUnder(root, "/var/log", { depth: 0, until })).toEqual({
+      path: "/var/log/a",
+      at: 1_000_000,
+    });
+    expect(findNewestChangeUnder(root, "/var/log", { depth: 1, until })).toEqual({
       path: "/var/log/pods/b",
       at: 2_000_000,
     });
-    expect(newestBelow(root, "/var/log", { depth: 9, until })).toEqual({
+    expect(findNewestChangeUnder(root, "/var/log", { depth: 9, until })).toEqual({
       path: "/var/log/pods/x/c",
       at: 3_000_000,
     });
-    const before = newestBelow(root, "/var/log", { depth: 9, until: 2_500_000 });
+    const before = findNewestChangeUnder(root, "/var/log", { depth: 9, until: 2_500_000 });
     expect(before).toEqual({ path: "/var/log/pods/b", at: 2_000_000 });
-    expect(newestBelow(root, "/var/none", { depth: 9, until })).toBeNull();
-    expect(newestBelow(root, "/var/log/a", { depth: 9, until })).toBeNull();
+    expect(findNewestChangeUnder(root, "/var/none", { depth: 9, until })).toBeNull();
+    expect(findNewestChangeUnder(root, "/var/log/a", { depth: 9, until })).toBeNull();
   });
 });

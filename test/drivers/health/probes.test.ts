@@ -86,7 +86,7 @@ describe("the certificate presented", () => {
       probes.served(await silent()),
       // The beginning of a TLS record, byte by byte.
       probes.served(await silent("\u0016\u0003\u0003\u003f\u0000")),
-      probes.ailment(await silent(), "/readyz"),
+      probes.checkHealth(await silent(), "/readyz"),
     ]);
     expect(looks[0]).toEqual({ state: "unreachable", reason: "no answer in time" });
     expect(looks[1]).toMatchObject({ state: "unreachable" });
@@ -101,7 +101,7 @@ describe("the certificate presented", () => {
       state: "unreachable",
       reason: "no answer in time",
     });
-    expect(await hurried.ailment(await silent(), "/readyz")).toEqual(
+    expect(await hurried.checkHealth(await silent(), "/readyz")).toEqual(
       "/readyz is not answered: no answer in time",
     );
     expect(performance.now() - before).toBeLessThan(5000);
@@ -118,17 +118,17 @@ describe("the certificate presented", () => {
 
 describe("a health check", () => {
   it("passes with 200", async () => {
-    expect(await probes.ailment(await answering(200), "/readyz")).toBeNull();
+    expect(await probes.checkHealth(await answering(200), "/readyz")).toBeNull();
   });
 
   it.each([401, 403])("fails as inconclusive with %i", async (status) => {
-    expect(await probes.ailment(await answering(status), "/readyz")).toEqual(
+    expect(await probes.checkHealth(await answering(status), "/readyz")).toEqual(
       `/readyz returns ${status}, and no client certificate on this node is accepted`,
     );
   });
 
   it.each([404, 429, 500])("fails with %i", async (status) => {
-    expect(await probes.ailment(await answering(status, "no\nmore"), "/healthz")).toEqual(
+    expect(await probes.checkHealth(await answering(status, "no\nmore"), "/healthz")).toEqual(
       `/healthz is answered with ${status}: no`,
     );
   });
@@ -136,7 +136,7 @@ describe("a health check", () => {
   it("reports the first failed check of a list", async () => {
     const body =
       "[+]ping ok\n[-]etcd failed: reason withheld\n[-]informer-sync failed\nreadyz check failed\n";
-    expect(await probes.ailment(await answering(503, body), "/readyz")).toEqual(
+    expect(await probes.checkHealth(await answering(503, body), "/readyz")).toEqual(
       "/readyz is answered with 503: [-]etcd failed: reason withheld",
     );
   });
@@ -147,14 +147,14 @@ describe("a health check", () => {
       asked.push([method, url, headers.authorization]);
       answer.end("ok");
     });
-    expect(await probes.ailment(endpoint, "/livez?verbose")).toBeNull();
+    expect(await probes.checkHealth(endpoint, "/livez?verbose")).toBeNull();
     expect(asked).toEqual([["GET", "/livez?verbose", undefined]]);
   });
 
   it("supports plain HTTP", async () => {
     const endpoint = await http((_, answer) => void answer.end("ok"));
-    expect(await probes.ailment(endpoint, "/healthz")).toBeNull();
-    expect(String(await probes.ailment({ ...endpoint, scheme: "https" }, "/healthz"))).toMatch(
+    expect(await probes.checkHealth(endpoint, "/healthz")).toBeNull();
+    expect(String(await probes.checkHealth({ ...endpoint, scheme: "https" }, "/healthz"))).toMatch(
       /^\/healthz is not answered: /,
     );
   });
@@ -162,13 +162,13 @@ describe("a health check", () => {
   it("fails if nothing is listening or the response is truncated", async () => {
     const [port = 0] = await freePorts(1);
     const nobody: Endpoint = { scheme: "https", host: "127.0.0.1", port, serverName: null };
-    expect(await probes.ailment(nobody, "/readyz")).toEqual("/readyz is not answered: ECONNREFUSED");
+    expect(await probes.checkHealth(nobody, "/readyz")).toEqual("/readyz is not answered: ECONNREFUSED");
     const broken = await https(made.valid, (request, answer) => {
       answer.writeHead(200, { "content-length": "100" });
       answer.write("half");
       setImmediate(() => request.socket.destroy());
     });
-    expect(String(await probes.ailment(broken, "/readyz"))).toMatch(/^\/readyz is not answered: /);
+    expect(String(await probes.checkHealth(broken, "/readyz"))).toMatch(/^\/readyz is not answered: /);
   });
 });
 
@@ -183,7 +183,7 @@ describe("a tunnel through another host", () => {
       },
     });
     expect(await slow.served(endpoint)).toEqual(factsOf(made.valid));
-    expect(await slow.ailment(endpoint, "/healthz")).toBeNull();
+    expect(await slow.checkHealth(endpoint, "/healthz")).toBeNull();
   });
 });
 
@@ -198,10 +198,12 @@ describe("a health check whose connection is dropped", () => {
   }
 
   it("is retried", async () => {
-    expect(await probes.ailment(await dropping(2), "/readyz")).toBeNull();
+    expect(await probes.checkHealth(await dropping(2), "/readyz")).toBeNull();
   });
 
   it("fails after three attempts", async () => {
-    expect(String(await probes.ailment(await dropping(3), "/readyz"))).toMatch(/socket hang up|ECONNRESET/);
+    expect(String(await probes.checkHealth(await dropping(3), "/readyz"))).toMatch(
+      /socket hang up|ECONNRESET/,
+    );
   });
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import type { EtcdMember } from "../../../src/engine/ports/live.ts";
 import { openEtcdMember } from "../../../src/drivers/health/etcd-member.ts";
-import { remoteColdCopy, remoteCopied } from "../../../src/drivers/health/remote-cold-copy.ts";
+import { remoteColdCopy, remoteCopyReader } from "../../../src/drivers/health/remote-cold-copy.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { openLocalShell } from "../../support/local-shell.ts";
 
@@ -29,7 +29,7 @@ function copied() {
   writeFileSync(join(there, "member/snap/db"), db);
   writeFileSync(join(there, "member/wal/0-0.wal"), wal);
   const list = `${hex(db)}  member/snap/db\n${hex(wal)}  member/wal/0-0.wal\n`;
-  return { sum: hex(Buffer.from(list)), there, read: remoteCopied({ host, stateDirectory }) };
+  return { sum: hex(Buffer.from(list)), there, read: remoteCopyReader({ host, stateDirectory }) };
 }
 
 async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {

@@ -5,10 +5,10 @@ import {
   commandLineRuntime,
   type CommandLineName,
 } from "../../../src/drivers/process/command-line-runtimes.ts";
-import { type CommandResult, runOn } from "../../../src/drivers/process/commands.ts";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { type CommandResult, createCommandRunner } from "../../../src/drivers/process/commands.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openRuntimeChoice } from "../../../src/drivers/process/runtime-choice.ts";
-import { staticPod } from "../../../src/drivers/process/static-pods.ts";
+import { createStaticPodDriver } from "../../../src/drivers/process/static-pods.ts";
 
 const labels = {
   "io.kubernetes.pod.name": "etcd-m1",
@@ -32,7 +32,7 @@ function fake(name: CommandLineName, answer: (args: string, calls: readonly stri
       return Promise.resolve({ code: stdout === null ? 1 : 0, stdout: stdout ?? "", stderr: "E: refused\n" });
     },
   });
-  const host = localHost({ name: "m1" });
+  const host = openLocalHost({ name: "m1" });
   const bounce = {
     host,
     find: () => null,
@@ -41,7 +41,7 @@ function fake(name: CommandLineName, answer: (args: string, calls: readonly stri
     workFolder: "/w",
     container: "etcd",
   };
-  const driver = staticPod({
+  const driver = createStaticPodDriver({
     consumer: "etcd",
     container: "etcd",
     pod: null,
@@ -49,7 +49,7 @@ function fake(name: CommandLineName, answer: (args: string, calls: readonly stri
     runtimes: openRuntimeChoice([runtime]),
     pollMs: 1,
     bounce: { ...bounce, patienceSeconds: 1, graceSeconds: 1, pollMs: 1 },
-    insteadOfBounce: null,
+    alternativeRestart: null,
   });
   return { calls, runtime, driver };
 }
@@ -196,7 +196,7 @@ describe("docker", () => {
 });
 
 describe("a program on the node", () => {
-  const run = runOn(localHost({ name: "m1" }));
+  const run = createCommandRunner(openLocalHost({ name: "m1" }));
 
   it("receives its arguments unchanged, in the C locale", async () => {
     const result = await run("/bin/sh", ["-c", 'echo "$1 $LC_ALL"; exit 3', "x", "$(id) *"], {

@@ -13,7 +13,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
 import { openKubeClient } from "../../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
@@ -21,12 +21,12 @@ import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { errorOf } from "../../support/errors.ts";
 import { freePorts } from "../../support/etcd-server.ts";
 import { kubeconfigText } from "../../support/kubeconfig-text.ts";
-import { handOn } from "../../support/kubelet-stand-in.ts";
+import { proxyToRuntime } from "../../support/fake-kubelet.ts";
 import { valid, years } from "../../support/machine-time.ts";
 import { needs } from "../../support/prerequisites.ts";
 import { closeServers, https, servingPair } from "../../support/tls-server.ts";
 import { startContainerd, type Containerd } from "./support/containerd.ts";
-import { insideCommand, stopCommand } from "../../../src/report/advice/commands/processes.ts";
+import { containerExecPrefix, stopCommand } from "../../../src/report/advice/commands/processes.ts";
 import { deafLine } from "./support/image.ts";
 import { inScript } from "./support/script-words.ts";
 import { typeAdvice } from "../../support/type-advice.ts";
@@ -44,7 +44,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
 
   function open(runtime?: "cri" | "ctr"): NodeProcesses {
     return openProcesses({
-      host: localHost({ name: "m1" }),
+      host: openLocalHost({ name: "m1" }),
       consumers: [
         ...["etcd", "kube-apiserver", "kube-scheduler", "kube-controller-manager"].map((name) => ({
           name,
@@ -192,9 +192,9 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
   it("accepts the advised commands without crictl", async () => {
     await containerd.makePod({ container: "kube-apiserver" });
     const container = (await open("cri").look("kube-apiserver")).container!;
-    expect(execSync(`${insideCommand(container, "A=3")} sh -c 'echo $PATH'`, { encoding: "utf8" })).toBe(
-      "/bin\n",
-    );
+    expect(
+      execSync(`${containerExecPrefix(container, "A=3")} sh -c 'echo $PATH'`, { encoding: "utf8" }),
+    ).toBe("/bin\n");
     execSync(stopCommand(container));
     await expect
       .poll(() => open("cri").look("kube-apiserver"))
@@ -249,7 +249,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     const manifest = join(folder, "shell.yaml");
     writeFileSync(manifest, "kind: Pod\n");
     const bare = openProcesses({
-      host: localHost({ name: "m1" }),
+      host: openLocalHost({ name: "m1" }),
       consumers: [{ name: "shell", container: "busybox", manifest }],
       runtimeEndpoint: `unix://${containerd.socket}`,
       workFolder: join(containerd.folder, "work"),
@@ -319,7 +319,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     const api = await https(await servingPair(authority, valid), () => {}, {
       onUpgrade: (request, socket) => {
         const port = Number(new URL(request.url ?? "", "https://api").searchParams.get("ports"));
-        void containerd.portForward(sandbox, port).then((url) => handOn(url, request, socket));
+        void containerd.portForward(sandbox, port).then((url) => proxyToRuntime(url, request, socket));
       },
     });
     const kubeconfig = join(containerd.folder, "kubeconfig");

@@ -5,10 +5,14 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { followJob } from "../../../src/app/job/follow-job.ts";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
-import { insideCommand, logCommand, stopCommand } from "../../../src/report/advice/commands/processes.ts";
+import {
+  containerExecPrefix,
+  logCommand,
+  stopCommand,
+} from "../../../src/report/advice/commands/processes.ts";
 import { toolCommand } from "../../../src/report/tool-command.ts";
 import { deafLine, politeLine } from "./support/image.ts";
 import { startDocker, type Docker } from "./support/docker.ts";
@@ -29,7 +33,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
 
   function open(manifest = "/nowhere/etcd.yaml"): NodeProcesses {
     return openProcesses({
-      host: localHost({ name: "m1" }),
+      host: openLocalHost({ name: "m1" }),
       consumers: [{ name: "etcd", manifest }],
       fileCheckSeconds: -4,
       graceSeconds: 10,
@@ -71,7 +75,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
     const container = (await open().look("etcd")).container!;
     const env = { ...process.env, DOCKER_HOST: `unix://${docker.socket}` };
     const type = (command: string): string => execSync(command, { env, encoding: "utf8" });
-    expect(type(`${insideCommand(container, "A=3")} sh -c 'echo $A'`)).toBe("3\n");
+    expect(type(`${containerExecPrefix(container, "A=3")} sh -c 'echo $A'`)).toBe("3\n");
     type(stopCommand(container));
     expect((await open().look("etcd")).instances).toMatchObject([{ state: "exited" }]);
     expect(type(logCommand({ consumer: "etcd", container }, toolCommand([])))).toBe("last words\n");

@@ -18,14 +18,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import {
-  bounceManifest,
+  restartByMovingManifest,
   restoreManifest,
-  type BounceOptions,
-  manifestBounceScript,
-} from "../../../src/drivers/process/manifest-bounce.ts";
-import { idOf, livesOf } from "../../../src/drivers/process/plain-process.ts";
+  type ManifestRestartOptions,
+  buildManifestRestartScript,
+} from "../../../src/drivers/process/manifest-restart.ts";
+import { formatProcessId, findRunningProcesses } from "../../../src/drivers/process/plain-process.ts";
 import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import type { PodRuntime } from "../../../src/drivers/process/pod-runtime.ts";
 import { describeShells } from "../../support/local-shell.ts";
@@ -38,7 +38,7 @@ describeShells(["dash", "busybox"], "under %s", (shellName) => {
   const shell = commands[shellName];
   let folder: string;
   let manifest: string;
-  let options: BounceOptions;
+  let options: ManifestRestartOptions;
   let target: { readonly manifest: string; readonly held: string; readonly status: string };
   let host: Host;
 
@@ -75,7 +75,7 @@ esac
       stopSandboxes: nobody,
     };
     const [program = "", ...words] = shell;
-    host = localHost({ name: "m1", shell: [program, ...words] });
+    host = openLocalHost({ name: "m1", shell: [program, ...words] });
     options = {
       host,
       consumer: "etcd",
@@ -120,7 +120,7 @@ esac
     const fake = { runtime: "crictl", program: join(folder, "crictl"), socket: "/nowhere.sock" };
     writeFileSync(
       script,
-      manifestBounceScript({
+      buildManifestRestartScript({
         ...target,
         ...fake,
         container,
@@ -138,7 +138,7 @@ esac
 
   it("moves the manifest out until the kubelet has stopped the pod, then restores the same file", async () => {
     const before = attributes();
-    await bounceManifest(options);
+    await restartByMovingManifest(options);
     expect(attributes()).toEqual(before);
     expect([word(), existsSync(target.held)]).toEqual(["done", false]);
     expect(statSync(join(target.held, "..")).mode & 0o777).toBe(0o700);
@@ -147,7 +147,7 @@ esac
 
   it("stops the pod and its sandbox gracefully if the kubelet does not (kubernetes#88402)", async () => {
     writeFileSync(join(folder, "deaf"), "");
-    await bounceManifest(options);
+    await restartByMovingManifest(options);
     expect(word()).toBe("done");
     const calls = readFileSync(join(folder, "calls"), "utf8").split("\n");
     const of = "-r unix:///nowhere.sock -t 20s";
@@ -165,8 +165,8 @@ esac
       spawn(join(folder, name), ["-c", "while :; do sleep 0.1; done"], { stdio: "ignore" });
     const [ours, other] = [launch(), launch()];
     try {
-      const lives = await livesOf({ host, proc: "/proc" }, [ours.pid ?? 0]);
-      const marks = [...lives.map((life) => `pid=${idOf(life)}`), "0123456789abcdef-of-nobody"];
+      const lives = await findRunningProcesses({ host, proc: "/proc" }, [ours.pid ?? 0]);
+      const marks = [...lives.map((life) => `pid=${formatProcessId(life)}`), "0123456789abcdef-of-nobody"];
       const bare = {
         ...options,
         container: name,
@@ -174,7 +174,9 @@ esac
         marks,
         runtime: { ...options.runtime, name: "cri" },
       };
-      await expect(bounceManifest({ ...bare, timeoutSeconds: 3 } as BounceOptions)).rejects.toMatchObject({
+      await expect(
+        restartByMovingManifest({ ...bare, timeoutSeconds: 3 } as ManifestRestartOptions),
+      ).rejects.toMatchObject({
         code: "process-not-revived",
       });
       expect([word(), existsSync(manifest)]).toEqual(["back", true]);
@@ -187,7 +189,7 @@ esac
       // Simulates the kubelet stopping the pod. Another cluster's process with the same name must be ignored.
       const kubelet = until(() => !existsSync(manifest)).then(() => ours.kill("SIGKILL"));
       const since = performance.now();
-      await bounceManifest({ ...bare, patienceSeconds: 15 } as BounceOptions);
+      await restartByMovingManifest({ ...bare, patienceSeconds: 15 } as ManifestRestartOptions);
       await kubelet;
       expect([word(), performance.now() - since < 14_000, other.signalCode]).toEqual(["done", true, null]);
     } finally {
@@ -196,7 +198,7 @@ esac
   });
 
   it("recognizes a replacement process by the pod UID or container ID in its cgroup", () => {
-    const text = manifestBounceScript({
+    const text = buildManifestRestartScript({
       ...target,
       runtime: "proc",
       program: "",
@@ -248,14 +250,14 @@ esac
   it("waits for the kubelet if no pod was running to show that it noticed the change", async () => {
     writeFileSync(join(folder, "down"), "");
     const since = performance.now();
-    await bounceManifest(options);
+    await restartByMovingManifest(options);
     expect(performance.now() - since).toBeGreaterThan(1000);
     expect([word(), existsSync(manifest)]).toEqual(["done", true]);
   });
 
   it("restores the manifest and reports an error if the runtime cannot be queried", async () => {
     writeFileSync(join(folder, "broken"), "");
-    await expect(bounceManifest({ ...options, timeoutSeconds: 2 })).rejects.toMatchObject({
+    await expect(restartByMovingManifest({ ...options, timeoutSeconds: 2 })).rejects.toMatchObject({
       code: "process-not-revived",
       params: { consumer: "etcd", through: "crictl", reason: `the time was over; ${manifest} is back` },
     });
@@ -334,7 +336,7 @@ esac
       expect(attributes()).toEqual(before);
       writeFileSync(join(folder, "crictl"), crictl);
       rmSync(join(folder, "deaf"), { force: true });
-      await bounceManifest(options);
+      await restartByMovingManifest(options);
       expect([word(), attributes()]).toEqual(["done", before]);
     },
   );
@@ -346,14 +348,14 @@ esac
     expect(await restoreManifest(options)).toBe(false);
     const atWork = readFileSync(target.status, "utf8").split(" ")[1];
     rmSync(join(folder, "deaf"));
-    await bounceManifest(options);
+    await restartByMovingManifest(options);
     expect([readFileSync(target.status, "utf8"), existsSync(manifest)]).toEqual([`done ${atWork}`, true]);
   });
 });
 
 for (const name of ["dash", "busybox"] as const)
   it(`is valid syntax for ${name}`, needs(name), () => {
-    const text = manifestBounceScript({
+    const text = buildManifestRestartScript({
       manifest: "/m",
       held: "/h",
       status: "/s",

@@ -18,10 +18,10 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses, type ProcessesOptions } from "../../../src/drivers/process/open-processes.ts";
-import { runOn } from "../../../src/drivers/process/commands.ts";
-import { systemdUnit } from "../../../src/drivers/process/systemd-unit.ts";
+import { createCommandRunner } from "../../../src/drivers/process/commands.ts";
+import { createSystemdDriver } from "../../../src/drivers/process/systemd-unit.ts";
 import type { Host } from "../../../src/drivers/shared/ssh/host.ts";
 import type { NodeProcesses } from "../../../src/engine/ports/node-processes.ts";
 import { codeOf } from "../../support/failures.ts";
@@ -35,7 +35,7 @@ describe.each(["dash", "bash"])("through %s", (shell) => {
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "perennial remote' "));
     const [program = "", ...words] = shell.split(" ");
-    host = localHost({ name: "m2", shell: [program, ...words], env: { PATH: process.env["PATH"] } });
+    host = openLocalHost({ name: "m2", shell: [program, ...words], env: { PATH: process.env["PATH"] } });
   });
   afterEach(async () => {
     await host.close();
@@ -190,7 +190,7 @@ esac
       listening.push(createServer().listen(socket));
       const [word = "", ...words] = shell.split(" ");
       const path = `${join(folder, "bin")}:${process.env["PATH"]}`;
-      const docked = localHost({ name: "m2", shell: [word, ...words], env: { PATH: path } });
+      const docked = openLocalHost({ name: "m2", shell: [word, ...words], env: { PATH: path } });
       hosts.push(docked);
       return { host: docked, consumers, runtime: "docker", sockets: { ...nowhere, docker: socket } };
     }
@@ -292,12 +292,14 @@ esac
 
   describe("programs", () => {
     it("receive their arguments unchanged, and no environment that redirects them", async () => {
-      const hostile = localHost({ name: "m2", env: { ...process.env, DOCKER_HOST: "tcp://elsewhere" } });
+      const hostile = openLocalHost({ name: "m2", env: { ...process.env, DOCKER_HOST: "tcp://elsewhere" } });
       try {
         const words = ["it's", "$(id)", "a\nb", ""];
-        const { stdout } = await runOn(hostile)("printf", ["<%s>", ...words], { timeoutMs: 5000 });
+        const { stdout } = await createCommandRunner(hostile)("printf", ["<%s>", ...words], {
+          timeoutMs: 5000,
+        });
         expect(stdout).toBe("<it's><$(id)><a\nb><>");
-        const env = await runOn(hostile)("env", [], { timeoutMs: 5000 });
+        const env = await createCommandRunner(hostile)("env", [], { timeoutMs: 5000 });
         expect(env.stdout).not.toContain("elsewhere");
       } finally {
         await hostile.close();
@@ -305,7 +307,7 @@ esac
     });
 
     it("are named in the timeout error, and the next one still runs", async () => {
-      const run = runOn(host);
+      const run = createCommandRunner(host);
       await expect(run("/bin/sleep", ["20"], { timeoutMs: 200 })).rejects.toMatchObject({
         code: "command-failed",
         params: { command: "sleep 20", reason: "no answer within 0.2 s" },
@@ -326,8 +328,14 @@ stop) : >stopped ;;
 esac
 `;
     writeFileSync(program, text, { mode: 0o755 });
-    const run = runOn(host);
-    const unit = systemdUnit({ consumer: "kubelet", unit: "kubelet.service", program, run, bootAt: 1000 });
+    const run = createCommandRunner(host);
+    const unit = createSystemdDriver({
+      consumer: "kubelet",
+      unit: "kubelet.service",
+      program,
+      run,
+      bootAt: 1000,
+    });
     expect(await unit.look()).toEqual({
       through: "systemd kubelet.service",
       instances: [{ id: "42@5000000", state: "running", startedAt: 6000, image: null, pid: 42 }],

@@ -16,13 +16,16 @@ import { once } from "node:events";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import type { ConsumerDriver } from "../../../src/drivers/process/consumer-driver.ts";
-import { type OwnFlag, plainProcess } from "../../../src/drivers/process/plain-process.ts";
-import { type CommandResult, runLineOn } from "../../../src/drivers/process/commands.ts";
-import { parseUnit, systemdUnit } from "../../../src/drivers/process/systemd-unit.ts";
+import {
+  type IdentifyingFlag,
+  createPlainProcessDriver,
+} from "../../../src/drivers/process/plain-process.ts";
+import { type CommandResult, runShellLine } from "../../../src/drivers/process/commands.ts";
+import { parseUnit, createSystemdDriver } from "../../../src/drivers/process/systemd-unit.ts";
 import type { ProcessCommands } from "../../../src/core/model/live.ts";
-import { userCommands } from "../../../src/drivers/process/user-commands.ts";
+import { createUserCommandDriver } from "../../../src/drivers/process/user-commands.ts";
 import { needs, programPath } from "../../support/prerequisites.ts";
 import { buildImage } from "./support/image.ts";
 
@@ -40,7 +43,7 @@ function isRunning(pid: string): boolean {
   return /\) [^ZX]/.test(stat);
 }
 
-const host = localHost({ name: "m1" });
+const host = openLocalHost({ name: "m1" });
 afterAll(() => host.close());
 
 let folder: string;
@@ -55,7 +58,7 @@ describe("a systemd unit", () => {
 
   function unit(answers: (args: string, calls: readonly string[]) => CommandResult) {
     const calls: string[] = [];
-    const driver = systemdUnit({
+    const driver = createSystemdDriver({
       consumer: "kubelet",
       unit: "kubelet.service",
       program: "/usr/bin/systemctl",
@@ -140,8 +143,8 @@ describe("a plain process", () => {
     pids.length = 0;
   });
 
-  function driver(flags: readonly OwnFlag[] = []): ConsumerDriver {
-    return plainProcess({
+  function driver(flags: readonly IdentifyingFlag[] = []): ConsumerDriver {
+    return createPlainProcessDriver({
       consumer: "kubelet",
       host,
       name,
@@ -225,7 +228,7 @@ describe("a plain process", () => {
   it("is ignored if it belongs to another control plane with other files or another root", async () => {
     await launch(line);
     await expect.poll(() => lines()[0]).not.toBe("");
-    const look = async (flags: readonly OwnFlag[]): Promise<number> =>
+    const look = async (flags: readonly IdentifyingFlag[]): Promise<number> =>
       (await driver(flags).look()).instances.length;
     // Its arguments contain `--flag=$x`, which is not a path and cannot identify it.
     expect(await look([{ name: "flag", path: "/etc/ours" }])).toBe(1);
@@ -236,7 +239,7 @@ describe("a plain process", () => {
     const third = spawn(program, args, { stdio: "ignore", detached: true });
     await once(third, "spawn");
     pids.push(third.pid ?? 0);
-    const seen = async (flags: readonly OwnFlag[]): Promise<boolean> =>
+    const seen = async (flags: readonly IdentifyingFlag[]): Promise<boolean> =>
       (await driver(flags).look()).instances.some(({ pid }) => pid === third.pid);
     await expect.poll(() => seen([])).toBe(true);
     expect(await seen([{ name: "config", path: "/ours/config.yaml" }])).toBe(false);
@@ -272,7 +275,9 @@ describe("a plain process", () => {
         workFolder,
         pollMs: 10,
       };
-      return (await plainProcess(ofBusybox).look()).instances.some(({ pid }) => pid === child.pid);
+      return (await createPlainProcessDriver(ofBusybox).look()).instances.some(
+        ({ pid }) => pid === child.pid,
+      );
     };
     // The /proc under another root lists only that node's processes.
     expect([await isSeen("/proc/."), await isSeen("/proc")]).toEqual([true, false]);
@@ -290,7 +295,7 @@ describe("user commands", () => {
   function own(consumer: string, commands: ProcessCommands, usual = none): ConsumerDriver {
     const workFolder = join(folder, "work");
     const open = (): Promise<ConsumerDriver> => Promise.resolve(usual);
-    return userCommands({
+    return createUserCommandDriver({
       consumer,
       commands,
       usual: open,
@@ -370,7 +375,7 @@ describe("user commands", () => {
 
   it("are killed with their children if they hang", async () => {
     await expect(
-      runLineOn(host, `sleep 300 & echo $! > '${folder}/pid'; wait`, {
+      runShellLine(host, `sleep 300 & echo $! > '${folder}/pid'; wait`, {
         name: "etcd.stop",
         timeoutMs: 1000,
         log: join(folder, "log"),

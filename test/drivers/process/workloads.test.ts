@@ -1,7 +1,7 @@
 // Restarts of workloads, against an in-memory cluster. test/e2e covers them with real controllers and a real
 // kubelet.
 import { describe, expect, it } from "vitest";
-import { arrayOf, type Json, objectOf } from "../../../src/core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
 import { openWorkloads } from "../../../src/drivers/process/workloads.ts";
 import { memoryCluster, refusal } from "../../support/memory-cluster.ts";
 
@@ -52,8 +52,8 @@ function setUp({
   let [elapsed, uids] = [0, 0];
   const statusOf = (isReady: boolean, restartCount: number): Json => ({
     conditions: [{ type: "Ready", status: isReady ? "True" : "False" }],
-    containerStatuses: arrayOf(podSpec["containers"]).map((container) => ({
-      name: objectOf(container)["name"],
+    containerStatuses: arrayOrEmpty(podSpec["containers"]).map((container) => ({
+      name: objectOrEmpty(container)["name"],
       imageID: "docker-pullable://store@sha256:abc",
       restartCount,
       state: { running: {} },
@@ -86,7 +86,7 @@ function setUp({
       patch: async (object, change) => {
         if (object === path && JSON.stringify(change).includes("template")) events.push("change template");
         if (!Array.isArray(change)) return client.patch(object, change);
-        const { value } = objectOf(change.at(-1));
+        const { value } = objectOrEmpty(change.at(-1));
         events.push(`set image of ${object.slice(pods.length + 1)} to ${String(value)}`);
         restarting.add(object);
         return {};
@@ -268,9 +268,9 @@ describe("a Deployment whose new pod cannot be scheduled", () => {
     const conditions = [{ type: "PodScheduled", reason: "Unschedulable", message }];
     cluster.objects.set(`${pods}/new`, { metadata: { name: "new" }, status: { conditions } });
     const read = (): unknown =>
-      objectOf(objectOf(objectOf(cluster.objects.get(path)?.["spec"])["strategy"])["rollingUpdate"])[
-        "maxUnavailable"
-      ];
+      objectOrEmpty(
+        objectOrEmpty(objectOrEmpty(cluster.objects.get(path)?.["spec"])["strategy"])["rollingUpdate"],
+      )["maxUnavailable"];
     const seen = new Set<unknown>();
     hooks.onSleep = () => void seen.add(read());
     await processes.revive("web", minute);

@@ -2,8 +2,8 @@
 import { spawn } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
-import { livesOf } from "../../../src/drivers/process/plain-process.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
+import { findRunningProcesses } from "../../../src/drivers/process/plain-process.ts";
 import { parseBootTime } from "../../../src/drivers/shared/boot-time.ts";
 
 describe("parseBootTime", () => {
@@ -29,13 +29,13 @@ describe("parseBootTime", () => {
 
 describe("the start of a process", () => {
   it("is after a moment shortly before it, and not after the real start", async () => {
-    const host = localHost({ name: "local", shells: 1 });
+    const host = openLocalHost({ name: "local", shells: 1 });
     const before = Date.now();
     await setTimeout(300);
     const child = spawn("sleep", ["60"]);
     const after = Date.now();
     try {
-      const [life] = await livesOf({ host, proc: "/proc" }, [child.pid ?? 0]);
+      const [life] = await findRunningProcesses({ host, proc: "/proc" }, [child.pid ?? 0]);
       expect(life?.startedAt).toBeGreaterThan(before);
       expect(life?.startedAt).toBeLessThanOrEqual(after);
     } finally {

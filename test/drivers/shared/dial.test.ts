@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { exchange } from "../../../src/drivers/health/probes.ts";
+import { sendHttpRequest } from "../../../src/drivers/health/probes.ts";
 import { tlsOver } from "../../../src/drivers/shared/network/dial.ts";
 import { makeAuthority } from "../../../src/lab/lab-issuer.ts";
 import { valid, years } from "../../support/machine-time.ts";
@@ -32,14 +32,14 @@ describe("an HTTPS request over an open connection", () => {
     const outgoing = request({ createConnection: () => tlsOver(stream, unverified) });
     let sentEarly: number | null = null;
     outgoing.once("socket", () => (sentEarly = stream.bytesWritten));
-    expect(await exchange(outgoing)).toEqual({ status: 200, body: "ok" });
+    expect(await sendHttpRequest(outgoing)).toEqual({ status: 200, body: "ok" });
     expect(sentEarly).toBe(0);
     expect(stream.bytesWritten).toBeGreaterThan(0);
   });
 
   it("fails if the connection is closed before the handshake starts", async () => {
     const stream = await openConnection();
-    const response = exchange(request({ createConnection: () => tlsOver(stream, unverified) }));
+    const response = sendHttpRequest(request({ createConnection: () => tlsOver(stream, unverified) }));
     stream.destroy();
     await expect(response).rejects.toMatchObject({ code: "ECONNRESET" });
   });

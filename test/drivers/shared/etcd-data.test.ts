@@ -4,15 +4,19 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
-import { apiClient, type AskApi, openApiServer } from "../../../src/drivers/health/api-server.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
+import {
+  createApiClient,
+  type SendApiRequest,
+  openApiServer,
+} from "../../../src/drivers/health/api-server.ts";
 import type { ReadRange } from "../../../src/drivers/shared/etcd/bolt-reader.ts";
 import { readStoredMembers } from "../../../src/drivers/shared/etcd/stored-members.ts";
 import { readStoredNodes } from "../../../src/drivers/shared/etcd/stored-nodes.ts";
 import { localFileRanges, remoteFileRanges } from "../../../src/drivers/shared/files/file-range.ts";
 import { listRegisteredNodes } from "../../../src/drivers/health/api-nodes.ts";
 import { parseKubeconfig } from "../../../src/core/kubeconfig/kubeconfig.ts";
-import type { WriteProof } from "../../../src/engine/ports/live.ts";
+import type { WriteCheckRequest } from "../../../src/engine/ports/live.ts";
 import { type RealApiServer, startApiServer } from "../../support/api-server.ts";
 import { etcdctl, type EtcdProcess, startEtcd } from "../../support/etcd-server.ts";
 import { freshFolder } from "../../support/fixtures.ts";
@@ -53,7 +57,7 @@ describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
   });
 
   it("are the same through a host's shell", async () => {
-    const host = localHost({ name: "here" });
+    const host = openLocalHost({ name: "here" });
     const path = databaseIn(etcd.dataDir);
     try {
       const read = remoteFileRanges(host);
@@ -93,8 +97,8 @@ describe("the members in etcd's database", needs("etcd", "etcdctl"), () => {
 
 describe("a real API server", needs("api-server"), () => {
   let server: RealApiServer;
-  let login: Omit<WriteProof, "name">;
-  let ask: AskApi;
+  let login: Omit<WriteCheckRequest, "name">;
+  let ask: SendApiRequest;
 
   async function create(path: string, object: object): Promise<void> {
     expect((await ask("POST", path, object)).status).toBe(201);
@@ -105,7 +109,7 @@ describe("a real API server", needs("api-server"), () => {
     const kubeconfig = readFileSync(server.kubeconfig);
     const endpoint = { scheme: "https", host: "127.0.0.1", port: server.port, serverName: null } as const;
     login = { kubeconfig, user: parseKubeconfig(kubeconfig).users[0]!.name, endpoint };
-    ask = apiClient(login);
+    ask = createApiClient(login);
   });
   afterAll(() => server.stop());
 

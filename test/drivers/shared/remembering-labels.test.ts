@@ -3,7 +3,7 @@ import { closeSync, mkdtempSync, openSync, readlinkSync, rmSync, utimesSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { type Labels, rememberingLabels } from "../../../src/drivers/shared/files/file-labels.ts";
+import { type Labels, cacheLabels } from "../../../src/drivers/shared/files/file-labels.ts";
 
 describe("cached labels", () => {
   const log: string[] = [];
@@ -51,7 +51,7 @@ describe("cached labels", () => {
   };
 
   it("are read for a whole directory by one process, and the other files' handles are closed", () => {
-    const memory = rememberingLabels(labels(xattrs));
+    const memory = cacheLabels(labels(xattrs));
     const [one, two] = [file("one"), file("two")];
     const others = [openSync(join(folder, "two"), "r")];
     expect(memory.read(one, () => others)).toEqual(xattrs);
@@ -62,7 +62,7 @@ describe("cached labels", () => {
   });
 
   it("are read again after the file has changed", () => {
-    const memory = rememberingLabels(labels(xattrs));
+    const memory = cacheLabels(labels(xattrs));
     const one = file("one");
     memory.read(one);
     utimesSync(join(folder, "one"), 1, 1);
@@ -71,7 +71,7 @@ describe("cached labels", () => {
   });
 
   it("are not copied if the file is known to have none, but are copied if it was never read", () => {
-    const memory = rememberingLabels(labels({}));
+    const memory = cacheLabels(labels({}));
     const [one, two] = [file("one"), file("two")];
     memory.read(one);
     memory.copy(one, two);

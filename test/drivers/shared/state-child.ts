@@ -1,7 +1,7 @@
 // A child process for the state directory tests, killed at failpoints. Arguments: DIRECTORY VERB.
 import { openStateDirectory } from "../../../src/drivers/shared/files/state-directory.ts";
 import { systemProcesses } from "../../../src/drivers/shared/processes.ts";
-import { failpointsFromEnvironment } from "../../../src/drivers/shared/world.ts";
+import { failpointsFromEnvironment } from "../../../src/drivers/shared/system-ports.ts";
 
 const [path = "", verb = ""] = process.argv.slice(2);
 const state = openStateDirectory(path, { failpoints: failpointsFromEnvironment(process.env) });

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { textOf } from "../../../src/core/policy/text-form.ts";
+import { decodeTextFile } from "../../../src/core/policy/text-form.ts";
 import { readText } from "../../../src/drivers/shared/files/text-input.ts";
 
 const line = "12月 18 10:22:10 m1 kubelet[846]: x509: certificate has expired，证书已过期\n";
@@ -64,9 +64,9 @@ describe("reads text", () => {
   });
 
   it("from a single buffer", () => {
-    expect(textOf(wide(`\ufeff${text}`, true))).toBe(text);
-    expect(textOf(gbk(text))).toBe(text);
-    expect(textOf(gzipSync(text))).toBeNull();
+    expect(decodeTextFile(wide(`\ufeff${text}`, true))).toBe(text);
+    expect(decodeTextFile(gbk(text))).toBe(text);
+    expect(decodeTextFile(gzipSync(text))).toBeNull();
   });
 
   it("and propagates an error from the source", async () => {

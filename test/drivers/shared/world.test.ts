@@ -10,7 +10,7 @@ import {
   systemClock,
   systemRandomness,
   threadPoolKeyGenerator,
-} from "../../../src/drivers/shared/world.ts";
+} from "../../../src/drivers/shared/system-ports.ts";
 import { useNewKeys, useStock } from "../../support/quick-keys.cjs";
 
 beforeAll(useNewKeys);

@@ -1,7 +1,7 @@
 // The store for cluster objects satisfies the store contract, and writes each object once.
 import { describe, expect, it } from "vitest";
 import { addressAt, type StoredAddress } from "../../../src/core/model/address.ts";
-import { objectOf } from "../../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../../src/core/model/untrusted-json.ts";
 import { openClusterStore } from "../../../src/drivers/store/cluster.ts";
 import { bytesOf, describeStore, failure, sha256, staging } from "../../contract/store-contract.ts";
 import { type MemoryCluster, memoryCluster, refusal } from "../../support/memory-cluster.ts";
@@ -25,7 +25,7 @@ async function seed({ client, objects }: MemoryCluster, key: string, bytes: Uint
 }
 
 function valuesIn({ objects }: MemoryCluster, path: string): Readonly<Record<string, unknown>> {
-  return objectOf(objects.get(path)?.["data"]);
+  return objectOrEmpty(objects.get(path)?.["data"]);
 }
 
 describeStore(

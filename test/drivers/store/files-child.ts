@@ -2,7 +2,7 @@
 // Reads failpoints from the environment and prints one line of JSON.
 import { fileAddress } from "../../../src/core/model/address.ts";
 import { isAppError } from "../../../src/core/model/errors.ts";
-import { failpointsFromEnvironment } from "../../../src/drivers/shared/world.ts";
+import { failpointsFromEnvironment } from "../../../src/drivers/shared/system-ports.ts";
 import { openFileStore } from "../../../src/drivers/store/files.ts";
 
 const [root = "", path = "", verb = ""] = process.argv.slice(2);

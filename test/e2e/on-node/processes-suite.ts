@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { localHost } from "../../../src/drivers/exec/local-host.ts";
+import { openLocalHost } from "../../../src/drivers/exec/local-host.ts";
 import { openProcesses } from "../../../src/drivers/process/open-processes.ts";
 import { freshFolder } from "../../support/fixtures.ts";
 import { requireTestHost } from "./test-host.ts";
@@ -14,7 +14,7 @@ const manifests = "/etc/kubernetes/manifests";
 const held = "/etc/kubernetes/.perennial-held";
 const others = ["etcd", "kube-apiserver", "kube-controller-manager"];
 const processes = openProcesses({
-  host: localHost({ name: "m1" }),
+  host: openLocalHost({ name: "m1" }),
   consumers: [...others, "kube-scheduler"].map((name) => ({
     name,
     manifest: join(manifests, `${name}.yaml`),

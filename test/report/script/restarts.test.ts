@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import type { BounceStep } from "../../../src/core/model/live-step.ts";
+import type { RestartStep } from "../../../src/core/model/live-step.ts";
 import type { Plan } from "../../../src/core/model/plan.ts";
 import { renderScript } from "../../../src/report/script/render-script.ts";
 import { fixture } from "../../support/fixtures.ts";
@@ -42,7 +42,7 @@ async function node(how: { readonly anonymous?: number } = {}): Promise<Node> {
 
 /** A plan that restarts the kubelet before the other process, as a node with expired certificates needs. */
 function kubeletFirst(plan: Plan): Plan {
-  const kubelet: BounceStep = {
+  const kubelet: RestartStep = {
     kind: "bounce",
     id: "m1/bounce/kubelet",
     consumer: "kubelet",

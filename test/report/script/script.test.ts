@@ -17,7 +17,7 @@ import { parseCertificate } from "../../../src/core/pki/certificate.ts";
 import type { Step } from "../../../src/core/model/plan.ts";
 import { allSteps } from "../../../src/core/plan/steps.ts";
 import { renderScript, scriptStepIds } from "../../../src/report/script/render-script.ts";
-import { numbersOf } from "../../../src/report/script/tables.ts";
+import { numberPlanItems } from "../../../src/report/script/tables.ts";
 import { unsupportedSteps } from "../../../src/report/steps.ts";
 import { runCli } from "../../support/cli.ts";
 import { fixture } from "../../support/fixtures.ts";
@@ -212,8 +212,10 @@ describe("the script", () => {
       id,
       nodes: nodes.map(({ node, steps }) => ({ node, steps: steps.map(inUnit) })),
     }));
-    expect(unsupportedSteps(plan, numbersOf(plan))).toEqual([]);
-    expect(unsupportedSteps({ ...plan, phases }, numbersOf(plan))).toEqual(["m1/bounce/kube-apiserver"]);
+    expect(unsupportedSteps(plan, numberPlanItems(plan))).toEqual([]);
+    expect(unsupportedSteps({ ...plan, phases }, numberPlanItems(plan))).toEqual([
+      "m1/bounce/kube-apiserver",
+    ]);
   });
 
   it("quotes every value from the plan", () => {

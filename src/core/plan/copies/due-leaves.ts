@@ -6,7 +6,7 @@ import type { Certificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { commonName, parseName } from "../../pki/names.ts";
 import { isAuthority, isSignedBy } from "../../pki/verify.ts";
-import { findKey, grantsNoMore, matchObject, readCandidate, type Sources } from "./match.ts";
+import { findKey, grantsNoMore, matchObject, readCandidate, type CopySources } from "./match.ts";
 
 interface Options {
   /** The current time, in ms since the epoch. */
@@ -17,7 +17,7 @@ interface Options {
 }
 
 /** Returns the most urgent such certificate: one with its private key, and then the one that expires first. */
-export function findDueLeaf(object: ApiObject, sources: Sources, options: Options): DueLeaf | null {
+export function findDueLeaf(object: ApiObject, sources: CopySources, options: Options): DueLeaf | null {
   const { stored } = sources;
   if (stored === undefined || object.isPublished) return null;
   const held = object.fields.flatMap((field) =>

@@ -2,7 +2,7 @@
 import { blocksInField, changeField } from "../../codec/object-field.ts";
 import type { ApiObject, Field } from "../../model/api-object.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
-import type { Replaced } from "../../model/stage.ts";
+import type { ReplacedCertificate } from "../../model/stage.ts";
 import { type Certificate, parseCertificate } from "../../pki/certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { extendedKeyUsages, subjectAltNames } from "../../pki/extensions.ts";
@@ -20,34 +20,34 @@ import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { canSignFor, isSignedBy } from "../../pki/verify.ts";
 
 /** A certificate on the nodes. */
-export interface Source {
+export interface CopySource {
   /** The slot of a leaf certificate, or the name of a CA. */
   readonly id: string;
   readonly name: string;
   readonly certificate: Certificate;
   /** The certificate that the run replaces. During planning, this is still `certificate`. */
-  readonly replaces: Replaced | undefined;
+  readonly replaces: ReplacedCertificate | undefined;
 }
 
-export interface Sources {
+export interface CopySources {
   /** The CAs whose copies are selected. */
-  readonly authorities: readonly Source[];
+  readonly authorities: readonly CopySource[];
   /** The leaf certificates, latest expiry date first. */
-  readonly leaves: readonly (Source & { readonly issuer: Certificate })[];
+  readonly leaves: readonly (CopySource & { readonly issuer: Certificate })[];
   /** Every CA and leaf certificate of the rule, including those from which no copy may be updated. */
   readonly stored?: Stored;
 }
 
 interface Stored {
-  readonly authorities: readonly Source[];
-  readonly leaves: readonly Source[];
+  readonly authorities: readonly CopySource[];
+  readonly leaves: readonly CopySource[];
 }
 
-export interface Match {
+export interface CopyMatch {
   /** The JSON pointer of the field with the outdated certificate. */
   readonly pointer: string;
   readonly old: Certificate;
-  readonly source: Source;
+  readonly source: CopySource;
   /** `kept`: the source has the same key. `absent`: the object does not hold the old certificate's key. */
   readonly key: HeldKey | "kept" | "absent";
 }
@@ -61,17 +61,17 @@ interface HeldKey {
   }[];
 }
 
-interface Held {
+interface FieldPemBlock {
   readonly pointer: string;
   readonly block: PemBlock;
 }
 
 /** Returns the outdated certificates in an API object, each with the source that replaces it. */
-export function matchObject({ fields }: ApiObject, sources: Sources): readonly Match[] {
+export function matchObject({ fields }: ApiObject, sources: CopySources): readonly CopyMatch[] {
   const held = fields.flatMap((field) =>
     blocksInField(field).map((block) => ({ pointer: field.pointer, block })),
   );
-  return held.flatMap(({ pointer, block }): readonly Match[] => {
+  return held.flatMap(({ pointer, block }): readonly CopyMatch[] => {
     const old = readCandidate(block, sources);
     if (old === null) return [];
     const authority = sources.authorities.find((source) => isOlderAuthority(old, source));
@@ -90,27 +90,27 @@ export function matchObject({ fields }: ApiObject, sources: Sources): readonly M
 export function readCandidate({ label, der }: PemBlock, { authorities, leaves }: Stored): Certificate | null {
   if (label !== "CERTIFICATE") return null;
   const bytes = Buffer.from(der.buffer, der.byteOffset, der.byteLength);
-  const names = ({ certificate }: Source): boolean => bytes.includes(Buffer.from(certificate.issuerDer));
+  const names = ({ certificate }: CopySource): boolean => bytes.includes(Buffer.from(certificate.issuerDer));
   if (!authorities.some(names) && !leaves.some(names)) return null;
   const certificate = attempt(() => parseCertificate(der));
   return isAppError(certificate) ? null : certificate;
 }
 
 /** Checks whether the first stage has yet to replace the source certificate. */
-export function isPending({ certificate, replaces }: Source): boolean {
+export function isPending({ certificate, replaces }: CopySource): boolean {
   return replaces?.sha256 === sha256Hex(certificate.der);
 }
 
-function isCurrent(der: Uint8Array, source: Source): boolean {
+function isCurrent(der: Uint8Array, source: CopySource): boolean {
   return equalBytes(der, source.certificate.der) && !isPending(source);
 }
 
 /** Checks whether the source supersedes `old`. One that outlives the source was issued separately and must not be shortened. */
-function isSuperseded(old: Certificate, source: Source): boolean {
+function isSuperseded(old: Certificate, source: CopySource): boolean {
   return source.replaces?.sha256 === sha256Hex(old.der) || old.notAfter <= source.certificate.notAfter;
 }
 
-function isOlderAuthority(old: Certificate, source: Source): boolean {
+function isOlderAuthority(old: Certificate, source: CopySource): boolean {
   const { subjectDer, issuerDer, spkiDer } = source.certificate;
   return (
     equalBytes(old.subjectDer, subjectDer) &&
@@ -120,7 +120,7 @@ function isOlderAuthority(old: Certificate, source: Source): boolean {
   );
 }
 
-function findLeaf(old: Certificate, leaves: Sources["leaves"]): Source | undefined {
+function findLeaf(old: Certificate, leaves: CopySources["leaves"]): CopySource | undefined {
   if (leaves.some((source) => isCurrent(old.der, source))) return undefined;
   const sha256 = sha256Hex(old.der);
   return (
@@ -155,7 +155,7 @@ function describeIdentity(certificate: Certificate): string {
   ]);
 }
 
-export function findKey(certificate: Certificate, held: readonly Held[]): HeldKey | "absent" {
+export function findKey(certificate: Certificate, held: readonly FieldPemBlock[]): HeldKey | "absent" {
   const blocks = held.flatMap(({ pointer, block: { label, der } }) => {
     if (!label.endsWith("PRIVATE KEY")) return [];
     const key = attempt(() => readPrivateKey(encodePem(label, der)));
@@ -165,7 +165,7 @@ export function findKey(certificate: Certificate, held: readonly Held[]): HeldKe
 }
 
 /** Returns the fields that an update changes. */
-export function changedFields({ fields }: ApiObject, matches: readonly Match[]): readonly Field[] {
+export function changedFields({ fields }: ApiObject, matches: readonly CopyMatch[]): readonly Field[] {
   const pointers = new Set(
     matches.flatMap(({ pointer, key }) => {
       if (key === "absent") return [];
@@ -178,7 +178,7 @@ export function changedFields({ fields }: ApiObject, matches: readonly Match[]):
 /** Returns the changed fields with their new values. `keys` has the private key of each source whose key is replaced, by its id. */
 export function updateFields(
   object: ApiObject,
-  matches: readonly Match[],
+  matches: readonly CopyMatch[],
   keys: ReadonlyMap<string, PrivateKey>,
 ): readonly Field[] {
   const change = (pointer: string, { label, der }: PemBlock): Uint8Array | null => {

@@ -11,7 +11,14 @@ import {
 import type { CopyRule, StaleCopy, StaleWorkload, WorkloadRule } from "../../model/stage.ts";
 import { isUnpublished } from "../../policy/verify/api-copies.ts";
 import { availableSince } from "../../policy/verify/old-ca.ts";
-import { changedFields, isPending, type Match, matchObject, type Source, type Sources } from "./match.ts";
+import {
+  changedFields,
+  isPending,
+  type CopyMatch,
+  matchObject,
+  type CopySource,
+  type CopySources,
+} from "./match.ts";
 
 /** The name of the CA that Kubernetes publishes to pods. */
 export const clusterCaName = "ca";
@@ -26,7 +33,7 @@ export interface FoundCopy {
 /** Decides whether to update an API object. Returns null if it holds no outdated certificate. */
 export function selectCopy(
   object: ApiObject,
-  sources: Sources,
+  sources: CopySources,
   { isNamed, others }: { readonly isNamed: boolean; readonly others: CopyRule["others"] },
 ): FoundCopy | null {
   const all = matchObject(object, sources);
@@ -49,7 +56,7 @@ export function selectCopy(
   return { copy, fields, sha256: hashFields(fields, object.fields) };
 }
 
-function summarize(matches: readonly Match[]): Pick<StaleCopy, "sources" | "notAfter"> {
+function summarize(matches: readonly CopyMatch[]): Pick<StaleCopy, "sources" | "notAfter"> {
   return {
     sources: [...new Set(matches.map(({ source }) => source.name))],
     notAfter: Math.min(...matches.map(({ old }) => old.notAfter)),
@@ -76,7 +83,7 @@ export interface FoundWorkload extends StaleWorkload {
 
 interface WorkloadInput {
   readonly rule: WorkloadRule;
-  readonly sources: Sources;
+  readonly sources: CopySources;
   readonly copies: readonly StaleCopy[];
   readonly running: RunningPods;
 }
@@ -129,7 +136,7 @@ export function selectWorkloads(input: WorkloadInput): readonly FoundWorkload[] 
 /** The kubelet refreshes a volume at its next sync of the pod, so a container that restarts until then loads the old content again. */
 const volumeDelayMs = 2 * 60_000;
 
-function mayHoldOldCa(pod: PodInputs, ca: Source, published: PublishedCa | undefined): boolean {
+function mayHoldOldCa(pod: PodInputs, ca: CopySource, published: PublishedCa | undefined): boolean {
   if (isPending(ca)) return true;
   const since = availableSince(ca.certificate, published);
   if (pod.createdAt >= since) return false;

@@ -2,19 +2,19 @@
 import { formatObjectName } from "../../model/api-object.ts";
 import { formatWorkload } from "../../model/ca-copies.ts";
 import type { AnyStep, Phase, StagePlan } from "../../model/plan.ts";
-import type { DueLeaf, Stage, Survey, Unchecked } from "../../model/stage.ts";
+import type { DueLeaf, Stage, Survey, UncheckedItem } from "../../model/stage.ts";
 import { byUrgency } from "./due-leaves.ts";
 import type { FoundCopy, FoundWorkload } from "./select.ts";
 
-export interface Found {
+export interface StageSearchResult {
   readonly copies: readonly FoundCopy[];
   readonly workloads: readonly FoundWorkload[];
-  readonly unchecked: readonly Unchecked[];
+  readonly unchecked: readonly UncheckedItem[];
   readonly dueLeaves?: readonly DueLeaf[];
 }
 
 /** Returns the survey and the phases of a stage. `at` is the start of the stage, in ms since the epoch. */
-export function planStage(stage: Stage, found: Found, at: number): StagePlan {
+export function planStage(stage: Stage, found: StageSearchResult, at: number): StagePlan {
   const updates = found.copies
     .filter(({ copy }) => copy.verdict === "update")
     .map(({ copy: { object, uid }, fields, sha256 }): AnyStep => {
@@ -58,7 +58,7 @@ function updateId({ place }: Stage, object: string): string {
   return `${place.id}/update/${object}`;
 }
 
-export function toSurvey({ id }: Pick<Stage, "id">, found: Found): Survey {
+export function toSurvey({ id }: Pick<Stage, "id">, found: StageSearchResult): Survey {
   const copies = limit(
     found.copies.map(({ copy }) => copy),
     "update",
@@ -105,7 +105,7 @@ function limit<T extends { readonly verdict: string }>(
 }
 
 /** Returns the survey of a stage whose gate is closed. */
-export function unreachedSurvey({ id }: Stage, unchecked: Unchecked): Survey {
+export function unreachedSurvey({ id }: Stage, unchecked: UncheckedItem): Survey {
   return { stage: id, isReached: false, copies: [], workloads: [], unchecked: [unchecked] };
 }
 

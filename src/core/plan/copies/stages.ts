@@ -1,7 +1,7 @@
 // Decides which API stages run after the nodes are renewed, and builds their rules.
 import { formatAddress } from "../../model/address.ts";
 import type { ObjectName } from "../../model/api-object.ts";
-import type { ApiReach } from "../../model/cluster.ts";
+import type { KubeconfigSelection } from "../../model/cluster.ts";
 import type { LiveFacts } from "../../model/live.ts";
 import type { ApiAccess } from "../../model/live-step.ts";
 import type { Plan, RenewRequest } from "../../model/plan.ts";
@@ -9,7 +9,7 @@ import type { ApiCopy } from "../../model/platform.ts";
 import type {
   CopyRule,
   ObjectSelector,
-  Replaced,
+  ReplacedCertificate,
   RuleAuthority,
   RuleLeaf,
   Stage,
@@ -19,10 +19,10 @@ import type { Certificate } from "../../pki/certificate.ts";
 import { authorityIdentity, sha256Hex } from "../../pki/fingerprints.ts";
 import type { Facts } from "../../policy/facts.ts";
 import { digestOfPlan } from "../digest.ts";
-import { adminOf } from "../live-steps.ts";
+import { findAdminKubeconfig } from "../live-steps.ts";
 import { isNamed } from "../named.ts";
 import { allSteps } from "../steps.ts";
-import { templateOf } from "../template-of.ts";
+import { buildSlotTemplate } from "../slot-template.ts";
 import { hasWork } from "./stage-plan.ts";
 
 const clusterInfo = { group: "", resource: "configmaps", namespace: "kube-public", name: "cluster-info" };
@@ -41,7 +41,7 @@ export interface StageInput {
   readonly replaced: ReadonlySet<string>;
   /** The API objects named in the cluster file. */
   readonly namedCopies?: readonly ObjectName[] | undefined;
-  readonly globalCluster?: ApiReach | undefined;
+  readonly globalCluster?: KubeconfigSelection | undefined;
 }
 
 /** Returns the API stages of a plan. Empty if no API server of the session can be called as an administrator. */
@@ -110,7 +110,7 @@ export function findServers({
   return live.flatMap((own): readonly ApiAccess[] => {
     const { node, processes } = own.inventory;
     const [serving] = processes.find(({ consumer }) => consumer === "kube-apiserver")?.endpoints ?? [];
-    const admin = adminOf({ facts, live: own, changed: replaced });
+    const admin = findAdminKubeconfig({ facts, live: own, changed: replaced });
     if (serving === undefined || admin === null) return [];
     return [{ node, kubeconfig: formatAddress(admin.file), user: admin.user, endpoint: serving.endpoint }];
   });
@@ -125,7 +125,7 @@ function isControlPlane({ inventory }: Facts, node: string): boolean {
   return !inventory.nodes.some((one) => one.node === node && one.isWorker === true);
 }
 
-function describeReplaced(certificate: Certificate): { readonly replaces: Replaced } {
+function describeReplaced(certificate: Certificate): { readonly replaces: ReplacedCertificate } {
   return { replaces: { sha256: sha256Hex(certificate.der), notAfter: certificate.notAfter } };
 }
 
@@ -156,7 +156,7 @@ function listLeaves({ facts, request, replaced }: StageInput): readonly RuleLeaf
     if (!isReplaced && (certificate.state !== "present" || !(isGeneral(request) || isNamed(slot, request))))
       return [];
     const old = isReplaced && certificate.state === "present" && describeReplaced(certificate.value.leaf);
-    return [{ slot: slot.id, name: slot.name, template: templateOf(one), ...old }];
+    return [{ slot: slot.id, name: slot.name, template: buildSlotTemplate(one), ...old }];
   });
 }
 

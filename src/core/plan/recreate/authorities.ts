@@ -4,7 +4,7 @@ import { AppError } from "../../model/errors.ts";
 import type { Refusal } from "../../model/refusal.ts";
 import type { AuthoritySlot } from "../../model/inventory.ts";
 import type { Notice } from "../../model/notice.ts";
-import type { IssueStep } from "../../model/making-step.ts";
+import type { IssueStep } from "../../model/certificate-step.ts";
 import type { RenewRequest } from "../../model/plan.ts";
 import { isAuthority } from "../../pki/extensions.ts";
 import { formatKeySpec, parseKeySpec } from "../../pki/keys.ts";
@@ -15,10 +15,10 @@ import type {
   Facts,
   ObjectFacts,
   ObjectReading,
-  AuthorityRemains,
+  AuthorityBackup,
 } from "../../policy/facts.ts";
 import { observe } from "../../policy/observe.ts";
-import { type Written, absentObject } from "../written.ts";
+import { type PlannedWrite, absentObject } from "../planned-write.ts";
 import { authorityFields } from "./recreate.ts";
 import { isExpired } from "../../model/validity.ts";
 
@@ -30,7 +30,7 @@ export interface PreparedAuthorities {
   /** The facts, updated with the CAs that the plan will sign with. */
   readonly facts: Facts;
   readonly issues: readonly IssueStep[];
-  readonly written: readonly Written[];
+  readonly written: readonly PlannedWrite[];
   readonly read: readonly ObjectFacts[];
   readonly notices: readonly Notice[];
   readonly refusals: readonly Refusal[];
@@ -53,9 +53,11 @@ export function recreateAuthorities(facts: Facts, request: RenewRequest): Prepar
     const prepared = (missing.length > 0 ? missing : [first]).reduce((before, authority) => {
       const next = recreateOne(before.facts, authority, how);
       // A cluster gets one new CA, not one for each node. The next run copies it to the other nodes.
-      return before.issues.length > 0 && next.issues.length > 0 ? before : joined(before, next);
+      return before.issues.length > 0 && next.issues.length > 0
+        ? before
+        : mergePreparedAuthorities(before, next);
     }, noAuthorities(sofar.facts));
-    return joined(sofar, prepared);
+    return mergePreparedAuthorities(sofar, prepared);
   }, noAuthorities(facts));
 }
 
@@ -64,7 +66,10 @@ export function noAuthorities(facts: Facts): PreparedAuthorities {
 }
 
 /** Combines two results. The facts of the second replace those of the first. */
-export function joined(one: PreparedAuthorities, other: PreparedAuthorities): PreparedAuthorities {
+export function mergePreparedAuthorities(
+  one: PreparedAuthorities,
+  other: PreparedAuthorities,
+): PreparedAuthorities {
   return {
     facts: other.facts,
     issues: [...one.issues, ...other.issues],
@@ -110,7 +115,7 @@ function recreateOne(
   // A second CA would break the node that still has the first one.
   if (holders[0] !== undefined) return refused("there", holders[0]);
   if (authority.key.state !== "missing") return refused("key-there");
-  return madeAnew(facts, authority, { commonName, request });
+  return planNewAuthority(facts, authority, { commonName, request });
 }
 
 /** Lists where the CA can be restored from: nodes that still have it, then backups. A backup must hold the CA that those nodes use. */
@@ -151,7 +156,7 @@ function usable(
 function observedAt(
   facts: Facts,
   slot: AuthoritySlot,
-  { certificate, key }: AuthorityRemains,
+  { certificate, key }: AuthorityBackup,
 ): AuthorityFacts | null {
   if (key === null) return null;
   const readings = new Map(
@@ -196,7 +201,7 @@ function restored(facts: Facts, authority: AuthorityFacts, old: AuthorityFacts):
   };
 }
 
-function madeAnew(
+function planNewAuthority(
   facts: Facts,
   authority: AuthorityFacts,
   { commonName, request }: { readonly commonName: string; readonly request: RenewRequest },

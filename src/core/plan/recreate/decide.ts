@@ -7,13 +7,13 @@ import {
   type AuthorityFacts,
   type Facts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
   isExternallyManaged,
 } from "../../policy/facts.ts";
-import { originalOf } from "../../policy/originals.ts";
+import { findOriginalSlot } from "../../policy/originals.ts";
 import { isTruncatedLeaf } from "../../policy/truncated-certificate.ts";
 import { equalBytes } from "../../pki/der.ts";
-import { identityOf } from "./identity.ts";
+import { resolveMissingIdentity } from "./identity.ts";
 import { kubeconfigServer } from "./recreate.ts";
 
 /** Decides whether to recreate a missing certificate. Like an expired one, it is due unless the request selects only others. */
@@ -24,12 +24,12 @@ export function decideMissing(
 ): Decision {
   const { id } = slot.slot;
   const isSelecting = request.names.length > 0 || request.addSans.length > 0;
-  if (!isLost(slot) || isSomebodysLink(slot))
+  if (!isLost(slot) || isDanglingOperatorLink(slot))
     return { slot: id, action: "keep", reasons: [{ code: "missing" }] };
   if (isSelecting && !isAsked && !request.all)
     return { slot: id, action: "keep", reasons: [{ code: "not-selected" }] };
-  const authority = authorityOf(facts, slot.slot);
-  const result = identityOf(facts, slot);
+  const authority = findSigningAuthority(facts, slot.slot);
+  const result = resolveMissingIdentity(facts, slot);
   const unknown = (lacking: IdentityGap): Decision => ({
     slot: id,
     action: "keep",
@@ -70,7 +70,7 @@ export function isLost(facts: SlotFacts): boolean {
 }
 
 /** Checks for a dangling symlink that an operator created. The kubelet is the only component that creates its own links. */
-function isSomebodysLink({ slot, certificate }: SlotFacts): boolean {
+function isDanglingOperatorLink({ slot, certificate }: SlotFacts): boolean {
   if (slot.management === "kubelet" || certificate.state !== "missing") return false;
   return certificate.danglingLink !== null;
 }
@@ -91,7 +91,7 @@ function needsServer({ slot }: SlotFacts): boolean {
 
 /** Returns the slot that a copy follows, including a missing slot that this plan recreates. */
 export function originalSlot(facts: Facts, copy: SlotFacts): CertificateSlot | null {
-  return originalOf(facts, copy)?.slot ?? recreatedOriginal(facts, copy);
+  return findOriginalSlot(facts, copy)?.slot ?? recreatedOriginal(facts, copy);
 }
 
 /** Returns the missing slot that would be recreated with the copy's subject, or null. */
@@ -101,7 +101,7 @@ export function recreatedOriginal(facts: Facts, copy: SlotFacts): CertificateSlo
   const found = copy.slot.copyOf.find((id) => {
     const candidate = facts.slots.get(id);
     if (!candidate || !isLost(candidate)) return false;
-    const result = identityOf(facts, candidate);
+    const result = resolveMissingIdentity(facts, candidate);
     return result.state === "known" && equalBytes(result.identity.subjectDer, subjectDer);
   });
   return found === undefined ? null : (facts.slots.get(found)?.slot ?? null);

@@ -4,14 +4,14 @@ import { formatAddress, localPart } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
 import type { ExpectedSan } from "../../model/inventory.ts";
 import type { IdentityGap } from "../../model/decision.ts";
-import type { IssueTemplate, NamedSource } from "../../model/making-step.ts";
+import type { IssueTemplate, NamedSource } from "../../model/certificate-step.ts";
 import { encodeGeneralName, subjectAltNames } from "../../pki/extensions.ts";
 import { equalBytes } from "../../pki/der.ts";
-import { subjectOf } from "../../pki/issue-anew.ts";
+import { encodeLeafSubject } from "../../pki/issue-from-scratch.ts";
 import type { Facts, SlotFacts } from "../../policy/facts.ts";
-import { type OldCertificate, oldCertificateOf } from "./old-certificate.ts";
+import { type OldCertificate, findOldCertificate } from "./old-certificate.ts";
 
-export interface Identity {
+export interface RecreatedIdentity {
   readonly old: OldCertificate | null;
   readonly template: IssueTemplate;
   readonly subjectDer: Uint8Array;
@@ -22,22 +22,22 @@ export interface Identity {
 }
 
 export type IdentityResult =
-  | { readonly state: "known"; readonly identity: Identity }
+  | { readonly state: "known"; readonly identity: RecreatedIdentity }
   | { readonly state: "unknown"; readonly lacking: IdentityGap };
 
 /** Determines the subject and SANs of a missing certificate, or reports which information is lacking. */
-export function identityOf(facts: Facts, slot: SlotFacts): IdentityResult {
+export function resolveMissingIdentity(facts: Facts, slot: SlotFacts): IdentityResult {
   const role = facts.remains?.roles.get(slot.slot.id);
-  const old = oldCertificateOf(facts, slot);
+  const old = findOldCertificate(facts, slot);
   if (!role || (!role.isUsedHere && old === null)) return { state: "unknown", lacking: "not-used-here" };
   if (old !== null) return { state: "known", identity: afterOld(old, role.names ?? []) };
   const [name] = slot.slot.expected.commonNames ?? [];
   if (role.names === null || name === undefined) return { state: "unknown", lacking: "names" };
   const subject = { commonName: name, organizations: role.organizations };
-  const identity: Identity = {
+  const identity: RecreatedIdentity = {
     old,
     template: { form: "profile", ...subject, usages: slot.slot.expected.usages },
-    subjectDer: subjectOf(subject),
+    subjectDer: encodeLeafSubject(subject),
     names: merged([], role.names),
     added: role.names.map(({ kind, value }) => ({ kind, value })),
   };
@@ -45,7 +45,7 @@ export function identityOf(facts: Facts, slot: SlotFacts): IdentityResult {
 }
 
 /** Returns the old certificate's identity plus the SANs that the current flags and files require. */
-function afterOld(old: OldCertificate, wanted: readonly ExpectedSan[]): Identity {
+function afterOld(old: OldCertificate, wanted: readonly ExpectedSan[]): RecreatedIdentity {
   const entries = subjectAltNames(old.certificate);
   const source = localPart(formatAddress(old.remain.address));
   const missing = wanted.filter((name) => {

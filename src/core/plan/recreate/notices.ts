@@ -1,6 +1,6 @@
 // Builds the notices about recreated certificates and about files that stay missing.
 import type { Notice } from "../../model/notice.ts";
-import type { IssueStep } from "../../model/making-step.ts";
+import type { IssueStep } from "../../model/certificate-step.ts";
 import type { Facts, SlotFacts } from "../../policy/facts.ts";
 
 export function recreationNotices(

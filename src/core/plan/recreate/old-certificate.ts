@@ -1,18 +1,18 @@
 // Chooses the template for a missing certificate: the latest old copy that has the same role and was signed by the stored CA.
 import { formatAddress } from "../../model/address.ts";
 import { attempt, isAppError } from "../../model/errors.ts";
-import type { Template } from "../../model/making-step.ts";
+import type { Template } from "../../model/certificate-step.ts";
 import { type Kubeconfig, parseKubeconfig } from "../../kubeconfig/kubeconfig.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { isAuthority } from "../../pki/extensions.ts";
-import { keySpecOfSpki } from "../../pki/keys.ts";
+import { readKeySpec } from "../../pki/keys.ts";
 import { commonName, organizations, parseName } from "../../pki/names.ts";
 import { isSignedBy } from "../../pki/verify.ts";
-import { type Facts, type SlotFacts, authorityOf, type Remain } from "../../policy/facts.ts";
+import { type Facts, type SlotFacts, findSigningAuthority, type BackupFile } from "../../policy/facts.ts";
 import { certificatesIn } from "../../policy/observe.ts";
 
 export interface OldCertificate {
-  readonly remain: Remain;
+  readonly remain: BackupFile;
   readonly template: Template;
   readonly certificate: Certificate;
   /** The kubeconfig that embeds the certificate, or null for a PEM file. */
@@ -20,19 +20,19 @@ export interface OldCertificate {
 }
 
 /** Returns the suitable old certificate that expires last, or null. On a tie, the first location wins. */
-export function oldCertificateOf(facts: Facts, slot: SlotFacts): OldCertificate | null {
+export function findOldCertificate(facts: Facts, slot: SlotFacts): OldCertificate | null {
   const remains = facts.remains?.certificates.get(slot.slot.id) ?? [];
   const fitting = remains.flatMap(certificatesOf).filter((old) => fits(facts, slot, old));
   const latest = Math.max(...fitting.map(({ certificate }) => certificate.notAfter));
   return fitting.find(({ certificate }) => certificate.notAfter === latest) ?? null;
 }
 
-function certificatesOf(remain: Remain): readonly OldCertificate[] {
+function certificatesOf(remain: BackupFile): readonly OldCertificate[] {
   const text = Buffer.from(remain.bytes).toString("latin1");
   return text.includes("client-certificate-data") ? inKubeconfig(remain) : inPem(remain);
 }
 
-function inPem(remain: Remain): readonly OldCertificate[] {
+function inPem(remain: BackupFile): readonly OldCertificate[] {
   const at = formatAddress(remain.address);
   const certificates = certificatesIn(remain.bytes);
   // Only the first certificate is used, because an unparsable block would shift the indexes of later ones.
@@ -42,7 +42,7 @@ function inPem(remain: Remain): readonly OldCertificate[] {
   return [{ remain, template, certificate, kubeconfig: null }];
 }
 
-function inKubeconfig(remain: Remain): readonly OldCertificate[] {
+function inKubeconfig(remain: BackupFile): readonly OldCertificate[] {
   const kubeconfig = attempt(() => parseKubeconfig(remain.bytes));
   if (isAppError(kubeconfig)) return [];
   return kubeconfig.users.flatMap((user): readonly OldCertificate[] => {
@@ -56,7 +56,7 @@ function inKubeconfig(remain: Remain): readonly OldCertificate[] {
 
 /** Checks whether an old certificate can be a template: it has the slot's role and CA, and a renewal would accept it. */
 function fits(facts: Facts, { slot }: SlotFacts, { certificate }: OldCertificate): boolean {
-  const authority = authorityOf(facts, slot)?.certificate;
+  const authority = findSigningAuthority(facts, slot)?.certificate;
   const anchors = authority?.state === "present" ? authority.value.certificates : [];
   const subject = attempt(() => parseName(certificate.subjectDer));
   if (isAppError(subject)) return false;
@@ -65,7 +65,7 @@ function fits(facts: Facts, { slot }: SlotFacts, { certificate }: OldCertificate
   const isName = commonNames?.includes(commonName(subject) ?? "") === true;
   const isSet = sets === null || sets.some((set) => JSON.stringify(set.toSorted()) === JSON.stringify(own));
   const isSound = !isAuthority(certificate) && !certificate.anomalies.includes("duplicate-extension");
-  const hasKnownKey = !isAppError(attempt(() => keySpecOfSpki(certificate.spkiDer)));
+  const hasKnownKey = !isAppError(attempt(() => readKeySpec(certificate.spkiDer)));
   return (
     isName && isSet && isSound && hasKnownKey && anchors.some((anchor) => isSignedBy(certificate, anchor))
   );

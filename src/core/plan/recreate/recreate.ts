@@ -1,28 +1,28 @@
 // Builds the issue step and the files that recreate a missing certificate.
 import { type Address, fileAddress, formatAddress } from "../../model/address.ts";
 import type { Content, RenewRequest } from "../../model/plan.ts";
-import type { IssueStep } from "../../model/making-step.ts";
+import type { IssueStep } from "../../model/certificate-step.ts";
 import { currentUser } from "../../kubeconfig/kubeconfig.ts";
 import { equalBytes } from "../../pki/der.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
-import { formatKeySpec, keySpecOfSpki, parseKeySpec } from "../../pki/keys.ts";
+import { formatKeySpec, readKeySpec, parseKeySpec } from "../../pki/keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import {
   type AuthorityFacts,
   type Facts,
   type ObjectFacts,
   type SlotFacts,
-  authorityOf,
+  findSigningAuthority,
 } from "../../policy/facts.ts";
 import { certificatesIn } from "../../policy/observe.ts";
 import { issuedHere } from "../authority.ts";
-import { type Written, absentObject } from "../written.ts";
-import { type Identity, identityOf } from "./identity.ts";
-import { usersOf } from "../../codec/content.ts";
+import { type PlannedWrite, absentObject } from "../planned-write.ts";
+import { type RecreatedIdentity, resolveMissingIdentity } from "./identity.ts";
+import { listContentUsers } from "../../codec/content.ts";
 
 export interface Recreation {
   readonly issue: IssueStep;
-  readonly written: readonly Written[];
+  readonly written: readonly PlannedWrite[];
   /** The objects that are only read: the old certificate or kubeconfig used as a template. */
   readonly read: readonly ObjectFacts[];
 }
@@ -33,8 +33,8 @@ export function recreate(
   slot: SlotFacts,
   { request, sans }: { readonly request: RenewRequest; readonly sans: IssueStep["addSans"] },
 ): Recreation {
-  const result = identityOf(facts, slot);
-  const authority = authorityOf(facts, slot.slot);
+  const result = resolveMissingIdentity(facts, slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (result.state === "unknown" || !authority)
     throw new TypeError(`${slot.slot.id} was planned without an identity`);
   const { identity } = result;
@@ -48,7 +48,7 @@ export function recreate(
 }
 
 interface Planned {
-  readonly identity: Identity;
+  readonly identity: RecreatedIdentity;
   readonly authority: AuthorityFacts;
 }
 
@@ -124,11 +124,11 @@ function algorithmOf(
       : [],
   );
   const like = [identity.old?.certificate, ...siblings, authority.signing].find((one) => one != null);
-  return like ? formatKeySpec(keySpecOfSpki(like.spkiDer)) : "RSA-2048";
+  return like ? formatKeySpec(readKeySpec(like.spkiDer)) : "RSA-2048";
 }
 
 /** Returns the files to write for a slot, the key before the certificate. */
-function filesOf(facts: Facts, slot: SlotFacts, { identity, authority }: Planned): readonly Written[] {
+function filesOf(facts: Facts, slot: SlotFacts, { identity, authority }: Planned): readonly PlannedWrite[] {
   const { holder, id } = slot.slot;
   const current = (address: Address, mode: number): ObjectFacts =>
     slot.objects.find((object) => formatAddress(object.address) === formatAddress(address)) ??
@@ -188,17 +188,17 @@ function kubeconfigContent(facts: Facts, slot: SlotFacts, { identity, authority 
 }
 
 /** Returns the user name in a kubeconfig that the plan recreates, or null if it cannot be recreated. */
-export function userToBe(facts: Facts, slot: SlotFacts): string | null {
-  const result = identityOf(facts, slot);
-  const authority = authorityOf(facts, slot.slot);
+export function findRecreatedUser(facts: Facts, slot: SlotFacts): string | null {
+  const result = resolveMissingIdentity(facts, slot);
+  const authority = findSigningAuthority(facts, slot.slot);
   if (result.state === "unknown" || !authority) return null;
   const content = kubeconfigContent(facts, slot, { identity: result.identity, authority });
-  return usersOf(content)[0] ?? null;
+  return listContentUsers(content)[0] ?? null;
 }
 
 /** Returns the old kubeconfig as a base if it has one user and one cluster, and only its certificate and key need replacing. */
 function baseOf(
-  { old }: Identity,
+  { old }: RecreatedIdentity,
   { signing }: AuthorityFacts,
 ): { readonly file: string; readonly user: string } | null {
   if (old === null || old.template.form !== "kubeconfig" || old.kubeconfig === null || !signing) return null;
@@ -215,7 +215,7 @@ function baseOf(
 export function kubeconfigServer(
   facts: Facts,
   { slot }: SlotFacts,
-  { old }: Pick<Identity, "old">,
+  { old }: Pick<RecreatedIdentity, "old">,
 ): string | null {
   const own = old?.kubeconfig?.clusters.find(({ server }) => server !== undefined)?.server;
   return own ?? facts.remains?.servers.get(slot.node)?.[0]?.url ?? null;

@@ -3,7 +3,7 @@ import { formatAddress } from "../../model/address.ts";
 import type { Refusal } from "../../model/refusal.ts";
 import type { Decision } from "../../model/decision.ts";
 import type { RenewRequest } from "../../model/plan.ts";
-import { type AuthorityFacts, type Facts, authorityOf } from "../../policy/facts.ts";
+import { type AuthorityFacts, type Facts, findSigningAuthority } from "../../policy/facts.ts";
 
 /**
  * Returns one refusal for each missing CA. If `--recreate-authority` could recreate the CA, its certificates are skipped instead.
@@ -19,7 +19,7 @@ export function missingAuthorities(
     if (decision.action !== "keep") return [];
     const reason = decision.reasons.find(({ code }) => code === "authority-missing");
     const slot = facts.slots.get(decision.slot);
-    const authority = slot ? authorityOf(facts, slot.slot) : null;
+    const authority = slot ? findSigningAuthority(facts, slot.slot) : null;
     if (reason?.code !== "authority-missing" || !authority) return [];
     if (facts.remains?.recreatable.has(reason.authority) === true) return [];
     return [[authority.slot.id, { authority, found: reason.found }] as const];

@@ -1,26 +1,29 @@
 // Builds the notices about CAs that are due but not renewed, and about renewed CAs that other nodes also hold.
-import { membersExpiredApart } from "../../policy/several-members.ts";
+import { countMembersIfExpired } from "../../policy/several-members.ts";
 import type { Notice } from "../../model/notice.ts";
 import type { RenewRequest } from "../../model/plan.ts";
-import { endsWithin, isExpired } from "../../model/validity.ts";
+import { expiresWithin, isExpired } from "../../model/validity.ts";
 import type { AuthorityFacts, Facts } from "../../policy/facts.ts";
 import { isDefaultSelection } from "../named.ts";
 
-interface Asked {
+interface AuthorityNoticeInput {
   readonly request: RenewRequest;
   readonly isAlone: boolean;
 }
 
-export function authorityNotices(facts: Facts, { request, isAlone }: Asked): readonly Notice[] {
+export function authorityNotices(
+  facts: Facts,
+  { request, isAlone }: AuthorityNoticeInput,
+): readonly Notice[] {
   const all = [...facts.authorities.values()];
   const renewed = all.filter(({ toBeMade }) => toBeMade?.isRenewed === true);
   const due = all.filter(
     ({ signing, toBeMade }) =>
       signing !== null &&
       toBeMade === undefined &&
-      endsWithin(signing, facts.at, request.withinSeconds * 1000),
+      expiresWithin(signing, facts.at, request.withinSeconds * 1000),
   );
-  const members = membersExpiredApart(facts);
+  const members = countMembersIfExpired(facts);
   return [
     // Other nodes have their own copy of a CA file, but not of an API object.
     ...(isAlone && renewed.some(({ slot }) => slot.certificate.kind !== "object")

@@ -5,8 +5,8 @@ import type { Refusal } from "../../model/refusal.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { AuthorityFacts, Facts, ObjectFacts, SlotFacts } from "../../policy/facts.ts";
 import { linkRefusals } from "../refusals.ts";
-import type { Written } from "../written.ts";
-import { anchorKeyOf } from "../../codec/anchors.ts";
+import type { PlannedWrite } from "../planned-write.ts";
+import { rootCaIdentity } from "../../codec/anchors.ts";
 import { anchorsOf } from "../../codec/content.ts";
 
 /** A PEM file or kubeconfig that contains certificates. */
@@ -20,7 +20,7 @@ interface Place {
  * Adds the writes that replace renewed CA certificates. Objects that are written anyway get them in the same write. The other
  * objects are listed before those, starting with the CAs' own files.
  */
-export function withAnchors(facts: Facts, written: readonly Written[]): readonly Written[] {
+export function withAnchors(facts: Facts, written: readonly PlannedWrite[]): readonly PlannedWrite[] {
   const renewed = [...facts.authorities.values()].filter(({ toBeMade }) => toBeMade?.isRenewed === true);
   if (renewed.length === 0) return written;
   const found = new Map<string, { readonly place: Place; readonly anchors: readonly Anchor[] }>();
@@ -36,7 +36,7 @@ export function withAnchors(facts: Facts, written: readonly Written[]): readonly
     return content ? { ...each, content } : each;
   });
   const taken = new Set(written.map((each) => realPath(each.facts)));
-  const alone = [...found].flatMap(([path, { place, anchors }]): readonly Written[] => {
+  const alone = [...found].flatMap(([path, { place, anchors }]): readonly PlannedWrite[] => {
     const { object, codec } = place;
     const content: Content = { form: "anchors", codec, anchors };
     return taken.has(path)
@@ -93,9 +93,9 @@ function ofSlot({ slot: { holder }, certificate, objects, trusted, cluster }: Sl
 
 /** Maps the CA certificates in an object to renewed CAs. Prefers the CA on the same node, which is the one verified there. */
 function anchorsFor({ object, certificates }: Place, renewed: readonly AuthorityFacts[]): readonly Anchor[] {
-  const keys = new Set(certificates.flatMap((each) => anchorKeyOf(each) ?? []));
+  const keys = new Set(certificates.flatMap((each) => rootCaIdentity(each) ?? []));
   return [...keys].flatMap((identity) => {
-    const same = renewed.filter(({ signing }) => signing !== null && anchorKeyOf(signing) === identity);
+    const same = renewed.filter(({ signing }) => signing !== null && rootCaIdentity(signing) === identity);
     const slot = same.find(({ slot: own }) => own.node === object.address.node) ?? same[0];
     return slot === undefined ? [] : [{ slot: slot.slot.id, identity }];
   });

@@ -9,7 +9,7 @@ import { isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../../policy/issuer-checks.ts";
 import type { AuthorityFacts, Facts } from "../../policy/facts.ts";
 import { nodeDifferences } from "../../policy/node-differences.ts";
-import { cannotSign, slotAt } from "../refusals.ts";
+import { cannotSign, locateRefusedSlot } from "../refusals.ts";
 import { oldAuthorityPath } from "../recreate/decide.ts";
 import { missingAuthority } from "../recreate/refusals.ts";
 
@@ -21,25 +21,29 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
   if (certificate.state !== "present" || signing === null)
     return {
       code: "authority-not-usable",
-      ...slotAt(slot),
+      ...locateRefusedSlot(slot),
       reason: makeReason("{}: {}", slot.name, certificate.state),
     };
   const unable = cannotSign(signing) ?? renamed(facts, authority);
   if (unable !== null)
-    return { code: "authority-not-usable", ...slotAt(slot), reason: makeReason("{}: {}", slot.name, unable) };
+    return {
+      code: "authority-not-usable",
+      ...locateRefusedSlot(slot),
+      reason: makeReason("{}: {}", slot.name, unable),
+    };
   if (!isSignedBy(signing, signing))
     return {
       code: "authority-not-self-signed",
-      ...slotAt(slot),
+      ...locateRefusedSlot(slot),
       issuer: formatName(parseName(signing.issuerDer)),
     };
   const keyAt = formatAddress(key.state === "present" ? key.value.address : key.address);
   if (key.state === "broken" && key.fault === "encrypted")
-    return { code: "key-encrypted", ...slotAt(slot, keyAt), format: key.reason };
+    return { code: "key-encrypted", ...locateRefusedSlot(slot, keyAt), format: key.reason };
   if (key.state === "missing") {
     const absent: Refusal<"authority-key-absent"> = {
       code: "authority-key-absent",
-      ...slotAt(slot, keyAt),
+      ...locateRefusedSlot(slot, keyAt),
       authority: slot.name,
     };
     return facts.inventory.nodes.every(({ isWorker }) => isWorker) ? { ...absent, isWorker: true } : absent;
@@ -47,13 +51,13 @@ export function renewalObstacle(facts: Facts, authority: AuthorityFacts): Refusa
   if (key.state !== "present")
     return {
       code: "authority-not-usable",
-      ...slotAt(slot, keyAt),
+      ...locateRefusedSlot(slot, keyAt),
       reason: makeReason("{} key: {}", slot.name, key.state),
     };
   if (hasMatchingKey(signing, key)) return null;
   return {
     code: "authority-key-other",
-    ...slotAt(slot, keyAt),
+    ...locateRefusedSlot(slot, keyAt),
     authority: slot.name,
     fingerprints: {
       certificate: publicKeyFingerprint(signing.spkiDer),

@@ -4,44 +4,49 @@ import { formatAddress } from "../../model/address.ts";
 import { AppError } from "../../model/errors.ts";
 import type { Notice } from "../../model/notice.ts";
 import type { AuthorityStep } from "../steps.ts";
-import type { RenewedAuthority } from "../../model/making-step.ts";
+import type { RenewedAuthority } from "../../model/certificate-step.ts";
 import type { RenewRequest } from "../../model/plan.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import { authorityKeyId } from "../../pki/extensions.ts";
-import { formatKeySpec, keySpecOfSpki } from "../../pki/keys.ts";
+import { formatKeySpec, readKeySpec } from "../../pki/keys.ts";
 import { formatName, parseName } from "../../pki/names.ts";
 import { isSamePublicKey } from "../../pki/public-keys.ts";
 import { isSignedBy } from "../../pki/verify.ts";
 import { hasMatchingKey } from "../../policy/issuer-checks.ts";
 import type { AuthorityFacts, Facts } from "../../policy/facts.ts";
-import { joined, noAuthorities, type PreparedAuthorities, withAuthority } from "../recreate/authorities.ts";
+import {
+  mergePreparedAuthorities,
+  noAuthorities,
+  type PreparedAuthorities,
+  withAuthority,
+} from "../recreate/authorities.ts";
 import { authorityFields } from "../recreate/recreate.ts";
-import { endsWithin } from "../../model/validity.ts";
+import { expiresWithin } from "../../model/validity.ts";
 import { isDefaultSelection } from "../named.ts";
-import { templateOf } from "../template-of.ts";
+import { buildSlotTemplate } from "../slot-template.ts";
 import { renewalObstacle } from "./refusals.ts";
-import { anchorKeyOf } from "../../codec/anchors.ts";
+import { rootCaIdentity } from "../../codec/anchors.ts";
 
 /**
  * Plans the renewal of the requested CAs and of those that the profile renews when due.
  * @throws AppError `name-unknown` if no CA has a requested name
  */
 export function renewAuthorities(given: Facts, request: RenewRequest): PreparedAuthorities {
-  const names = new Set([...(request.authorities ?? []), ...dueByThemselves(given, request)]);
+  const names = new Set([...(request.authorities ?? []), ...listAutoRenewedAuthorities(given, request)]);
   const asked = new Map([...names].flatMap((name) => identitiesOf(given, name)));
   return [...asked.values()].reduce(
-    (sofar, authority) => joined(sofar, renewOne(sofar.facts, authority, request)),
+    (sofar, authority) => mergePreparedAuthorities(sofar, renewOne(sofar.facts, authority, request)),
     noAuthorities(given),
   );
 }
 
 /** Returns the names of the due CAs that the profile renews like any other certificate. */
-function dueByThemselves({ authorities, at }: Facts, request: RenewRequest): readonly string[] {
+function listAutoRenewedAuthorities({ authorities, at }: Facts, request: RenewRequest): readonly string[] {
   if (!isDefaultSelection(request)) return [];
   return [...authorities.values()].flatMap(({ slot, signing }) =>
     slot.isRenewedWhenDue === true &&
     signing !== null &&
-    endsWithin(signing, at, request.withinSeconds * 1000)
+    expiresWithin(signing, at, request.withinSeconds * 1000)
       ? [slot.name]
       : [],
   );
@@ -75,7 +80,7 @@ function twinsOf(facts: Facts, authority: AuthorityFacts): readonly AuthorityFac
 }
 
 function keyOf({ signing }: AuthorityFacts): string | null {
-  return signing === null ? null : anchorKeyOf(signing);
+  return signing === null ? null : rootCaIdentity(signing);
 }
 
 function canSignItself({ signing, key }: AuthorityFacts): boolean {
@@ -137,7 +142,7 @@ function successorOf(facts: Facts, { twins, signer, request }: Renewing): Prepar
       below: each.slot.id === signer.slot.id ? below.map(({ slot, template }) => ({ slot, template })) : [],
     },
     old: datesOf(each.signing ?? old),
-    key: { mode: "keep", algorithm: formatKeySpec(keySpecOfSpki(old.spkiDer)) },
+    key: { mode: "keep", algorithm: formatKeySpec(readKeySpec(old.spkiDer)) },
     validitySeconds,
     addSans: [],
   }));
@@ -216,7 +221,7 @@ function belowOf(facts: Facts, old: Certificate): readonly Below[] {
     const isItself = isSamePublicKey(leaf.spkiDer, old.spkiDer);
     return isItself || !isSignedBy(leaf, old)
       ? []
-      : [{ slot: slot.slot.id, template: templateOf(slot), leaf }];
+      : [{ slot: slot.slot.id, template: buildSlotTemplate(slot), leaf }];
   });
 }
 

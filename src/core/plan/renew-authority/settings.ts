@@ -2,16 +2,16 @@
 import { formatAddress } from "../../model/address.ts";
 import type { Notice } from "../../model/notice.ts";
 import type { Facts, SettingFacts } from "../../policy/facts.ts";
-import type { Written } from "../written.ts";
+import type { PlannedWrite } from "../planned-write.ts";
 
 /** Returns one write for each settings file with changed values. */
-export function settingsWith(facts: Facts): readonly Written[] {
+export function planSettingWrites(facts: Facts): readonly PlannedWrite[] {
   const byFile = new Map<string, readonly SettingFacts[]>();
   for (const one of changedIn(facts)) {
     const address = formatAddress(one.object.address);
     byFile.set(address, [...(byFile.get(address) ?? []), one]);
   }
-  return [...byFile].flatMap(([address, all]): readonly Written[] => {
+  return [...byFile].flatMap(([address, all]): readonly PlannedWrite[] => {
     const [first] = all;
     if (first === undefined) return [];
     const fields = all.map(({ setting: { name, from, to } }) => ({ name, from, to }));

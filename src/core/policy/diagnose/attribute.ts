@@ -2,9 +2,15 @@
 import { sharedCapabilities } from "../../model/capabilities.ts";
 import type { Attribution } from "../../model/attribution.ts";
 import type { Symptom } from "../../model/diagnosis.ts";
-import { isRefusal } from "./refusals.ts";
-import { listsNamesOfOwnKubelet, listsNamesOfOwnServer } from "./judge-names.ts";
-import { type NodeKnowledge, leafOf, pathOf, slotAt, slotsNamed } from "./knowledge.ts";
+import { isRefusal } from "./certificate-rejections.ts";
+import { listsNamesOfOwnKubelet, listsNamesOfOwnServer } from "./evaluate-names.ts";
+import {
+  type NodeKnowledge,
+  storedLeaf,
+  slotCertificatePath,
+  findSlotByPath,
+  slotsNamed,
+} from "./knowledge.ts";
 import { isLoopback, isThisNode, leadsToOwnApiServer } from "./node-addresses.ts";
 import { isDistribution, isOwnProgram } from "./programs.ts";
 
@@ -66,7 +72,7 @@ function lacksOtherEnd({ code, component, params: { side, peer, path } }: Sympto
 /** Checks whether the line contains the serial number or the exact expiry date of a stored certificate. */
 function isIdentified({ params: { serialHex, notAfter } }: Symptom, { facts }: NodeKnowledge): boolean {
   return [...facts.slots.values()].some((slot) => {
-    const leaf = leafOf(slot);
+    const leaf = storedLeaf(slot);
     if (leaf === null) return false;
     return serialHex === undefined
       ? leaf.notAfter === notAfter
@@ -142,8 +148,10 @@ function attributePath(
   if (path === undefined || path === "" || writer.owner !== "unknown") return null;
   const directory = path.slice(0, path.lastIndexOf("/") + 1);
   const isOwn =
-    slotAt(node, path) !== null ||
+    findSlotByPath(node, path) !== null ||
     /^\/(?:etc\/(?:kubernetes|etcd|ssl\/etcd)|var\/lib\/kubelet\/pki)\//.test(path) ||
-    [...node.facts.slots.values()].some((slot) => pathOf(slot).replace(/[^/]*$/, "") === directory);
+    [...node.facts.slots.values()].some(
+      (slot) => slotCertificatePath(slot).replace(/[^/]*$/, "") === directory,
+    );
   return isOwn ? own : { owner: "program", program: null, role: "holder" };
 }

@@ -26,6 +26,6 @@ export function clockEvidence({
 }
 
 /** Checks whether the only evidence is a gap in recorded activity, which a powered-off machine would also explain. */
-export function isOnlyAsked(evidence: readonly Evidence[]): boolean {
+export function isOnlyActivityGap(evidence: readonly Evidence[]): boolean {
   return evidence.length > 0 && evidence.every(({ code }) => code === "clock-ahead");
 }

@@ -1,5 +1,5 @@
 // Infers the component from a log file's path: `kube-apiserver.log`, a pod's directory, or a copied container log.
-import { servers } from "../consumers.ts";
+import { tlsComponents } from "../consumers.ts";
 
 /** Returns the component that wrote a log file, or null if the path does not show it. */
 export function componentOfFile(path: string): string | null {
@@ -10,7 +10,7 @@ export function componentOfFile(path: string): string | null {
   if (hosted !== undefined) return hosted;
   if (/apiserver/.test(name)) return "kube-apiserver";
   return (
-    [...servers.toSorted((one, other) => other.length - one.length), "kubectl"].find((component) =>
+    [...tlsComponents.toSorted((one, other) => other.length - one.length), "kubectl"].find((component) =>
       name.includes(component),
     ) ?? null
   );

@@ -1,8 +1,8 @@
 // Derives causes from log symptoms and node facts, most certain first. Pure: the current time comes from the facts.
 import type { Diagnosis, Symptom } from "../../model/diagnosis.ts";
-import { type Draft, mergeDrafts } from "./draft.ts";
-import { type NewestLine, fromFacts } from "./from-facts.ts";
-import { judge } from "./judge.ts";
+import { type DiagnosisDraft, mergeDrafts } from "./draft.ts";
+import { type NewestLine, diagnoseFromFacts } from "./from-facts.ts";
+import { evaluateSymptom } from "./evaluate.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /**
@@ -17,14 +17,14 @@ export function diagnose(
 ): readonly Diagnosis[] {
   // Symptoms go first, so that the certificates that the log mentions are listed first for each cause.
   const drafts = [
-    ...symptoms.flatMap((symptom) => judge(symptom, node)),
-    ...(node === null ? [] : fromFacts(node, newestLine)),
+    ...symptoms.flatMap((symptom) => evaluateSymptom(symptom, node)),
+    ...(node === null ? [] : diagnoseFromFacts(node, newestLine)),
   ];
   return mergeDrafts(withoutConsequences(withoutHints(withoutNameless(drafts))), node);
 }
 
 /** Combines browser errors about one page. Chrome shows the server on one line and the error on another. */
-function withoutNameless(drafts: readonly Draft[]): readonly Draft[] {
+function withoutNameless(drafts: readonly DiagnosisDraft[]): readonly DiagnosisDraft[] {
   const named = drafts.find(({ service }) => service?.kind === "page" && service.address !== null);
   if (named === undefined) return drafts;
   const { subject = null, service } = named;
@@ -38,14 +38,15 @@ function withoutNameless(drafts: readonly Draft[]): readonly Draft[] {
 }
 
 /** Drops systemctl's generic hint about shortened lines if such lines already identify their unit. */
-function withoutHints(drafts: readonly Draft[]): readonly Draft[] {
-  const isHint = ({ cause, subject = null }: Draft): boolean => cause === "log-shortened" && subject === null;
+function withoutHints(drafts: readonly DiagnosisDraft[]): readonly DiagnosisDraft[] {
+  const isHint = ({ cause, subject = null }: DiagnosisDraft): boolean =>
+    cause === "log-shortened" && subject === null;
   const isTold = drafts.some((draft) => draft.cause === "log-shortened" && !isHint(draft));
   return isTold ? drafts.filter((draft) => !isHint(draft)) : drafts;
 }
 
 /** Drops the causes that are consequences of an expired certificate or an API server outage. */
-function withoutConsequences(drafts: readonly Draft[]): readonly Draft[] {
+function withoutConsequences(drafts: readonly DiagnosisDraft[]): readonly DiagnosisDraft[] {
   const isExpired = drafts.some(
     ({ cause, certainty }) => cause === "certificate-expired" && certainty === "confirmed",
   );

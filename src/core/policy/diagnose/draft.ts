@@ -3,36 +3,36 @@ import type { Attribution } from "../../model/attribution.ts";
 import type {
   CauseCode,
   Certainty,
-  ConcernedCertificate,
+  AffectedCertificate,
   Diagnosis,
   Evidence,
-  Refusal,
+  RejectionReason,
   Service,
-  Step,
+  DiagnosisStep,
   Symptom,
 } from "../../model/diagnosis.ts";
 import type { Explanation } from "../../model/explanation.ts";
-import type { UnreadForm } from "../../model/unread-form.ts";
-import { harmRank, harmsOfCause, sparesOfCause } from "./harms.ts";
+import type { UnreadableInput } from "../../model/unreadable-input.ts";
+import { rankImpact, listImpacts, listUnaffected } from "./impact.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
-import { rolesOf } from "./named-roles.ts";
+import { inferCertificateRoles } from "./named-roles.ts";
 import { recoveryStep } from "./recovery-step.ts";
-import { stepOf } from "./steps.ts";
+import { chooseDiagnosisStep } from "./steps.ts";
 
 /** A diagnosis based on one symptom or finding, before those with the same cause are merged. */
-export interface Draft {
+export interface DiagnosisDraft {
   readonly cause: CauseCode;
   readonly certainty: Certainty;
-  readonly certificates?: readonly ConcernedCertificate[];
+  readonly certificates?: readonly AffectedCertificate[];
   readonly evidence: readonly Evidence[];
   readonly subject?: string | null;
-  readonly refusal?: Refusal;
+  readonly refusal?: RejectionReason;
   readonly service?: Service;
-  readonly unread?: UnreadForm;
+  readonly unread?: UnreadableInput;
   readonly attribution?: Attribution;
   readonly isPast?: true;
   /** The next step, if the cause alone does not determine it. */
-  readonly step?: Step;
+  readonly step?: DiagnosisStep;
   readonly explained?: Explained;
 }
 
@@ -40,11 +40,11 @@ interface Explained {
   readonly explanation: Explanation;
   /** True if the log line alone establishes the explanation, for any client or server. */
   readonly isDecisive: boolean;
-  readonly step?: Step;
+  readonly step?: DiagnosisStep;
 }
 
 /** Generic steps. Any specific step that the log line suggests is preferred to them. */
-const generalSteps: ReadonlySet<Step["code"]> = new Set([
+const generalSteps: ReadonlySet<DiagnosisStep["code"]> = new Set([
   "check",
   "check-there",
   "verify",
@@ -54,7 +54,7 @@ const generalSteps: ReadonlySet<Step["code"]> = new Set([
 ] as const);
 
 /** The maximum number of log lines shown as evidence for one cause. */
-const mostLogLines = 5;
+const maxEvidenceLines = 5;
 
 const certaintyRank: Readonly<Record<Certainty, number>> = {
   confirmed: 0,
@@ -117,8 +117,11 @@ export function logEvidence({ source, line, count, lastAt, component, text }: Sy
 }
 
 /** Merges drafts into one diagnosis per cause, subject and owner, most certain first. Rejected drafts are merged separately. */
-export function mergeDrafts(drafts: readonly Draft[], node: NodeKnowledge | null): readonly Diagnosis[] {
-  const groups = new Map<string, Draft[]>();
+export function mergeDrafts(
+  drafts: readonly DiagnosisDraft[],
+  node: NodeKnowledge | null,
+): readonly Diagnosis[] {
+  const groups = new Map<string, DiagnosisDraft[]>();
   for (const draft of drafts) {
     const { cause, subject = null, certainty, isPast, refusal, attribution, explained } = draft;
     const owner = attribution === undefined || attribution.owner === "node" ? null : attribution;
@@ -136,7 +139,7 @@ export function mergeDrafts(drafts: readonly Draft[], node: NodeKnowledge | null
   return [...groups.values()].flatMap((group) => diagnosisOf(group, node)).sort(compareDiagnoses);
 }
 
-function diagnosisOf(drafts: readonly Draft[], node: NodeKnowledge | null): readonly Diagnosis[] {
+function diagnosisOf(drafts: readonly DiagnosisDraft[], node: NodeKnowledge | null): readonly Diagnosis[] {
   const [first] = drafts;
   if (first === undefined) return [];
   const sorted = [...drafts].sort((a, b) => certaintyRank[a.certainty] - certaintyRank[b.certainty]);
@@ -145,7 +148,8 @@ function diagnosisOf(drafts: readonly Draft[], node: NodeKnowledge | null): read
     sorted.flatMap((draft) => draft.certificates ?? []),
     ({ slot, path }) => slot ?? path,
   );
-  const names = node === null ? certificates.map(({ name }) => name) : rolesOf(node.facts, certificates);
+  const names =
+    node === null ? certificates.map(({ name }) => name) : inferCertificateRoles(node.facts, certificates);
   const { refusal, service, unread, attribution, isPast } = first;
   const candidates = sorted.flatMap((draft) =>
     draft.certainty === certainty && certainty !== "rejected" ? (draft.explained ?? []) : [],
@@ -156,8 +160,8 @@ function diagnosisOf(drafts: readonly Draft[], node: NodeKnowledge | null): read
     certainty,
     certificates,
     evidence: evidenceInOrder(sorted.flatMap(({ evidence }) => evidence)),
-    harms: certainty === "rejected" ? [] : harmsOfCause(first.cause, names),
-    spares: certainty === "rejected" ? [] : sparesOfCause(first.cause),
+    harms: certainty === "rejected" ? [] : listImpacts(first.cause, names),
+    spares: certainty === "rejected" ? [] : listUnaffected(first.cause),
     subject: first.subject ?? null,
     ...(refusal === undefined ? {} : { refusal }),
     ...(service === undefined ? {} : { service }),
@@ -167,11 +171,17 @@ function diagnosisOf(drafts: readonly Draft[], node: NodeKnowledge | null): read
     ...(explained === undefined ? {} : { explanation: explained.explanation }),
   };
   if (isPast === true) return [{ ...diagnosis, step: { code: "none" } }];
-  return [{ ...diagnosis, step: chooseStep(first.step ?? stepOf(diagnosis, node), explained, node) }];
+  return [
+    { ...diagnosis, step: chooseStep(first.step ?? chooseDiagnosisStep(diagnosis, node), explained, node) },
+  ];
 }
 
 /** Chooses between the usual step and the one that a log line suggests. Repairing the node's own files has priority. */
-function chooseStep(usual: Step, explained: Explained | undefined, node: NodeKnowledge | null): Step {
+function chooseStep(
+  usual: DiagnosisStep,
+  explained: Explained | undefined,
+  node: NodeKnowledge | null,
+): DiagnosisStep {
   // A node that cannot join gets no certificates, whatever is restarted.
   if (explained?.step?.code === "join-url") return explained.step;
   if (explained?.step === undefined || (node !== null && recoveryStep(node) !== null)) return usual;
@@ -184,7 +194,7 @@ function evidenceInOrder(all: readonly Evidence[]): readonly Evidence[] {
   const unique = uniqueBy(all, (evidence) => JSON.stringify(evidence));
   const isLog = (evidence: Evidence): boolean => evidence.code === "log";
   const logs = unique.filter(isLog).sort((a, b) => timeOf(b) - timeOf(a));
-  return [...unique.filter((evidence) => !isLog(evidence)), ...logs.slice(0, mostLogLines)];
+  return [...unique.filter((evidence) => !isLog(evidence)), ...logs.slice(0, maxEvidenceLines)];
 }
 
 function timeOf(evidence: Evidence): number {
@@ -218,7 +228,7 @@ function rootRank({ cause }: Diagnosis): number {
 }
 
 function worstHarm({ harms }: Diagnosis): number {
-  return Math.min(...harms.map(harmRank), harmRank("unknown"));
+  return Math.min(...harms.map(rankImpact), rankImpact("unknown"));
 }
 
 function uniqueBy<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {

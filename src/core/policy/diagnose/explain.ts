@@ -1,30 +1,35 @@
 // Adds to a diagnosis what its log line shows: the specific cause, the party, and a step that leads to the remedy.
-import type { Step, Symptom } from "../../model/diagnosis.ts";
-import type { Explanation, ExplanationCode, Holder, LineFault } from "../../model/explanation.ts";
-import type { Draft } from "./draft.ts";
+import type { DiagnosisStep, Symptom } from "../../model/diagnosis.ts";
+import type {
+  Explanation,
+  ExplanationCode,
+  CertificatePresenter,
+  LineFault,
+} from "../../model/explanation.ts";
+import type { DiagnosisDraft } from "./draft.ts";
 import { findHolder, isApiServerName } from "./holder.ts";
 import { type NodeKnowledge, slotsNamed } from "./knowledge.ts";
 import { isLoopback, isThisNode } from "./node-addresses.ts";
 
 interface Case {
   readonly symptom: Symptom;
-  readonly draft: Draft;
+  readonly draft: DiagnosisDraft;
   readonly node: NodeKnowledge | null;
-  readonly holder: Holder;
+  readonly holder: CertificatePresenter;
 }
 
 interface Reading {
   readonly code: ExplanationCode;
   readonly name?: string | null | undefined;
-  readonly holder?: Holder;
-  readonly step?: Step | undefined;
+  readonly holder?: CertificatePresenter;
+  readonly step?: DiagnosisStep | undefined;
   /** True if the line alone establishes this, for any client or server. Its step then overrides all but a repair of the node. */
   readonly isDecisive?: true;
 }
 
 const onWriter = { code: "diagnose-writer" } as const;
 
-export function explain(draft: Draft, symptom: Symptom, node: NodeKnowledge | null): Draft {
+export function explain(draft: DiagnosisDraft, symptom: Symptom, node: NodeKnowledge | null): DiagnosisDraft {
   if (draft.certainty === "rejected") return draft;
   const given = { symptom, draft, node, holder: findHolder(symptom) };
   const reading = draft.certainty === "confirmed" ? readConfirmed(given) : readUnconfirmed(given);
@@ -51,7 +56,7 @@ export function explain(draft: Draft, symptom: Symptom, node: NodeKnowledge | nu
 }
 
 /** Returns true if the usual title already says whose certificate it is, and as much about the cause. */
-function namesParty({ service, attribution }: Draft, code: ExplanationCode): boolean {
+function namesParty({ service, attribution }: DiagnosisDraft, code: ExplanationCode): boolean {
   if (code === "replaced-ca" || code === "missing-client-usage") return false;
   const role = attribution !== undefined && "role" in attribution ? attribution.role : null;
   return service !== undefined || role === "client" || role === "verifier";
@@ -61,7 +66,7 @@ function findEndpoint({ params: { target, port } }: Symptom): string | undefined
   return target === undefined || port === undefined ? undefined : `${target}:${port}`;
 }
 
-function inspect(symptom: Symptom): Step | undefined {
+function inspect(symptom: Symptom): DiagnosisStep | undefined {
   const target = findEndpoint(symptom);
   // A node cannot resolve the name of a Service. The usual step for it reads the Secrets of its namespace.
   if (target === undefined || /\.svc[.:]/.test(target)) return undefined;
@@ -79,7 +84,8 @@ function readConfirmed({ draft, node, holder }: Case): Reading | null {
   if (node === null || owner === undefined) return reading;
   const ways = slotsNamed(node, ["kubelet-server"])[0]?.slot.ownerWays ?? owner.ways;
   const run = owner.renews === "at-start" ? ways.find((way) => way.for === "all")?.run : undefined;
-  const step: Step = run === undefined ? { code: "none" } : { code: "owner", title: owner.title, run };
+  const step: DiagnosisStep =
+    run === undefined ? { code: "none" } : { code: "owner", title: owner.title, run };
   return { ...reading, step, isDecisive: true };
 }
 
@@ -127,7 +133,7 @@ function readFault(code: LineFault, name: string | null, { symptom, node }: Case
       isDecisive: true,
     };
   const requestHeader = { code: "requestheader" } as const;
-  const steps: Partial<Readonly<Record<LineFault, Step | undefined>>> = {
+  const steps: Partial<Readonly<Record<LineFault, DiagnosisStep | undefined>>> = {
     "requestheader-name": requestHeader,
     "requestheader-missing": requestHeader,
     "proxy-as-user": requestHeader,
@@ -216,7 +222,7 @@ function readUsage({ symptom, node, holder }: Case): Reading {
 }
 
 /** Returns a step that examines the peer. A TLS alert has no details, but the log of its sender does. */
-function askPeer({ params: { side, target, peer } }: Symptom): Step | undefined {
+function askPeer({ params: { side, target, peer } }: Symptom): DiagnosisStep | undefined {
   const host = side === "own" ? target : undefined;
   if (host !== undefined) return isLoopback(host) ? onWriter : { code: "other-host", host };
   return peer === undefined || isLoopback(peer) ? undefined : { code: "address", address: peer };
@@ -231,6 +237,7 @@ function readUnauthorized({ symptom: { params }, node, holder }: Case): Reading 
   }
   if (token === "expired" || token === "gone") return { code: "token-stale", holder: "unknown" };
   const paths = ["/etc/kubernetes/pki/sa.key", "/etc/kubernetes/pki/sa.pub"];
-  const step: Step = token === "audience" ? { code: "none" } : { code: "service-account-keys", paths };
+  const step: DiagnosisStep =
+    token === "audience" ? { code: "none" } : { code: "service-account-keys", paths };
   return { code: `token-${token}`, holder: "unknown", step };
 }

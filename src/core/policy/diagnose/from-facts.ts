@@ -2,21 +2,21 @@
 import type { CauseCode } from "../../model/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/finding.ts";
 import { isSlotExpired, type SlotFacts } from "../facts.ts";
-import { obstacleOf } from "../mended-by-renewal.ts";
-import { isUnreadableForUs } from "../unreadable.ts";
-import { clockEvidence, isOnlyAsked } from "./clock-evidence.ts";
+import { getObstacleCode } from "../fixed-by-renewal.ts";
+import { isPermissionFinding } from "../unreadable.ts";
+import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import { clockToleranceMs } from "./clock-tolerance.ts";
-import type { Draft } from "./draft.ts";
+import type { DiagnosisDraft } from "./draft.ts";
 import {
   type NodeKnowledge,
-  concern,
-  concernOf,
-  evidenceOf,
+  toConcernedCertificate,
+  findConcernedCertificate,
+  toFindingEvidence,
   isOfAnotherAuthority,
-  pathOf,
+  slotCertificatePath,
   slotsNamed,
 } from "./knowledge.ts";
-import { fromOutage } from "./outage-draft.ts";
+import { diagnoseApiOutage } from "./outage-draft.ts";
 
 /** The cause for each finding. Other findings, such as those about modes, copies and permissions, cause no errors in logs. */
 const causes: Partial<Readonly<Record<FindingCode, CauseCode>>> = {
@@ -54,26 +54,35 @@ export interface NewestLine {
   readonly source: string;
 }
 
-export function fromFacts(node: NodeKnowledge, newestLine: NewestLine | null): readonly Draft[] {
-  return [...fromFindings(node), ...kubeletFiles(node), ...clock(node, newestLine), ...fromOutage(node)];
+export function diagnoseFromFacts(
+  node: NodeKnowledge,
+  newestLine: NewestLine | null,
+): readonly DiagnosisDraft[] {
+  return [
+    ...fromFindings(node),
+    ...kubeletFiles(node),
+    ...clock(node, newestLine),
+    ...diagnoseApiOutage(node),
+  ];
 }
 
-function fromFindings(node: NodeKnowledge): readonly Draft[] {
+function fromFindings(node: NodeKnowledge): readonly DiagnosisDraft[] {
   return node.findings.flatMap((finding) => {
     const cause = causes[finding.code];
     if (cause === undefined || finding.severity === "info" || isKubeletsFile(node, finding)) return [];
     // A name that the manifests require but the certificate lacks may not be used by any client.
     const certainty = finding.code === "san-missing" || isLyingBeside(node, finding) ? "likely" : "confirmed";
     // A file that this user cannot read may still be readable by its process, so it implies no impact.
-    const certificates = isUnreadableForUs(finding) ? [] : [concernOf(node, finding)];
-    return [{ cause, certainty, certificates, evidence: [evidenceOf(finding)] }];
+    const certificates = isPermissionFinding(finding) ? [] : [findConcernedCertificate(node, finding)];
+    return [{ cause, certainty, certificates, evidence: [toFindingEvidence(finding)] }];
   });
 }
 
 /** Checks whether no process refers to the file. Setup guides leave behind the files that kubeconfigs were built from. */
 function isLyingBeside({ facts }: NodeKnowledge, finding: AnyFinding): boolean {
   return (
-    obstacleOf(finding) === "observed" && facts.slots.get(finding.slot ?? "")?.slot.origin.kind === "scan"
+    getObstacleCode(finding) === "observed" &&
+    facts.slots.get(finding.slot ?? "")?.slot.origin.kind === "scan"
   );
 }
 
@@ -88,7 +97,7 @@ function isKubeletsFile(node: NodeKnowledge, { slot, name }: AnyFinding): boolea
  * Diagnoses a kubelet that uses the wrong client certificate. It starts only with a valid kubelet.conf (k/kubeadm#1753), and then
  * prefers the rotated file, even a leftover from another CA.
  */
-function kubeletFiles(node: NodeKnowledge): readonly Draft[] {
+function kubeletFiles(node: NodeKnowledge): readonly DiagnosisDraft[] {
   const configured = slotsNamed(node, ["kubelet.conf"]);
   const embedded = configured.filter(({ slot }) => slot.holder.form === "kubeconfig");
   const linked = configured.filter(({ slot }) => slot.holder.form === "pem");
@@ -105,26 +114,28 @@ function kubeletFiles(node: NodeKnowledge): readonly Draft[] {
   ];
 }
 
-function embeddedDraft(slot: SlotFacts, rotated: SlotFacts): Draft {
+function embeddedDraft(slot: SlotFacts, rotated: SlotFacts): DiagnosisDraft {
   return {
     cause: "wrong-kubelet-client",
     certainty: "confirmed",
-    certificates: [concern(slot), concern(rotated)],
+    certificates: [toConcernedCertificate(slot), toConcernedCertificate(rotated)],
     evidence: [
-      { code: "finding", finding: "kubelet-embedded", name: slot.slot.name, path: pathOf(slot) },
-      { code: "file-is-there", path: pathOf(rotated) },
+      { code: "finding", finding: "kubelet-embedded", name: slot.slot.name, path: slotCertificatePath(slot) },
+      { code: "file-is-there", path: slotCertificatePath(rotated) },
     ],
     subject: "embedded",
   };
 }
 
 /** Returns the draft for a kubelet certificate from another CA. `linked` means that kubelet.conf refers to the file. */
-function strangerDraft(slot: SlotFacts, subject: "linked" | "other-authority"): Draft {
+function strangerDraft(slot: SlotFacts, subject: "linked" | "other-authority"): DiagnosisDraft {
   return {
     cause: "wrong-kubelet-client",
     certainty: "confirmed",
-    certificates: [concern(slot)],
-    evidence: [{ code: "finding", finding: "wrong-issuer", name: slot.slot.name, path: pathOf(slot) }],
+    certificates: [toConcernedCertificate(slot)],
+    evidence: [
+      { code: "finding", finding: "wrong-issuer", name: slot.slot.name, path: slotCertificatePath(slot) },
+    ],
     subject,
   };
 }
@@ -140,7 +151,7 @@ function isUsable(node: NodeKnowledge, slot: SlotFacts): boolean {
 /**
  * Diagnoses a wrong clock. Future timestamps make it likely; a second piece of evidence or another machine's time confirms it.
  */
-function clock(node: NodeKnowledge, newestLine: NewestLine | null): readonly Draft[] {
+function clock(node: NodeKnowledge, newestLine: NewestLine | null): readonly DiagnosisDraft[] {
   const seen = clockEvidence(node);
   const isLine = newestLine !== null && newestLine.at > node.facts.at + clockToleranceMs;
   const evidence = [
@@ -151,7 +162,7 @@ function clock(node: NodeKnowledge, newestLine: NewestLine | null): readonly Dra
   ];
   if (evidence.length === 0) return [];
   const isSure = evidence.length > 1 || seen.some(({ code }) => code === "clock-of-peer");
-  if (isOnlyAsked(evidence))
+  if (isOnlyActivityGap(evidence))
     return [
       {
         cause: "clock-wrong",

@@ -1,10 +1,10 @@
 // Determines which party presented the certificate in a log line, from the writer, its side, the port and the listed names.
 import type { Service, Symptom } from "../../model/diagnosis.ts";
-import type { Holder } from "../../model/explanation.ts";
+import type { CertificatePresenter } from "../../model/explanation.ts";
 
-type Table<K extends string | number> = ReadonlyMap<K | null | undefined, Holder>;
+type Table<K extends string | number> = ReadonlyMap<K | null | undefined, CertificatePresenter>;
 
-const byService: Readonly<Record<Service["kind"], Holder>> = {
+const byService: Readonly<Record<Service["kind"], CertificatePresenter>> = {
   registry: "registry",
   webhook: "webhook",
   "aggregated-api": "aggregated-api",
@@ -47,7 +47,7 @@ const loginOf: Table<string> = new Map([
 ]);
 
 /** Returns the party that presented the certificate in a symptom. */
-export function findHolder(symptom: Symptom): Holder {
+export function findHolder(symptom: Symptom): CertificatePresenter {
   const { code, component, params } = symptom;
   if (params.side === "served") return serverOf.get(component) ?? "server";
   if (params.side === "client") return clientOf.get(component) ?? "client";
@@ -55,7 +55,7 @@ export function findHolder(symptom: Symptom): Holder {
   return params.service === undefined ? findServer(symptom) : byService[params.service.kind];
 }
 
-function findClient({ component, params: { port } }: Symptom): Holder {
+function findClient({ component, params: { port } }: Symptom): CertificatePresenter {
   const server = serverAtPort.get(port);
   if (server === "etcd-peer") return server;
   if (server === "etcd-server")
@@ -66,7 +66,7 @@ function findClient({ component, params: { port } }: Symptom): Holder {
   return loginOf.get(component) ?? "client";
 }
 
-function findServer({ component, params: { port, names = [] } }: Symptom): Holder {
+function findServer({ component, params: { port, names = [] } }: Symptom): CertificatePresenter {
   // A line that names a port and no service is about the control plane.
   if (port !== undefined) return serverAtPort.get(port) ?? "api-server";
   return component === "kubectl" || names.some(isApiServerName) ? "api-server" : "unknown";

@@ -1,15 +1,15 @@
 // Defines what `diagnose` knows about a node, with shared helpers that look up slots and turn findings into evidence.
-import type { ConcernedCertificate, Evidence, LogEvidence } from "../../model/diagnosis.ts";
+import type { AffectedCertificate, Evidence, LogEvidence } from "../../model/diagnosis.ts";
 import type { AnyFinding, FindingCode } from "../../model/finding.ts";
 import type { ApiOutage } from "../../model/outage.ts";
 import type { Certificate } from "../../pki/certificate.ts";
-import { hasPath } from "../issuer-checks.ts";
+import { chainsToAnchor } from "../issuer-checks.ts";
 import type { AuthorityFacts, Facts, SlotFacts } from "../facts.ts";
 import { roleOfSlot } from "./slot-roles.ts";
 import type { NextStep } from "../../model/next-step.ts";
 
 /** The start and end of a run, in ms since the epoch. */
-export interface Span {
+export interface RunInterval {
   readonly from: number;
   readonly until: number;
 }
@@ -27,13 +27,13 @@ export interface NodeKnowledge {
   /** The next step for the stored certificates. Absent where only the causes are wanted. */
   readonly next?: NextStep;
   /** The latest run that was verified against the running processes. */
-  readonly proved?: Span;
+  readonly proved?: RunInterval;
   /** True if the node's own logs were read, and not only logs that the operator supplied. */
   readonly areLogsRead?: boolean;
   /** True if the running processes can be probed, although this machine is not the node. */
   readonly isAskable?: true;
   /** The network state of the running node. Absent if only its files were read. */
-  readonly here?: Here;
+  readonly here?: LocalNetworkState;
   /** Set if the API server is out and no finding explains it. */
   readonly outage?: ApiOutage;
   /** The last error in the logs, by program. */
@@ -41,7 +41,7 @@ export interface NodeKnowledge {
 }
 
 /** The network state of the node, available when Perennial runs on it. */
-export interface Here {
+export interface LocalNetworkState {
   /** The listening TCP ports, or null if unknown. */
   readonly listening: ReadonlySet<number> | null;
   /** The node's addresses and host name, including loopback. */
@@ -72,11 +72,11 @@ const fatal: ReadonlySet<FindingCode> = new Set([
   "usage-missing",
 ] as const);
 
-export function leafOf(slot: SlotFacts): Certificate | null {
+export function storedLeaf(slot: SlotFacts): Certificate | null {
   return slot.certificate.state === "present" ? slot.certificate.value.leaf : null;
 }
 
-export function pathOf({ slot: { holder } }: SlotFacts): string {
+export function slotCertificatePath({ slot: { holder } }: SlotFacts): string {
   return holder.form === "kubeconfig" ? holder.file.path : holder.certificate.path;
 }
 
@@ -91,7 +91,7 @@ export function slotsNamed({ facts }: NodeKnowledge, names: readonly string[]): 
 /** Returns the path of the admin kubeconfig, or an empty object on a worker or for a control plane stored in Secrets. */
 export function adminFile(node: NodeKnowledge): { readonly admin?: string } {
   const holder = slotsNamed(node, ["admin.conf"]).find(
-    (slot) => leafOf(slot) !== null && slot.slot.holder.form === "kubeconfig",
+    (slot) => storedLeaf(slot) !== null && slot.slot.holder.form === "kubeconfig",
   )?.slot.holder;
   return holder?.form === "kubeconfig" && holder.file.kind === "file" ? { admin: holder.file.path } : {};
 }
@@ -101,29 +101,31 @@ export function isInHome(name: string): boolean {
   return /(?:^|\/)\.kube\//.test(name);
 }
 
-export function slotAt({ facts }: NodeKnowledge, path: string | undefined): SlotFacts | null {
+export function findSlotByPath({ facts }: NodeKnowledge, path: string | undefined): SlotFacts | null {
   if (path === undefined || path === "") return null;
   const all = [...facts.slots.values()];
   return (
-    all.find((slot) => pathOf(slot) === path || slot.objects.some(({ address }) => address.path === path)) ??
-    null
+    all.find(
+      (slot) =>
+        slotCertificatePath(slot) === path || slot.objects.some(({ address }) => address.path === path),
+    ) ?? null
   );
 }
 
 /** Returns the description of a slot's certificate that a diagnosis lists. */
-export function concern(slot: SlotFacts): ConcernedCertificate {
-  const leaf = leafOf(slot);
+export function toConcernedCertificate(slot: SlotFacts): AffectedCertificate {
+  const leaf = storedLeaf(slot);
   return {
     slot: slot.slot.id,
     name: slot.slot.name,
-    path: pathOf(slot),
+    path: slotCertificatePath(slot),
     notBefore: leaf?.notBefore ?? null,
     notAfter: leaf?.notAfter ?? null,
   };
 }
 
 /** Returns the description of a CA certificate that a diagnosis lists. */
-export function concernAuthority({ slot, signing }: AuthorityFacts): ConcernedCertificate {
+export function toConcernedAuthority({ slot, signing }: AuthorityFacts): AffectedCertificate {
   return {
     slot: slot.id,
     name: slot.name,
@@ -134,11 +136,11 @@ export function concernAuthority({ slot, signing }: AuthorityFacts): ConcernedCe
 }
 
 /** Returns the certificate that a finding is about. A file without a slot is identified by its path. */
-export function concernOf({ facts }: NodeKnowledge, finding: AnyFinding): ConcernedCertificate {
+export function findConcernedCertificate({ facts }: NodeKnowledge, finding: AnyFinding): AffectedCertificate {
   const slot = finding.slot === null ? undefined : facts.slots.get(finding.slot);
-  if (slot) return concern(slot);
+  if (slot) return toConcernedCertificate(slot);
   const authority = finding.slot === null ? undefined : facts.authorities.get(finding.slot);
-  if (authority) return concernAuthority(authority);
+  if (authority) return toConcernedAuthority(authority);
   const { name, address } = finding;
   return { slot: finding.slot, name, path: address.path, notBefore: null, notAfter: null };
 }
@@ -156,18 +158,18 @@ export function fatalFindings(node: NodeKnowledge, names: readonly string[]): re
  * be too early, because certificates are backdated by five minutes and copied files may keep their timestamps.
  */
 export function changedAt(slot: SlotFacts): number | null {
-  const begun = leafOf(slot)?.notBefore;
+  const begun = storedLeaf(slot)?.notBefore;
   if (begun === undefined) return null;
   return Math.max(begun, ...slot.objects.flatMap(({ mtimeMs }) => mtimeMs ?? []));
 }
 
 export function renewedSince(slot: SlotFacts): Evidence {
-  const notBefore = leafOf(slot)?.notBefore ?? 0;
+  const notBefore = storedLeaf(slot)?.notBefore ?? 0;
   return { code: "renewed-since", name: slot.slot.name, notBefore, changedAt: changedAt(slot) ?? notBefore };
 }
 
 /** Converts a finding into evidence, including the date if the finding is about the validity period. */
-export function evidenceOf(finding: AnyFinding): Evidence {
+export function toFindingEvidence(finding: AnyFinding): Evidence {
   const { name } = finding;
   if (
     finding.code === "certificate-expired" ||
@@ -182,8 +184,8 @@ export function evidenceOf(finding: AnyFinding): Evidence {
 }
 
 /** Returns evidence that the slots are valid, with the earliest expiry date among them. */
-export function allWell(slots: readonly SlotFacts[]): Evidence {
-  const ends = slots.flatMap((slot) => leafOf(slot)?.notAfter ?? []);
+export function buildValidEvidence(slots: readonly SlotFacts[]): Evidence {
+  const ends = slots.flatMap((slot) => storedLeaf(slot)?.notAfter ?? []);
   return {
     code: "all-well",
     names: slots.map(({ slot }) => slot.name),
@@ -193,8 +195,8 @@ export function allWell(slots: readonly SlotFacts[]): Evidence {
 
 /** Checks whether a certificate was not signed by the node's cluster CA. Returns false if that cannot be determined. */
 export function isOfAnotherAuthority({ facts }: NodeKnowledge, slot: SlotFacts): boolean {
-  const leaf = leafOf(slot);
+  const leaf = storedLeaf(slot);
   const authority = facts.authorities.get(`${slot.slot.node}/ca`);
   if (leaf === null || authority?.certificate.state !== "present") return false;
-  return !hasPath(leaf, [], authority.certificate.value.certificates);
+  return !chainsToAnchor(leaf, [], authority.certificate.value.certificates);
 }

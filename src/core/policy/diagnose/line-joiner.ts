@@ -1,6 +1,6 @@
 // Rejoins log lines that a terminal wrapped. If a join is uncertain, the lines stay separate and the callback receives both.
 import { displayWidth } from "../../model/display-width.ts";
-import { longestLine } from "./log-lines.ts";
+import { maxLogLineLength } from "./log-lines.ts";
 
 export interface LineJoiner {
   push(line: string, number: number): void;
@@ -31,7 +31,7 @@ export function createLineJoiner(onLine: OnLine): LineJoiner {
   /** A line that may have been wrapped. A second one of the same width confirms it. */
   let perhaps: Held | null = null;
   const goesOn = ({ last, text }: Held, line: string): boolean => {
-    if (text.length > longestLine) return false;
+    if (text.length > maxLogLineLength) return false;
     const columns = displayWidth(last);
     if (columns === width) return true;
     // The line was broken inside a quoted string.
@@ -76,7 +76,7 @@ const unfinished =
 
 /** Returns true if an editor or a mail program broke a certificate error between two words, with or without indentation. */
 function continuesSentence(text: string, line: string): boolean {
-  if (text.length > longestLine) return false;
+  if (text.length > maxLogLineLength) return false;
   const isIndented = /^\s/.test(line);
   if (isIndented && /^\s+(?:x509|tls): /.test(line)) return /:\s*$/.test(text);
   if (!text.includes("x509:")) return false;

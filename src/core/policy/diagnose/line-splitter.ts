@@ -1,5 +1,5 @@
 // Splits chunks of text into lines, buffering at most one line. The rest of an overlong line is dropped.
-import { longestLine } from "./log-lines.ts";
+import { maxLogLineLength } from "./log-lines.ts";
 
 export interface LineSplitter {
   push(text: string): void;
@@ -28,12 +28,12 @@ export function createLineSplitter(onLine: (line: string, number: number) => voi
       const text = endsInReturn === true ? whole.replace(/\r\n?/g, "\n") : whole;
       let from = 0;
       for (let to = text.indexOf("\n"); to >= 0; to = text.indexOf("\n", from)) {
-        emit(rest + text.slice(from, Math.min(to, from + longestLine)));
+        emit(rest + text.slice(from, Math.min(to, from + maxLogLineLength)));
         rest = "";
         from = to + 1;
       }
       // Concatenate, because a slice would keep the whole chunk in memory.
-      if (rest.length < longestLine) rest = `${rest}${text.slice(from, from + longestLine)}`;
+      if (rest.length < maxLogLineLength) rest = `${rest}${text.slice(from, from + maxLogLineLength)}`;
     },
     end() {
       if (rest !== "") emit(rest);

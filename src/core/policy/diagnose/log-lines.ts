@@ -1,7 +1,7 @@
 // Parses log lines and removes the prefixes and wrappers around their messages, however they are nested.
 import type { LogLine } from "../../model/diagnosis.ts";
 import type { LocalTime } from "./log-times.ts";
-import { unwrapped } from "./log-wrappers.ts";
+import { unwrapLogLine } from "./log-wrappers.ts";
 import { identifyProgram, isDistribution, isRelay } from "./programs.ts";
 
 export interface LogSource {
@@ -13,22 +13,22 @@ export interface LogSource {
 }
 
 /** The maximum line length. Longer lines are truncated, because a certificate error is identified by its beginning. */
-export const longestLine = 16_384;
+export const maxLogLineLength = 16_384;
 /** The part of a line that patterns see: long enough for a list of SANs, and short enough to keep matching fast. */
 const longestMessage = 4096;
 const longestText = 400;
 /** The maximum nesting of wrappers. The deepest known case is journal, Docker JSON, CRI and klog. */
-const mostWrappers = 6;
+const maxWrapperDepth = 6;
 
-const nobodyKnows: LocalTime = () => null;
+const unknownLocalTime: LocalTime = () => null;
 
 /** Parses one log line into its time, component, host and message. Returns null for a blank line. */
 export function parseLine(
   raw: string,
   number: number,
-  { source, component, localTime = nobodyKnows }: LogSource,
+  { source, component, localTime = unknownLocalTime }: LogSource,
 ): LogLine | null {
-  let rest = withoutColours(raw.slice(0, longestLine))
+  let rest = withoutColours(raw.slice(0, maxLogLineLength))
     .replace(/^\ufeff/, "")
     .trimEnd();
   if (rest.trim() === "") return null;
@@ -37,8 +37,8 @@ export function parseLine(
   let isJournal = false;
   let of = component;
   let host: string | undefined;
-  for (let depth = 0; depth < mostWrappers; depth += 1) {
-    const found = unwrapped(rest, localTime);
+  for (let depth = 0; depth < maxWrapperDepth; depth += 1) {
+    const found = unwrapLogLine(rest, localTime);
     if (found === null) break;
     rest = found.rest;
     // Use the innermost timestamp, unless only an outer one has a year. The outermost name identifies the component.

@@ -25,7 +25,7 @@ const months: readonly RegExp[] = [
 ];
 
 /** Parses a date such as `Dec 18`, `12月 18`, `18 déc.` or `18. Dez`. Returns null for anything else. */
-export function monthAndDay(text: string): { readonly month: number; readonly day: number } | null {
+export function parseMonthAndDay(text: string): { readonly month: number; readonly day: number } | null {
   const words = text.toLowerCase().trim().split(/\s+/);
   const [asian] = words.flatMap((word) => /^(\d{1,2})[月월]/.exec(word)?.[1] ?? []);
   const named = words.flatMap((word) => {
@@ -38,13 +38,13 @@ export function monthAndDay(text: string): { readonly month: number; readonly da
 }
 
 /** Converts RFC 3339 text or a JSON logger's epoch time (s, ms or µs) to ms since the epoch. Returns null for other values. */
-export function instantOf(value: unknown): number | null {
+export function parseLogTimestamp(value: unknown): number | null {
   if (typeof value === "number" && Number.isFinite(value)) {
     if (value > 1e14) return value / 1000;
     return value > 1e11 ? value : value * 1000;
   }
   if (typeof value !== "string") return null;
-  if (/^\d{10,16}$/.test(value)) return instantOf(Number(value));
+  if (/^\d{10,16}$/.test(value)) return parseLogTimestamp(Number(value));
   // journalctl and zap write offsets without a colon.
   const at = Date.parse(value.replace(/(\.\d{3})\d+/, "$1").replace(/([+-]\d\d)(\d\d)$/, "$1:$2"));
   return Number.isNaN(at) ? null : at;

@@ -1,6 +1,6 @@
 // Infers the role of a certificate file from the processes that refer to it.
-import type { ConcernedCertificate } from "../../model/diagnosis.ts";
-import type { NamedFile, NamingProcess } from "../../model/processes.ts";
+import type { AffectedCertificate } from "../../model/diagnosis.ts";
+import type { NamedFile, ConfiguredProcess } from "../../model/processes.ts";
 import type { Facts } from "../facts.ts";
 import { isWithheldOnExpiry, kubeletServerName, kubeletVerification } from "../kubelet-serving.ts";
 import { roleOfSlot } from "./slot-roles.ts";
@@ -27,7 +27,7 @@ const slotFor: Readonly<Record<string, string>> = {
 const holdsAddress = /kube-vip|keepalived|haproxy/;
 
 /** Checks whether a pod's name suggests that it provides the API server's virtual IP or load balancer. */
-export function keepsAddress(pod: string): boolean {
+export function providesApiAddress(pod: string): boolean {
   return holdsAddress.test(pod);
 }
 
@@ -35,7 +35,10 @@ export function keepsAddress(pod: string): boolean {
  * Returns the roles of the certificates as slot names. `api-address` stands for the credentials of a pod that provides the API
  * server's address.
  */
-export function rolesOf(facts: Facts, certificates: readonly ConcernedCertificate[]): readonly string[] {
+export function inferCertificateRoles(
+  facts: Facts,
+  certificates: readonly AffectedCertificate[],
+): readonly string[] {
   const { inventory } = facts;
   return certificates.flatMap(({ slot, name: ownName, path }) => {
     const stored = facts.slots.get(slot ?? "");
@@ -57,11 +60,15 @@ export function rolesOf(facts: Facts, certificates: readonly ConcernedCertificat
     // On a worker, a certificate with a control-plane name belongs to another program, such as a network plugin.
     const isIssuedHere = home?.certificates.some((one) => one.id === slot && one.management === "renew");
     if (home?.isWorker === true && isIssuedHere === true && !isRead) return ["worker-client"];
-    return [name, ...named, ...(readers.some((reader) => keepsAddress(reader.name)) ? ["api-address"] : [])];
+    return [
+      name,
+      ...named,
+      ...(readers.some((reader) => providesApiAddress(reader.name)) ? ["api-address"] : []),
+    ];
   });
 }
 
-function rolesIn({ component, files }: NamingProcess, path: string): readonly string[] {
+function rolesIn({ component, files }: ConfiguredProcess, path: string): readonly string[] {
   const isIt = (file: NamedFile): boolean => file.path === path;
   return files
     .filter(isIt)

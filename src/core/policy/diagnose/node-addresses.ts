@@ -2,16 +2,16 @@
 import { subjectAltNames } from "../../pki/extensions.ts";
 import { formatIpAddress, tryParseIpAddress } from "../../pki/ip-address.ts";
 import type { SlotFacts } from "../facts.ts";
-import { type NodeKnowledge, leafOf, slotsNamed } from "./knowledge.ts";
+import { type NodeKnowledge, storedLeaf, slotsNamed } from "./knowledge.ts";
 
 /** Returns the canonical form of an IP address or host name. */
-export function canonical(name: string): string {
+export function canonicalizeHost(name: string): string {
   const address = tryParseIpAddress(name.replace(/^\[|\]$/g, ""));
   return address === undefined ? name.toLowerCase() : formatIpAddress(address);
 }
 
 export function isLoopback(host: string): boolean {
-  return /^(?:127\.[\d.]+|0\.0\.0\.0|::1?|localhost(?:\.localdomain)?)$/.test(canonical(host));
+  return /^(?:127\.[\d.]+|0\.0\.0\.0|::1?|localhost(?:\.localdomain)?)$/.test(canonicalizeHost(host));
 }
 
 function isAddress(host: string): boolean {
@@ -20,8 +20,8 @@ function isAddress(host: string): boolean {
 
 function namesIn(slots: readonly SlotFacts[]): readonly string[] {
   return slots.flatMap((slot) => {
-    const leaf = leafOf(slot);
-    return leaf === null ? [] : subjectAltNames(leaf).map(({ value }) => canonical(value));
+    const leaf = storedLeaf(slot);
+    return leaf === null ? [] : subjectAltNames(leaf).map(({ value }) => canonicalizeHost(value));
   });
 }
 
@@ -36,7 +36,7 @@ function listOwn(node: NodeKnowledge): readonly string[] {
     ...(configured.length > 0 ? configured : namesIn(etcd)),
     ...namesIn(slotsNamed(node, ["kubelet-server"])),
   ]
-    .map(canonical)
+    .map(canonicalizeHost)
     .filter((name) => !isLoopback(name));
   return own.some(isAddress)
     ? own
@@ -46,7 +46,7 @@ function listOwn(node: NodeKnowledge): readonly string[] {
 /** Checks whether a host name or address is this node's. Returns null for an address if none of the node's addresses is known. */
 export function isThisNode(host: string, node: NodeKnowledge): boolean | null {
   if (isLoopback(host)) return true;
-  const [name, own] = [canonical(host), listOwn(node)];
+  const [name, own] = [canonicalizeHost(host), listOwn(node)];
   if (isAddress(name)) return own.some(isAddress) ? own.includes(name) : null;
   // The journal has the short host name, where the cluster may use the full one.
   return own.some(
@@ -55,7 +55,7 @@ export function isThisNode(host: string, node: NodeKnowledge): boolean | null {
 }
 
 function hostOfUrl(url: string | null | undefined): string {
-  return canonical(/^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(url ?? "")?.[1] ?? "");
+  return canonicalizeHost(/^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(url ?? "")?.[1] ?? "");
 }
 
 /** Checks whether a host is an etcd member. Returns null if etcd's member list was not read or is inconclusive. */
@@ -63,14 +63,16 @@ export function isEtcdMember(host: string, { facts }: NodeKnowledge): boolean | 
   const members = facts.inventory.nodes.flatMap(({ consumers }) =>
     consumers.flatMap(({ storedMembers = [] }) => storedMembers.map(({ peerUrl }) => hostOfUrl(peerUrl))),
   );
-  if (members.includes(canonical(host))) return true;
+  if (members.includes(canonicalizeHost(host))) return true;
   // A member that is listed by name may have any address.
   return members.length > 0 && members.every(isAddress) ? false : null;
 }
 
 /** Returns true if a kubeconfig of the node connects to the host. */
 export function isClusterEndpoint(host: string, { facts }: NodeKnowledge): boolean {
-  return [...facts.slots.values()].some(({ cluster }) => hostOfUrl(cluster?.server) === canonical(host));
+  return [...facts.slots.values()].some(
+    ({ cluster }) => hostOfUrl(cluster?.server) === canonicalizeHost(host),
+  );
 }
 
 /** Returns true if a connection to the host can end at this node's API server: directly, through its Service or through a load balancer. */
@@ -79,6 +81,8 @@ export function leadsToOwnApiServer(host: string, node: NodeKnowledge): boolean 
   if (slots.length === 0) return false;
   if (isThisNode(host, node) !== false) return true;
   if (isEtcdMember(host, node) === true) return false;
-  const expected = slots.flatMap(({ slot }) => slot.expected.sans.map(({ value }) => canonical(value)));
-  return [...namesIn(slots), ...expected].includes(canonical(host)) || isClusterEndpoint(host, node);
+  const expected = slots.flatMap(({ slot }) =>
+    slot.expected.sans.map(({ value }) => canonicalizeHost(value)),
+  );
+  return [...namesIn(slots), ...expected].includes(canonicalizeHost(host)) || isClusterEndpoint(host, node);
 }

@@ -1,10 +1,10 @@
 // Diagnoses an API server that is down although the stored certificates are usable.
 import type { Evidence } from "../../model/diagnosis.ts";
-import type { Draft } from "./draft.ts";
+import type { DiagnosisDraft } from "./draft.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 import { isDistribution } from "./programs.ts";
 
-export function fromOutage(node: NodeKnowledge): readonly Draft[] {
+export function diagnoseApiOutage(node: NodeKnowledge): readonly DiagnosisDraft[] {
   const { outage } = node;
   if (outage === undefined) return [];
   const { endpoint, state, failing, mayUseOldCertificate } = outage;

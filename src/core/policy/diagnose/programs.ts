@@ -1,5 +1,5 @@
 // Determines which program wrote a log line, and whether it is part of the node's control plane.
-import { servers } from "../consumers.ts";
+import { tlsComponents } from "../consumers.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /** Source files, field names and messages that only one program logs. The first match wins. */
@@ -48,7 +48,7 @@ export function isRelay(program: string): boolean {
 
 /** Returns true if the program uses the certificates that were read on the node. */
 export function isOwnProgram(program: string, node: NodeKnowledge | null): boolean {
-  if (servers.includes(program) || isDistribution(program)) return true;
+  if (tlsComponents.includes(program) || isDistribution(program)) return true;
   if (/^(?:kubectl|kubeadm|etcdctl)$|-hosted-apiserver$/.test(program)) return true;
   return (node?.facts.inventory.nodes ?? []).some(({ consumers, processes = [] }) =>
     [...consumers, ...processes].some(({ name }) => name.replace(/\.service$/, "") === program),

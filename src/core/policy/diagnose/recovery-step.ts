@@ -1,22 +1,22 @@
 // Converts the next step for the stored certificates, as decided in core/plan/next-step.ts, into a step of `diagnose`.
 import { replacesAuthority } from "../../model/owner.ts";
-import type { Step } from "../../model/diagnosis.ts";
+import type { DiagnosisStep } from "../../model/diagnosis.ts";
 import type { AnyFinding } from "../../model/finding.ts";
 import type { NextStep, Renewal } from "../../model/next-step.ts";
-import { clockEvidence, isOnlyAsked } from "./clock-evidence.ts";
+import { clockEvidence, isOnlyActivityGap } from "./clock-evidence.ts";
 import type { NodeKnowledge } from "./knowledge.ts";
 
 /** Returns the step that repairs the stored certificates, or null if they need nothing. */
-export function recoveryStep(node: NodeKnowledge): Step | null {
+export function recoveryStep(node: NodeKnowledge): DiagnosisStep | null {
   if (node.isBusy === true) return { code: "run" };
   // Until the clock is correct, no date is reliable and a renewal is refused.
   const clock = clockEvidence(node);
-  if (clock.length > 0) return { code: isOnlyAsked(clock) ? "compare-clock" : "clock" };
+  if (clock.length > 0) return { code: isOnlyActivityGap(clock) ? "compare-clock" : "clock" };
   return node.next === undefined ? null : toStep(node.next);
 }
 
 /** Maps a next step to the single command that `diagnose` advises. A complex step maps to `check`, which prints it in full. */
-function toStep(next: NextStep): Step | null {
+function toStep(next: NextStep): DiagnosisStep | null {
   switch (next.code) {
     case "none":
     case "verify":
@@ -45,7 +45,7 @@ function toStep(next: NextStep): Step | null {
   }
 }
 
-function renewalStep(renewal: Renewal): Step {
+function renewalStep(renewal: Renewal): DiagnosisStep {
   const { authorities, recreatedAuthorities, peers } = renewal;
   const members = peers !== undefined && "members" in peers ? peers.members : null;
   if (authorities.length > 0)
@@ -58,7 +58,7 @@ function renewalStep(renewal: Renewal): Step {
 }
 
 /** Returns the step for a finding, or null if the finding does not take priority over the step that a log line suggests. */
-function findingStep({ code, params }: AnyFinding): Step | null {
+function findingStep({ code, params }: AnyFinding): DiagnosisStep | null {
   if (code === "authority-renamed" || code === "authority-expired") return { code: "check" };
   const owner = "obstacle" in params && params.obstacle?.code === "owned" ? params.obstacle.owner : undefined;
   const way = owner?.ways.find(

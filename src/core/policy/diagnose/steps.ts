@@ -1,48 +1,56 @@
 // Chooses the next step for a diagnosed cause. It respects the node's findings, and never advises a renewal that would be
 // refused.
-import type { CauseCode, Diagnosis, Service, Step } from "../../model/diagnosis.ts";
+import type { CauseCode, Diagnosis, Service, DiagnosisStep } from "../../model/diagnosis.ts";
 import { memberCountBeyondNode } from "../several-members.ts";
-import { isOtherFault } from "./other-faults.ts";
-import { type NodeKnowledge, leafOf, pathOf, slotsNamed } from "./knowledge.ts";
+import { isOtherFault } from "./unrelated-failures.ts";
+import { type NodeKnowledge, storedLeaf, slotCertificatePath, slotsNamed } from "./knowledge.ts";
 import { recoveryStep } from "./recovery-step.ts";
 
 /** A diagnosis whose next step has not been chosen yet. */
-export type Stepless = Omit<Diagnosis, "step">;
+export type DiagnosisWithoutStep = Omit<Diagnosis, "step">;
 
 /** The candidate steps for a node: `way` is the recovery that its findings call for, and `look` is the fallback check. */
-interface Ways {
+interface CandidateSteps {
   readonly node: NodeKnowledge;
-  readonly way: Step | null;
-  readonly look: Step;
+  readonly way: DiagnosisStep | null;
+  readonly look: DiagnosisStep;
   /** The step that verifies the running processes. */
-  readonly running: Step;
+  readonly running: DiagnosisStep;
 }
 
-type OnNode = (diagnosis: Stepless, ways: Ways) => Step;
+type OnNode = (diagnosis: DiagnosisWithoutStep, ways: CandidateSteps) => DiagnosisStep;
 
 /**
  * Returns the next step for a diagnosis. If `node` is null, only log text is available and the step is usually a check on the
  * node.
  */
-export function stepOf(diagnosis: Stepless, node: NodeKnowledge | null): Step {
+export function chooseDiagnosisStep(
+  diagnosis: DiagnosisWithoutStep,
+  node: NodeKnowledge | null,
+): DiagnosisStep {
   const elsewhere = certificateElsewhere(diagnosis);
   if (elsewhere?.code === "other-fault" && elsewhere.fault === "etcd-full" && canAskEtcd(node))
     return { code: "verify" };
   if (elsewhere !== null) return elsewhere;
   if (node === null)
     return { code: diagnosis.cause === "certificate-request-pending" ? "requests" : "check-there" };
-  const running: Step = { code: canVerify(node) ? "verify" : "verify-there" };
+  const running: DiagnosisStep = { code: canVerify(node) ? "verify" : "verify-there" };
   // `check` is advised only if it has something to report.
   const hasFindings = node.findings.some(({ severity }) => severity !== "info");
-  const look: Step = node.here === undefined && hasFindings ? { code: "check" } : running;
+  const look: DiagnosisStep = node.here === undefined && hasFindings ? { code: "check" } : running;
   if (diagnosis.certainty === "rejected")
     return diagnosis.cause === "etcd-unreachable" ? ownLog(node, "etcd") : look;
   return onNode[diagnosis.cause](diagnosis, { node, way: recoveryStep(node), look, running });
 }
 
 /** Returns the step for a cause that involves none of this node's files, or null for other causes. */
-function certificateElsewhere({ cause, subject, service, certainty }: Stepless): Step | null {
-  const fixed: Partial<Readonly<Record<CauseCode, Step | null>>> = {
+function certificateElsewhere({
+  cause,
+  subject,
+  service,
+  certainty,
+}: DiagnosisWithoutStep): DiagnosisStep | null {
+  const fixed: Partial<Readonly<Record<CauseCode, DiagnosisStep | null>>> = {
     "clock-wrong": { code: "clock" },
     "service-certificate": service === undefined ? null : serviceStep(service),
     "platform-web-certificate":
@@ -107,32 +115,32 @@ const onNode: Readonly<Record<CauseCode, OnNode>> = {
 };
 
 /** Advises checking kubectl's configuration. If it fails although the node's files are usable, it reads another kubeconfig. */
-function kubectlStep({ certainty, evidence, subject }: Stepless): Step | null {
+function kubectlStep({ certainty, evidence, subject }: DiagnosisWithoutStep): DiagnosisStep | null {
   const isOfKubectl = evidence.some((one) => one.code === "log" && one.component === "kubectl");
   return isOfKubectl && subject === null && certainty !== "confirmed" ? { code: "client-config" } : null;
 }
 
 /** Advises comparing nodes. This node's files are consistent, but its CA may differ from that of its peers. */
-function compareNodes({ certainty }: Stepless, { facts }: NodeKnowledge): Step | null {
+function compareNodes({ certainty }: DiagnosisWithoutStep, { facts }: NodeKnowledge): DiagnosisStep | null {
   return certainty !== "confirmed" && memberCountBeyondNode(facts) !== null
     ? { code: "compare-nodes" }
     : null;
 }
 
 /** Advises replacing a kubeconfig from another cluster with the node's admin kubeconfig. */
-function kubeconfigStep({ certificates }: Stepless, node: NodeKnowledge): Step | null {
+function kubeconfigStep({ certificates }: DiagnosisWithoutStep, node: NodeKnowledge): DiagnosisStep | null {
   const [own] = certificates;
   const admin = slotsNamed(node, ["admin.conf"])[0];
-  if (own === undefined || admin === undefined || leafOf(admin) === null) return null;
-  return { code: "kubeconfig", from: pathOf(admin), to: own.path };
+  if (own === undefined || admin === undefined || storedLeaf(admin) === null) return null;
+  return { code: "kubeconfig", from: slotCertificatePath(admin), to: own.path };
 }
 
-function tokenStep(subject: string | null): Step | null {
+function tokenStep(subject: string | null): DiagnosisStep | null {
   if (subject === "token-expired" || subject === "token-gone") return { code: "oldest-pods" };
   return subject === "oidc" || subject === "token-login" ? { code: "identity" } : null;
 }
 
-function serviceStep({ kind, address }: Service): Step {
+function serviceStep({ kind, address }: Service): DiagnosisStep {
   const [, namespace] = /^[\w-]+\.([\w-]+)\.svc\b/.exec(address ?? "") ?? [];
   if (namespace !== undefined) return { code: "secrets", namespace };
   if (kind === "etcd-member" && address === null) return { code: "other-host", host: null };
@@ -142,11 +150,14 @@ function serviceStep({ kind, address }: Service): Step {
 }
 
 /** Returns the recovery step if it must precede a renewal by name, otherwise null. */
-function blocking(way: Step | null): Step | null {
+function blocking(way: DiagnosisStep | null): DiagnosisStep | null {
   return way === null || way.code === "renew" || way.code === "request" ? null : way;
 }
 
-function byName({ cause, certificates, subject, certainty }: Stepless, { node, look }: Ways): Step {
+function byName(
+  { cause, certificates, subject, certainty }: DiagnosisWithoutStep,
+  { node, look }: CandidateSteps,
+): DiagnosisStep {
   const slots = certificates.flatMap(({ slot, name }) =>
     slot === null || name === "kubelet-server" || node.facts.slots.get(slot)?.slot.management === "observe"
       ? []
@@ -166,9 +177,9 @@ function byName({ cause, certificates, subject, certainty }: Stepless, { node, l
  */
 function ownerNameStep(
   name: string,
-  certificates: Stepless["certificates"],
+  certificates: DiagnosisWithoutStep["certificates"],
   node: NodeKnowledge,
-): Step | null {
+): DiagnosisStep | null {
   const { owner } = node.facts.inventory.nodes[0] ?? {};
   const isApiServer = slotsNamed(node, ["apiserver"]).some(({ slot }) =>
     certificates.some((one) => one.slot === slot.id),
@@ -179,7 +190,7 @@ function ownerNameStep(
 }
 
 /** Advises `diagnose` on the node if its logs have not been read yet, and otherwise reading the component's log. */
-function ownLog({ areLogsRead, facts }: NodeKnowledge, component: string): Step {
+function ownLog({ areLogsRead, facts }: NodeKnowledge, component: string): DiagnosisStep {
   if (areLogsRead !== true) return { code: "diagnose" };
   const processes = facts.inventory.nodes.flatMap((node) => node.processes ?? []);
   const hasOwnProcess = processes.some((one) => one.component === component);
@@ -202,7 +213,10 @@ function keysOf({ facts }: NodeKnowledge): readonly string[] {
  * Returns the overall next step, normally that of the first cause that is not rejected. Without a cause it advises `verify` if
  * possible, because the running processes have not been checked.
  */
-export function nextOf(diagnoses: readonly Diagnosis[], node: NodeKnowledge | null): Step {
+export function chooseOverallStep(
+  diagnoses: readonly Diagnosis[],
+  node: NodeKnowledge | null,
+): DiagnosisStep {
   const cause = diagnoses.find(({ certainty }) => certainty !== "rejected");
   if (cause?.cause === "api-server-down")
     return (diagnoses.find(explainsOutage) ?? diagnoses.find(asksForWholeLog) ?? cause).step;

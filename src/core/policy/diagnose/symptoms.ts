@@ -2,13 +2,13 @@
 // refusals.ts. Sources: Go's crypto/x509 and crypto/tls, etcd's transport, the kubelet's bootstrap, the API server's
 // authenticators, k/k#86552.
 import type { LogLine, Symptom, SymptomCode, SymptomParams, TokenFault } from "../../model/diagnosis.ts";
-import { endsIn, serverIn, serviceIn } from "./ends-of-connection.ts";
-import { findLineFault } from "./line-faults.ts";
-import { otherFaultIn } from "./other-faults.ts";
-import { refusalIn } from "./refusals.ts";
+import { parseConnectionParties, parseTargetServer, identifyService } from "./connection-parties.ts";
+import { findLineError } from "./line-errors.ts";
+import { findUnrelatedFailure } from "./unrelated-failures.ts";
+import { parseCertificateRejection } from "./certificate-rejections.ts";
 
 /** The symptom found in one log line. */
-export interface Recognised extends Pick<Symptom, "code" | "params"> {
+export interface LineSymptom extends Pick<Symptom, "code" | "params"> {
   /** The only program that writes such a line. */
   readonly component?: string;
 }
@@ -63,7 +63,7 @@ const before: readonly Rule[] = [
   {
     code: "web-certificate",
     pattern: /ERR_CERT_|SEC_ERROR_|expired|过期/i,
-    fits: (line) => platformComponent(line) !== undefined && refusalIn(line.message) !== null,
+    fits: (line) => platformComponent(line) !== undefined && parseCertificateRejection(line.message) !== null,
     params: (_, line) => defined("subject", platformComponent(line)),
   },
   {
@@ -82,7 +82,7 @@ const before: readonly Rule[] = [
     code: "loopback-expired",
     pattern: /apiserver-loopback-client|https:\/\/(?:\[::1\]|127\.0\.0\.1|localhost):\d+\//,
     fits: ({ component, message }) =>
-      refusalIn(message)?.refusal === "expired" &&
+      parseCertificateRejection(message)?.refusal === "expired" &&
       (component === "kube-apiserver" || isRelayedFromLoopback(message)),
     params: (_, line) => datesIn(line),
   },
@@ -96,7 +96,7 @@ const before: readonly Rule[] = [
     code: "kubelet-client-file",
     pattern: /kubelet-client-current\.pem/,
     fits: ({ message }) =>
-      refusalIn(message) === null &&
+      parseCertificateRejection(message) === null &&
       /unable to (?:load|read)|failed|no such file|does not match|not found/i.test(message),
     params: (_, { message }) => ({
       path: /(\/[^\s:;,"']*(?:kubelet-client[^\s:;,"']*\.pem|kubelet\.conf))/.exec(message)?.[1] ?? "",
@@ -132,7 +132,7 @@ const after: readonly Rule[] = [
     code: "refused-by-peer",
     pattern:
       /remote error: tls: (?:bad|revoked|unsupported|unknown) certificate|tls: certificate required|client didn't provide a certificate/,
-    params: (_, line) => endsIn(line),
+    params: (_, line) => parseConnectionParties(line),
   },
   {
     code: "clock-difference",
@@ -155,7 +155,7 @@ const after: readonly Rule[] = [
     code: "deadline-exceeded",
     pattern: /context deadline exceeded|etcdserver: request timed out|DeadlineExceeded/,
     fits: isAboutEtcd,
-    params: (_, line) => serverIn(line),
+    params: (_, line) => parseTargetServer(line),
   },
   {
     code: "unauthorized",
@@ -169,7 +169,7 @@ const after: readonly Rule[] = [
       /invalid bearer token|service ?account token.{0,60}(?:invalid|expired|revoked)|Token has (?:expired|been invalidated)|signature is invalid|go-jose: error in cryptographic primitive/i,
     params: (_, line) => ({
       token: tokenFault(line),
-      ...defined("service", serviceIn(line) ?? undefined),
+      ...defined("service", identifyService(line) ?? undefined),
     }),
   },
   {
@@ -204,23 +204,23 @@ const after: readonly Rule[] = [
 ];
 
 /** Returns the symptom in a log line, or null if it shows neither a certificate problem nor another known failure. */
-export function recogniseLine(line: LogLine): Recognised | null {
+export function recogniseLine(line: LogLine): LineSymptom | null {
   const known = telling.test(line.message) ? recogniseComplaint(line) : null;
   if (known !== null) return known;
-  const fault = otherFaultIn(line.message);
+  const fault = findUnrelatedFailure(line.message);
   return fault === null ? null : { code: "other-fault", params: { subject: fault } };
 }
 
-function recogniseComplaint(line: LogLine): Recognised | null {
+function recogniseComplaint(line: LogLine): LineSymptom | null {
   const known = recognisedBy(before, line) ?? refused(line) ?? recognisedBy(after, line);
-  const fault = findLineFault(line);
+  const fault = findLineError(line);
   if (fault === undefined) return known;
   return known === null || fault.code === "expiry-warning"
-    ? { code: "misconfigured", params: { ...endsIn(line), fault } }
+    ? { code: "misconfigured", params: { ...parseConnectionParties(line), fault } }
     : { ...known, params: { ...known.params, fault } };
 }
 
-function recognisedBy(rules: readonly Rule[], line: LogLine): Recognised | null {
+function recognisedBy(rules: readonly Rule[], line: LogLine): LineSymptom | null {
   for (const { code, pattern, fits, params, component } of rules) {
     const match = pattern.exec(line.message);
     if (match === null || fits?.(line) === false) continue;
@@ -229,8 +229,8 @@ function recognisedBy(rules: readonly Rule[], line: LogLine): Recognised | null 
   return null;
 }
 
-function refused(line: LogLine): Recognised | null {
-  const found = refusalIn(line.message);
+function refused(line: LogLine): LineSymptom | null {
+  const found = parseCertificateRejection(line.message);
   if (found === null) return null;
   const { refusal, params } = found;
   // The name in a shortened line may be incomplete.
@@ -242,7 +242,7 @@ function refused(line: LogLine): Recognised | null {
       ...datesIn(line),
       ...authorityIn(line),
       ...fileIn(line),
-      ...endsIn(line),
+      ...parseConnectionParties(line),
       ...(isCut ? { isCut } : {}),
       ...(/or is not yet valid(?!: current time)/.test(line.message) ? { isUndated: true } : {}),
     },
@@ -250,7 +250,7 @@ function refused(line: LogLine): Recognised | null {
 }
 
 /** Checks whether the requested name ends the line and may continue in `next`, the following line. */
-export function isNameCut({ params }: Recognised, { message }: LogLine, next: string): boolean {
+export function isNameCut({ params }: LineSymptom, { message }: LogLine, next: string): boolean {
   const { wanted } = params;
   return wanted !== undefined && wanted !== "" && message.endsWith(wanted) && /^[\w.:-]/.test(next);
 }
@@ -261,7 +261,7 @@ function isAboutEtcd(line: LogLine): boolean {
   // With these messages, etcd reports a slow disk.
   if (/took too long|slow fdatasync|overloaded|heartbeat on time|through raft/.test(message)) return false;
   if (/etcd|:2379|:2380|storage backend/i.test(message)) return true;
-  if (serviceIn(line) !== null || /https:\/\//.test(message)) return false;
+  if (identifyService(line) !== null || /https:\/\//.test(message)) return false;
   if (component === "kube-apiserver" || component === "etcd") return true;
   // For a line without a known writer, assume etcd unless it names another destination.
   return (
@@ -285,7 +285,7 @@ function isRelayedFromLoopback(message: string): boolean {
  */
 function isAboutApiLogin(line: LogLine): boolean {
   const { component, message } = line;
-  if (serviceIn(line) !== null) return false;
+  if (identifyService(line) !== null) return false;
   if (/\*v1|\blease\b|resource lock|logged in|provide credentials|system:anonymous/.test(message))
     return true;
   return !/\b401\b/.test(message) && (component === null || /^(?:kube|k[03]s|rke2|microk8s)/.test(component));

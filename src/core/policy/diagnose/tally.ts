@@ -1,10 +1,10 @@
 // Aggregates log lines into symptoms one at a time, so that memory use depends on the distinct errors and not on the log's size.
 import type { LogEvidence, LogLine, Symptom } from "../../model/diagnosis.ts";
-import { type Recognised, isNameCut } from "./symptoms.ts";
+import { type LineSymptom, isNameCut } from "./symptoms.ts";
 import { createWriterHistory } from "./writer-history.ts";
 
 /** The maximum number of symptoms. In a hostile log, every error can be different. */
-const mostSymptoms = 500;
+const maxSymptoms = 500;
 
 /** A following line that may be the wrapped remainder of the current one. */
 export interface Continuation {
@@ -27,15 +27,15 @@ export interface Tally {
   readonly newest: { readonly at: number; readonly source: string } | null;
 }
 
-export function createTally(recogniseLine: (line: LogLine) => Recognised | null): Tally {
+export function createTally(recogniseLine: (line: LogLine) => LineSymptom | null): Tally {
   const found = new Map<string, Symptom>();
   const history = createWriterHistory();
   let lines = 0;
   let newest: Tally["newest"] = null;
-  const fold = (line: LogLine, recognised: Recognised): void => {
+  const fold = (line: LogLine, recognised: LineSymptom): void => {
     const key = keyOf(recognised, line);
     const before = found.get(key);
-    if (before === undefined && found.size >= mostSymptoms) return;
+    if (before === undefined && found.size >= maxSymptoms) return;
     found.set(key, merged(before, recognised, line));
   };
   return {
@@ -69,7 +69,7 @@ export function createTally(recogniseLine: (line: LogLine) => Recognised | null)
 }
 
 /** Checks whether a match is complete. A rejection without a reason may be the first half of a wrapped line. */
-function isWhole(recognised: Recognised | null): boolean {
+function isWhole(recognised: LineSymptom | null): boolean {
   return recognised !== null && recognised.code !== "refused";
 }
 
@@ -79,13 +79,13 @@ function joinedWith(next: Continuation): LogLine | null {
 }
 
 /** Returns the key that groups equal symptoms. It omits the writer's current time, which changes from line to line. */
-function keyOf({ code, params, component }: Recognised, line: LogLine): string {
+function keyOf({ code, params, component }: LineSymptom, line: LogLine): string {
   return JSON.stringify([code, line.host, component ?? line.component, { ...params, currentAt: undefined }]);
 }
 
 function merged(
   before: Symptom | undefined,
-  { code, params, component }: Recognised,
+  { code, params, component }: LineSymptom,
   line: LogLine,
 ): Symptom {
   const times = [before?.lastAt ?? null, line.at, params.currentAt ?? null].filter((at) => at !== null);

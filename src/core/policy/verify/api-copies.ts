@@ -4,8 +4,8 @@ import { formatObjectName } from "../../model/api-object.ts";
 import type { Workload } from "../../model/ca-copies.ts";
 import type { AnyFinding, Severity } from "../../model/finding.ts";
 import type { DueLeaf, StaleCopy, StaleWorkload, Survey } from "../../model/stage.ts";
-import type { Proof } from "../../model/verification.ts";
-import { findingOf } from "../finding-of.ts";
+import type { VerificationResult } from "../../model/verification.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 
 /** The maximum number of findings per verdict for objects that a run does not update. Any tenant can create such objects. */
 export const maxCopyFindings = 20;
@@ -90,7 +90,7 @@ export function uncheckedFindings(
 }
 
 /** Returns the verification result of a survey. An incomplete search that found nothing is reported as skipped. */
-export function copyProof({ stage, copies, workloads, unchecked }: Survey): Proof {
+export function copyProof({ stage, copies, workloads, unchecked }: Survey): VerificationResult {
   const proof = { kind: "copies", subject: stage } as const;
   const evidence = {
     code: "outdated",
@@ -169,6 +169,6 @@ function sortWorkloads(all: readonly Workload[]): readonly Workload[] {
   return all.toSorted((a, b) => (key(a) < key(b) ? -1 : 1));
 }
 
-function about(node: string, name: string): ReturnType<typeof findingOf> {
-  return findingOf({ id: `${node}/${name}`, node, name }, fileAddress(node, ""));
+function about(node: string, name: string): ReturnType<typeof createFindingFactory> {
+  return createFindingFactory({ id: `${node}/${name}`, node, name }, fileAddress(node, ""));
 }

@@ -1,13 +1,13 @@
 // Checks whether etcd's members form one healthy cluster, and converts a member's status for `verify`. Pure.
 import { fileAddress, type NodeName } from "../../model/address.ts";
 import type { AnyFinding } from "../../model/finding.ts";
-import type { EtcdClient, MemberReading, MemberStatus, Objection } from "../../model/quorum.ts";
-import type { EtcdReport, Looked, Proof } from "../../model/verification.ts";
-import { findingOf } from "../finding-of.ts";
-import { instability, quorumLack, votersIn } from "../quorum.ts";
+import type { EtcdClient, MemberReading, MemberStatus, EtcdGateProblem } from "../../model/quorum.ts";
+import type { EtcdReport, ObservationResult, VerificationResult } from "../../model/verification.ts";
+import { createFindingFactory } from "../finding-factory.ts";
+import { findEtcdInstability, checkEtcdQuorum, countVoters } from "../quorum.ts";
 
 /** Objections that are already reported for their node, as `etcd-unwell` or `node-unreachable`. */
-const ofOneMember: ReadonlySet<Objection["code"]> = new Set([
+const ofOneMember: ReadonlySet<EtcdGateProblem["code"]> = new Set([
   "member-unreachable",
   "member-unhealthy",
   "no-leader",
@@ -15,7 +15,7 @@ const ofOneMember: ReadonlySet<Objection["code"]> = new Set([
 ]);
 
 /** Critical objections: a split cluster or a lost quorum. With any other, etcd still serves requests. */
-const grave: ReadonlySet<Objection["code"]> = new Set([
+const grave: ReadonlySet<EtcdGateProblem["code"]> = new Set([
   "too-few-voters",
   "clusters-differ",
   "members-differ",
@@ -34,7 +34,7 @@ export function etcdClusterFindings(
   const severity = objections.some(({ code }) => grave.has(code)) ? "critical" : "warning";
   const subject = { id: `${first.node}/etcd`, node: first.node, name: "etcd" };
   return [
-    findingOf(subject, fileAddress(first.node, ""))("etcd-cluster-unwell", severity, {
+    createFindingFactory(subject, fileAddress(first.node, ""))("etcd-cluster-unwell", severity, {
       objections,
       ...(client && { client }),
     }),
@@ -42,24 +42,27 @@ export function etcdClusterFindings(
 }
 
 /** Returns the verification result for etcd as a cluster, or an empty list without etcd. */
-export function etcdClusterProofs(readings: readonly MemberReading[]): readonly Proof[] {
+export function etcdClusterProofs(readings: readonly MemberReading[]): readonly VerificationResult[] {
   if (readings.length === 0) return [];
-  const isWell = instability(readings).length === 0 && quorumLack(readings).length === 0;
+  const isWell = findEtcdInstability(readings).length === 0 && checkEtcdQuorum(readings).length === 0;
   const outcome = isWell ? "proved" : "failed";
   return [
-    { kind: "members", subject: "etcd", outcome, evidence: { code: "members", ...votersIn(readings) } },
+    { kind: "members", subject: "etcd", outcome, evidence: { code: "members", ...countVoters(readings) } },
   ];
 }
 
-function objectionsTo(readings: readonly MemberReading[]): readonly Objection[] {
+function objectionsTo(readings: readonly MemberReading[]): readonly EtcdGateProblem[] {
   return [
-    ...instability(readings).filter(({ code }) => !ofOneMember.has(code)),
-    ...quorumLack(readings).filter(({ code }) => code === "too-few-voters"),
+    ...findEtcdInstability(readings).filter(({ code }) => !ofOneMember.has(code)),
+    ...checkEtcdQuorum(readings).filter(({ code }) => code === "too-few-voters"),
   ];
 }
 
 /** Returns the status of a node's etcd member, or `skipped` if the node has none. */
-export function etcdReportOf(readings: readonly MemberReading[], node: NodeName): Looked<EtcdReport> {
+export function buildEtcdReport(
+  readings: readonly MemberReading[],
+  node: NodeName,
+): ObservationResult<EtcdReport> {
   const answer = readings.find((each) => each.node === node)?.answer;
   if (answer === undefined) return { state: "skipped" };
   if ("unreachable" in answer) return { state: "failed", reason: answer.unreachable };

@@ -1,21 +1,27 @@
 // Builds the table that `verify` prints: the result of each check of a running node, with its evidence.
 import type { LiveFacts, ProcessSlot, ServingEndpoint } from "../../model/live.ts";
-import type { Looked, Proof, ProofEvidence, RunningState, Sweep } from "../../model/verification.ts";
+import type {
+  ObservationResult,
+  VerificationResult,
+  VerificationEvidence,
+  RunningState,
+  ClusterScan,
+} from "../../model/verification.ts";
 import type { Facts } from "../facts.ts";
 import { hasStoppedFailing } from "./stopped-failures.ts";
 import { isStored, shownEndpoint, storedFor } from "./verify.ts";
 import { isExpired } from "../../model/validity.ts";
 
-const notAsked = { code: "not-asked" } as const satisfies ProofEvidence;
+const notAsked = { code: "not-asked" } as const satisfies VerificationEvidence;
 
 /** Returns the verification results of one node: its processes in dependency order, then etcd and the API. */
-export function nodeProofs(facts: Facts, state: RunningState): readonly Proof[] {
+export function nodeProofs(facts: Facts, state: RunningState): readonly VerificationResult[] {
   const { live, etcd, write } = state;
   return [
     ...live.inventory.processes.flatMap((component) => [
       processProof(state, component),
       ...component.endpoints.map((endpoint) => servedProof(facts, live, endpoint)),
-      ...(component.unreachablePorts ?? []).map((port): Proof => ({
+      ...(component.unreachablePorts ?? []).map((port): VerificationResult => ({
         kind: "served",
         subject: `${component.consumer} :${port}`,
         outcome: "skipped",
@@ -30,7 +36,10 @@ export function nodeProofs(facts: Facts, state: RunningState): readonly Proof[] 
   ];
 }
 
-function processProof({ live, restarts }: RunningState, { consumer, reads, isOther }: ProcessSlot): Proof {
+function processProof(
+  { live, restarts }: RunningState,
+  { consumer, reads, isOther }: ProcessSlot,
+): VerificationResult {
   const seen = live.processes.get(consumer);
   const proof = { kind: "process", subject: consumer } as const;
   const through = seen?.through ?? "";
@@ -57,7 +66,7 @@ function processProof({ live, restarts }: RunningState, { consumer, reads, isOth
   };
 }
 
-function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): Proof {
+function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): VerificationResult {
   const served = live.served.get(endpoint.id);
   const proof = { kind: "served", subject: `${endpoint.consumer} ${shownEndpoint(endpoint)}` } as const;
   if (served === undefined) return { ...proof, outcome: "skipped", evidence: notAsked };
@@ -74,11 +83,11 @@ function servedProof(facts: Facts, live: LiveFacts, endpoint: ServingEndpoint): 
 }
 
 function looked<T>(
-  kind: Proof["kind"],
+  kind: VerificationResult["kind"],
   subject: string,
-  answer: Looked<T>,
-  judge: (value: T) => readonly [boolean, ProofEvidence],
-): Proof {
+  answer: ObservationResult<T>,
+  judge: (value: T) => readonly [boolean, VerificationEvidence],
+): VerificationResult {
   if (answer.state === "skipped") {
     const { because } = answer;
     const evidence = because === undefined ? notAsked : { ...notAsked, because };
@@ -93,7 +102,10 @@ function looked<T>(
   return { kind, subject, outcome: isWell ? "proved" : "failed", evidence };
 }
 
-export function sweepProofs(sweep: Looked<Sweep>, at: number): readonly Proof[] {
+export function sweepProofs(
+  sweep: ObservationResult<ClusterScan>,
+  at: number,
+): readonly VerificationResult[] {
   if (sweep.state !== "seen") return [looked("nodes", "nodes", sweep, () => [true, notAsked])];
   const { nodes, containers, logs, logsRead } = sweep.value;
   return [
@@ -112,6 +124,6 @@ export function sweepProofs(sweep: Looked<Sweep>, at: number): readonly Proof[] 
   ];
 }
 
-function counted(count: number, faulty: number): readonly [boolean, ProofEvidence] {
+function counted(count: number, faulty: number): readonly [boolean, VerificationEvidence] {
   return [faulty === 0, { code: "counted", count, faulty }];
 }

@@ -1,13 +1,13 @@
 // Distinguishes containers that keep failing to authenticate from those that have recovered. Pure.
-import type { Sweep, SweptLog } from "../../model/verification.ts";
+import type { ClusterScan, ScannedLog } from "../../model/verification.ts";
 
 /** client-go retries a failed watch after at most 60 s, including jitter. */
 const retryIntervalMs = 90_000;
 
 /** Returns true if the container runs, and has not logged the failure again for longer than a client waits between retries. */
 export function hasStoppedFailing(
-  { pod, container, loggedAt }: SweptLog,
-  { containers }: Sweep,
+  { pod, container, loggedAt }: ScannedLog,
+  { containers }: ClusterScan,
   at: number,
 ): boolean {
   const isCrashLooping =

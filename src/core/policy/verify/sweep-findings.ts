@@ -1,9 +1,9 @@
 // Converts what the API reports about nodes, pods and logs into findings.
 import { fileAddress } from "../../model/address.ts";
-import type { AnyFinding, SweptPart } from "../../model/finding.ts";
-import type { Looked, Sweep } from "../../model/verification.ts";
+import type { AnyFinding, ClusterScanPart } from "../../model/finding.ts";
+import type { ObservationResult, ClusterScan } from "../../model/verification.ts";
 import type { ReasonOrText } from "../../model/reason.ts";
-import { findingOf } from "../finding-of.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 import { hasStoppedFailing } from "./stopped-failures.ts";
 
 /** A pod's self-generated serving certificate lasts one year, and the CA that it read at startup may have been replaced since. */
@@ -17,7 +17,7 @@ interface Asker {
 
 /** Returns the findings about the cluster's nodes, pods, logs and API backends. `at` is the time of the check in ms. */
 export function sweepFindings(
-  sweep: Looked<Sweep>,
+  sweep: ObservationResult<ClusterScan>,
   { at, ...asker }: Asker & { readonly at: number },
 ): readonly AnyFinding[] {
   if (sweep.state === "skipped") return [];
@@ -54,15 +54,15 @@ export function sweepFindings(
 
 function failed(
   asker: Asker,
-  what: SweptPart,
-  looked: Looked<unknown> & { readonly pod?: string },
+  what: ClusterScanPart,
+  looked: ObservationResult<unknown> & { readonly pod?: string },
 ): readonly AnyFinding[] {
   return looked.state === "failed" ? [incomplete(asker, what, looked)] : [];
 }
 
 function incomplete(
   { node, path }: Asker,
-  what: SweptPart,
+  what: ClusterScanPart,
   { reason, pod }: { readonly reason: ReasonOrText; readonly pod?: string },
 ): AnyFinding {
   return about(node, what)("sweep-incomplete", "warning", {
@@ -73,6 +73,6 @@ function incomplete(
   });
 }
 
-function about(node: string, name: string): ReturnType<typeof findingOf> {
-  return findingOf({ id: `${node}/${name}`, node, name }, fileAddress(node, ""));
+function about(node: string, name: string): ReturnType<typeof createFindingFactory> {
+  return createFindingFactory({ id: `${node}/${name}`, node, name }, fileAddress(node, ""));
 }

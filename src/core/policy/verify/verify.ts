@@ -7,11 +7,11 @@ import type { RunningState } from "../../model/verification.ts";
 import { sha256Hex } from "../../pki/fingerprints.ts";
 import type { Certificate } from "../../pki/certificate.ts";
 import type { Facts } from "../facts.ts";
-import { kindOf } from "../consumers.ts";
-import { findingOf } from "../finding-of.ts";
+import { findConsumerKind } from "../consumers.ts";
+import { createFindingFactory } from "../finding-factory.ts";
 import { kubeletVerification } from "../kubelet-serving.ts";
-import { reloadOf } from "../reloads.ts";
-import { heldOld, supervised } from "./held-old.ts";
+import { findReloadSupport } from "../reloads.ts";
+import { checkStaleProcess, describeSupervisor } from "./stale-process.ts";
 import { sweepFindings } from "./sweep-findings.ts";
 import { isExpired } from "../../model/validity.ts";
 
@@ -23,7 +23,7 @@ export function verify(facts: Facts, running: RunningState): readonly AnyFinding
     ...processes.flatMap((component) => [
       ...processFindings(facts, running, component),
       ...component.endpoints.flatMap((endpoint) => servedFindings(facts, running, { component, endpoint })),
-      ...heldOld(facts, running, component, report(component.consumer, component.manifest ?? "")),
+      ...checkStaleProcess(facts, running, component, report(component.consumer, component.manifest ?? "")),
     ]),
     ...etcdFindings(running, report("etcd", "")),
     ...(running.write.state === "failed"
@@ -52,7 +52,7 @@ export function isStored(
   return sha256Hex(stored.der) === served.certificateSha256;
 }
 
-type Report = ReturnType<typeof findingOf>;
+type Report = ReturnType<typeof createFindingFactory>;
 
 function addressIn({ inventory }: Facts, node: string, path: string): Address {
   return addressAt(inventory.nodes.find((one) => one.node === node) ?? { node }, path);
@@ -60,13 +60,14 @@ function addressIn({ inventory }: Facts, node: string, path: string): Address {
 
 /** Returns a factory for findings about a process. `path` is its manifest, if it has one. */
 function reporter(facts: Facts, node: string): (name: string, path: string) => Report {
-  return (name, path) => findingOf({ id: `${node}/${name}`, node, name }, addressIn(facts, node, path));
+  return (name, path) =>
+    createFindingFactory({ id: `${node}/${name}`, node, name }, addressIn(facts, node, path));
 }
 
 function processFindings(facts: Facts, { live }: RunningState, process: ProcessSlot): readonly AnyFinding[] {
   const { consumer, manifest, node, endpoints, isOther } = process;
   const report = reporter(facts, node)(consumer, manifest ?? "");
-  const runBy = supervised(live, consumer);
+  const runBy = describeSupervisor(live, consumer);
   const seen = live.processes.get(consumer);
   // A process that the profile does not list may be stopped on purpose, unless systemd reports a failure.
   if (isOther === true)
@@ -89,7 +90,7 @@ function processFindings(facts: Facts, { live }: RunningState, process: ProcessS
     ];
   }
   if (seen.state === "off") {
-    const severity = kindOf(consumer) === undefined ? "warning" : "critical";
+    const severity = findConsumerKind(consumer) === undefined ? "warning" : "critical";
     return [report("process-down", severity, { consumer, state: "off", detail: "" })];
   }
   if (seen.state !== "running")
@@ -109,7 +110,7 @@ function servedFindings(
   if (served === undefined) return [];
   const stored = storedFor(facts, endpoint);
   const path = pathOf(facts, endpoint);
-  const report = findingOf(
+  const report = createFindingFactory(
     { id: slot ?? `${node}/${consumer}`, node, name: consumer },
     addressIn(facts, node, path),
   );
@@ -124,7 +125,7 @@ function servedFindings(
         endpoint: where,
         consumer,
         reason,
-        ...supervised(live, consumer),
+        ...describeSupervisor(live, consumer),
       }),
     ];
   }
@@ -156,7 +157,7 @@ function servedFindings(
       storedSerialHex,
       path,
       storedNotAfter: stored.notAfter,
-      ...(reloadOf(component) === null ? {} : { reloads: true }),
+      ...(findReloadSupport(component) === null ? {} : { reloads: true }),
     }),
   ];
 }
@@ -178,7 +179,7 @@ export function shownEndpoint({ endpoint }: ServingEndpoint): string {
 }
 
 function etcdFindings({ etcd, live, client }: RunningState, report: Report): readonly AnyFinding[] {
-  const runBy = { ...supervised(live, "etcd"), ...(client && { client }) };
+  const runBy = { ...describeSupervisor(live, "etcd"), ...(client && { client }) };
   if (etcd.state === "skipped") return [];
   if (etcd.state === "failed")
     return [report("etcd-unwell", "critical", { problem: "no-status", detail: etcd.reason, ...runBy })];

@@ -1,6 +1,11 @@
 // Reads etcd's membership from its database. Unlike `--initial-cluster`, it includes members that joined later. Reading it needs
 // no quorum.
-import { arrayOf, jsonIn, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  tryParseJsonBytes,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../../core/model/untrusted-json.ts";
 import type { StoredMember } from "../../../core/model/quorum.ts";
 import { queryBolt, type ReadRange } from "./bolt-reader.ts";
 
@@ -22,8 +27,8 @@ export async function readStoredMembers(read: ReadRange): Promise<readonly Store
 }
 
 function parseMember(value: Uint8Array): StoredMember | null {
-  const member = objectOf(jsonIn(value));
-  const peerUrl = textOf(arrayOf(member["peerURLs"])[0]);
+  const member = objectOrEmpty(tryParseJsonBytes(value));
+  const peerUrl = stringOrEmpty(arrayOrEmpty(member["peerURLs"])[0]);
   if (!URL.canParse(peerUrl)) return null;
-  return { name: textOf(member["name"]), peerUrl };
+  return { name: stringOrEmpty(member["name"]), peerUrl };
 }

@@ -1,6 +1,6 @@
 // Reads Kubernetes Node objects from etcd's database, to list the nodes while the API is down.
 import { attempt, isAppError } from "../../../core/model/errors.ts";
-import { jsonIn, objectOf } from "../../../core/model/foreign-json.ts";
+import { tryParseJsonBytes, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import {
   type RegisteredNode,
   registeredNode,
@@ -42,7 +42,7 @@ export function readStoredNodes(
 /** Field numbers: runtime.Unknown, core/v1 Node and meta/v1 ObjectMeta in Kubernetes' generated.proto files. */
 function decodeNode(stored: Uint8Array): RegisteredNode | null {
   if (Buffer.from(stored.subarray(0, protobufMagic.length)).toString("latin1") !== protobufMagic) {
-    const object = objectOf(jsonIn(stored));
+    const object = objectOrEmpty(tryParseJsonBytes(stored));
     return object["kind"] === "Node" ? registeredNodeFromJson(object) : null;
   }
   const envelope = decodeMessage(stored.subarray(protobufMagic.length));

@@ -81,7 +81,7 @@ export function errnoOf(error: unknown): string | null {
 }
 
 /** Runs a function and returns its result, or null if a system call fails. */
-export function orNull<T>(look: () => T): T | null {
+export function nullOnSystemError<T>(look: () => T): T | null {
   try {
     return look();
   } catch (error) {

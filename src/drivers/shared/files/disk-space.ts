@@ -2,7 +2,7 @@
 import { statSync, statfsSync } from "node:fs";
 import { posix } from "node:path";
 import { errnoOf } from "./directory-handles.ts";
-import { explainReading } from "./explain-reading.ts";
+import { withReadErrors } from "./read-errors.ts";
 
 export interface DiskSpace {
   /** The requested path, or its nearest existing parent. It can be passed to `df`. */
@@ -24,7 +24,7 @@ const smallestBlockBytes = 4 * 1024;
 /** Returns the free space at a path or its nearest existing parent, following symlinks. Throws `store-unreadable`. */
 export function diskSpaceAt(path: string): DiskSpace {
   const found = nearestExisting(posix.normalize(path));
-  return explainReading(found, () => {
+  return withReadErrors(found, () => {
     const disk = statfsSync(found);
     const free = process.geteuid?.() === 0 ? disk.bfree : disk.bavail;
     return {
@@ -39,7 +39,7 @@ export function diskSpaceAt(path: string): DiskSpace {
 
 function nearestExisting(path: string): string {
   // Use the error code: with `throwIfNoEntry`, Node.js 24 also returns no stats if a path component is a regular file.
-  const isThere = explainReading(path, () => {
+  const isThere = withReadErrors(path, () => {
     try {
       return statSync(path) !== undefined;
     } catch (error) {

@@ -3,9 +3,9 @@ import { closeSync, fstatSync, readdirSync, type Stats } from "node:fs";
 import { join } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
-import { childPath, fileType, openForReading, orNull, readUpTo } from "./directory-handles.ts";
-import type { RememberingLabels } from "./file-labels.ts";
-import type { Place } from "./node-walk.ts";
+import { childPath, fileType, openForReading, nullOnSystemError, readUpTo } from "./directory-handles.ts";
+import type { CachedLabels } from "./file-labels.ts";
+import type { DirectoryEntry } from "./node-walk.ts";
 import type { Attributes, HardLinks } from "../../../core/model/file-record.ts";
 
 const defaultLimitBytes = 1024 * 1024;
@@ -19,11 +19,11 @@ export interface FileContent {
 
 /** Reads the regular file at `place`. Throws `store-not-regular`, `store-too-large` and system errors. */
 export function readAt(
-  place: Place,
+  place: DirectoryEntry,
   stats: Stats,
   object: string,
   limitBytes = defaultLimitBytes,
-  labels?: RememberingLabels,
+  labels?: CachedLabels,
 ): FileContent & { readonly attributes: Attributes; readonly hardLinks: HardLinks | null } {
   // Check the type first, because opening a device can have side effects, such as starting a watchdog.
   refuseIrregular(stats, object);
@@ -34,7 +34,7 @@ export function readAt(
     refuseLarge(opened.size, limitBytes, object);
     const bytes = readUpTo(file, opened.size, limitBytes);
     refuseLarge(bytes.length, limitBytes, object);
-    const attributes = attributesOf(opened, labels?.read(file, () => openNeighbours(place)) ?? {});
+    const attributes = statsToAttributes(opened, labels?.read(file, () => openNeighbours(place)) ?? {});
     const hardLinks =
       opened.nlink > 1 ? { count: opened.nlink, inode: String(fstatSync(file, { bigint: true }).ino) } : null;
     return { bytes, sha256: sha256Hex(bytes), stats: opened, attributes, hardLinks };
@@ -44,23 +44,23 @@ export function readAt(
 }
 
 /** Limits for prefetching labels. After one file, a run usually writes its siblings and subdirectories (`pki/etcd`). */
-const mostNeighbours = 64;
-const mostLookedAt = 512;
+const maxNeighbours = 64;
+const maxScannedEntries = 512;
 const levelsDown = 2;
 
 /** Opens the regular files in the same directory and below it, nearest first. Skips those that cannot be opened. */
-function openNeighbours(place: Place): readonly number[] {
+function openNeighbours(place: DirectoryEntry): readonly number[] {
   const opened: number[] = [];
   const folders = [{ path: childPath(place.directory, "."), level: 0 }];
   let looked = 0;
   for (const { path: folder, level } of folders) {
-    const entries = orNull(() => readdirSync(folder, { withFileTypes: true })) ?? [];
+    const entries = nullOnSystemError(() => readdirSync(folder, { withFileTypes: true })) ?? [];
     for (const entry of entries) {
-      if (++looked > mostLookedAt || opened.length === mostNeighbours) return opened;
+      if (++looked > maxScannedEntries || opened.length === maxNeighbours) return opened;
       const path = join(folder, entry.name);
       if (entry.isDirectory() && level < levelsDown) folders.push({ path, level: level + 1 });
       if (!entry.isFile() || (level === 0 && entry.name === place.name)) continue;
-      const file = orNull(() => openForReading(path));
+      const file = nullOnSystemError(() => openForReading(path));
       if (file !== null) opened.push(file);
     }
   }
@@ -76,7 +76,7 @@ function refuseLarge(bytes: number, limitBytes: number, object: string): void {
 }
 
 /** Converts stats to attributes. The time is truncated to microseconds, which every Node.js version can restore. */
-export function attributesOf(stats: Stats, xattrs: Readonly<Record<string, string>> = {}): Attributes {
+export function statsToAttributes(stats: Stats, xattrs: Readonly<Record<string, string>> = {}): Attributes {
   return {
     mode: stats.mode & 0o7777,
     uid: stats.uid,

@@ -37,7 +37,7 @@ export function systemLabels(path: string = process.env["PATH"] ?? ""): Labels {
   };
 }
 
-export interface RememberingLabels extends Labels {
+export interface CachedLabels extends Labels {
   read(file: number, openOthers?: () => readonly number[]): Readonly<Record<string, string>>;
 }
 
@@ -45,7 +45,7 @@ export interface RememberingLabels extends Labels {
  * Adds a cache to `labels`, because one process per file would dominate the time of a renewal. The key is the inode and its
  * change time, which changes with the labels. `openOthers` opens files whose labels are prefetched by the same process.
  */
-export function rememberingLabels(labels: Labels): RememberingLabels {
+export function cacheLabels(labels: Labels): CachedLabels {
   const known = new Map<string, Readonly<Record<string, string>>>();
   function read(file: number, openOthers?: () => readonly number[]): Readonly<Record<string, string>> {
     const key = identityOf(file);

@@ -5,13 +5,13 @@ import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import type { LinkOptions } from "../../../engine/ports/store.ts";
 import { childPath, syncDirectory } from "./directory-handles.ts";
-import { failForMissingDirectory, type Replacing, unlinkIfThere } from "./file-replacing.ts";
-import { statsOf, type Target, withTarget } from "./file-target.ts";
-import { attempt } from "./temporary-file.ts";
+import { failForMissingDirectory, type FileStoreContext, unlinkIfThere } from "./file-replacing.ts";
+import { lstatIfPresent, type Target, withTarget } from "./file-target.ts";
+import { withWriteErrors } from "./temporary-file.ts";
 
 /** Implements `WritableStore.link` for a local file. */
 export async function linkFile(
-  store: Replacing,
+  store: FileStoreContext,
   address: StoredAddress,
   options: LinkOptions,
 ): Promise<void> {
@@ -27,7 +27,7 @@ export async function linkFile(
     await fence();
     if (isUndone) putBack(target, { own, file });
     else putLink(target, file);
-    attempt(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
+    withWriteErrors(object, "sync-directory", () => syncDirectory(target.place.directory, store.sync));
   });
 }
 
@@ -35,7 +35,7 @@ function putBack(
   { object, place }: Target,
   { own, file }: { readonly own: string; readonly file: string },
 ): void {
-  attempt(object, "rename", () =>
+  withWriteErrors(object, "rename", () =>
     renameSync(childPath(place.directory, file), childPath(place.directory, own)),
   );
 }
@@ -44,11 +44,11 @@ function putBack(
 function putLink({ object, place }: Target, file: string): void {
   const at = (name: string): string => childPath(place.directory, name);
   const temporary = `.${place.name}.link`;
-  const there = statsOf(at(file));
-  if (there === null) attempt(object, "link", () => linkSync(at(place.name), at(file)));
+  const there = lstatIfPresent(at(file));
+  if (there === null) withWriteErrors(object, "link", () => linkSync(at(place.name), at(file)));
   else if (there.ino !== lstatSync(at(place.name)).ino)
     throw new AppError("store-conflict", { address: object, expected: "absent", found: "present" });
   unlinkIfThere(place, temporary, object);
-  attempt(object, "link", () => symlinkSync(file, at(temporary)));
-  attempt(object, "rename", () => renameSync(at(temporary), at(place.name)));
+  withWriteErrors(object, "link", () => symlinkSync(file, at(temporary)));
+  withWriteErrors(object, "rename", () => renameSync(at(temporary), at(place.name)));
 }

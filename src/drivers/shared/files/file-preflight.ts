@@ -13,7 +13,7 @@ import {
 import { AppError } from "../../../core/model/errors.ts";
 import { childPath, errnoOf } from "./directory-handles.ts";
 import type { Target } from "./file-target.ts";
-import { attempt } from "./temporary-file.ts";
+import { withWriteErrors } from "./temporary-file.ts";
 
 const { O_NOFOLLOW, O_NONBLOCK, O_WRONLY, W_OK, X_OK } = constants;
 
@@ -23,7 +23,7 @@ const marginBytes = 16 * 1024;
 /** Throws the `store-write-failed` that a write would fail with, if it is predictable. `bytes` is the size of the new file. */
 export function preflightFile(target: Target, bytes: number): void {
   const { object, place } = target;
-  attempt(object, "create", () => accessSync(childPath(place.directory, "."), W_OK | X_OK));
+  withWriteErrors(object, "create", () => accessSync(childPath(place.directory, "."), W_OK | X_OK));
   if (target.content) {
     refuseImmutable(target);
     refuseMountPoint(target);
@@ -44,7 +44,7 @@ function refuseImmutable({ object, place }: Target): void {
     const code = errnoOf(error);
     // EACCES does not matter, because a rename only needs permission on the directory.
     if (code === "EACCES") return;
-    attempt(object, "rename", () => {
+    withWriteErrors(object, "rename", () => {
       throw error;
     });
   }
@@ -76,7 +76,7 @@ function refuseForeign({ object, content }: Target): void {
 }
 
 function refuseFullDisk({ object, place }: Target, bytes: number): void {
-  const disk = attempt(object, "create", () => statfsSync(childPath(place.directory, ".")));
+  const disk = withWriteErrors(object, "create", () => statfsSync(childPath(place.directory, ".")));
   const free = (process.geteuid?.() === 0 ? disk.bfree : disk.bavail) * disk.bsize;
   const hasInode = disk.files === 0 || disk.ffree > 0;
   if (free < bytes + marginBytes || !hasInode) failWith(object, "write", "ENOSPC");

@@ -1,14 +1,14 @@
 // Dependencies and helpers shared by the steps that replace a local file.
 import { unlinkSync } from "node:fs";
 import { AppError } from "../../../core/model/errors.ts";
-import type { Failpoints } from "../../../engine/ports/world.ts";
+import type { Failpoints } from "../../../engine/ports/environment.ts";
 import { childPath, errnoOf } from "./directory-handles.ts";
 import type { Labels } from "./file-labels.ts";
 import type { NodeFiles } from "./node-files.ts";
-import type { Place } from "./node-walk.ts";
-import { attempt } from "./temporary-file.ts";
+import type { DirectoryEntry } from "./node-walk.ts";
+import { withWriteErrors } from "./temporary-file.ts";
 
-export interface Replacing {
+export interface FileStoreContext {
   readonly files: NodeFiles;
   readonly labels: Labels;
   readonly failpoints: Failpoints | undefined;
@@ -20,8 +20,8 @@ export function failForMissingDirectory(object: string): never {
   throw new AppError("store-write-failed", { address: object, operation: "open-directory", cause: "ENOENT" });
 }
 
-export function unlinkIfThere(place: Place, name: string, object: string): void {
-  attempt(object, "unlink-temporary", () => {
+export function unlinkIfThere(place: DirectoryEntry, name: string, object: string): void {
+  withWriteErrors(object, "unlink-temporary", () => {
     try {
       unlinkSync(childPath(place.directory, name));
     } catch (error) {

@@ -1,29 +1,29 @@
 // Stages a local file: writes its new bytes and attributes to `.perennial-RUN-TOKEN-NAME` next to it, and syncs them.
 import { closeSync } from "node:fs";
 import type { StoredAddress } from "../../../core/model/address.ts";
-import type { Staged } from "../../../core/model/run.ts";
+import type { StagedFile } from "../../../core/model/run.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { StageOptions } from "../../../engine/ports/store.ts";
 import { childPath, openForReading } from "./directory-handles.ts";
-import { explainReading } from "./explain-reading.ts";
-import { attributesOf } from "./file-content.ts";
+import { withReadErrors } from "./read-errors.ts";
+import { statsToAttributes } from "./file-content.ts";
 import type { Labels } from "./file-labels.ts";
-import { failForMissingDirectory, type Replacing } from "./file-replacing.ts";
+import { failForMissingDirectory, type FileStoreContext } from "./file-replacing.ts";
 import { expectLive, withTarget, type Target } from "./file-target.ts";
-import { makeMissingFolder } from "./missing-folder.ts";
+import { createMissingDirectory } from "./missing-directory.ts";
 import { joinNodePath } from "./node-walk.ts";
 import { temporaryName, writeTemporary } from "./temporary-file.ts";
-import { isAsWanted, ownerOnly } from "../../../core/model/file-record.ts";
+import { matchesWantedAttributes, ownerOnly } from "../../../core/model/file-record.ts";
 
 /** Implements `WritableStore.stage` for a local file. */
 export async function stageFile(
-  store: Replacing,
+  store: FileStoreContext,
   address: StoredAddress,
   bytes: Uint8Array,
   options: StageOptions,
-): Promise<Staged> {
+): Promise<StagedFile> {
   options.signal?.throwIfAborted();
-  if (options.expect === "absent") makeMissingFolder(store, address);
+  if (options.expect === "absent") createMissingDirectory(store, address);
   return withTarget(store.files, address, async (target, object) => {
     expectLive(target, object, options.expect);
     if (!target) return failForMissingDirectory(object);
@@ -37,7 +37,7 @@ export async function stageFile(
 }
 
 async function writeBeside(
-  store: Replacing,
+  store: FileStoreContext,
   target: Target,
   bytes: Uint8Array,
   options: { readonly name: string; readonly attributes: StageOptions["attributes"] },
@@ -81,7 +81,7 @@ function isUnchanged(labels: Labels, target: Target, sha256: string, options: St
   const { attributes = ownerOnly } = options;
   const hasLabels = Object.keys(attributes.xattrs ?? {}).length > 0;
   const found = hasLabels
-    ? explainReading(target.object, () => withLive(target, (file) => labels.read(file)))
+    ? withReadErrors(target.object, () => withLive(target, (file) => labels.read(file)))
     : null;
-  return isAsWanted(attributesOf(target.content.stats, found ?? {}), attributes);
+  return matchesWantedAttributes(statsToAttributes(target.content.stats, found ?? {}), attributes);
 }

@@ -3,13 +3,13 @@ import { closeSync, linkSync, lstatSync, renameSync, unlinkSync, type Stats } fr
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError } from "../../../core/model/errors.ts";
-import type { Staged } from "../../../core/model/run.ts";
+import type { StagedFile } from "../../../core/model/run.ts";
 import { childPath, errnoOf, fileType } from "./directory-handles.ts";
-import { explainReading } from "./explain-reading.ts";
+import { withReadErrors } from "./read-errors.ts";
 import type { FileContent } from "./file-content.ts";
 import type { NodeFiles } from "./node-files.ts";
-import { joinNodePath, type Place } from "./node-walk.ts";
-import { attempt, removeQuietly, tokenOfTemporary } from "./temporary-file.ts";
+import { joinNodePath, type DirectoryEntry } from "./node-walk.ts";
+import { withWriteErrors, removeQuietly, tokenOfTemporary } from "./temporary-file.ts";
 
 /** Larger than any staged file. It only guards against a temporary file that another process has enlarged. */
 const temporaryLimitBytes = 64 * 1024 * 1024;
@@ -17,7 +17,7 @@ const temporaryLimitBytes = 64 * 1024 * 1024;
 export interface Target {
   /** The file's address, from `formatAddress`. */
   readonly object: string;
-  readonly place: Place;
+  readonly place: DirectoryEntry;
   /** The live content; null if the file is absent. */
   readonly content: FileContent | null;
 }
@@ -32,7 +32,7 @@ export async function withTarget<T>(
   action: (target: Target | null, object: string) => Promise<T> | T,
 ): Promise<T> {
   const object = files.object(address);
-  const located = explainReading(object, () => files.locate(address));
+  const located = withReadErrors(object, () => files.locate(address));
   try {
     if (located.state === "absent" && located.danglingLink !== null) {
       throw new AppError("store-link-refused", { address: object, target: located.danglingLink });
@@ -46,7 +46,7 @@ export async function withTarget<T>(
     const content =
       located.state === "absent"
         ? null
-        : explainReading(object, () => files.readAt(place, located.stats, object));
+        : withReadErrors(object, () => files.readAt(place, located.stats, object));
     return await action({ object, place, content }, object);
   } finally {
     if (located.place) closeSync(located.place.directory);
@@ -54,32 +54,32 @@ export async function withTarget<T>(
 }
 
 /** Returns the SHA-256 of the target's live content, or `absent`. */
-export function revisionOf(target: Target | null): string {
+export function targetRevision(target: Target | null): string {
   return target?.content?.sha256 ?? "absent";
 }
 
 /** Checks that the live revision is `expected`. Throws `store-conflict` otherwise. */
 export function expectLive(target: Target | null, object: string, expected: string): void {
-  const found = revisionOf(target);
+  const found = targetRevision(target);
   if (found !== expected) throw new AppError("store-conflict", { address: object, expected, found });
 }
 
 /** Rereads the target just before it is changed, so that a write made without the lock is not lost. Throws `store-conflict`. */
-export function expectStill(files: NodeFiles, target: Target): void {
+export function recheckTarget(files: NodeFiles, target: Target): void {
   const { object, place } = target;
-  const expected = revisionOf(target);
-  const stats = explainReading(object, () => statsOf(childPath(place.directory, place.name)));
+  const expected = targetRevision(target);
+  const stats = withReadErrors(object, () => lstatIfPresent(childPath(place.directory, place.name)));
   const found = stats ? nowAt(files, target, stats) : "absent";
   if (found !== expected) throw new AppError("store-conflict", { address: object, expected, found });
 }
 
 function nowAt(files: NodeFiles, target: Target, stats: Stats): string {
   if (!stats.isFile()) return fileType(stats);
-  return explainReading(target.object, () => files.readAt(target.place, stats, target.object)).sha256;
+  return withReadErrors(target.object, () => files.readAt(target.place, stats, target.object)).sha256;
 }
 
 /** Checks that the staged file is intact and next to the target. Throws `store-write-failed` (`verify-temporary`) otherwise. */
-export function verifyTemporary(files: NodeFiles, target: Target, staged: Staged): void {
+export function verifyTemporary(files: NodeFiles, target: Target, staged: StagedFile): void {
   const name = nameOfTemporary(staged);
   const fail = (cause: string): never => {
     throw new AppError("store-write-failed", {
@@ -89,36 +89,36 @@ export function verifyTemporary(files: NodeFiles, target: Target, staged: Staged
     });
   };
   if (posix.dirname(staged.temporary) !== target.place.directoryPath) return fail("directory-moved");
-  const stats = attempt(target.object, "verify-temporary", () =>
-    statsOf(childPath(target.place.directory, name)),
+  const stats = withWriteErrors(target.object, "verify-temporary", () =>
+    lstatIfPresent(childPath(target.place.directory, name)),
   );
   if (!stats) return fail("ENOENT");
   if (!stats.isFile()) return fail("not-regular");
   const place = { ...target.place, name };
-  const content = explainReading(target.object, () =>
+  const content = withReadErrors(target.object, () =>
     files.readAt(place, stats, target.object, temporaryLimitBytes),
   );
   if (content.sha256 !== staged.sha256) return fail("bytes-changed");
 }
 
 /** Moves the temporary file into place. For a new file it uses link(2), which fails where rename(2) would overwrite. */
-export function makeLive(target: Target, staged: Staged): void {
+export function makeLive(target: Target, staged: StagedFile): void {
   const { object, place } = target;
   const temporary = childPath(place.directory, nameOfTemporary(staged));
   const live = childPath(place.directory, place.name);
   if (staged.expect !== "absent") {
     try {
-      return attempt(object, "rename", () => renameSync(temporary, live));
+      return withWriteErrors(object, "rename", () => renameSync(temporary, live));
     } catch (error) {
       removeQuietly(temporary);
       throw error;
     }
   }
-  linkAnew(temporary, live, object);
-  attempt(object, "unlink-temporary", () => unlinkSync(temporary));
+  linkExclusively(temporary, live, object);
+  withWriteErrors(object, "unlink-temporary", () => unlinkSync(temporary));
 }
 
-function linkAnew(temporary: string, live: string, object: string): void {
+function linkExclusively(temporary: string, live: string, object: string): void {
   try {
     linkSync(temporary, live);
   } catch (error) {
@@ -130,14 +130,14 @@ function linkAnew(temporary: string, live: string, object: string): void {
       );
     }
     removeQuietly(temporary);
-    attempt(object, "link", () => {
+    withWriteErrors(object, "link", () => {
       throw error;
     });
   }
 }
 
 /** Returns the base name of a staged file. Throws `value-invalid` if this store cannot have created it. */
-export function nameOfTemporary(staged: Staged): string {
+export function nameOfTemporary(staged: StagedFile): string {
   const name = posix.basename(staged.temporary);
   if (tokenOfTemporary(name) === null) {
     throw new AppError("value-invalid", {
@@ -150,6 +150,6 @@ export function nameOfTemporary(staged: Staged): string {
 }
 
 /** Returns a path's stats without following a symlink; null if it is absent. */
-export function statsOf(path: string): Stats | null {
+export function lstatIfPresent(path: string): Stats | null {
   return lstatSync(path, { throwIfNoEntry: false }) ?? null;
 }

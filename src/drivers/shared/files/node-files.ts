@@ -13,19 +13,19 @@ import { formatAddress, type StoredAddress } from "../../../core/model/address.t
 import type { Observation, ReadOptions } from "../../../engine/ports/store.ts";
 import { childPath, errnoOf } from "./directory-handles.ts";
 import { readAt, type FileContent } from "./file-content.ts";
-import { explainReading } from "./explain-reading.ts";
-import { textOfName } from "../../../core/model/foreign-bytes.ts";
-import type { RememberingLabels } from "./file-labels.ts";
+import { withReadErrors } from "./read-errors.ts";
+import { decodeFileName } from "../../../core/model/file-name-encoding.ts";
+import type { CachedLabels } from "./file-labels.ts";
 import {
-  identityOf,
+  statDescriptor,
   isSameInode,
   joinNodePath,
   locate,
   locateDirectory,
   openRoot,
   splitNodePath,
-  type Located,
-  type Place,
+  type ResolvedPath,
+  type DirectoryEntry,
   type Root,
 } from "./node-walk.ts";
 import type { Permissions } from "../../../core/model/file-record.ts";
@@ -53,7 +53,7 @@ export interface NodeFilesOptions {
   readonly node: string;
   /** Additional trees that symlinks may lead into, as absolute paths on the node. */
   readonly allowLinksTo?: readonly string[];
-  readonly labels: RememberingLabels;
+  readonly labels: CachedLabels;
 }
 
 export interface NodeFiles {
@@ -62,11 +62,11 @@ export interface NodeFiles {
   object(address: StoredAddress): string;
   read(address: StoredAddress, options?: ReadOptions): Observation;
   /** Resolves an address without cached descriptors. The caller closes the result's directory. Throws system errors unchanged. */
-  locate(address: StoredAddress): Located;
-  locateDirectory(path: string, object: string): Place | null;
+  locate(address: StoredAddress): ResolvedPath;
+  locateDirectory(path: string, object: string): DirectoryEntry | null;
   /** Reads the regular file at a place; throws `store-not-regular`, `store-too-large` and system errors. */
-  readAt(place: Place, stats: Stats, object: string, limitBytes?: number): FileContent;
-  leavesTree(place: Place): boolean;
+  readAt(place: DirectoryEntry, stats: Stats, object: string, limitBytes?: number): FileContent;
+  leavesTree(place: DirectoryEntry): boolean;
   isInTree(path: string): boolean;
   /** Returns the sorted names in a directory; null if it is absent or not a directory. */
   list(address: StoredAddress): readonly string[] | null;
@@ -75,7 +75,7 @@ export interface NodeFiles {
 }
 
 interface KeptDirectory {
-  readonly place: Place;
+  readonly place: DirectoryEntry;
   readonly identity: BigIntStats;
 }
 
@@ -96,18 +96,18 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
     return trees.some((tree) => `${path}/`.startsWith(tree));
   }
 
-  function leavesTree(place: Place): boolean {
+  function leavesTree(place: DirectoryEntry): boolean {
     return place.isLinked && !isInTree(joinNodePath(place.directoryPath, place.name));
   }
 
   /** Opens a directory, reusing a cached descriptor if the path still leads to the same inode. */
-  function keptDirectory(path: string, of: string): Place | null {
+  function keptDirectory(path: string, of: string): DirectoryEntry | null {
     const known = kept.get(path);
     if (known && isStill(root, path, known.identity)) return known.place;
     if (known) closeSync(known.place.directory);
     kept.delete(path);
     const place = locateDirectory(root, path, of);
-    if (place) kept.set(path, { place, identity: identityOf(place.directory) });
+    if (place) kept.set(path, { place, identity: statDescriptor(place.directory) });
     return place;
   }
 
@@ -115,7 +115,7 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
   function locateForReading(
     address: StoredAddress,
     of: string,
-  ): { readonly located: Located; readonly isKept: boolean } {
+  ): { readonly located: ResolvedPath; readonly isKept: boolean } {
     const names = splitNodePath(address.path);
     const name = names.at(-1);
     const directory = keptDirectory(`/${names.slice(0, -1).join("/")}`, of);
@@ -166,12 +166,12 @@ export function openNodeFiles(options: NodeFilesOptions): NodeFiles {
     locateDirectory: (path, of) => locateDirectory(root, path, of),
     list(address) {
       const of = object(address);
-      return explainReading(of, () => listDirectory(locateDirectoryOrNull(root, address.path, of)));
+      return withReadErrors(of, () => listDirectory(locateDirectoryOrNull(root, address.path, of)));
     },
     read(address, wanted = {}) {
       const of = object(address);
       wanted.signal?.throwIfAborted();
-      return explainReading(of, () => observe(address, of, wanted));
+      return withReadErrors(of, () => observe(address, of, wanted));
     },
     close() {
       for (const { place } of kept.values()) closeSync(place.directory);
@@ -196,7 +196,7 @@ function foldersOf(root: Root, path: string, of: string): readonly Permissions[]
   });
 }
 
-function locateDirectoryOrNull(root: Root, path: string, of: string): Place | null {
+function locateDirectoryOrNull(root: Root, path: string, of: string): DirectoryEntry | null {
   try {
     return locateDirectory(root, path, of);
   } catch (error) {
@@ -205,10 +205,10 @@ function locateDirectoryOrNull(root: Root, path: string, of: string): Place | nu
   }
 }
 
-function listDirectory(place: Place | null): readonly string[] | null {
+function listDirectory(place: DirectoryEntry | null): readonly string[] | null {
   if (!place) return null;
   try {
-    return readdirSync(childPath(place.directory, "."), { encoding: "buffer" }).map(textOfName).sort();
+    return readdirSync(childPath(place.directory, "."), { encoding: "buffer" }).map(decodeFileName).sort();
   } finally {
     closeSync(place.directory);
   }

@@ -24,7 +24,7 @@ export interface Root {
 }
 
 /** A name in an open directory. The caller closes the directory. */
-export interface Place {
+export interface DirectoryEntry {
   readonly directory: number;
   /** The directory's path on the node, with symlinks resolved. */
   readonly directoryPath: string;
@@ -33,12 +33,12 @@ export interface Place {
   readonly isLinked: boolean;
 }
 
-export type Located =
-  | { readonly state: "found"; readonly place: Place; readonly stats: Stats }
+export type ResolvedPath =
+  | { readonly state: "found"; readonly place: DirectoryEntry; readonly stats: Stats }
   | {
       readonly state: "absent";
       /** Null when the parent directory is missing too. */
-      readonly place: Place | null;
+      readonly place: DirectoryEntry | null;
       readonly danglingLink: string | null;
     };
 
@@ -48,7 +48,11 @@ export function openRoot(path: string): Root {
     const directory = openNamedDirectory(path);
     // Fail early without /proc, because every child path would appear to be absent.
     readlinkSync(`/proc/self/fd/${directory}`);
-    return { directory, path, isLive: isSameInode(identityOf(directory), statSync("/", { bigint: true })) };
+    return {
+      directory,
+      path,
+      isLive: isSameInode(statDescriptor(directory), statSync("/", { bigint: true })),
+    };
   } catch (error) {
     const code = errnoOf(error);
     throw new AppError(
@@ -59,7 +63,7 @@ export function openRoot(path: string): Root {
   }
 }
 
-export function identityOf(directory: number): BigIntStats {
+export function statDescriptor(directory: number): BigIntStats {
   return fstatSync(directory, { bigint: true });
 }
 
@@ -86,7 +90,7 @@ export function splitNodePath(path: string): readonly string[] {
  * Resolves a path below the root. Throws `store-link-refused` if a symlink escapes the root, `store-not-regular` if the path ends
  * without a name (`/`, `..`), and system errors (ENOTDIR, ELOOP, EACCES, ...).
  */
-export function locate(root: Root, path: string, object: string): Located {
+export function locate(root: Root, path: string, object: string): ResolvedPath {
   const trail = openTrail(root);
   try {
     return follow(trail, splitNodePath(path), object);
@@ -97,7 +101,7 @@ export function locate(root: Root, path: string, object: string): Located {
 }
 
 /** Opens the directory at a path, following symlinks; returns null if it is absent. The caller closes it. */
-export function locateDirectory(root: Root, path: string, object: string): Place | null {
+export function locateDirectory(root: Root, path: string, object: string): DirectoryEntry | null {
   // Appending "." requires every component to be a directory, and makes the last one the result's directory.
   const trail = openTrail(root);
   try {
@@ -114,7 +118,7 @@ interface Pending {
   readonly isFromLink: boolean;
 }
 
-function follow(trail: Trail, names: readonly string[], object: string): Located {
+function follow(trail: Trail, names: readonly string[], object: string): ResolvedPath {
   const pending: Pending[] = names.map((name) => ({ name, isFromLink: false }));
   let links = 0;
   let target = "";
@@ -142,7 +146,7 @@ function follow(trail: Trail, names: readonly string[], object: string): Located
   throw new AppError("store-not-regular", { address: object, type: "directory" });
 }
 
-function absent(trail: Trail, missing: Pending, rest: readonly Pending[], isLinked: boolean): Located {
+function absent(trail: Trail, missing: Pending, rest: readonly Pending[], isLinked: boolean): ResolvedPath {
   const last = rest.findIndex((pending) => !pending.isFromLink);
   const ofLink = rest.slice(0, last === -1 ? rest.length : last).map(({ name }) => name);
   const danglingLink = missing.isFromLink
@@ -182,7 +186,7 @@ interface Trail {
   up(object: string, target: string): void;
   toRoot(): void;
   /** Passes ownership of the last descriptor to the caller, and closes the others. */
-  end(name: string, isLinked: boolean): Place;
+  end(name: string, isLinked: boolean): DirectoryEntry;
   close(): void;
 }
 

@@ -16,7 +16,7 @@ import { AppError } from "../../../core/model/errors.ts";
 import type { StateFault } from "../../../core/model/faults.ts";
 import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { childPath, errnoOf, openDirectory } from "./directory-handles.ts";
-import { attempt } from "./temporary-file.ts";
+import { withWriteErrors } from "./temporary-file.ts";
 
 export interface StateBase {
   /** Absolute path of the state directory. */
@@ -86,7 +86,7 @@ function refusal(path: string, fault: StateFault, reason: ReasonOrText): AppErro
 /** Creates the state directory durably and opens it. */
 export function makeState(state: StateBase): number {
   const parent = posix.dirname(state.path);
-  attempt(state.path, "mkdir", () => {
+  withWriteErrors(state.path, "mkdir", () => {
     makeParents(parent, state.sync);
     mkdirOnce(state.path);
     syncPath(parent, state.sync);
@@ -103,7 +103,7 @@ const ownEntries = /^(?:runs|lock|clusters|pending|processes|by-hand-.+|lost\+fo
  * Restricts the state directory to mode 0700, because it holds backups of keys. Throws `state-unsafe` if it contains unrelated
  * entries: restricting a directory such as `/etc` or `/tmp` would break the machine.
  */
-export function closeToOthers(path: string, base: number): void {
+export function restrictStateDirectory(path: string, base: number): void {
   if ((fstatSync(base).mode & 0o7777) === 0o700) return;
   const other = readdirSync(childPath(base, ".")).find((name) => !ownEntries.test(name));
   if (other !== undefined) throw refusal(path, "in-use", makeReason("it holds other things: {}", other));

@@ -15,21 +15,21 @@ import {
 } from "node:fs";
 import { posix } from "node:path";
 import type { StateDirectory } from "../../../engine/ports/state.ts";
-import type { Failpoints } from "../../../engine/ports/world.ts";
+import type { Failpoints } from "../../../engine/ports/environment.ts";
 import { errnoOf } from "./directory-handles.ts";
 import { systemLabels, type Labels } from "./file-labels.ts";
-import { closeToOthers, makeState, openState } from "./state-base.ts";
+import { restrictStateDirectory, makeState, openState } from "./state-base.ts";
 import {
   entryPath,
   listDirectory,
-  makeFolders,
+  createParentDirectories,
   readFile,
-  refuseLeadingOut,
+  checkStatePath,
   syncParent,
-  unfinished,
+  incompletePrefix,
   type State,
 } from "./state-entries.ts";
-import { attempt, hit, removeQuietly, writeTemporary, writeFully } from "./temporary-file.ts";
+import { withWriteErrors, hit, removeQuietly, writeTemporary, writeFully } from "./temporary-file.ts";
 import type { Permissions } from "../../../core/model/file-record.ts";
 
 export interface StateDirectoryOptions {
@@ -75,7 +75,7 @@ async function whenThere<T>(
   file: string,
   { missing, action }: { readonly missing: T; readonly action: (base: number) => T },
 ): Promise<T> {
-  refuseLeadingOut(file);
+  checkStatePath(file);
   const base = openState(state);
   if (base === null) return missing;
   try {
@@ -89,7 +89,7 @@ async function whenThere<T>(
 async function inside<T>(state: State, action: (base: number) => Promise<T>): Promise<T> {
   const base = openState(state) ?? makeState(state);
   try {
-    attempt(state.path, "chmod", () => closeToOthers(state.path, base));
+    withWriteErrors(state.path, "chmod", () => restrictStateDirectory(state.path, base));
     return await action(base);
   } finally {
     closeSync(base);
@@ -99,7 +99,7 @@ async function inside<T>(state: State, action: (base: number) => Promise<T>): Pr
 function removeEntry(state: State, base: number, file: string): void {
   const path = entryPath(base, file);
   if (file === "") throw new TypeError("the state directory itself is not removed");
-  attempt(posix.join(state.path, file), "remove", () => {
+  withWriteErrors(posix.join(state.path, file), "remove", () => {
     if (!lstatSync(path, { throwIfNoEntry: false })) return;
     rmSync(path, { recursive: true, force: true });
     syncParent(state, base, file);
@@ -110,18 +110,18 @@ function removeEntry(state: State, base: number, file: string): void {
 async function create(state: State, base: number, file: string, bytes: Uint8Array): Promise<boolean> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
-  attempt(object, "mkdir", () => makeFolders(state, base, file));
+  withWriteErrors(object, "mkdir", () => createParentDirectories(state, base, file));
   if (lstatSync(path, { throwIfNoEntry: false })) return false;
-  const name = `${unfinished}${process.pid}-${randomBytes(6).toString("hex")}`;
+  const name = `${incompletePrefix}${process.pid}-${randomBytes(6).toString("hex")}`;
   const temporary = entryPath(base, posix.join(posix.dirname(file), name));
   await writeNew(state, object, { path: temporary, bytes });
   try {
-    const isCreated = attempt(object, "create", () => linkIfFree(temporary, path));
+    const isCreated = withWriteErrors(object, "create", () => linkIfFree(temporary, path));
     if (!isCreated) return false;
   } finally {
     removeQuietly(temporary);
   }
-  attempt(object, "sync-directory", () => syncParent(state, base, file));
+  withWriteErrors(object, "sync-directory", () => syncParent(state, base, file));
   await hit(state.failpoints, "state.after-create");
   return true;
 }
@@ -149,11 +149,11 @@ async function writeNew(state: State, object: string, file: NewStateFile): Promi
 
 async function rename(state: State, base: number, from: string, to: string): Promise<void> {
   const object = posix.join(state.path, to);
-  attempt(object, "rename", () => {
-    makeFolders(state, base, to);
+  withWriteErrors(object, "rename", () => {
+    createParentDirectories(state, base, to);
     renameSync(entryPath(base, from), entryPath(base, to));
   });
-  attempt(object, "sync-directory", () => {
+  withWriteErrors(object, "sync-directory", () => {
     syncParent(state, base, to);
     if (posix.dirname(from) !== posix.dirname(to)) syncParent(state, base, from);
   });
@@ -162,7 +162,7 @@ async function rename(state: State, base: number, from: string, to: string): Pro
 /**
  * Gives a backup's innermost directories the mode and owner of the live ones. Works outwards, since an outer one may deny access.
  */
-function likenFolders(base: number, file: string, folders: readonly Permissions[]): void {
+function copyDirectoryPermissions(base: number, file: string, folders: readonly Permissions[]): void {
   let folder = posix.dirname(file);
   for (const { mode, uid, gid } of folders.toReversed()) {
     const path = entryPath(base, folder);
@@ -182,8 +182,8 @@ interface Kept {
 async function keep(state: State, base: number, kept: Kept): Promise<void> {
   const { file, attributes } = kept;
   await putWhole(state, base, kept);
-  attempt(posix.join(state.path, file), "chmod-folders", () =>
-    likenFolders(base, file, attributes.folders ?? []),
+  withWriteErrors(posix.join(state.path, file), "chmod-folders", () =>
+    copyDirectoryPermissions(base, file, attributes.folders ?? []),
   );
   await hit(state.failpoints, "state.after-keep");
 }
@@ -196,14 +196,14 @@ type Whole = Pick<Kept, "file" | "bytes"> & { readonly attributes: Partial<Kept[
 async function putWhole(state: State, base: number, { file, bytes, attributes }: Whole): Promise<void> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
-  attempt(object, "mkdir", () => makeFolders(state, base, file));
+  withWriteErrors(object, "mkdir", () => createParentDirectories(state, base, file));
   const before = readFile(state, base, file);
   if (before !== null && Buffer.compare(before, bytes) === 0) return;
-  const name = `${unfinished}${posix.basename(file)}`.slice(0, 200);
+  const name = `${incompletePrefix}${posix.basename(file)}`.slice(0, 200);
   const temporary = entryPath(base, posix.join(posix.dirname(file), name));
   await writeNew(state, object, { ...attributes, path: temporary, bytes });
-  attempt(object, "rename", () => renameSync(temporary, path));
-  attempt(object, "sync-directory", () => syncParent(state, base, file));
+  withWriteErrors(object, "rename", () => renameSync(temporary, path));
+  withWriteErrors(object, "sync-directory", () => syncParent(state, base, file));
 }
 
 // Durable appends to files of the state directory, used for journals.
@@ -212,18 +212,18 @@ async function putWhole(state: State, base: number, { file, bytes, attributes }:
 export async function append(state: State, base: number, file: string, bytes: Uint8Array): Promise<void> {
   const object = posix.join(state.path, file);
   const path = entryPath(base, file);
-  attempt(object, "mkdir", () => makeFolders(state, base, file));
+  withWriteErrors(object, "mkdir", () => createParentDirectories(state, base, file));
   const isNew = !lstatSync(path, { throwIfNoEntry: false });
   const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
   const flags = O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW;
-  const descriptor = attempt(object, "create", () => openSync(path, flags, 0o600));
+  const descriptor = withWriteErrors(object, "create", () => openSync(path, flags, 0o600));
   try {
     await appendWhole(state, descriptor, bytes, object);
-    attempt(object, "fsync", () => state.dataSync(descriptor));
+    withWriteErrors(object, "fsync", () => state.dataSync(descriptor));
   } finally {
     closeSync(descriptor);
   }
-  if (isNew) attempt(object, "sync-directory", () => syncParent(state, base, file));
+  if (isNew) withWriteErrors(object, "sync-directory", () => syncParent(state, base, file));
   await turn();
 }
 
@@ -245,7 +245,7 @@ async function appendWhole(
   object: string,
 ): Promise<void> {
   const half = state.failpoints ? bytes.length >> 1 : 0;
-  attempt(object, "write", () => writeFully(descriptor, bytes.subarray(0, half)));
+  withWriteErrors(object, "write", () => writeFully(descriptor, bytes.subarray(0, half)));
   await hit(state.failpoints, "state.torn-append");
-  attempt(object, "write", () => writeFully(descriptor, bytes.subarray(half)));
+  withWriteErrors(object, "write", () => writeFully(descriptor, bytes.subarray(half)));
 }

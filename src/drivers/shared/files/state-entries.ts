@@ -2,13 +2,13 @@
 import { closeSync, fstatSync, lstatSync, readdirSync } from "node:fs";
 import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
-import type { Failpoints } from "../../../engine/ports/world.ts";
+import type { Failpoints } from "../../../engine/ports/environment.ts";
 import { childPath, errnoOf, openForReading, readUpTo, syncDirectory } from "./directory-handles.ts";
 import type { Labels } from "./file-labels.ts";
 import { mkdirOnce, syncPath, type StateBase } from "./state-base.ts";
 
 /** The name prefix of incomplete files. A crash may leave one behind; `list` hides it. */
-export const unfinished = ".new-";
+export const incompletePrefix = ".new-";
 
 /** Guards against a file that another process has enlarged. The longest journal is far smaller. */
 const limitBytes = 256 * 1024 * 1024;
@@ -21,11 +21,11 @@ export interface State extends StateBase {
 
 /** Resolves a relative path inside the state directory; `""` is the directory itself. Throws a TypeError if it could escape. */
 export function entryPath(base: number, file: string): string {
-  refuseLeadingOut(file);
+  checkStatePath(file);
   return childPath(base, file === "" ? "." : file);
 }
 
-export function refuseLeadingOut(file: string): void {
+export function checkStatePath(file: string): void {
   const names = file === "" ? [] : file.split("/");
   if (names.some((name) => name === "" || name === "." || name === ".." || name.includes("\0"))) {
     throw new TypeError(`not a path inside the state directory: ${JSON.stringify(file)}`);
@@ -53,7 +53,7 @@ export function readFile(state: State, base: number, file: string): Uint8Array |
 export function listDirectory(state: State, base: number, directory: string): readonly string[] {
   try {
     const names = readdirSync(entryPath(base, directory));
-    return names.filter((name) => !name.startsWith(unfinished)).sort();
+    return names.filter((name) => !name.startsWith(incompletePrefix)).sort();
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return [];
     throw unreadable(state, directory, error);
@@ -75,10 +75,10 @@ export function syncParent(state: State, base: number, file: string): void {
 }
 
 /** Durably creates a file's missing parent directories, with mode 0700. */
-export function makeFolders(state: State, base: number, file: string): void {
+export function createParentDirectories(state: State, base: number, file: string): void {
   const parent = posix.dirname(file);
   if (parent === "." || lstatSync(entryPath(base, parent), { throwIfNoEntry: false })) return;
-  makeFolders(state, base, parent);
+  createParentDirectories(state, base, parent);
   mkdirOnce(entryPath(base, parent));
   syncParent(state, base, parent);
 }

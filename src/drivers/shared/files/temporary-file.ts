@@ -14,7 +14,7 @@ import {
 import { AppError } from "../../../core/model/errors.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { Failpoint } from "../../../engine/failpoints.ts";
-import type { Failpoints } from "../../../engine/ports/world.ts";
+import type { Failpoints } from "../../../engine/ports/environment.ts";
 import { errnoOf, openForReading, readUpTo } from "./directory-handles.ts";
 
 const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = constants;
@@ -85,14 +85,14 @@ export interface WritingOptions {
  */
 export async function writeTemporary(file: NewFile, options: WritingOptions): Promise<void> {
   const { object, failpoints } = options;
-  const descriptor = attempt(object, "create", () => createExclusively(file.path));
+  const descriptor = withWriteErrors(object, "create", () => createExclusively(file.path));
   try {
     await hit(failpoints, "file.after-open-temporary");
     await writeInTwo(descriptor, file.bytes, options);
     await hit(failpoints, "file.after-write");
     applyAttributes(descriptor, file, object);
     await hit(failpoints, "file.after-attributes");
-    attempt(object, "fsync", () => (options.sync ?? fsyncSync)(descriptor));
+    withWriteErrors(object, "fsync", () => (options.sync ?? fsyncSync)(descriptor));
     await hit(failpoints, "file.after-sync");
     expectBytes(file.path, file.bytes, object);
     await hit(failpoints, "file.after-read-back");
@@ -105,7 +105,7 @@ export async function writeTemporary(file: NewFile, options: WritingOptions): Pr
 }
 
 /** Runs `action`; a system error becomes `store-write-failed` with its code as the cause. */
-export function attempt<T>(object: string, operation: string, action: () => T): T {
+export function withWriteErrors<T>(object: string, operation: string, action: () => T): T {
   try {
     return action();
   } catch (error) {
@@ -143,9 +143,9 @@ function createExclusively(path: string): number {
 
 async function writeInTwo(descriptor: number, bytes: Uint8Array, options: WritingOptions): Promise<void> {
   const half = options.failpoints ? bytes.length >> 1 : 0;
-  attempt(options.object, "write", () => writeFully(descriptor, bytes.subarray(0, half)));
+  withWriteErrors(options.object, "write", () => writeFully(descriptor, bytes.subarray(0, half)));
   await hit(options.failpoints, "file.after-first-bytes");
-  attempt(options.object, "write", () => writeFully(descriptor, bytes.subarray(half)));
+  withWriteErrors(options.object, "write", () => writeFully(descriptor, bytes.subarray(half)));
 }
 
 /** Writes all bytes, repeating write(2) after a partial write. */
@@ -161,22 +161,24 @@ function applyAttributes(descriptor: number, file: NewFile, object: string): voi
   const uid = file.uid ?? stats.uid;
   const gid = file.gid ?? stats.gid;
   if (uid !== stats.uid || gid !== stats.gid)
-    attempt(object, "chown", () => fchownSync(descriptor, uid, gid));
+    withWriteErrors(object, "chown", () => fchownSync(descriptor, uid, gid));
   const { label, mtimeMs } = file;
-  if (label) attempt(object, "labels", () => label(descriptor));
-  attempt(object, "chmod", () => fchmodSync(descriptor, file.mode));
+  if (label) withWriteErrors(object, "labels", () => label(descriptor));
+  withWriteErrors(object, "chmod", () => fchmodSync(descriptor, file.mode));
   // Add 0.4 microseconds, because floating point may lose a third of one. Node.js 20 truncates to microseconds; later versions
   // keep the fraction.
   if (mtimeMs !== null) {
     const seconds = mtimeMs / 1000 + 0.4e-6;
-    attempt(object, "utimes", () => futimesSync(descriptor, seconds, seconds));
+    withWriteErrors(object, "utimes", () => futimesSync(descriptor, seconds, seconds));
   }
 }
 
 function expectBytes(path: string, bytes: Uint8Array, object: string): void {
-  const file = attempt(object, "read-back", () => openForReading(path));
+  const file = withWriteErrors(object, "read-back", () => openForReading(path));
   try {
-    const found = sha256Hex(attempt(object, "read-back", () => readUpTo(file, bytes.length, bytes.length)));
+    const found = sha256Hex(
+      withWriteErrors(object, "read-back", () => readUpTo(file, bytes.length, bytes.length)),
+    );
     const expected = sha256Hex(bytes);
     if (found !== expected) throw new AppError("store-mismatch", { address: object, expected, found });
   } finally {

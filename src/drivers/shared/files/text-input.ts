@@ -1,32 +1,32 @@
 // Decodes a byte stream into text incrementally. Detects the encoding, decompresses gzip, and identifies non-text formats.
 import { Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { ForeignForm } from "../../../core/model/unread-form.ts";
+import type { UnsupportedFormat } from "../../../core/model/unreadable-input.ts";
 import {
-  type TextPieces,
+  type StreamingTextDecoder,
   createTextDecoder,
   formHeadBytes,
-  textFormOf,
+  detectTextForm,
 } from "../../../core/policy/text-form.ts";
 
-export type TextEnd =
+export type TextReadResult =
   | { readonly state: "read" }
   /** The input is not text, and `onText` was not called. `isPacked` is true if it was inside gzip. */
-  | { readonly state: "foreign"; readonly form: ForeignForm; readonly isPacked: boolean }
+  | { readonly state: "foreign"; readonly form: UnsupportedFormat; readonly isPacked: boolean }
   /** The compressed input is damaged. The text before the damage was passed to `onText`. */
   | { readonly state: "damaged" };
 
 /** Nested gzip occurs when a compressed file is compressed again. */
-const mostLayers = 3;
+const maxGzipLayers = 3;
 
 /** Decodes `source` and passes its text to `onText` in pieces. Errors of the source are thrown unchanged. */
 export async function readText(
   source: AsyncIterable<Uint8Array>,
   onText: (text: string) => void,
   layer = 0,
-): Promise<TextEnd> {
+): Promise<TextReadResult> {
   let head = Buffer.alloc(0);
-  let decoder: TextPieces | null = null;
+  let decoder: StreamingTextDecoder | null = null;
   const chunks = source[Symbol.asyncIterator]();
   for (let next = await chunks.next(); ; next = await chunks.next()) {
     if (decoder !== null) {
@@ -37,8 +37,8 @@ export async function readText(
     // A log that was truncated while it was being written starts with NUL bytes.
     if (next.done !== true) head = withoutZeros(Buffer.concat([head, next.value]));
     if (next.done !== true && head.length < formHeadBytes) continue;
-    const form = textFormOf(head.subarray(0, formHeadBytes));
-    if (form.kind === "gzip" && layer < mostLayers)
+    const form = detectTextForm(head.subarray(0, formHeadBytes));
+    if (form.kind === "gzip" && layer < maxGzipLayers)
       return unpacked(restOf(head, next.done === true ? null : chunks), onText, layer);
     if (form.kind !== "text") {
       await chunks.return?.();
@@ -73,7 +73,7 @@ async function unpacked(
   packed: AsyncGenerator<Uint8Array>,
   onText: (text: string) => void,
   layer: number,
-): Promise<TextEnd> {
+): Promise<TextReadResult> {
   const source = Readable.from(packed);
   const gunzip = createGunzip();
   source.once("error", (error) => gunzip.destroy(error));

@@ -2,18 +2,18 @@
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { bodyOf } from "../network/body-of.ts";
+import { readLimitedBody } from "../network/read-body.ts";
 import { startCallTimer } from "../network/call-timer.ts";
 import { unreachable } from "../network/grpc-connect.ts";
-import type { ApiRequest, ApiWay, Papers } from "./api-way.ts";
-import type { Asking } from "./client.ts";
-import { isUpgraded, pauseAskedFor, saidBy, type Upgraded } from "./http-answers.ts";
+import type { ApiRequest, ApiTransport, TlsAndCredentials } from "./transport.ts";
+import type { KubeRequestOptions } from "./client.ts";
+import { isUpgraded, parseRetryAfter, parseApiError, type Upgraded } from "./http-responses.ts";
 
-export interface ApiAsking extends Asking {
+export interface ApiCallOptions extends KubeRequestOptions {
   readonly limitBytes?: number;
 }
 
-export interface ApiAnswer {
+export interface ApiResponse {
   readonly status: number;
   readonly body: Buffer;
 }
@@ -25,40 +25,47 @@ export interface ApiAnswer {
 export interface ApiConnection {
   readonly server: string;
   /** Sends a request and returns the whole response, whatever its status. @throws `api-answer-too-large` */
-  ask(asked: ApiRequest, options?: ApiAsking): Promise<ApiAnswer>;
+  request(asked: ApiRequest, options?: ApiCallOptions): Promise<ApiResponse>;
   /** Opens a streaming response. The timeout applies only until it starts. @throws `api-refused` */
-  open(asked: ApiRequest, asking: Asking): Promise<IncomingMessage>;
+  open(asked: ApiRequest, asking: KubeRequestOptions): Promise<IncomingMessage>;
   /** Upgrades the connection to another protocol. @throws `api-refused` */
-  upgrade(asked: ApiRequest, asking: Asking): Promise<Upgraded>;
-  refusal(asked: ApiRequest, answer: ApiAnswer): AppError<"api-refused">;
+  upgrade(asked: ApiRequest, asking: KubeRequestOptions): Promise<Upgraded>;
+  refusal(asked: ApiRequest, answer: ApiResponse): AppError<"api-refused">;
   close(): void;
 }
 
 /** Details about the client that are included in an `api-refused` error. */
-export type Asker = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
+export type ApiClientDetails = Pick<AppError<"api-refused">["params"], "kubectl" | "credentials">;
 
 const usualDeadlineMs = 10_000;
 /** Enough for a page of 250 objects of 250 KB each. */
 const usualLimitBytes = 64 * 2 ** 20;
 const refusalLimitBytes = 2 ** 20;
 
-export function connectApi(way: ApiWay, asker: Asker): ApiConnection {
+export function connectApi(way: ApiTransport, asker: ApiClientDetails): ApiConnection {
   const { server } = way;
-  const refusal = (asked: ApiRequest, { status, body }: ApiAnswer): AppError<"api-refused"> => {
+  const refusal = (asked: ApiRequest, { status, body }: ApiResponse): AppError<"api-refused"> => {
     const [path = ""] = asked.path.split("?");
-    return new AppError("api-refused", { server, verb: asked.verb, path, status, ...saidBy(body), ...asker });
+    return new AppError("api-refused", {
+      server,
+      verb: asked.verb,
+      path,
+      status,
+      ...parseApiError(body),
+      ...asker,
+    });
   };
   const refused = async (asked: ApiRequest, answer: IncomingMessage): Promise<AppError<"api-refused">> => {
-    const body = await bodyOf(answer, refusalLimitBytes);
+    const body = await readLimitedBody(answer, refusalLimitBytes);
     return refusal(asked, { status: answer.statusCode ?? 0, body: body ?? Buffer.alloc(0) });
   };
   return {
     server,
     refusal,
-    ask: (asked, { limitBytes = usualLimitBytes, ...asking } = {}) =>
+    request: (asked, { limitBytes = usualLimitBytes, ...asking } = {}) =>
       inTime(way, asking, async (attempt) => {
         const answer = plain(await settled(way, asked, attempt));
-        const body = await bodyOf(answer, limitBytes);
+        const body = await readLimitedBody(answer, limitBytes);
         if (body !== null) return { status: answer.statusCode ?? 0, body };
         throw new AppError("api-answer-too-large", {
           server,
@@ -84,7 +91,7 @@ export function connectApi(way: ApiWay, asker: Asker): ApiConnection {
 }
 
 interface Attempt {
-  readonly papers: Papers;
+  readonly papers: TlsAndCredentials;
   readonly signal: AbortSignal;
   /** The deadline, on the clock of `performance.now()`. */
   readonly endsAt: number;
@@ -95,8 +102,8 @@ interface Attempt {
  * first, with a separate timeout.
  */
 async function inTime<T>(
-  way: ApiWay,
-  { signal, deadlineMs = usualDeadlineMs }: Asking,
+  way: ApiTransport,
+  { signal, deadlineMs = usualDeadlineMs }: KubeRequestOptions,
   work: (attempt: Attempt) => Promise<T>,
 ): Promise<T> {
   const papers = await untilAborted(way.papers(), signal);
@@ -116,13 +123,13 @@ async function inTime<T>(
 
 /** Sends a request, retrying as long as the server's Retry-After fits within the deadline. */
 async function settled(
-  way: ApiWay,
+  way: ApiTransport,
   asked: ApiRequest,
   { papers, signal, endsAt }: Attempt,
 ): Promise<IncomingMessage | Upgraded> {
   for (;;) {
     const answer = await way.send(asked, papers, signal);
-    const pauseMs = isUpgraded(answer) ? null : pauseAskedFor(answer);
+    const pauseMs = isUpgraded(answer) ? null : parseRetryAfter(answer);
     if (isUpgraded(answer) || pauseMs === null || performance.now() + pauseMs >= endsAt) return answer;
     answer.resume();
     await sleep(pauseMs, undefined, { signal });

@@ -1,19 +1,23 @@
 // Lists the objects of an API collection, page by page.
 import { isAppError } from "../../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import type { ApiRequest } from "./api-way.ts";
-import type { Listing, ObjectList } from "./client.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { ApiRequest } from "./transport.ts";
+import type { KubeListOptions, ObjectList } from "./client.ts";
 
 const usualPageSize = 250;
 
 /** Sends a request and returns its JSON response. */
-export type AskJson = (asked: ApiRequest, options: Listing) => Promise<Json>;
+export type RequestJson = (asked: ApiRequest, options: KubeListOptions) => Promise<Json>;
 
 /**
  * Lists all objects of a collection. If the continue token expires (410), requests the list without paging, as client-go does
  * (tools/pager). If a page is too large, retries with a smaller page size.
  */
-export async function listObjects(ask: AskJson, path: string, options: Listing): Promise<ObjectList> {
+export async function listObjects(
+  ask: RequestJson,
+  path: string,
+  options: KubeListOptions,
+): Promise<ObjectList> {
   let pageSize = options.pageSize ?? usualPageSize;
   for (;;) {
     try {
@@ -28,9 +32,9 @@ export async function listObjects(ask: AskJson, path: string, options: Listing):
 
 /** Lists a collection one page at a time. The next page is requested while the caller works on the current one. */
 export async function* listPages(
-  ask: AskJson,
+  ask: RequestJson,
   path: string,
-  options: Listing,
+  options: KubeListOptions,
 ): AsyncIterable<readonly Json[]> {
   let pageSize = options.pageSize ?? usualPageSize;
   let restarts = 0;
@@ -47,17 +51,17 @@ export async function* listPages(
   };
   for (let pending: Promise<Json> | null = request(""); pending !== null;) {
     const page: Json = await pending;
-    const next = textOf(objectOf(page["metadata"])["continue"]);
+    const next = stringOrEmpty(objectOrEmpty(page["metadata"])["continue"]);
     pending = next === "" ? null : request(next);
     // The caller may stop before it has awaited the next page.
     pending?.catch(() => {});
-    yield arrayOf(page["items"]).map(objectOf);
+    yield arrayOrEmpty(page["items"]).map(objectOrEmpty);
   }
 }
 
 function askPage({ ask, path, options }: Collection, pageSize: number, next: string): Promise<Json> {
   const query = {
-    ...selectorsOf(options),
+    ...selectorQuery(options),
     ...(pageSize > 0 && { limit: String(pageSize) }),
     ...(next !== "" && { continue: next }),
   };
@@ -66,9 +70,9 @@ function askPage({ ask, path, options }: Collection, pageSize: number, next: str
 }
 
 interface Collection {
-  readonly ask: AskJson;
+  readonly ask: RequestJson;
   readonly path: string;
-  readonly options: Listing;
+  readonly options: KubeListOptions;
 }
 
 /** Fetches all pages. A `pageSize` of 0 turns paging off. */
@@ -77,21 +81,24 @@ async function pages(collection: Collection, pageSize: number): Promise<ObjectLi
   let next = "";
   for (;;) {
     const page = await askPage(collection, pageSize, next);
-    const metadata = objectOf(page["metadata"]);
+    const metadata = objectOrEmpty(page["metadata"]);
     items.push(...itemsOf(page));
-    next = textOf(metadata["continue"]);
-    if (next === "") return { items, resourceVersion: textOf(metadata["resourceVersion"]) };
+    next = stringOrEmpty(metadata["continue"]);
+    if (next === "") return { items, resourceVersion: stringOrEmpty(metadata["resourceVersion"]) };
   }
 }
 
 /** Returns a list's items with `apiVersion` and `kind`, which lists of built-in kinds omit. */
 function itemsOf(list: Json): readonly Json[] {
   const apiVersion = list["apiVersion"];
-  const kind = textOf(list["kind"]).replace(/List$/, "");
-  return arrayOf(list["items"]).map((item) => ({ apiVersion, kind, ...objectOf(item) }));
+  const kind = stringOrEmpty(list["kind"]).replace(/List$/, "");
+  return arrayOrEmpty(list["items"]).map((item) => ({ apiVersion, kind, ...objectOrEmpty(item) }));
 }
 
-export function selectorsOf({ labelSelector, fieldSelector }: Listing): Readonly<Record<string, string>> {
+export function selectorQuery({
+  labelSelector,
+  fieldSelector,
+}: KubeListOptions): Readonly<Record<string, string>> {
   return {
     ...(labelSelector === undefined ? {} : { labelSelector }),
     ...(fieldSelector === undefined ? {} : { fieldSelector }),

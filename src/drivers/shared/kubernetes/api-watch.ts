@@ -2,16 +2,16 @@
 import type { IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isAppError } from "../../../core/model/errors.ts";
-import { jsonIn, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { tryParseJsonBytes, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { ApiConnection } from "./api-connection.ts";
-import { selectorsOf } from "./api-list.ts";
-import type { Listing, ObjectList, WatchEvent } from "./client.ts";
+import { selectorQuery } from "./api-list.ts";
+import type { KubeListOptions, ObjectList, WatchEvent } from "./client.ts";
 
-export interface Watching {
+export interface WatchRequest {
   readonly api: ApiConnection;
   readonly path: string;
   readonly list: () => Promise<ObjectList>;
-  readonly options: Listing & { readonly resourceVersion: string; readonly signal: AbortSignal };
+  readonly options: KubeListOptions & { readonly resourceVersion: string; readonly signal: AbortSignal };
 }
 
 /** The server closes each watch after this time. A connection that stays open much longer is dead. */
@@ -21,7 +21,7 @@ const graceMs = 30_000;
 const patienceMs = 120_000;
 const pauseMs = 1000;
 
-export async function* watchObjects(watching: Watching): AsyncGenerator<WatchEvent> {
+export async function* watchObjects(watching: WatchRequest): AsyncGenerator<WatchEvent> {
   const { signal } = watching.options;
   let version: string | null = watching.options.resourceVersion;
   let heardAt: number | null = null;
@@ -37,7 +37,7 @@ export async function* watchObjects(watching: Watching): AsyncGenerator<WatchEve
       heardAt = openedAt;
       for await (const event of eventsOf(stream, watching)) {
         yield event;
-        version = textOf(objectOf(event.object["metadata"])["resourceVersion"]) || version;
+        version = stringOrEmpty(objectOrEmpty(event.object["metadata"])["resourceVersion"]) || version;
       }
       heardAt = performance.now();
       if (heardAt - openedAt < pauseMs) await pause(signal);
@@ -52,9 +52,9 @@ export async function* watchObjects(watching: Watching): AsyncGenerator<WatchEve
   }
 }
 
-function openStream({ api, path, options }: Watching, version: string): Promise<IncomingMessage> {
+function openStream({ api, path, options }: WatchRequest, version: string): Promise<IncomingMessage> {
   const query = {
-    ...selectorsOf(options),
+    ...selectorQuery(options),
     watch: "true",
     allowWatchBookmarks: "true",
     resourceVersion: version,
@@ -66,11 +66,11 @@ function openStream({ api, path, options }: Watching, version: string): Promise<
 }
 
 /** Yields events until the connection ends for any reason. The next one delivers missed events. @throws AppError `api-refused` */
-async function* eventsOf(stream: IncomingMessage, { api, path }: Watching): AsyncGenerator<WatchEvent> {
+async function* eventsOf(stream: IncomingMessage, { api, path }: WatchRequest): AsyncGenerator<WatchEvent> {
   for await (const line of linesOf(stream)) {
-    const event = objectOf(jsonIn(line));
-    const object = objectOf(event["object"]);
-    const type = textOf(event["type"]);
+    const event = objectOrEmpty(tryParseJsonBytes(line));
+    const object = objectOrEmpty(event["object"]);
+    const type = stringOrEmpty(event["type"]);
     if (isKnown(type)) yield { type, object };
     else {
       const body = Buffer.from(JSON.stringify(object));

@@ -1,14 +1,14 @@
 // The Kubernetes API client interface that drivers use. Objects are unvalidated JSON, so check each field before using it.
 import type { Duplex } from "node:stream";
-import type { Json } from "../../../core/model/foreign-json.ts";
+import type { Json } from "../../../core/model/untrusted-json.ts";
 
-export interface Asking {
+export interface KubeRequestOptions {
   readonly signal?: AbortSignal;
   /** Timeout for the whole response, or for one page of a list. Default 10 s. */
   readonly deadlineMs?: number;
 }
 
-export interface Listing extends Asking {
+export interface KubeListOptions extends KubeRequestOptions {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
   /** Objects per page. Default 250. */
@@ -17,7 +17,7 @@ export interface Listing extends Asking {
   readonly accept?: string;
 }
 
-export interface Writing extends Asking {
+export interface KubeWriteOptions extends KubeRequestOptions {
   /** Makes the server process the request without persisting it. */
   readonly dryRun?: true;
 }
@@ -58,22 +58,22 @@ export interface KubeClient {
   /** The namespace of the context or the pod. */
   readonly namespace: string;
   /** Returns an object, or null if it does not exist. */
-  get(path: string, options?: Asking): Promise<Json | null>;
+  get(path: string, options?: KubeRequestOptions): Promise<Json | null>;
   /** Returns a plain-text response, such as a log. */
-  text(path: string, options?: Asking & { readonly limitBytes?: number }): Promise<string>;
+  text(path: string, options?: KubeRequestOptions & { readonly limitBytes?: number }): Promise<string>;
   /** Returns all pages of a collection, starting over if the list expires. Each object has its `apiVersion` and `kind`. */
-  list(path: string, options?: Listing): Promise<ObjectList>;
+  list(path: string, options?: KubeListOptions): Promise<ObjectList>;
   /** Yields one page at a time, so that memory does not grow with the collection. If the list restarts, objects repeat. */
-  pages(path: string, options?: Listing): AsyncIterable<readonly Json[]>;
+  pages(path: string, options?: KubeListOptions): AsyncIterable<readonly Json[]>;
   /** Creates an object in the collection at `path`. */
-  create(path: string, object: Json, options?: Writing): Promise<Json>;
-  replace(path: string, object: Json, options?: Writing): Promise<Json>;
+  create(path: string, object: Json, options?: KubeWriteOptions): Promise<Json>;
+  replace(path: string, object: Json, options?: KubeWriteOptions): Promise<Json>;
   /** Applies a JSON merge patch (RFC 7386), or a JSON patch (RFC 6902) if `change` is an array. */
-  patch(path: string, change: Json | readonly Json[], options?: Writing): Promise<Json>;
+  patch(path: string, change: Json | readonly Json[], options?: KubeWriteOptions): Promise<Json>;
   /** Deletes an object. Returns false if it did not exist. */
   remove(
     path: string,
-    options?: Asking & { readonly resourceVersion?: string; readonly graceSeconds?: number },
+    options?: KubeRequestOptions & { readonly resourceVersion?: string; readonly graceSeconds?: number },
   ): Promise<boolean>;
   /**
    * Watches a collection until the signal is aborted, which is not an error. If the version is too old (410), lists again and
@@ -81,10 +81,10 @@ export interface KubeClient {
    */
   watch(
     path: string,
-    options: Listing & { readonly resourceVersion: string; readonly signal: AbortSignal },
+    options: KubeListOptions & { readonly resourceVersion: string; readonly signal: AbortSignal },
   ): AsyncIterable<WatchEvent>;
   /** Checks whether the client is authorized to perform an action. */
-  may(access: Access, options?: Asking): Promise<boolean>;
+  may(access: Access, options?: KubeRequestOptions): Promise<boolean>;
   /**
    * Connects to a port in a pod, including its loopback interface. If nothing listens, the stream fails after it is returned. The
    * peer notices `destroy()`, but not `end()`.

@@ -5,13 +5,13 @@ import { dirname, resolve } from "node:path";
 import {
   type ClusterSettings,
   type CredentialPlugin,
-  type EntryPlace,
-  unusable,
+  type EntryLocation,
+  kubeconfigUnusable,
 } from "../../../core/kubeconfig/cluster-access.ts";
-import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { errnoOf } from "../files/directory-handles.ts";
 import type { Environment } from "./kube-source.ts";
-import { readPem } from "./named-bytes.ts";
+import { readPem } from "./kubeconfig-files.ts";
 
 export interface PluginCredential {
   readonly token?: string;
@@ -30,7 +30,7 @@ export interface PluginCredentials {
 
 export interface PluginOptions {
   readonly plugin: CredentialPlugin;
-  readonly place: EntryPlace;
+  readonly place: EntryLocation;
   readonly cluster: ClusterSettings;
   readonly environment: Environment;
 }
@@ -64,8 +64,8 @@ export function pluginCredentials(options: PluginOptions): PluginCredentials {
 
 async function askPlugin(options: PluginOptions): Promise<PluginCredential> {
   const { plugin, place } = options;
-  const answer = objectOf(jsonOf(await run(options)));
-  const status = objectOf(answer["status"]);
+  const answer = objectOrEmpty(jsonOf(await run(options)));
+  const status = objectOrEmpty(answer["status"]);
   const credential = {
     ...given("token", status["token"]),
     ...given("certificate", status["clientCertificateData"]),
@@ -73,13 +73,13 @@ async function askPlugin(options: PluginOptions): Promise<PluginCredential> {
   };
   const isWhole = "certificate" in credential === "key" in credential && Object.keys(credential).length > 0;
   if (answer["apiVersion"] !== plugin.apiVersion || !isWhole)
-    throw unusable(place, "plugin-answer", plugin.command);
-  const expiresAt = Date.parse(textOf(status["expirationTimestamp"]));
+    throw kubeconfigUnusable(place, "plugin-answer", plugin.command);
+  const expiresAt = Date.parse(stringOrEmpty(status["expirationTimestamp"]));
   return { ...credential, expiresAt: Number.isNaN(expiresAt) ? Infinity : expiresAt };
 }
 
 function given<K extends string>(key: K, value: unknown): { readonly [P in K]?: string } {
-  const text = textOf(value);
+  const text = stringOrEmpty(value);
   return (text === "" ? {} : { [key]: text }) as { readonly [P in K]?: string };
 }
 
@@ -109,7 +109,7 @@ async function run({ plugin, place, cluster, environment }: PluginOptions): Prom
           return;
         }
         const reason = errnoOf(error) === "ENOENT" ? installHint || "ENOENT" : complaintOf(error, stderr);
-        fail(unusable(place, "plugin-failed", `${command}: ${reason}`));
+        fail(kubeconfigUnusable(place, "plugin-failed", `${command}: ${reason}`));
       },
     );
     child.stdin?.on("error", () => {});

@@ -3,7 +3,7 @@
 import type { ClusterAccess, UserSettings } from "../../../core/kubeconfig/cluster-access.ts";
 import { type PluginCredential, pluginCredentials } from "./credential-plugin.ts";
 import type { Environment } from "./kube-source.ts";
-import { readNamed, readPem } from "./named-bytes.ts";
+import { readKubeconfigReference, readPem } from "./kubeconfig-files.ts";
 
 export interface Identity {
   readonly cert?: string | Buffer;
@@ -53,7 +53,7 @@ function authorizationOf({ username, password = "" }: UserSettings, token: strin
 async function tokenOf({ token, tokenFile, place }: UserSettings): Promise<string | undefined> {
   if (tokenFile === undefined) return token;
   try {
-    return (await readNamed(tokenFile, place)).toString("utf8").trim();
+    return (await readKubeconfigReference(tokenFile, place)).toString("utf8").trim();
   } catch (error) {
     if (token === undefined) throw error;
     return token;

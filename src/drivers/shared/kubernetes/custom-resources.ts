@@ -1,20 +1,26 @@
 // Reads a CustomResourceDefinition: in which version its objects are listed, and whether they can hold a certificate.
 import type { CustomResource } from "../../../core/model/api-object.ts";
-import { arrayOf, isObject, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  isObject,
+  type Json,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../../core/model/untrusted-json.ts";
 
 /** Returns null if the definition serves no version. Prefers the storage version, which usually needs no conversion webhook. */
 export function readDefinition(definition: Json): CustomResource | null {
-  const spec = objectOf(definition["spec"]);
-  const served = arrayOf(spec["versions"])
-    .map(objectOf)
+  const spec = objectOrEmpty(definition["spec"]);
+  const served = arrayOrEmpty(spec["versions"])
+    .map(objectOrEmpty)
     .filter((one) => one["served"] === true);
   const version = served.find((one) => one["storage"] === true) ?? served[0];
   if (version === undefined) return null;
-  const schema = objectOf(version["schema"])["openAPIV3Schema"];
+  const schema = objectOrEmpty(version["schema"])["openAPIV3Schema"];
   return {
-    group: textOf(spec["group"]),
-    resource: textOf(objectOf(spec["names"])["plural"]),
-    version: textOf(version["name"]),
+    group: stringOrEmpty(spec["group"]),
+    resource: stringOrEmpty(objectOrEmpty(spec["names"])["plural"]),
+    version: stringOrEmpty(version["name"]),
     mayHoldCertificates:
       spec["preserveUnknownFields"] === true || !isObject(schema) || mayHoldPem(withoutStatus(schema), ""),
   };
@@ -22,7 +28,7 @@ export function readDefinition(definition: Json): CustomResource | null {
 
 /** The search reads neither `status` nor `metadata`. */
 function withoutStatus(schema: Json): Json {
-  const { status: _status, metadata: _metadata, ...properties } = objectOf(schema["properties"]);
+  const { status: _status, metadata: _metadata, ...properties } = objectOrEmpty(schema["properties"]);
   return { ...schema, properties };
 }
 
@@ -33,7 +39,9 @@ function mayHoldPem(schema: Json, name: string): boolean {
   if (schema["type"] === "string") return schema["format"] === "byte" || suggestsPem(name);
   return (
     [schema["items"], schema["additionalProperties"]].some((one) => isObject(one) && mayHoldPem(one, name)) ||
-    Object.entries(objectOf(schema["properties"])).some(([key, one]) => mayHoldPem(objectOf(one), key))
+    Object.entries(objectOrEmpty(schema["properties"])).some(([key, one]) =>
+      mayHoldPem(objectOrEmpty(one), key),
+    )
   );
 }
 

@@ -1,12 +1,12 @@
 // Connects to ports inside pods. A target's host is the name of a workload.
 import { workloadResources } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import { wordsOf } from "../../../core/model/error-reason.ts";
+import { objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Dial } from "../network/dial.ts";
 import type { KubeClient } from "./client.ts";
-import { isRunning, podsOf } from "./pods.ts";
+import { isRunning, listWorkloadPods } from "./pods.ts";
 
 /**
  * Returns a `Dial` to a workload's newest running pod, or else its newest pod. Readiness is ignored: the caller checks health.
@@ -17,15 +17,15 @@ export function dialPods(client: KubeClient, namespace: string): Dial {
     const { host, port } = target;
     try {
       const found = workloadResources.map((kind) =>
-        podsOf(client, { namespace, kind, name: host, key: null }, { signal }),
+        listWorkloadPods(client, { namespace, kind, name: host, key: null }, { signal }),
       );
       const pods = (await Promise.all(found)).flat();
       const pod = pods.find(isRunning) ?? pods[0];
       if (pod === undefined) throw unreachable(`${host}:${port}`, "there is no pod");
-      const name = textOf(objectOf(pod["metadata"])["name"]);
+      const name = stringOrEmpty(objectOrEmpty(pod["metadata"])["name"]);
       return await client.connect({ namespace, name, port }, signal);
     } catch (error) {
-      throw isAppError(error, "api-refused") ? unreachable(`${host}:${port}`, wordsOf(error)) : error;
+      throw isAppError(error, "api-refused") ? unreachable(`${host}:${port}`, toFailureReason(error)) : error;
     }
   };
 }

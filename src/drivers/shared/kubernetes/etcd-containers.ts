@@ -1,10 +1,10 @@
 // Finds the etcd containers of a pod spec, their settings, and the kind of storage that holds their data.
 import { posix } from "node:path";
 import { etcdConfiguration } from "../../../core/kubeconfig/etcd-settings.ts";
-import { baseName, programIn } from "../../../core/kubeconfig/program.ts";
-import { readFlags, unwrapShell } from "../../../core/kubeconfig/words.ts";
+import { baseName, findComponentCommand } from "../../../core/kubeconfig/program.ts";
+import { readFlags, unwrapShell } from "../../../core/kubeconfig/command-line.ts";
 import { attempt, isAppError } from "../../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 
 /**
  * How long etcd's data lives, shortest first:
@@ -38,7 +38,7 @@ export function findEtcdContainers(podSpec: Json, claims: readonly string[] = []
         .map((directory) => findLifetime(directory, container, { podSpec, claims })),
     );
     const lifetime = lifetimes.find((each) => found.has(each)) ?? "container";
-    return { name: textOf(container["name"]), lifetime };
+    return { name: stringOrEmpty(container["name"]), lifetime };
   });
 }
 
@@ -59,11 +59,11 @@ export function readGeneratedConfiguration(container: Json, podSpec: Json): Read
 }
 
 function listed(object: Json, field: string): readonly Json[] {
-  return arrayOf(object[field]).map(objectOf);
+  return arrayOrEmpty(object[field]).map(objectOrEmpty);
 }
 
 function words({ command, args }: Json): readonly string[] {
-  return [...arrayOf(command), ...arrayOf(args)].map(textOf);
+  return [...arrayOrEmpty(command), ...arrayOrEmpty(args)].map(stringOrEmpty);
 }
 
 function commandLine(container: Json): readonly string[] {
@@ -72,16 +72,16 @@ function commandLine(container: Json): readonly string[] {
 
 /** An entry point or a script can hide the program, so the names of the container and of its image count too. */
 function runsEtcd(container: Json): boolean {
-  const component = programIn(commandLine(container))?.component;
+  const component = findComponentCommand(commandLine(container))?.component;
   if (component !== undefined) return component === "etcd";
-  const image = baseName(textOf(container["image"])).replace(/[:@].*/, "");
+  const image = baseName(stringOrEmpty(container["image"])).replace(/[:@].*/, "");
   return container["name"] === "etcd" || /^etcd(?:-(?:amd64|arm64))?$/.test(image);
 }
 
 /** Flags override the environment. With a configuration file etcd ignores both. */
 function readSettings(container: Json, podSpec: Json): ReadonlyMap<string, string> {
   const environment = new Map(
-    listed(container, "env").map(({ name, value }) => [textOf(name), textOf(value)]),
+    listed(container, "env").map(({ name, value }) => [stringOrEmpty(name), stringOrEmpty(value)]),
   );
   const expand = (text: string): string =>
     text.replace(/\$[({]?(\w+)[)}]?/g, (whole, name: string) => environment.get(name) || whole);
@@ -99,12 +99,15 @@ function findLifetime(
   container: Json,
   { podSpec, claims }: { readonly podSpec: Json; readonly claims: readonly string[] },
 ): DataLifetime {
-  const workingDirectory = textOf(container["workingDir"]);
+  const workingDirectory = stringOrEmpty(container["workingDir"]);
   if (directory.startsWith("$") || !(directory.startsWith("/") || workingDirectory.startsWith("/")))
     return "container";
   const path = `${posix.resolve(workingDirectory, directory)}/`;
   const [mount] = listed(container, "volumeMounts")
-    .map(({ name, mountPath }) => ({ name: textOf(name), at: posix.join("/", textOf(mountPath), "/") }))
+    .map(({ name, mountPath }) => ({
+      name: stringOrEmpty(name),
+      at: posix.join("/", stringOrEmpty(mountPath), "/"),
+    }))
     .filter(({ at }) => path.startsWith(at))
     .toSorted((a, b) => b.at.length - a.at.length);
   if (mount === undefined) return "container";

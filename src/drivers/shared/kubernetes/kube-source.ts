@@ -4,7 +4,11 @@ import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
-import { type ClusterAccess, readClusterAccess, unusable } from "../../../core/kubeconfig/cluster-access.ts";
+import {
+  type ClusterAccess,
+  readClusterAccess,
+  kubeconfigUnusable,
+} from "../../../core/kubeconfig/cluster-access.ts";
 import { AppError } from "../../../core/model/errors.ts";
 import { errnoOf } from "../files/directory-handles.ts";
 import { urlHost } from "../../../core/model/live.ts";
@@ -54,7 +58,11 @@ export async function openKubeSource(
     case "pod":
       // A service account has no contexts, and must not stand in for the one that was requested.
       if (context !== null)
-        throw unusable({ path: source.folder, entry: `contexts/${context}` }, "context-unknown", "");
+        throw kubeconfigUnusable(
+          { path: source.folder, entry: `contexts/${context}` },
+          "context-unknown",
+          "",
+        );
       return podAccess(source.folder, environment);
   }
 }

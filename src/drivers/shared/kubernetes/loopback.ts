@@ -1,12 +1,12 @@
 // Reads when the in-memory certificates of aggregated API servers expire. k8s.io/apiserver creates one at start-up for calls to
 // itself.
 import { attempt, isAppError } from "../../../core/model/errors.ts";
-import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { parseCertificate } from "../../../core/pki/certificate.ts";
-import { anyCertificate, chainShown } from "../network/chain-shown.ts";
+import { anyCertificate, readPresentedChain } from "../network/presented-chain.ts";
 import { tlsOver } from "../network/dial.ts";
-import type { Asking, KubeClient } from "./client.ts";
-import { containersOf, podName, podUid, selectorOf } from "./pods.ts";
+import type { KubeRequestOptions, KubeClient } from "./client.ts";
+import { readContainerStatuses, podName, podUid, formatLabelSelector } from "./pods.ts";
 
 const serverName = "apiserver-loopback-client";
 const handshakeMs = 5000;
@@ -17,23 +17,23 @@ const lifetimeMs = 365 * 86_400_000;
 export async function readLoopbacks(
   client: KubeClient,
   namespace: string,
-  asking: Asking,
+  asking: KubeRequestOptions,
 ): Promise<ReadonlyMap<string, number>> {
   const { items } = await client.list("/apis/apiregistration.k8s.io/v1/apiservices", asking);
   const services = items
-    .map(({ spec }) => objectOf(objectOf(spec)["service"]))
+    .map(({ spec }) => objectOrEmpty(objectOrEmpty(spec)["service"]))
     .filter((one) => one["namespace"] === namespace);
-  const ports = new Map(services.map(({ name, port = 443 }) => [textOf(name), port]));
+  const ports = new Map(services.map(({ name, port = 443 }) => [stringOrEmpty(name), port]));
   const dates = new Map<string, number>();
   for (const [name, port] of ports) {
-    const spec = objectOf(
+    const spec = objectOrEmpty(
       (await client.get(`/api/v1/namespaces/${namespace}/services/${name}`, asking))?.["spec"],
     );
-    const labelSelector = selectorOf({ matchLabels: spec["selector"] });
+    const labelSelector = formatLabelSelector({ matchLabels: spec["selector"] });
     if (labelSelector === "") continue;
     const target =
-      arrayOf(spec["ports"])
-        .map(objectOf)
+      arrayOrEmpty(spec["ports"])
+        .map(objectOrEmpty)
         .find((one) => one["port"] === port)?.["targetPort"] ?? port;
     for (const pod of (
       await client.list(`/api/v1/namespaces/${namespace}/pods`, { ...asking, labelSelector })
@@ -52,15 +52,17 @@ export async function readLoopbacks(
 }
 
 function readStart({ status }: Json): number | null {
-  const starts = containersOf(status)
-    .map(({ state }) => Date.parse(textOf(objectOf(objectOf(state)["running"])["startedAt"])))
+  const starts = readContainerStatuses(status)
+    .map(({ state }) =>
+      Date.parse(stringOrEmpty(objectOrEmpty(objectOrEmpty(state)["running"])["startedAt"])),
+    )
     .filter((at) => !Number.isNaN(at));
   return starts.length === 0 ? null : Math.min(...starts);
 }
 
 function resolvePort({ spec }: Json, target: unknown): number {
-  const ports = arrayOf(objectOf(spec)["containers"]).flatMap((one) =>
-    arrayOf(objectOf(one)["ports"]).map(objectOf),
+  const ports = arrayOrEmpty(objectOrEmpty(spec)["containers"]).flatMap((one) =>
+    arrayOrEmpty(objectOrEmpty(one)["ports"]).map(objectOrEmpty),
   );
   return Number(ports.find(({ name }) => name === target)?.["containerPort"] ?? target);
 }
@@ -73,7 +75,7 @@ async function readServed(
   try {
     const socket = tlsOver(await client.connect(pod, signal), { ...anyCertificate, servername: serverName });
     signal.addEventListener("abort", () => socket.destroy(), { once: true });
-    const [der = new Uint8Array()] = await chainShown(socket).finally(() => socket.destroy());
+    const [der = new Uint8Array()] = await readPresentedChain(socket).finally(() => socket.destroy());
     const certificate = attempt(() => parseCertificate(der));
     return isAppError(certificate) ? null : certificate.notAfter;
   } catch {

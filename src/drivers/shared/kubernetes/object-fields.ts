@@ -1,26 +1,34 @@
 // Turns the JSON of an API object into the fields that may hold PEM, and finds out who manages it.
 import { pemMarks } from "../../../core/codec/object-field.ts";
 import type { ApiObject, Field, ObjectOwner, ObjectRef } from "../../../core/model/api-object.ts";
-import { arrayOf, isObject, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import {
+  arrayOrEmpty,
+  isObject,
+  type Json,
+  objectOrEmpty,
+  stringOrEmpty,
+} from "../../../core/model/untrusted-json.ts";
 import { readDefinition } from "./custom-resources.ts";
 
 export function toApiObject(kind: Pick<ObjectRef, "group" | "version" | "resource">, item: Json): ApiObject {
   const { metadata: given, status: _status, ...content } = item;
-  const metadata = objectOf(given);
-  const [namespace, name] = [textOf(metadata["namespace"]) || null, textOf(metadata["name"])];
+  const metadata = objectOrEmpty(given);
+  const [namespace, name] = [stringOrEmpty(metadata["namespace"]) || null, stringOrEmpty(metadata["name"])];
   const { group, version, resource } = kind;
   const ref = { group, version, resource, namespace, name };
   const fields: Field[] = [];
   collectFields(content, "", fields);
   const defines = group === "apiextensions.k8s.io" ? readDefinition(item) : null;
-  const certManagerName = textOf(objectOf(metadata["annotations"])["cert-manager.io/certificate-name"]);
+  const certManagerName = stringOrEmpty(
+    objectOrEmpty(metadata["annotations"])["cert-manager.io/certificate-name"],
+  );
   // The name becomes an argument of an advised command, and anyone can write an annotation.
   const isIssued =
     group === "" && resource === "secrets" && /^[a-z\d][a-z\d.-]{0,252}$/.test(certManagerName);
   return {
     ref,
-    uid: textOf(metadata["uid"]),
-    resourceVersion: textOf(metadata["resourceVersion"]),
+    uid: stringOrEmpty(metadata["uid"]),
+    resourceVersion: stringOrEmpty(metadata["resourceVersion"]),
     fields,
     isImmutable: item["immutable"] === true,
     isPublished: isPublished(ref, item),
@@ -64,14 +72,14 @@ function isPublished({ group, resource, namespace, name }: ObjectRef, { type }: 
 }
 
 function findOwner(metadata: Json): ObjectOwner | null {
-  const [labels, annotations] = [objectOf(metadata["labels"]), objectOf(metadata["annotations"])];
-  const controller = arrayOf(metadata["ownerReferences"])
-    .map(objectOf)
+  const [labels, annotations] = [objectOrEmpty(metadata["labels"]), objectOrEmpty(metadata["annotations"])];
+  const controller = arrayOrEmpty(metadata["ownerReferences"])
+    .map(objectOrEmpty)
     .find((one) => one["controller"] === true);
   const isHelm = labels["app.kubernetes.io/managed-by"] === "Helm" || labels["heritage"] === "Helm";
   // Tools that deploy through Helm come before it.
   const candidates: readonly (readonly [ObjectOwner["tool"], unknown])[] = [
-    ["operator", controller && `${textOf(controller["kind"])}/${textOf(controller["name"])}`],
+    ["operator", controller && `${stringOrEmpty(controller["kind"])}/${stringOrEmpty(controller["name"])}`],
     [
       "operator",
       [
@@ -80,12 +88,12 @@ function findOwner(metadata: Json): ObjectOwner | null {
         "cert-manager.io/inject-ca-from-secret",
       ].some((key) => key in annotations) && "cert-manager",
     ],
-    ["argo-cd", textOf(annotations["argocd.argoproj.io/tracking-id"]).split(":")[0]],
+    ["argo-cd", stringOrEmpty(annotations["argocd.argoproj.io/tracking-id"]).split(":")[0]],
     ["argo-cd", labels["argocd.argoproj.io/instance"]],
     ["flux", labels["kustomize.toolkit.fluxcd.io/name"] ?? labels["helm.toolkit.fluxcd.io/name"]],
     ["helm", annotations["meta.helm.sh/release-name"]],
     ["helm", isHelm && (labels["app.kubernetes.io/instance"] ?? labels["release"])],
   ];
-  const found = candidates.find(([, name]) => textOf(name) !== "");
-  return found === undefined ? null : { tool: found[0], name: textOf(found[1]) };
+  const found = candidates.find(([, name]) => stringOrEmpty(name) !== "");
+  return found === undefined ? null : { tool: found[0], name: stringOrEmpty(found[1]) };
 }

@@ -5,12 +5,12 @@ import {
   type ObjectRef,
   type Resource,
 } from "../../../core/model/api-object.ts";
-import { wordsOf } from "../../../core/model/error-reason.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import type { Unchecked } from "../../../core/model/stage.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { UncheckedItem } from "../../../core/model/stage.ts";
 import type { ClusterApi, ObjectQuery } from "../../../engine/ports/cluster-api.ts";
-import type { Asking, KubeClient } from "./client.ts";
+import type { KubeRequestOptions, KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
 import { isOwn } from "./write-values.ts";
 
@@ -25,7 +25,7 @@ type Visit = (object: ApiObject) => void;
 
 export function openObjects(
   client: KubeClient,
-  asking: Asking,
+  asking: KubeRequestOptions,
   limits = customLimits,
 ): Pick<ClusterApi, "scan" | "scanCustom" | "read" | "write"> {
   return {
@@ -34,7 +34,7 @@ export function openObjects(
       const timeout = AbortSignal.timeout(limits.totalMs);
       const signal = asking.signal ? AbortSignal.any([asking.signal, timeout]) : timeout;
       const limited = { client, asking: { signal, deadlineMs: limits.pageMs } };
-      const unchecked: Unchecked[] = [];
+      const unchecked: UncheckedItem[] = [];
       const queue = resources.values();
       const work = async (): Promise<void> => {
         for (const resource of queue) {
@@ -44,7 +44,7 @@ export function openObjects(
           } catch (error) {
             asking.signal?.throwIfAborted();
             if (!isAppError(error) && !timeout.aborted) throw error;
-            const reason = isAppError(error) ? wordsOf(error) : "no answer in time";
+            const reason = isAppError(error) ? toFailureReason(error) : "no answer in time";
             unchecked.push({ what: formatResource(resource), reason });
           }
         }
@@ -72,7 +72,7 @@ export function openObjects(
 }
 
 async function scan(
-  { client, asking }: { readonly client: KubeClient; readonly asking: Asking },
+  { client, asking }: { readonly client: KubeClient; readonly asking: KubeRequestOptions },
   query: ObjectQuery,
   visit: Visit,
 ): Promise<void> {
@@ -96,17 +96,17 @@ function withoutValues(message: string): string {
 export async function preferredVersion(
   client: KubeClient,
   { group }: Pick<Resource, "group">,
-  asking: Asking,
+  asking: KubeRequestOptions,
 ): Promise<string | null> {
   if (group === "") return "v1";
   const found = await client.get(`/apis/${group}`, asking);
-  return textOf(objectOf(found?.["preferredVersion"])["version"]) || null;
+  return stringOrEmpty(objectOrEmpty(found?.["preferredVersion"])["version"]) || null;
 }
 
 async function* readPages(
   client: KubeClient,
   query: ObjectQuery & { readonly version: string },
-  asking: Asking,
+  asking: KubeRequestOptions,
 ): AsyncIterable<readonly Json[]> {
   const { name, fieldSelector } = query;
   if (name !== null) {

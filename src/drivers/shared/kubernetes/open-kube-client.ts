@@ -1,11 +1,23 @@
 // Opens a Kubernetes API client from a kubeconfig or a pod's service account.
 import type { Duplex } from "node:stream";
-import { type Json, jsonIn, isObject, objectOf } from "../../../core/model/foreign-json.ts";
+import { type Json, tryParseJsonBytes, isObject, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { Dial } from "../network/dial.ts";
-import { type ApiAnswer, type ApiConnection, connectApi } from "./api-connection.ts";
+import { type ApiResponse, type ApiConnection, connectApi } from "./api-connection.ts";
 import { listObjects, listPages } from "./api-list.ts";
-import { anything, type ApiRequest, openWay, type WaySettings } from "./api-way.ts";
-import type { Access, Asking, KubeClient, Listing, ObjectList, Writing } from "./client.ts";
+import {
+  acceptAnyHeaders,
+  type ApiRequest,
+  openApiTransport,
+  type ApiTransportSettings,
+} from "./transport.ts";
+import type {
+  Access,
+  KubeRequestOptions,
+  KubeClient,
+  KubeListOptions,
+  ObjectList,
+  KubeWriteOptions,
+} from "./client.ts";
 import { kubeSource, type KubeSourceOptions, openKubeSource } from "./kube-source.ts";
 
 export interface KubeClientOptions extends KubeSourceOptions {
@@ -32,16 +44,16 @@ export async function openKubeClient(options: KubeClientOptions): Promise<KubeCl
 /**
  * Creates a client without connecting yet. `kubectl` holds the flags that advised kubectl commands need to reach the same API.
  */
-export function connectKubeClient(settings: WaySettings, kubectl: readonly string[]): KubeClient {
+export function connectKubeClient(settings: ApiTransportSettings, kubectl: readonly string[]): KubeClient {
   const { access } = settings;
   const credentials = access.context === null ? null : access.user.place.path;
-  return clientOver(connectApi(openWay(settings), { kubectl, credentials }), access);
+  return clientOver(connectApi(openApiTransport(settings), { kubectl, credentials }), access);
 }
 
 type Named = Pick<KubeClient, "context" | "namespace">;
 
 function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClient {
-  const list = (path: string, options: Listing = {}): Promise<ObjectList> =>
+  const list = (path: string, options: KubeListOptions = {}): Promise<ObjectList> =>
     listObjects((asked, asking) => json(api, asked, asking), path, options);
   return {
     server: api.server,
@@ -51,8 +63,8 @@ function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClie
     pages: (path, options = {}) => listPages((asked, asking) => json(api, asked, asking), path, options),
     get: (path, options) => orMissing(api, { verb: "get", path }, options),
     text: async (path, options) => {
-      const asked = { verb: "get", path, headers: anything };
-      const answer = await api.ask(asked, options);
+      const asked = { verb: "get", path, headers: acceptAnyHeaders };
+      const answer = await api.request(asked, options);
       if (!isDone(answer)) throw api.refusal(asked, answer);
       return answer.body.toString("utf8");
     },
@@ -87,31 +99,39 @@ function clientOver(api: ApiConnection, { context, namespace }: Named): KubeClie
   };
 }
 
-function isDone({ status }: ApiAnswer): boolean {
+function isDone({ status }: ApiResponse): boolean {
   return status >= 200 && status <= 299;
 }
 
 /** Parses a successful response. A body that is not a JSON object, such as a portal's page, is an error too. */
-function objectIn(api: ApiConnection, asked: ApiRequest, answer: ApiAnswer): Json {
-  const value = isDone(answer) ? jsonIn(answer.body) : null;
+function objectIn(api: ApiConnection, asked: ApiRequest, answer: ApiResponse): Json {
+  const value = isDone(answer) ? tryParseJsonBytes(answer.body) : null;
   if (!isObject(value)) throw api.refusal(asked, answer);
   return value;
 }
 
-async function json(api: ApiConnection, asked: ApiRequest, options?: Asking): Promise<Json> {
-  return objectIn(api, asked, await api.ask(asked, options));
+async function json(api: ApiConnection, asked: ApiRequest, options?: KubeRequestOptions): Promise<Json> {
+  return objectIn(api, asked, await api.request(asked, options));
 }
 
-async function orMissing(api: ApiConnection, asked: ApiRequest, options?: Asking): Promise<Json | null> {
-  const answer = await api.ask(asked, options);
+async function orMissing(
+  api: ApiConnection,
+  asked: ApiRequest,
+  options?: KubeRequestOptions,
+): Promise<Json | null> {
+  const answer = await api.request(asked, options);
   return answer.status === 404 ? null : objectIn(api, asked, answer);
 }
 
-function write(api: ApiConnection, asked: ApiRequest, { dryRun, ...asking }: Writing = {}): Promise<Json> {
+function write(
+  api: ApiConnection,
+  asked: ApiRequest,
+  { dryRun, ...asking }: KubeWriteOptions = {},
+): Promise<Json> {
   return json(api, dryRun === true ? { ...asked, query: { dryRun: "All" } } : asked, asking);
 }
 
-async function isAllowed(api: ApiConnection, access: Access, options?: Asking): Promise<boolean> {
+async function isAllowed(api: ApiConnection, access: Access, options?: KubeRequestOptions): Promise<boolean> {
   const [resource, subresource = ""] = access.resource.split("/");
   const { verb, group, namespace, name = "" } = access;
   const resourceAttributes = { verb, group, resource, subresource, namespace, name };
@@ -122,5 +142,5 @@ async function isAllowed(api: ApiConnection, access: Access, options?: Asking): 
   };
   const path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews";
   const review = await json(api, { verb: "create", method: "POST", path, body }, options);
-  return objectOf(review["status"])["allowed"] === true;
+  return objectOrEmpty(review["status"])["allowed"] === true;
 }

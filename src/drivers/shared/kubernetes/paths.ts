@@ -6,26 +6,26 @@ import {
   workloadResources,
 } from "../../../core/model/address.ts";
 
-export type HolderKind = (typeof dataResources)[number];
+export type DataObjectKind = (typeof dataResources)[number];
 export type WorkloadKind = (typeof workloadResources)[number];
 
 export interface ObjectPath {
   readonly namespace: string;
-  readonly kind: HolderKind | WorkloadKind;
+  readonly kind: DataObjectKind | WorkloadKind;
   readonly name: string;
   /** The key within the object; null for the whole object. */
   readonly key: string | null;
 }
 
 /** Parses the path of a Secret, ConfigMap or workload. Returns null for any other path. */
-export function objectAt(path: string): ObjectPath | null {
+export function parseHostedPath(path: string): ObjectPath | null {
   const { object, field: key } = parseObjectPath(path);
   if (object?.namespace == null) return null;
   const { namespace, resource: kind, name } = object;
-  return isHolder(kind) || isWorkload(kind) ? { namespace, kind, name, key } : null;
+  return isDataObjectKind(kind) || isWorkload(kind) ? { namespace, kind, name, key } : null;
 }
 
-export function isHolder(kind: string): kind is HolderKind {
+export function isDataObjectKind(kind: string): kind is DataObjectKind {
   return (dataResources as readonly string[]).includes(kind);
 }
 
@@ -34,14 +34,14 @@ export function isWorkload(kind: string): kind is WorkloadKind {
 }
 
 /** Returns the API path of a kind's collection in a namespace. */
-export function collectionOf({ namespace, kind }: Pick<ObjectPath, "namespace" | "kind">): string {
-  return `${isHolder(kind) ? "/api/v1" : "/apis/apps/v1"}/namespaces/${namespace}/${kind}`;
+export function collectionApiPath({ namespace, kind }: Pick<ObjectPath, "namespace" | "kind">): string {
+  return `${isDataObjectKind(kind) ? "/api/v1" : "/apis/apps/v1"}/namespaces/${namespace}/${kind}`;
 }
 
-export function resourceOf(object: Pick<ObjectPath, "namespace" | "kind" | "name">): string {
-  return `${collectionOf(object)}/${object.name}`;
+export function objectApiPath(object: Pick<ObjectPath, "namespace" | "kind" | "name">): string {
+  return `${collectionApiPath(object)}/${object.name}`;
 }
 
-export function pathOf({ namespace, kind, name }: Omit<ObjectPath, "key">, key?: string): string {
+export function formatHostedPath({ namespace, kind, name }: Omit<ObjectPath, "key">, key?: string): string {
   return formatObjectPath({ namespace, resource: kind, name }, key);
 }

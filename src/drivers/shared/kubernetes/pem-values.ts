@@ -3,7 +3,7 @@
 import { isAppError } from "../../../core/model/errors.ts";
 import { decodeField } from "../../../core/codec/object-field.ts";
 import { type ApiObject, certificateResources, formatObjectName } from "../../../core/model/api-object.ts";
-import { wordsOf } from "../../../core/model/error-reason.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { KubeClient } from "./client.ts";
 import { toApiObject } from "./object-fields.ts";
@@ -40,7 +40,7 @@ export async function pemValues(client: KubeClient): Promise<PemValues> {
         values.push(...page.flatMap((item) => valuesIn(toApiObject(resource, item))));
     } catch (error) {
       if (!isAppError(error, "api-refused")) throw error;
-      if (error.params.status !== 404) unread.push({ kind, reason: wordsOf(error) });
+      if (error.params.status !== 404) unread.push({ kind, reason: toFailureReason(error) });
     }
   }
   return { values, unread };

@@ -1,9 +1,9 @@
 // Reads the latest log lines of workloads' containers, including the previous instance of a restarted container.
 import { isAppError } from "../../../core/model/errors.ts";
-import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import type { KubeClient } from "./client.ts";
-import { objectAt } from "./paths.ts";
-import { containersOf, podsOf } from "./pods.ts";
+import { parseHostedPath } from "./paths.ts";
+import { readContainerStatuses, listWorkloadPods } from "./pods.ts";
 
 export interface PodLog {
   /** The log's origin, as `pods/NAME CONTAINER`. */
@@ -20,8 +20,9 @@ const limitBytes = 256 * 1024;
  * Yields the logs of the workloads at `paths`. Skips logs that the API refuses because they do not exist yet or are forbidden.
  */
 export async function* podLogs(client: KubeClient, paths: readonly string[]): AsyncGenerator<PodLog> {
-  for (const workload of [...new Set(paths)].flatMap((path) => objectAt(path) ?? []))
-    for (const pod of await podsOf(client, workload)) yield* logsOf(client, workload.namespace, pod);
+  for (const workload of [...new Set(paths)].flatMap((path) => parseHostedPath(path) ?? []))
+    for (const pod of await listWorkloadPods(client, workload))
+      yield* logsOf(client, workload.namespace, pod);
 }
 
 async function* logsOf(
@@ -29,9 +30,9 @@ async function* logsOf(
   namespace: string,
   { metadata, status }: Json,
 ): AsyncGenerator<PodLog> {
-  const pod = textOf(objectOf(metadata)["name"]);
-  for (const { name, restartCount } of containersOf(status)) {
-    const container = textOf(name);
+  const pod = stringOrEmpty(objectOrEmpty(metadata)["name"]);
+  for (const { name, restartCount } of readContainerStatuses(status)) {
+    const container = stringOrEmpty(name);
     const path = `/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${container}&tailLines=${tailLines}`;
     const lives = Number(restartCount) > 0 ? [`${path}&previous=true`, path] : [path];
     const texts = await Promise.all(lives.map((life) => orNothing(client.text(life, { limitBytes }))));

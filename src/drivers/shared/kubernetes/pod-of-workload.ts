@@ -1,12 +1,12 @@
 // Converts a workload to a pod manifest whose Secret and ConfigMap volumes are hostPath volumes into the cluster's object tree.
 // The code that reads static pod manifests can then read it too.
-import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { readGeneratedConfiguration } from "./etcd-containers.ts";
-import { type HolderKind, type ObjectPath, pathOf } from "./paths.ts";
+import { type DataObjectKind, type ObjectPath, formatHostedPath } from "./paths.ts";
 
 /** Returns the keys of a Secret or ConfigMap; empty if it is absent or unreadable. */
-export type KeysOf = (object: {
-  readonly kind: HolderKind;
+export type ListObjectKeys = (object: {
+  readonly kind: DataObjectKind;
   readonly name: string;
 }) => Promise<readonly string[]>;
 
@@ -18,18 +18,22 @@ interface Mounted {
 }
 
 /** Builds the pod manifest of a workload. `path` is the workload's, and gives the pod its name and namespace. */
-export async function podOfWorkload(workload: Json, path: ObjectPath, keysOf: KeysOf): Promise<Json> {
-  const template = objectOf(objectOf(workload["spec"])["template"]);
-  const spec = objectOf(template["spec"]);
+export async function buildWorkloadPod(
+  workload: Json,
+  path: ObjectPath,
+  keysOf: ListObjectKeys,
+): Promise<Json> {
+  const template = objectOrEmpty(objectOrEmpty(workload["spec"])["template"]);
+  const spec = objectOrEmpty(template["spec"]);
   const claims = readClaimNames(workload).map((name) => ({
     name,
     persistentVolumeClaim: { claimName: name },
   }));
-  const volumes: readonly Json[] = [...arrayOf(spec["volumes"]).map(objectOf), ...claims];
+  const volumes: readonly Json[] = [...arrayOrEmpty(spec["volumes"]).map(objectOrEmpty), ...claims];
   const mounted = new Map<string, readonly Mounted[]>();
   for (const volume of volumes) {
     const files = await filesOf(volume, path.namespace, keysOf);
-    if (files !== null) mounted.set(textOf(volume["name"]), files);
+    if (files !== null) mounted.set(stringOrEmpty(volume["name"]), files);
   }
   const shown = [...new Set([...mounted.values()].flat().map((one) => one.path))];
   return {
@@ -38,15 +42,15 @@ export async function podOfWorkload(workload: Json, path: ObjectPath, keysOf: Ke
     metadata: {
       name: path.name,
       namespace: path.namespace,
-      labels: objectOf(objectOf(template["metadata"])["labels"]),
+      labels: objectOrEmpty(objectOrEmpty(template["metadata"])["labels"]),
     },
     spec: {
       hostNetwork: spec["hostNetwork"] === true,
-      containers: arrayOf(spec["containers"]).map((container) =>
-        withMounts(withGeneratedFlags(objectOf(container), spec), mounted),
+      containers: arrayOrEmpty(spec["containers"]).map((container) =>
+        withMounts(withGeneratedFlags(objectOrEmpty(container), spec), mounted),
       ),
       volumes: [
-        ...volumes.filter((volume) => !mounted.has(textOf(volume["name"]))),
+        ...volumes.filter((volume) => !mounted.has(stringOrEmpty(volume["name"]))),
         ...shown.map((one) => ({ name: one, hostPath: { path: one } })),
       ],
     },
@@ -55,8 +59,8 @@ export async function podOfWorkload(workload: Json, path: ObjectPath, keysOf: Ke
 
 /** Returns the names of a StatefulSet's volumeClaimTemplates. Its pod template mounts them without listing them as volumes. */
 export function readClaimNames({ spec }: Json): readonly string[] {
-  const claims = arrayOf(objectOf(spec)["volumeClaimTemplates"]).map(objectOf);
-  return claims.map(({ metadata }) => textOf(objectOf(metadata)["name"]));
+  const claims = arrayOrEmpty(objectOrEmpty(spec)["volumeClaimTemplates"]).map(objectOrEmpty);
+  return claims.map(({ metadata }) => stringOrEmpty(objectOrEmpty(metadata)["name"]));
 }
 
 /** Replaces etcd's `--config-file` flag with the file's settings as flags, if that file exists only inside the pod. */
@@ -68,12 +72,12 @@ function withGeneratedFlags(container: Json, podSpec: Json): Json {
 }
 
 function withMounts(container: Json, mounted: ReadonlyMap<string, readonly Mounted[]>): Json {
-  const volumeMounts = arrayOf(container["volumeMounts"])
-    .map(objectOf)
+  const volumeMounts = arrayOrEmpty(container["volumeMounts"])
+    .map(objectOrEmpty)
     .flatMap((mount): readonly Json[] => {
-      const files = mounted.get(textOf(mount["name"]));
+      const files = mounted.get(stringOrEmpty(mount["name"]));
       if (files === undefined) return [mount];
-      const [at, only] = [textOf(mount["mountPath"]), textOf(mount["subPath"])];
+      const [at, only] = [stringOrEmpty(mount["mountPath"]), stringOrEmpty(mount["subPath"])];
       if (only !== "")
         return files.flatMap(({ file, path }) => (file === only ? [{ name: path, mountPath: at }] : []));
       return files.map(({ file, path }) => ({
@@ -85,34 +89,39 @@ function withMounts(container: Json, mounted: ReadonlyMap<string, readonly Mount
 }
 
 /** Returns the files of a volume; null if it is not backed by a Secret or ConfigMap. */
-async function filesOf(volume: Json, namespace: string, keysOf: KeysOf): Promise<readonly Mounted[] | null> {
-  const sources = "projected" in volume ? arrayOf(objectOf(volume["projected"])["sources"]) : [volume];
-  const objects = sources.map(objectOf).flatMap((source) => {
-    const [secret, configMap] = [objectOf(source["secret"]), objectOf(source["configMap"])];
+async function filesOf(
+  volume: Json,
+  namespace: string,
+  keysOf: ListObjectKeys,
+): Promise<readonly Mounted[] | null> {
+  const sources =
+    "projected" in volume ? arrayOrEmpty(objectOrEmpty(volume["projected"])["sources"]) : [volume];
+  const objects = sources.map(objectOrEmpty).flatMap((source) => {
+    const [secret, configMap] = [objectOrEmpty(source["secret"]), objectOrEmpty(source["configMap"])];
     return [
       {
         kind: "secrets" as const,
-        name: textOf(secret["secretName"]) || textOf(secret["name"]),
+        name: stringOrEmpty(secret["secretName"]) || stringOrEmpty(secret["name"]),
         said: secret,
       },
-      { kind: "configmaps" as const, name: textOf(configMap["name"]), said: configMap },
+      { kind: "configmaps" as const, name: stringOrEmpty(configMap["name"]), said: configMap },
     ].filter(({ name }) => name !== "");
   });
   if (objects.length === 0) return null;
   const files = await Promise.all(
     objects.map(async ({ kind, name, said }): Promise<readonly Mounted[]> => {
       const object = { namespace, kind, name };
-      const items = arrayOf(said["items"]).map(objectOf);
+      const items = arrayOrEmpty(said["items"]).map(objectOrEmpty);
       if (items.length > 0)
         return items.map((item) => ({
-          file: textOf(item["path"]),
-          path: pathOf(object, textOf(item["key"])),
+          file: stringOrEmpty(item["path"]),
+          path: formatHostedPath(object, stringOrEmpty(item["key"])),
         }));
       const keys = await keysOf(object);
       // Mount the whole object too, because a flag may refer to a key that does not exist.
       return [
-        { file: "", path: pathOf(object) },
-        ...keys.map((key) => ({ file: key, path: pathOf(object, key) })),
+        { file: "", path: formatHostedPath(object) },
+        ...keys.map((key) => ({ file: key, path: formatHostedPath(object, key) })),
       ];
     }),
   );

@@ -1,16 +1,16 @@
 // Lists the pods of a workload and reads their status.
-import { arrayOf, type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import type { Asking, KubeClient } from "./client.ts";
-import { type ObjectPath, resourceOf } from "./paths.ts";
+import { arrayOrEmpty, type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { KubeRequestOptions, KubeClient } from "./client.ts";
+import { type ObjectPath, objectApiPath } from "./paths.ts";
 
 /** Returns the pods that match a workload's selector, newest first; empty if the workload does not exist. */
-export async function podsOf(
+export async function listWorkloadPods(
   client: KubeClient,
   workload: ObjectPath,
-  options: Asking = {},
+  options: KubeRequestOptions = {},
 ): Promise<readonly Json[]> {
-  const found = await client.get(resourceOf(workload), options);
-  const labelSelector = selectorOf(objectOf(objectOf(found?.["spec"])["selector"]));
+  const found = await client.get(objectApiPath(workload), options);
+  const labelSelector = formatLabelSelector(objectOrEmpty(objectOrEmpty(found?.["spec"])["selector"]));
   if (labelSelector === "") return [];
   const path = `/api/v1/namespaces/${workload.namespace}/pods`;
   const { items } = await client.list(path, { ...options, labelSelector });
@@ -18,45 +18,45 @@ export async function podsOf(
 }
 
 function createdAt({ metadata }: Json): number {
-  return Date.parse(textOf(objectOf(metadata)["creationTimestamp"]));
+  return Date.parse(stringOrEmpty(objectOrEmpty(metadata)["creationTimestamp"]));
 }
 
 /** Formats a label selector as a query string (apimachinery pkg/labels/selector.go). */
-export function selectorOf({ matchLabels, matchExpressions }: Json): string {
+export function formatLabelSelector({ matchLabels, matchExpressions }: Json): string {
   return [
-    ...Object.entries(objectOf(matchLabels)).map(([name, value]) => `${name}=${textOf(value)}`),
-    ...arrayOf(matchExpressions)
-      .map(objectOf)
+    ...Object.entries(objectOrEmpty(matchLabels)).map(([name, value]) => `${name}=${stringOrEmpty(value)}`),
+    ...arrayOrEmpty(matchExpressions)
+      .map(objectOrEmpty)
       .map(({ key, operator, values }) => {
-        const list = `(${arrayOf(values).map(textOf).join(",")})`;
-        if (operator === "Exists") return textOf(key);
-        if (operator === "DoesNotExist") return `!${textOf(key)}`;
-        return `${textOf(key)} ${operator === "NotIn" ? "notin" : "in"} ${list}`;
+        const list = `(${arrayOrEmpty(values).map(stringOrEmpty).join(",")})`;
+        if (operator === "Exists") return stringOrEmpty(key);
+        if (operator === "DoesNotExist") return `!${stringOrEmpty(key)}`;
+        return `${stringOrEmpty(key)} ${operator === "NotIn" ? "notin" : "in"} ${list}`;
       }),
   ].join(",");
 }
 
 /** Returns true if all of a pod's containers are running and it is not being deleted. */
 export function isRunning(pod: Json): boolean {
-  const containers = containersOf(pod["status"]);
+  const containers = readContainerStatuses(pod["status"]);
   return (
     !isTerminating(pod) &&
     containers.length > 0 &&
-    containers.every((each) => "running" in objectOf(each["state"]))
+    containers.every((each) => "running" in objectOrEmpty(each["state"]))
   );
 }
 
-export function containersOf(status: unknown): readonly Json[] {
-  return arrayOf(objectOf(status)["containerStatuses"]).map(objectOf);
+export function readContainerStatuses(status: unknown): readonly Json[] {
+  return arrayOrEmpty(objectOrEmpty(status)["containerStatuses"]).map(objectOrEmpty);
 }
 
 export function isTerminating({ metadata }: Json): boolean {
-  return textOf(objectOf(metadata)["deletionTimestamp"]) !== "";
+  return stringOrEmpty(objectOrEmpty(metadata)["deletionTimestamp"]) !== "";
 }
 
 /** Returns false for a pod that is being deleted, has completed or was evicted. */
 export function isActive(pod: Json): boolean {
-  const { phase } = objectOf(pod["status"]);
+  const { phase } = objectOrEmpty(pod["status"]);
   return !isTerminating(pod) && phase !== "Failed" && phase !== "Succeeded";
 }
 
@@ -66,16 +66,16 @@ export function isReady(pod: Json): boolean {
 
 /** Returns a pod's condition of the given type; an empty object if it has none. */
 export function findCondition({ status }: Json, wanted: string): Json {
-  const conditions = arrayOf(objectOf(status)["conditions"]).map(objectOf);
+  const conditions = arrayOrEmpty(objectOrEmpty(status)["conditions"]).map(objectOrEmpty);
   return conditions.find(({ type }) => type === wanted) ?? {};
 }
 
 export function podUid({ metadata }: Json): string {
-  return textOf(objectOf(metadata)["uid"]);
+  return stringOrEmpty(objectOrEmpty(metadata)["uid"]);
 }
 
 export function podName({ metadata }: Json): string {
-  return textOf(objectOf(metadata)["name"]);
+  return stringOrEmpty(objectOrEmpty(metadata)["name"]);
 }
 
 /** Returns the API path of a workload's pod. */

@@ -6,8 +6,8 @@
 import { Duplex } from "node:stream";
 import { AppError } from "../../../core/model/errors.ts";
 import type { ApiConnection } from "./api-connection.ts";
-import type { Upgraded } from "./http-answers.ts";
-import { anything } from "./api-way.ts";
+import type { Upgraded } from "./http-responses.ts";
+import { acceptAnyHeaders } from "./transport.ts";
 import { clientFrame, messageReader, opcodes, websocketHandshake } from "./websocket.ts";
 
 export interface PodPort {
@@ -34,7 +34,7 @@ export async function connectToPod(api: ApiConnection, pod: PodPort, signal: Abo
     verb: "get",
     path,
     query: { ports: String(pod.port) },
-    headers: { ...headers, ...anything },
+    headers: { ...headers, ...acceptAnyHeaders },
   };
   const upgraded = await api.upgrade(asked, { signal });
   const said = upgraded.response.headers;

@@ -2,7 +2,7 @@
 import { request } from "node:http";
 import { BlockList, isIP } from "node:net";
 import type { Duplex } from "node:stream";
-import { type ClusterSettings, unusable } from "../../../core/kubeconfig/cluster-access.ts";
+import { type ClusterSettings, kubeconfigUnusable } from "../../../core/kubeconfig/cluster-access.ts";
 import type { Dial } from "../network/dial.ts";
 import type { Environment } from "./kube-source.ts";
 
@@ -14,13 +14,13 @@ export function proxyFor(cluster: ClusterSettings, server: URL, environment: Env
   if (cluster.proxyUrl !== undefined) {
     const url = proxyUrl(cluster.proxyUrl);
     if (url) return url;
-    throw unusable(cluster.place, "proxy-unsupported", withoutPassword(cluster.proxyUrl));
+    throw kubeconfigUnusable(cluster.place, "proxy-unsupported", withoutPassword(cluster.proxyUrl));
   }
   const [name, text] = given(environment, "HTTPS_PROXY", "https_proxy");
   if (text === "" || isExcepted(server, given(environment, "NO_PROXY", "no_proxy")[1])) return null;
   const url = proxyUrl(text.includes("://") ? text : `http://${text}`);
   if (url) return url;
-  throw unusable({ path: name, entry: "" }, "proxy-unsupported", withoutPassword(text));
+  throw kubeconfigUnusable({ path: name, entry: "" }, "proxy-unsupported", withoutPassword(text));
 }
 
 function given(environment: Environment, ...names: readonly [string, string]): readonly [string, string] {

@@ -1,8 +1,8 @@
 // Reads cluster objects with few requests. Reads in the same turn of the event loop are shared, and lists are cached.
-import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { KubeClient } from "./client.ts";
-import { collectionOf, type ObjectPath, resourceOf } from "./paths.ts";
+import { collectionApiPath, type ObjectPath, objectApiPath } from "./paths.ts";
 
 export type ObjectKind = Pick<ObjectPath, "namespace" | "kind">;
 export type ObjectName = ObjectKind & Pick<ObjectPath, "name">;
@@ -20,9 +20,9 @@ export function openObjectReader(client: KubeClient): ObjectReader {
   const known = new Map<string, ReadonlyMap<string, Json>>();
   return {
     get: (object) => {
-      const listed = known.get(collectionOf(object));
+      const listed = known.get(collectionApiPath(object));
       if (listed) return Promise.resolve(listed.get(object.name) ?? null);
-      const path = resourceOf(object);
+      const path = objectApiPath(object);
       const answer = asked.get(path) ?? client.get(path);
       if (!asked.has(path)) {
         asked.set(path, answer);
@@ -31,7 +31,7 @@ export function openObjectReader(client: KubeClient): ObjectReader {
       return answer;
     },
     list: (kind) => {
-      const path = collectionOf(kind);
+      const path = collectionApiPath(kind);
       const answer = lists.get(path) ?? listAll(client, path);
       lists.set(path, answer);
       void answer.then(
@@ -46,7 +46,7 @@ export function openObjectReader(client: KubeClient): ObjectReader {
 async function listAll(client: KubeClient, path: string): Promise<ReadonlyMap<string, Json> | null> {
   try {
     const { items } = await client.list(path);
-    return new Map(items.map((item) => [textOf(objectOf(item["metadata"])["name"]), item]));
+    return new Map(items.map((item) => [stringOrEmpty(objectOrEmpty(item["metadata"])["name"]), item]));
   } catch (error) {
     if (isAppError(error, "api-refused") && error.params.status === 403) return null;
     throw error;

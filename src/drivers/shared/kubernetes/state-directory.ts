@@ -6,10 +6,10 @@
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { StateDirectory } from "../../../engine/ports/state.ts";
 import type { KubeClient } from "./client.ts";
-import { pathOf, resourceOf } from "./paths.ts";
-import { keysOf, valueOf } from "./values.ts";
-import { type Holder, updateValues, type Values } from "./write-values.ts";
-import { gatherCalls } from "../gather-calls.ts";
+import { formatHostedPath, objectApiPath } from "./paths.ts";
+import { listDataKeys, decodeDataValue } from "./values.ts";
+import { type DataObjectName, updateValues, type Values } from "./write-values.ts";
+import { batchCalls } from "../batch-calls.ts";
 
 export interface KubeStateOptions {
   readonly client: KubeClient;
@@ -27,17 +27,20 @@ export function stateSecrets(name: string): readonly string[] {
 
 export function openKubeStateDirectory(options: KubeStateOptions): StateDirectory {
   const { client, namespace, name, folder = "" } = options;
-  const own = (suffix: string): Holder => ({ namespace, kind: "secrets", name: `${name}${suffix}` });
+  const own = (suffix: string): DataObjectName => ({ namespace, kind: "secrets", name: `${name}${suffix}` });
   const whole = (file: string): string => (folder === "" ? file : `${folder}/${file}`);
-  const holderOf = (file: string): Holder => {
+  const holderOf = (file: string): DataObjectName => {
     const parts = file.split("/");
     const runs = parts.indexOf("runs");
     return own(runs < 0 ? "" : parts[runs + 2] === "before" ? "-before" : "-runs");
   };
   /** The last known version of each Secret, so that an append needs no read first. */
   const known = new Map<string, Awaited<ReturnType<KubeClient["get"]>>>();
-  const isPacked = (holder: Holder): boolean => holder.name === own("-runs").name;
-  const update = async <T>(holder: Holder, decide: Parameters<typeof updateValues<T>>[2]): Promise<T> => {
+  const isPacked = (holder: DataObjectName): boolean => holder.name === own("-runs").name;
+  const update = async <T>(
+    holder: DataObjectName,
+    decide: Parameters<typeof updateValues<T>>[2],
+  ): Promise<T> => {
     const packing: typeof decide = (found) => {
       const { values, result } = decide(found);
       return { values: values && isPacked(holder) ? packed(values) : values, result };
@@ -46,20 +49,20 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     known.set(holder.name, object);
     return result;
   };
-  const bytesAt = (found: Parameters<typeof keysOf>[0] | null, file: string): Uint8Array | null => {
-    const bytes = (found === null ? undefined : valueOf("secrets", found, encodeKey(file))) ?? null;
+  const bytesAt = (found: Parameters<typeof listDataKeys>[0] | null, file: string): Uint8Array | null => {
+    const bytes = (found === null ? undefined : decodeDataValue("secrets", found, encodeKey(file))) ?? null;
     return bytes !== null && isPacked(holderOf(file)) ? unpacked(bytes) : bytes;
   };
   /** Reads Secrets, with one request for all calls in the same turn. A run's files share a Secret. */
-  const look = gatherCalls(async (holders: readonly Holder[]) => {
+  const look = batchCalls(async (holders: readonly DataObjectName[]) => {
     const answers = new Map<string, ReturnType<KubeClient["get"]>>();
     for (const holder of holders)
-      if (!answers.has(holder.name)) answers.set(holder.name, client.get(resourceOf(holder)));
+      if (!answers.has(holder.name)) answers.set(holder.name, client.get(objectApiPath(holder)));
     const found = await Promise.all(holders.map(async (holder) => (await answers.get(holder.name)) ?? null));
     for (const [index, holder] of holders.entries()) known.set(holder.name, found[index] ?? null);
     return found;
   });
-  const writeAll = gatherCalls(async (files: readonly (readonly [string, Uint8Array])[]) => {
+  const writeAll = batchCalls(async (files: readonly (readonly [string, Uint8Array])[]) => {
     const holders = new Map<string, Map<string, Uint8Array>>();
     for (const [file, bytes] of files) {
       const { name: secret } = holderOf(file);
@@ -77,7 +80,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
     return files.map(() => true);
   });
   return {
-    path: `${pathOf(own(""))}${folder === "" ? "" : `/${folder}`}`,
+    path: `${formatHostedPath(own(""))}${folder === "" ? "" : `/${folder}`}`,
     read: async (file) => bytesAt(await look(holderOf(checked(whole(file)))), whole(file)),
     create: (file, bytes) => {
       const at = checked(whole(file));
@@ -114,7 +117,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
       const isBelow = (key: string): boolean => decodeKey(key) === at || decodeKey(key).startsWith(`${at}/`);
       for (const holder of holdersBelow(at, own))
         await update(holder, (found) => {
-          const keys = (found === null ? [] : keysOf(found)).filter(isBelow);
+          const keys = (found === null ? [] : listDataKeys(found)).filter(isBelow);
           return { values: keys.length === 0 ? null : new Map(keys.map((key) => [key, null])), result: null };
         });
     },
@@ -122,7 +125,7 @@ export function openKubeStateDirectory(options: KubeStateOptions): StateDirector
       const at = whole(directory).replace(/\/$/, "");
       const start = at === "" ? "" : `${checked(at)}/`;
       const all = await Promise.all(holdersBelow(at, own).map((holder) => look(holder)));
-      const files = all.flatMap((found) => (found === null ? [] : keysOf(found).map(decodeKey)));
+      const files = all.flatMap((found) => (found === null ? [] : listDataKeys(found).map(decodeKey)));
       const names = files.flatMap((file) =>
         file.startsWith(start) ? [file.slice(start.length).split("/")[0] ?? ""] : [],
       );
@@ -143,7 +146,7 @@ function unpacked(bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the Secrets that may hold the files of a directory. */
-function holdersBelow(folder: string, own: (suffix: string) => Holder): readonly Holder[] {
+function holdersBelow(folder: string, own: (suffix: string) => DataObjectName): readonly DataObjectName[] {
   const isOfRuns = /(?:^|\/)runs(?:\/|$)/.test(folder);
   if (isOfRuns) return [own("-runs"), own("-before")];
   return /^(?:lock|pending|processes)(?:\/|$)/.test(folder)

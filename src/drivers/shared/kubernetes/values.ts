@@ -1,25 +1,25 @@
 // Decodes the values of Secrets and ConfigMaps, and builds the patches that write them.
-import { type Json, objectOf, textOf } from "../../../core/model/foreign-json.ts";
-import type { HolderKind } from "./paths.ts";
+import { type Json, objectOrEmpty, stringOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { DataObjectKind } from "./paths.ts";
 
 /** Returns the bytes of a key of a Secret or ConfigMap; undefined if the key does not exist. */
-export function valueOf(kind: HolderKind, object: Json, key: string): Uint8Array | undefined {
-  const [data, binary] = [objectOf(object["data"]), objectOf(object["binaryData"])];
+export function decodeDataValue(kind: DataObjectKind, object: Json, key: string): Uint8Array | undefined {
+  const [data, binary] = [objectOrEmpty(object["data"]), objectOrEmpty(object["binaryData"])];
   const value = Object.hasOwn(data, key) ? data[key] : undefined;
   if (typeof value === "string") return Buffer.from(value, kind === "secrets" ? "base64" : "utf8");
   const bytes = Object.hasOwn(binary, key) ? binary[key] : undefined;
   return typeof bytes === "string" ? Buffer.from(bytes, "base64") : undefined;
 }
 
-export function keysOf(object: Json): readonly string[] {
+export function listDataKeys(object: Json): readonly string[] {
   return [
-    ...Object.keys(objectOf(object["data"])),
-    ...Object.keys(objectOf(object["binaryData"])),
+    ...Object.keys(objectOrEmpty(object["data"])),
+    ...Object.keys(objectOrEmpty(object["binaryData"])),
   ].toSorted();
 }
 
 /** Builds a merge patch that writes only the given keys. A null value removes its key. */
-export function changeOf(kind: HolderKind, values: ReadonlyMap<string, Uint8Array | null>): Json {
+export function buildDataPatch(kind: DataObjectKind, values: ReadonlyMap<string, Uint8Array | null>): Json {
   if (kind === "secrets") return { data: fieldsOf(values, (bytes) => Buffer.from(bytes).toString("base64")) };
   // Store text in `data`, so that it stays readable with kubectl.
   const [texts, bytes] = [new Map<string, Uint8Array | null>(), new Map<string, Uint8Array | null>()];
@@ -44,6 +44,6 @@ function isText(bytes: Uint8Array): boolean {
   return Buffer.compare(Buffer.from(Buffer.from(bytes).toString("utf8")), bytes) === 0;
 }
 
-export function versionOf(object: Json): string {
-  return textOf(objectOf(object["metadata"])["resourceVersion"]);
+export function readResourceVersion(object: Json): string {
+  return stringOrEmpty(objectOrEmpty(object["metadata"])["resourceVersion"]);
 }

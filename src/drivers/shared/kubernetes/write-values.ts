@@ -1,12 +1,12 @@
 // Atomically writes keys of a Secret or ConfigMap, provided that it has not changed since it was read.
 import { isAppError } from "../../../core/model/errors.ts";
-import { type Json, objectOf } from "../../../core/model/foreign-json.ts";
-import type { KubeClient, Writing } from "./client.ts";
-import { collectionOf, type HolderKind, resourceOf } from "./paths.ts";
+import { type Json, objectOrEmpty } from "../../../core/model/untrusted-json.ts";
+import type { KubeClient, KubeWriteOptions } from "./client.ts";
+import { collectionApiPath, type DataObjectKind, objectApiPath } from "./paths.ts";
 import type { ObjectName } from "./read-objects.ts";
-import { changeOf, versionOf } from "./values.ts";
+import { buildDataPatch, readResourceVersion } from "./values.ts";
 
-export type Holder = ObjectName & { readonly kind: HolderKind };
+export type DataObjectName = ObjectName & { readonly kind: DataObjectKind };
 
 /** The values to write, by key. Null removes a key. */
 export type Values = ReadonlyMap<string, Uint8Array | null>;
@@ -18,7 +18,7 @@ export const ownLabels = { [ownLabel]: "perennial" };
 
 /** Returns true if this tool created the object. */
 export function isOwn({ metadata }: Json): boolean {
-  return objectOf(objectOf(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
+  return objectOrEmpty(objectOrEmpty(metadata)["labels"])[ownLabel] === ownLabels[ownLabel];
 }
 
 interface Change {
@@ -31,15 +31,15 @@ interface Change {
 /** Patches the object `found`, or creates it if that is null. Returns the result, or null if a conflict prevented the write. */
 export async function writeValues(
   client: KubeClient,
-  holder: Holder,
+  holder: DataObjectName,
   { found, values, labels = {} }: Change,
-  options: Writing = {},
+  options: KubeWriteOptions = {},
 ): Promise<Json | null> {
-  const change = changeOf(holder.kind, values);
+  const change = buildDataPatch(holder.kind, values);
   try {
     if (found !== null) {
-      const metadata = { resourceVersion: versionOf(found) };
-      return await client.patch(resourceOf(holder), { metadata, ...change }, options);
+      const metadata = { resourceVersion: readResourceVersion(found) };
+      return await client.patch(objectApiPath(holder), { metadata, ...change }, options);
     }
     const { name, namespace, kind } = holder;
     const object = {
@@ -48,7 +48,7 @@ export async function writeValues(
       metadata: { name, namespace, labels },
       ...change,
     };
-    return await client.create(collectionOf(holder), object, options);
+    return await client.create(collectionApiPath(holder), object, options);
   } catch (error) {
     if (isAppError(error, "api-refused") && error.params.status === 409) return null;
     throw error;
@@ -56,7 +56,7 @@ export async function writeValues(
 }
 
 /** Each failed attempt means that another writer made progress. */
-const mostTries = 20;
+const maxAttempts = 20;
 
 /**
  * Updates one of this tool's own objects with read-modify-write, retrying on conflicts. `decide` returns null `values` to skip
@@ -64,17 +64,17 @@ const mostTries = 20;
  */
 export async function updateValues<T>(
   client: KubeClient,
-  holder: Holder,
+  holder: DataObjectName,
   decide: (found: Json | null) => { readonly values: Values | null; readonly result: T },
   known?: Json | null,
 ): Promise<{ readonly result: T; readonly object: Json | null }> {
-  let found = known === undefined ? await client.get(resourceOf(holder)) : known;
+  let found = known === undefined ? await client.get(objectApiPath(holder)) : known;
   for (let tries = 1; ; tries++) {
     const { values, result } = decide(found);
     if (values === null) return { result, object: found };
     const object = await writeValues(client, holder, { found, values, labels: ownLabels });
     if (object !== null) return { result, object };
-    found = await client.get(resourceOf(holder));
-    if (tries === mostTries) throw new Error(`${resourceOf(holder)} changes all the time`);
+    found = await client.get(objectApiPath(holder));
+    if (tries === maxAttempts) throw new Error(`${objectApiPath(holder)} changes all the time`);
   }
 }

@@ -4,7 +4,7 @@ import type { Duplex } from "node:stream";
 import { connect, type ConnectionOptions, type TLSSocket } from "node:tls";
 import { isAppError } from "../../../core/model/errors.ts";
 import type { EndpointFault } from "../../../core/model/faults.ts";
-import { wordsOf } from "../../../core/model/error-reason.ts";
+import { toFailureReason } from "../../../core/model/error-reason.ts";
 import type { ReasonOrText } from "../../../core/model/reason.ts";
 import type { Host, StreamTarget } from "../ssh/host.ts";
 
@@ -65,6 +65,6 @@ const codes: Partial<Readonly<Record<EndpointFault, string>>> = {
 
 /** Describes a connection failure as a direct connection would report it. Returns null if `error` is not an AppError. */
 export function dialFailure(error: unknown): ReasonOrText | null {
-  if (isAppError(error, "endpoint-unreachable")) return codes[error.params.reason] ?? wordsOf(error);
-  return isAppError(error) ? wordsOf(error) : null;
+  if (isAppError(error, "endpoint-unreachable")) return codes[error.params.reason] ?? toFailureReason(error);
+  return isAppError(error) ? toFailureReason(error) : null;
 }

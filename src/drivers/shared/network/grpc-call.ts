@@ -1,7 +1,7 @@
 // Starts HTTP/2 sessions, and starts and cancels gRPC calls on them (grpc/grpc, doc/PROTOCOL-HTTP2.md).
 import { connect, constants, type ClientHttp2Session, type ClientHttp2Stream } from "node:http2";
 import type { Duplex } from "node:stream";
-import { authorityOf, type GrpcTarget } from "./grpc-connect.ts";
+import { formatAuthorityHeader, type GrpcTarget } from "./grpc-connect.ts";
 import { encodeFrame } from "./grpc-frames.ts";
 
 /** The path of a gRPC method, such as `/etcdserverpb.Maintenance/Status`. */
@@ -23,7 +23,7 @@ export interface Call {
 
 export function startSession(socket: Duplex, target: GrpcTarget, forget: () => void): Session {
   const scheme = target.kind === "tls" ? "https" : "http";
-  const http2 = connect(`${scheme}://${authorityOf(target)}`, {
+  const http2 = connect(`${scheme}://${formatAuthorityHeader(target)}`, {
     createConnection: () => socket,
     settings: { enablePush: false },
   });
@@ -36,7 +36,7 @@ export function startSession(socket: Duplex, target: GrpcTarget, forget: () => v
   return { http2, broken: () => broken };
 }
 
-export interface Answer {
+export interface GrpcResponse {
   readonly stream: ClientHttp2Stream;
   readonly headers: () => Headers | null;
   readonly trailers: () => Headers | null;
@@ -45,7 +45,7 @@ export interface Answer {
 
 type Headers = Readonly<Record<string, unknown>>;
 
-export function startCall(session: ClientHttp2Session, call: Call, authority: string): Answer {
+export function startCall(session: ClientHttp2Session, call: Call, authority: string): GrpcResponse {
   const stream = session.request({
     ":method": "POST",
     ":path": call.method,
@@ -82,13 +82,13 @@ export function cancel(stream: ClientHttp2Stream, reason?: unknown): void {
   stream.destroy(reason instanceof Error ? reason : undefined);
 }
 
-export function resetOf(error: unknown, stream: ClientHttp2Stream): number | null {
+export function streamResetCode(error: unknown, stream: ClientHttp2Stream): number | null {
   const code = (error as { readonly code?: unknown }).code;
   if (code === "ERR_HTTP2_STREAM_CANCEL" || code === "ERR_HTTP2_GOAWAY_SESSION") return null;
   return stream.rstCode ?? null;
 }
 
 /** Unwraps the cause of a connection error, which Node.js wraps in a stream error. */
-export function causeOf(error: unknown): unknown {
+export function unwrapCause(error: unknown): unknown {
   return (error as { readonly cause?: unknown }).cause ?? error;
 }

@@ -3,7 +3,7 @@ import { createHash, X509Certificate } from "node:crypto";
 import { connect as connectPlain, isIP, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { checkServerIdentity, connect as connectTls, type ConnectionOptions, type TLSSocket } from "node:tls";
-import { AppError, isAppError, messageOf } from "../../../core/model/errors.ts";
+import { AppError, isAppError, errorMessage } from "../../../core/model/errors.ts";
 import type { EndpointFault } from "../../../core/model/faults.ts";
 import { type Dial, tlsOver } from "./dial.ts";
 
@@ -34,19 +34,19 @@ export type GrpcTarget =
 type TlsTarget = Extract<GrpcTarget, { kind: "tls" }>;
 
 /** Formats a target as a URL: `https://10.0.0.1:2379`, `unix:///run/containerd/containerd.sock`. */
-export function endpointOf(target: GrpcTarget): string {
+export function formatGrpcEndpoint(target: GrpcTarget): string {
   switch (target.kind) {
     case "unix":
       return `unix://${target.path}`;
     case "plain":
-      return `http://${authorityOf(target)}`;
+      return `http://${formatAuthorityHeader(target)}`;
     case "tls":
-      return `https://${authorityOf(target)}`;
+      return `https://${formatAuthorityHeader(target)}`;
   }
 }
 
 /** Returns the value of the `:authority` header. grpc-go rejects a path there, so a Unix socket is `localhost`. */
-export function authorityOf(target: GrpcTarget): string {
+export function formatAuthorityHeader(target: GrpcTarget): string {
   if (target.kind === "unix") return "localhost";
   return `${isIP(target.host) === 6 ? `[${target.host}]` : target.host}:${target.port}`;
 }
@@ -135,7 +135,11 @@ async function connectThrough(
   const stream = await dial(place, signal).catch((error: unknown) => {
     if (signal.aborted) throw signal.reason;
     if (!isAppError(error, "endpoint-unreachable")) throw error;
-    throw new AppError(error.code, { ...error.params, endpoint: endpointOf(target) }, { cause: error });
+    throw new AppError(
+      error.code,
+      { ...error.params, endpoint: formatGrpcEndpoint(target) },
+      { cause: error },
+    );
   });
   if (kind !== "tls") return stream;
   let secure: TLSSocket | null = null;
@@ -195,7 +199,7 @@ function refuseOtherKeys(target: TlsTarget, socket: TLSSocket): void {
   const fault = pinFault(target, socket);
   if (fault === null) return;
   throw new AppError("endpoint-unreachable", {
-    endpoint: endpointOf(target),
+    endpoint: formatGrpcEndpoint(target),
     reason: "key-not-pinned",
     detail: fault,
   });
@@ -203,7 +207,7 @@ function refuseOtherKeys(target: TlsTarget, socket: TLSSocket): void {
 
 /** Converts a system or TLS error to `endpoint-unreachable`. */
 export function unreachable(target: GrpcTarget, cause: unknown): AppError<"endpoint-unreachable"> {
-  const params = { endpoint: endpointOf(target), reason: faultOf(cause), detail: detailOf(cause) };
+  const params = { endpoint: formatGrpcEndpoint(target), reason: faultOf(cause), detail: detailOf(cause) };
   return new AppError("endpoint-unreachable", params, { cause });
 }
 
@@ -213,7 +217,7 @@ function codeOf(error: unknown): string {
 }
 
 function detailOf(error: unknown): string {
-  const message = messageOf(error);
+  const message = errorMessage(error);
   // OpenSSL: `C0...:error:0A000412:SSL routines:ssl3_read_bytes:sslv3 alert bad certificate:../deps/...:SSL alert number 42`
   const alert = /error:[0-9A-F]+:[^:]*:[^:]*:([^:]+):/.exec(message)?.[1];
   return alert ?? (message === "" ? codeOf(error) : message.trim());

@@ -4,17 +4,23 @@ import { AppError } from "../../../core/model/errors.ts";
 import { type CallTimer, startCallTimer } from "./call-timer.ts";
 import type { Dial } from "./dial.ts";
 import {
-  type Answer,
+  type GrpcResponse,
   type Call,
   cancel,
-  causeOf,
+  unwrapCause,
   type GrpcMethod,
-  resetOf,
+  streamResetCode,
   type Session,
   startCall,
   startSession,
 } from "./grpc-call.ts";
-import { authorityOf, connectSocket, endpointOf, type GrpcTarget, unreachable } from "./grpc-connect.ts";
+import {
+  formatAuthorityHeader,
+  connectSocket,
+  formatGrpcEndpoint,
+  type GrpcTarget,
+  unreachable,
+} from "./grpc-connect.ts";
 import { readFrames } from "./grpc-frames.ts";
 import { grpcStatus, statusOfHeaders, httpFault, statusOfReset } from "./grpc-status.ts";
 
@@ -63,7 +69,7 @@ class Connection implements GrpcConnection {
   #session: Promise<Session> | null = null;
 
   constructor(target: GrpcTarget, options: GrpcOptions) {
-    this.endpoint = endpointOf(target);
+    this.endpoint = formatGrpcEndpoint(target);
     this.#target = target;
     this.#options = options;
   }
@@ -170,22 +176,22 @@ class Connection implements GrpcConnection {
     }
   }
 
-  #start(session: Session, call: Call): Answer {
+  #start(session: Session, call: Call): GrpcResponse {
     try {
-      return startCall(session.http2, call, authorityOf(this.#target));
+      return startCall(session.http2, call, formatAuthorityHeader(this.#target));
     } catch (error) {
       // The session ended between connecting and this call.
       throw unreachable(this.#target, session.broken() ?? error);
     }
   }
 
-  #expectGrpc({ headers }: Pick<Answer, "headers">): void {
+  #expectGrpc({ headers }: Pick<GrpcResponse, "headers">): void {
     const fault = httpFault(headers());
     if (fault !== null)
       throw unreachable(this.#target, Object.assign(new Error(fault), { code: "NOT_GRPC" }));
   }
 
-  #judge({ method }: Call, { stream, headers, trailers }: Answer): void {
+  #judge({ method }: Call, { stream, headers, trailers }: GrpcResponse): void {
     const status = statusOfHeaders(trailers()) ?? statusOfHeaders(headers());
     if (status?.code === grpcStatus.ok) return;
     if (status) throw this.#failed(method, status.code, status.message);
@@ -199,17 +205,17 @@ class Connection implements GrpcConnection {
   /** Classifies a failed call: a status or stream reset is `rpc-failed`, and anything else is a lost connection. */
   #broken(
     session: Session,
-    { call, answer, error }: { readonly call: Call; readonly answer: Answer; readonly error: unknown },
+    { call, answer, error }: { readonly call: Call; readonly answer: GrpcResponse; readonly error: unknown },
   ): AppError {
     const status = statusOfHeaders(answer.trailers()) ?? statusOfHeaders(answer.headers());
     if (status && status.code !== grpcStatus.ok)
       return this.#failed(call.method, status.code, status.message);
-    const reset = resetOf(error, answer.stream);
+    const reset = streamResetCode(error, answer.stream);
     if (reset !== null && session.broken() === null && !session.http2.destroyed) {
       const { code, message } = statusOfReset(reset);
       return this.#failed(call.method, code, message, error);
     }
-    return unreachable(this.#target, session.broken() ?? causeOf(error));
+    return unreachable(this.#target, session.broken() ?? unwrapCause(error));
   }
 }
 

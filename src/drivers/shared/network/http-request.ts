@@ -2,9 +2,9 @@
 import { request, type IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { AppError } from "../../../core/model/errors.ts";
-import { bodyOf } from "./body-of.ts";
+import { readLimitedBody } from "./read-body.ts";
 import type { Dial } from "./dial.ts";
-import { authorityOf, connectSocket, type GrpcTarget, unreachable } from "./grpc-connect.ts";
+import { formatAuthorityHeader, connectSocket, type GrpcTarget, unreachable } from "./grpc-connect.ts";
 
 export interface HttpRequest {
   readonly method: "GET" | "POST";
@@ -17,7 +17,7 @@ export interface HttpRequest {
   readonly limitBytes?: number;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly body: string;
 }
@@ -25,13 +25,13 @@ export interface HttpAnswer {
 const usualLimitBytes = 2 ** 20;
 
 /** Sends a request, without following redirects. @throws AppError `endpoint-unreachable`; the signal's reason if aborted */
-export async function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpAnswer> {
+export async function requestHttp(target: GrpcTarget, options: HttpRequest): Promise<HttpResponse> {
   const deadline = AbortSignal.timeout(options.deadlineMs);
   const signal = AbortSignal.any([deadline, ...(options.signal ? [options.signal] : [])]);
   try {
     const socket = await connectSocket(target, signal, { protocol: "http/1.1", dial: options.dial });
     try {
-      return await exchange(() => socket, { ...options, signal }, authorityOf(target));
+      return await exchange(() => socket, { ...options, signal }, formatAuthorityHeader(target));
     } finally {
       socket.destroy();
     }
@@ -44,7 +44,7 @@ export async function requestHttp(target: GrpcTarget, options: HttpRequest): Pro
   }
 }
 
-function exchange(createConnection: () => Duplex, options: HttpRequest, host: string): Promise<HttpAnswer> {
+function exchange(createConnection: () => Duplex, options: HttpRequest, host: string): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const { method, path, body = "", signal } = options;
     const headers = { host, "user-agent": "perennial", "content-length": Buffer.byteLength(body) };
@@ -57,8 +57,8 @@ function exchange(createConnection: () => Duplex, options: HttpRequest, host: st
   });
 }
 
-async function readBody(answer: IncomingMessage, limitBytes: number): Promise<HttpAnswer> {
-  const body = await bodyOf(answer, limitBytes);
+async function readBody(answer: IncomingMessage, limitBytes: number): Promise<HttpResponse> {
+  const body = await readLimitedBody(answer, limitBytes);
   if (body === null) throw new Error(`an answer of more than ${limitBytes} bytes`);
   return { status: answer.statusCode ?? 0, body: body.toString("utf8") };
 }

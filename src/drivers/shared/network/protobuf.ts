@@ -1,6 +1,6 @@
 // Encodes and decodes the protobuf wire format without a schema, for the few etcd and CRI messages that are used here.
 import { AppError } from "../../../core/model/errors.ts";
-import { utf8 } from "../../../core/model/foreign-bytes.ts";
+import { utf8 } from "../../../core/model/file-name-encoding.ts";
 
 /**
  * A field to encode exactly as given; the caller omits zero values as proto3 does. `varint` covers uint64, int64 (two's

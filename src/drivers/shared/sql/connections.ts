@@ -89,7 +89,7 @@ export async function transaction<T>({ database }: Connection, action: () => Pro
   }
 }
 
-export async function columnsOf({ database, tables }: Connection, table: string): Promise<Columns> {
+export async function readTableColumns({ database, tables }: Connection, table: string): Promise<Columns> {
   const known = tables.get(table);
   if (known) return known;
   const asked = database
@@ -106,13 +106,13 @@ export async function columnsOf({ database, tables }: Connection, table: string)
 
 /** Parses a column's description. PostgreSQL reports no character set, and its only binary type is `bytea`. */
 function columnOf([name, charset, type, most]: readonly (Uint8Array | null)[]): [string, Column] {
-  const isBytes = /^(?:bytea|.*blob|.*binary)$/i.test(textOf(type));
+  const isBytes = /^(?:bytea|.*blob|.*binary)$/i.test(decodeSqlText(type));
   return [
-    textOf(name),
-    { isText: charset != null || !isBytes, most: most == null ? null : Number(textOf(most)) },
+    decodeSqlText(name),
+    { isText: charset != null || !isBytes, most: most == null ? null : Number(decodeSqlText(most)) },
   ];
 }
 
-export function textOf(value: Uint8Array | null | undefined): string {
+export function decodeSqlText(value: Uint8Array | null | undefined): string {
   return value == null ? "" : Buffer.from(value).toString();
 }

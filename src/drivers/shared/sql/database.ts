@@ -4,9 +4,9 @@ import type { StreamTarget } from "../ssh/host.ts";
 import { ReasonError, type ReasonOrText, mapReasonText } from "../../../core/model/reason.ts";
 
 /** A part of a statement: SQL text, or a value that the driver encodes or binds. */
-export type Part = string | { readonly value: Uint8Array; readonly as: "bytes" | "text" };
+export type StatementPart = string | { readonly value: Uint8Array; readonly as: "bytes" | "text" };
 
-export interface Answer {
+export interface SqlResult {
   /** The selected rows, with each value as bytes. Text is UTF-8. */
   readonly rows: readonly (readonly (Uint8Array | null)[])[];
   /** The number of rows that the statement changed. */
@@ -19,7 +19,7 @@ export interface Dialect {
   /** Returns an expression that reads a column as bytes, with text in UTF-8. */
   read(column: string, isText: boolean): string;
   /** Returns a condition that the column equals `text` exactly, whatever its collation. */
-  is(column: string, text: string): readonly Part[];
+  is(column: string, text: string): readonly StatementPart[];
   readonly begin: string;
   /** The column type for arbitrary bytes; `text` is that for arbitrary text. */
   readonly bytes: string;
@@ -67,7 +67,7 @@ function withoutValues(message: string): string {
 export interface Database {
   readonly dialect: Dialect;
   /** Executes the statement that consists of `parts`. @throws SqlError */
-  run(...parts: readonly Part[]): Promise<Answer>;
+  run(...parts: readonly StatementPart[]): Promise<SqlResult>;
   close(): void;
 }
 
@@ -101,7 +101,7 @@ export interface ConnectOptions extends DatabaseAccess {
 /** Timeout for one statement, in ms. By default, InnoDB would wait 50 s for a lock. */
 export const statementMs = 20_000;
 
-export function textOfFirstValue({ rows }: Answer): string {
+export function textOfFirstValue({ rows }: SqlResult): string {
   return Buffer.from(rows[0]?.[0] ?? []).toString();
 }
 

@@ -1,12 +1,12 @@
 // The driver for MariaDB and MySQL. Values are sent as hexadecimal literals, which mean the same in every SQL mode.
 import type { Connection } from "mysql2";
 import {
-  type Answer,
+  type SqlResult,
   bytesOfRow,
   type ConnectOptions,
   type Database,
   type Dialect,
-  type Part,
+  type StatementPart,
   SqlError,
   type SqlFault,
   statementMs,
@@ -92,7 +92,7 @@ export async function connectMysql(options: ConnectOptions): Promise<Database> {
   }
 }
 
-function ask(connection: Connection, parts: readonly Part[]): Promise<Answer> {
+function ask(connection: Connection, parts: readonly StatementPart[]): Promise<SqlResult> {
   const sql = parts
     .map((part) => {
       if (typeof part === "string") return part;

@@ -2,12 +2,12 @@
 import type { Duplex } from "node:stream";
 import type { Client } from "pg";
 import {
-  type Answer,
+  type SqlResult,
   bytesOfRow,
   type ConnectOptions,
   type Database,
   type Dialect,
-  type Part,
+  type StatementPart,
   SqlError,
   type SqlFault,
   statementMs,
@@ -96,7 +96,7 @@ function connected(stream: Duplex): Duplex {
   });
 }
 
-async function ask(client: Client, parts: readonly Part[]): Promise<Answer> {
+async function ask(client: Client, parts: readonly StatementPart[]): Promise<SqlResult> {
   const values: Uint8Array[] = [];
   const text = parts
     .map((part) => {

@@ -4,8 +4,8 @@ import { posix } from "node:path";
 import { AppError } from "../../../core/model/errors.ts";
 import type { DiskSpace } from "../files/disk-space.ts";
 import type { Host } from "./host.ts";
-import { quote, travelling } from "./quote.ts";
-import { textOf } from "./parse-answers.ts";
+import { quote, minifyShell } from "./quote.ts";
+import { decodeScriptField } from "./parse-responses.ts";
 import { openScriptQueue } from "./script-queue.ts";
 
 /** A reading of a host's clock, with the local send and receive times. All times are in ms since the epoch. */
@@ -53,14 +53,14 @@ const smallestBlockBytes = 4 * 1024;
 /** Collects a host's facts. Rejects with the host's errors, or with `command-failed` if the response has no user id. */
 export async function remoteFacts(host: Host, options: RemoteFactsOptions = {}): Promise<RemoteFacts> {
   const { paths = [], now = Date.now } = options;
-  const queue = openScriptQueue(host, travelling(answers, hostFacts));
+  const queue = openScriptQueue(host, minifyShell(answers, hostFacts));
   const words = paths.map((path) => quote(posix.normalize(path)));
   const text = `programs=${quote(programs.join(" "))}\nfacts ${words.join(" ")}`;
   const sentAt = now();
   const [kind, ...fields] = await queue.ask({ text });
   const receivedAt = now();
   const [time = "", hostname = "", boot = "", machine = "", id = "", missing = "", ...disks] =
-    fields.map(textOf);
+    fields.map(decodeScriptField);
   const uid = Number.parseInt(id, 10);
   if (kind !== "facts" || Number.isNaN(uid))
     throw new AppError("command-failed", { command: "sh", reason: `${host.name}: no answer` });

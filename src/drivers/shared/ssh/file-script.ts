@@ -9,18 +9,18 @@ import {
   hostPreflight,
   hostWalk,
 } from "../../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "./quote.ts";
+import { assign, quote, minifyShell } from "./quote.ts";
 
 /** Returns the trees that may be written through symlinks, each ending with a slash. */
 export function treesWith(allowLinksTo: readonly string[] = []): readonly string[] {
   return [...defaultTrees, ...allowLinksTo].map((tree) => posix.normalize(`${tree}/`));
 }
 
-const functions = travelling(answers, hostBase, hostWalk, hostFiles, hostGather, hostPreflight);
+const functions = minifyShell(answers, hostBase, hostWalk, hostFiles, hostGather, hostPreflight);
 
 export function filePrelude(root: string, trees: readonly string[]): string {
   const patterns = trees.map((tree) => `${quote(tree)}*`).join(" | ");
-  const above = root === "/" ? [] : foldersAbove(root);
+  const above = root === "/" ? [] : pathWithAncestors(root);
   return [
     `${assign({ ROOT: root === "/" ? "" : root })}\n`,
     `in_trees() { case $1/ in ${patterns}) return 0 ;; esac; return 1; }\n`,
@@ -37,7 +37,7 @@ export function isOneLine(folder: string): boolean {
 }
 
 /** Returns a path and its ancestors: `/`, `/a` and `/a/b` for `/a/b`. */
-export function foldersAbove(path: string): readonly string[] {
+export function pathWithAncestors(path: string): readonly string[] {
   const names = path.split("/").filter((name) => name !== "");
   return ["/", ...names.map((_, index) => `/${names.slice(0, index + 1).join("/")}`)];
 }

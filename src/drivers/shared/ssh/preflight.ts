@@ -2,9 +2,9 @@
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { isAppError, type AppError } from "../../../core/model/errors.ts";
 import type { PreflightOptions } from "../../../engine/ports/store.ts";
-import { errorOf } from "./answer-errors.ts";
-import { walkable, type RemoteFiles } from "./remote-files.ts";
-import { textOf } from "./parse-answers.ts";
+import { scriptResponseToError } from "./response-errors.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
+import { decodeScriptField } from "./parse-responses.ts";
 
 /** Free space required in addition to the new file, for directory blocks and the next journal entries. */
 const marginBytes = 16 * 1024;
@@ -17,7 +17,7 @@ export async function preflightRemote(
 ): Promise<AppError | null> {
   const object = files.object(address);
   signal?.throwIfAborted();
-  const path = walkable(address.path);
+  const path = toScriptPath(address.path);
   try {
     const [, room, me] = await files.ask({
       object,
@@ -27,9 +27,11 @@ export async function preflightRemote(
       ahead: { forecast: files.foldersOf(path).slice(-1) },
       results: ["room"],
     });
-    const isEnough = hasRoom(textOf(room), textOf(me) === "0", bytes + marginBytes);
+    const isEnough = hasRoom(decodeScriptField(room), decodeScriptField(me) === "0", bytes + marginBytes);
     if (isEnough) return null;
-    return errorOf(["failed", Buffer.from("write"), Buffer.from("No space left on device")], { object });
+    return scriptResponseToError(["failed", Buffer.from("write"), Buffer.from("No space left on device")], {
+      object,
+    });
   } catch (error) {
     if (isAppError(error) && error.code.startsWith("store-")) return error;
     throw error;

@@ -17,7 +17,7 @@ export function assign(values: Readonly<Record<string, string | number>>): strin
  * Joins shell sources from core/shell and strips comment lines and indentation. No string in them may have a line starting with
  * `#`.
  */
-export function travelling(...texts: readonly string[]): string {
+export function minifyShell(...texts: readonly string[]): string {
   return texts
     .map(
       (text) =>

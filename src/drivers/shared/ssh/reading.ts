@@ -1,14 +1,19 @@
 // Reads files and lists directories on a remote node.
 import type { StoredAddress } from "../../../core/model/address.ts";
 import { AppError, isAppError } from "../../../core/model/errors.ts";
-import { textOfName } from "../../../core/model/foreign-bytes.ts";
+import { decodeFileName } from "../../../core/model/file-name-encoding.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { Observation, ReadOptions } from "../../../engine/ports/store.ts";
-import { errorOf } from "./answer-errors.ts";
+import { scriptResponseToError } from "./response-errors.ts";
 import { assign } from "./quote.ts";
-import { walkable, type RemoteFiles } from "./remote-files.ts";
-import { textOf } from "./parse-answers.ts";
-import { parseFolders, parseHardLinks, parseLabels, parseTraits } from "./traits.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
+import { decodeScriptField } from "./parse-responses.ts";
+import {
+  parseDirectoryPermissions,
+  parseHardLinks,
+  parseLabels,
+  parseStatOutput,
+} from "./file-attributes.ts";
 
 const defaultLimitBytes = 1024 * 1024;
 
@@ -23,7 +28,7 @@ export async function readRemote(
 ): Promise<Observation> {
   const object = files.object(address);
   signal?.throwIfAborted();
-  const [path, labelled] = [walkable(address.path), labels ? 1 : 0];
+  const [path, labelled] = [toScriptPath(address.path), labels ? 1 : 0];
   const [kind, ...fields] = await files.ask({
     object,
     call: "read_file",
@@ -34,10 +39,11 @@ export async function readRemote(
     results: ["present", "absent"],
   });
   signal?.throwIfAborted();
-  if (kind === "absent") return { state: "absent", address, danglingLink: nodePathOf(textOf(fields[0])) };
-  const [place = "", linked, traits = "", found = "", folders = "", , ended] = fields.map(textOf);
+  if (kind === "absent")
+    return { state: "absent", address, danglingLink: nodePathOf(decodeScriptField(fields[0])) };
+  const [place = "", linked, traits = "", found = "", folders = "", , ended] = fields.map(decodeScriptField);
   const bytes = contentOf({ content: fields[5], ended }, { object, limitBytes });
-  const { mode, uid, gid, mtimeMs } = parseTraits(traits);
+  const { mode, uid, gid, mtimeMs } = parseStatOutput(traits);
   const hardLinks = parseHardLinks(traits);
   const isLinked = linked === "1";
   return {
@@ -47,7 +53,7 @@ export async function readRemote(
     sha256: sha256Hex(bytes),
     attributes: { mode, uid, gid, mtimeMs, xattrs: labels ? parseLabels(found) : {} },
     ...(hardLinks && { hardLinks }),
-    ...(labels && { folders: parseFolders(folders) }),
+    ...(labels && { folders: parseDirectoryPermissions(folders) }),
     link: isLinked ? place : null,
     linkLeavesTree: isLinked && !files.trees.some((tree) => `${place}/`.startsWith(tree)),
   };
@@ -61,7 +67,7 @@ function contentOf(
   { object, limitBytes }: { readonly object: string; readonly limitBytes: number },
 ): Uint8Array {
   if (!content || ended?.trim() !== "0")
-    throw errorOf(["unreadable", Buffer.from("Input/output error")], { object });
+    throw scriptResponseToError(["unreadable", Buffer.from("Input/output error")], { object });
   // Copy the bytes, because a view would keep the whole script output in memory.
   const bytes = new Uint8Array(content);
   if (bytes.length <= limitBytes) return bytes;
@@ -83,11 +89,11 @@ export async function listRemote(
   directory: StoredAddress,
 ): Promise<readonly string[] | null> {
   const object = files.object(directory);
-  const path = `${walkable(directory.path)}/.`.replace(/^\//, "");
+  const path = `${toScriptPath(directory.path)}/.`.replace(/^\//, "");
   const question = { object, call: "list_folder", values: { path }, results: ["names", "absent"] };
   try {
     const [kind, ...names] = await files.ask({ ...question, answerBytes: 4 * 1024 * 1024 });
-    return kind === "absent" ? null : names.map(textOfName).sort();
+    return kind === "absent" ? null : names.map(decodeFileName).sort();
   } catch (error) {
     if (isAppError(error, "store-unreadable") && error.params.reason === "ENOTDIR") return null;
     throw error;

@@ -3,20 +3,20 @@ import { posix } from "node:path";
 import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
 import type { Host } from "./host.ts";
 import { splitNodePath } from "../files/node-walk.ts";
-import { ask, askChain, type ChainEnd, type Question } from "./asking.ts";
-import { filePrelude, foldersAbove, isOneLine, treesWith } from "./file-script.ts";
-import type { Answer } from "./parse-answers.ts";
+import { callScript, callScriptChain, type ScriptChainResult, type ScriptCall } from "./script-calls.ts";
+import { filePrelude, pathWithAncestors, isOneLine, treesWith } from "./file-script.ts";
+import type { ScriptResponse } from "./parse-responses.ts";
 import { openScriptQueue } from "./script-queue.ts";
 
 export interface RemoteFiles {
   readonly trees: readonly string[];
   /** Returns the formatted address. Throws a TypeError unless it is a whole file of this node. */
   object(address: StoredAddress): string;
-  /** Returns the host paths of the directories above a `walkable` path, outermost first, assuming that none is a symlink. */
+  /** Returns the host paths of the directories above a `toScriptPath` path, outermost first, assuming that none is a symlink. */
   foldersOf(path: string): readonly string[];
-  ask(question: Question): Promise<Answer>;
-  /** Runs calls in one script and stops at the first failure; see {@link askChain}. */
-  askChain(questions: readonly Question[]): Promise<ChainEnd>;
+  ask(question: ScriptCall): Promise<ScriptResponse>;
+  /** Runs calls in one script and stops at the first failure; see {@link callScriptChain}. */
+  askChain(questions: readonly ScriptCall[]): Promise<ScriptChainResult>;
   /** The directory of the node's lock claims; null if no other process uses the lock. */
   readonly lock: string | null;
 }
@@ -32,10 +32,10 @@ export function openRemoteFiles(options: {
   if (!root.startsWith("/")) throw new TypeError(`not an absolute path: ${root}`);
   const trees = treesWith(options.allowLinksTo);
   const queue = openScriptQueue(options.host, filePrelude(root, trees));
-  const [base, above] = root === "/" ? ["", []] : [root, foldersAbove(root)];
+  const [base, above] = root === "/" ? ["", []] : [root, pathWithAncestors(root)];
   const foldersOf = (path: string): readonly string[] =>
     path.split("/").map((_, index, names) => `${[base, ...names.slice(0, index)].join("/")}/`);
-  const rooted = (question: Question): Question => {
+  const rooted = (question: ScriptCall): ScriptCall => {
     const { changes, ahead } = question;
     const survey = changes === undefined ? [] : [...above, ...foldersOf(changes)].filter(isOneLine);
     return { root, ...question, ahead: { ...(survey.length > 0 && { survey }), ...ahead } };
@@ -50,12 +50,12 @@ export function openRemoteFiles(options: {
       return formatAddress(address);
     },
     foldersOf,
-    ask: (question) => ask(queue, rooted(question)),
-    askChain: (questions) => askChain(queue, questions.map(rooted)),
+    ask: (question) => callScript(queue, rooted(question)),
+    askChain: (questions) => callScriptChain(queue, questions.map(rooted)),
   };
 }
 
 /** Validates an absolute path and returns it in the relative form that the remote scripts take. Throws `value-invalid`. */
-export function walkable(path: string): string {
+export function toScriptPath(path: string): string {
   return splitNodePath(path).join("/");
 }

@@ -1,7 +1,7 @@
 // Stages, commits, links and removes files on a remote node.
 import { posix } from "node:path";
 import { parseAddress, type StoredAddress } from "../../../core/model/address.ts";
-import type { Staged } from "../../../core/model/run.ts";
+import type { StagedFile } from "../../../core/model/run.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type {
   CommitAllOptions,
@@ -12,17 +12,21 @@ import type {
 } from "../../../engine/ports/store.ts";
 import { joinNodePath } from "../files/node-walk.ts";
 import { temporaryName, tokenOfTemporary } from "../files/temporary-file.ts";
-import { errorOf } from "./answer-errors.ts";
-import type { Question } from "./asking.ts";
+import { scriptResponseToError } from "./response-errors.ts";
+import type { ScriptCall } from "./script-calls.ts";
 import { isOneLine } from "./file-script.ts";
-import { walkable, type RemoteFiles } from "./remote-files.ts";
-import { textOf, type Answer } from "./parse-answers.ts";
-import { temporaryOf } from "./temporaries.ts";
-import { attributeWords, parseLabels, parseTraits } from "./traits.ts";
-import { type WantedAttributes, isAsWanted, ownerOnly } from "../../../core/model/file-record.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
+import { decodeScriptField, type ScriptResponse } from "./parse-responses.ts";
+import { splitTemporaryPath } from "./temporaries.ts";
+import { attributeVariables, parseLabels, parseStatOutput } from "./file-attributes.ts";
+import {
+  type WantedAttributes,
+  matchesWantedAttributes,
+  ownerOnly,
+} from "../../../core/model/file-record.ts";
 
 /** Staging is retried once if a symlink leads to another name, and once if only the attributes differ. */
-const mostTries = 3;
+const maxAttempts = 3;
 
 /** Implements `WritableStore.stage` for a remote file. */
 export async function stageRemote(
@@ -30,15 +34,15 @@ export async function stageRemote(
   address: StoredAddress,
   bytes: Uint8Array,
   options: StageOptions,
-): Promise<Staged> {
+): Promise<StagedFile> {
   const object = files.object(address);
   options.signal?.throwIfAborted();
   const staging: Staging = { files, address, object, bytes, sha256: sha256Hex(bytes), options };
   let base = posix.basename(address.path);
   let isAgain = false;
-  for (let attempt = 0; attempt < mostTries; attempt++) {
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
     const [kind, ...fields] = await askToStage(staging, base, isAgain);
-    const folder = textOf(fields[0]);
+    const folder = decodeScriptField(fields[0]);
     if (kind === "staged") return stagedOf(staging, { folder, base, unchanged: false });
     if (kind === "same" && isUnchanged(options.attributes ?? ownerOnly, fields))
       return stagedOf(staging, { folder, base, unchanged: true });
@@ -46,7 +50,7 @@ export async function stageRemote(
     else base = folder;
     options.signal?.throwIfAborted();
   }
-  throw errorOf(["failed", Buffer.from("create"), Buffer.from("again")], { object });
+  throw scriptResponseToError(["failed", Buffer.from("create"), Buffer.from("again")], { object });
 }
 
 interface Staging {
@@ -58,9 +62,9 @@ interface Staging {
   readonly options: StageOptions;
 }
 
-function askToStage(staging: Staging, base: string, isAgain: boolean): Promise<Answer> {
+function askToStage(staging: Staging, base: string, isAgain: boolean): Promise<ScriptResponse> {
   const { files, address, object, bytes, sha256, options } = staging;
-  const path = walkable(address.path);
+  const path = toScriptPath(address.path);
   return files.ask({
     object,
     call: "stage",
@@ -74,7 +78,7 @@ function askToStage(staging: Staging, base: string, isAgain: boolean): Promise<A
       sha: sha256,
       again: isAgain ? 1 : 0,
       labelled: Object.keys(options.attributes?.xattrs ?? {}).length > 0 ? 1 : 0,
-      ...attributeWords(options.attributes ?? ownerOnly),
+      ...attributeVariables(options.attributes ?? ownerOnly),
     },
     input: bytes,
     results: ["staged", "same", "named"],
@@ -86,7 +90,7 @@ function askToStage(staging: Staging, base: string, isAgain: boolean): Promise<A
 function stagedOf(
   { object, sha256, options }: Staging,
   found: { readonly folder: string; readonly base: string; readonly unchanged: boolean },
-): Staged {
+): StagedFile {
   const name = temporaryName(options.run, options.token, found.base);
   const temporary = joinNodePath(found.folder === "" ? "/" : found.folder, name);
   return { object, temporary, expect: options.expect, sha256, unchanged: found.unchanged };
@@ -96,13 +100,16 @@ function stagedOf(
  * Checks whether a live file with the same bytes also has the wanted attributes. The fields are its directory, stats and labels.
  */
 function isUnchanged(wanted: WantedAttributes, [, traits, labels]: readonly Uint8Array[]): boolean {
-  return isAsWanted({ ...parseTraits(textOf(traits)), xattrs: parseLabels(textOf(labels)) }, wanted);
+  return matchesWantedAttributes(
+    { ...parseStatOutput(decodeScriptField(traits)), xattrs: parseLabels(decodeScriptField(labels)) },
+    wanted,
+  );
 }
 
 /** Implements `WritableStore.commit` for a remote file. All checks run after the fence, in the script that renames. */
 export async function commitRemote(
   files: RemoteFiles,
-  staged: Staged,
+  staged: StagedFile,
   { signal, fence }: CommitOptions,
 ): Promise<"written" | "unchanged"> {
   const question = commitQuestion(files, staged);
@@ -118,7 +125,7 @@ export async function commitRemote(
  */
 export async function commitAllRemote(
   files: RemoteFiles,
-  groups: readonly (readonly Staged[])[],
+  groups: readonly (readonly StagedFile[])[],
   { signal, fence }: CommitAllOptions,
 ): Promise<CommitReport> {
   const all = groups.flat();
@@ -136,13 +143,13 @@ export async function commitAllRemote(
   return { committed: all.slice(0, answers.length), failure };
 }
 
-function commitQuestion(files: RemoteFiles, staged: Staged): Question {
+function commitQuestion(files: RemoteFiles, staged: StagedFile): ScriptCall {
   const address = parseAddress(staged.object);
   const object = files.object(address);
-  const { folder, name } = temporaryOf(staged);
+  const { folder, name } = splitTemporaryPath(staged);
   const token = tokenOfTemporary(name);
   const claim = files.lock === null || token === null ? null : { lock: files.lock, token };
-  const path = walkable(address.path);
+  const path = toScriptPath(address.path);
   return {
     object,
     call: "commit",
@@ -173,7 +180,7 @@ export async function linkRemote(
   signal?.throwIfAborted();
   await fence();
   signal?.throwIfAborted();
-  const path = walkable(address.path);
+  const path = toScriptPath(address.path);
   const values = { path, own: posix.basename(path), file, undone: isUndone ? 1 : 0 };
   await files.ask({ object, call: "link_file", changes: path, values, results: ["linked"], expected: file });
 }
@@ -188,7 +195,7 @@ export async function removeRemote(
   signal?.throwIfAborted();
   await fence();
   signal?.throwIfAborted();
-  const path = walkable(address.path);
+  const path = toScriptPath(address.path);
   const values = { path, expect };
   await files.ask({
     object,

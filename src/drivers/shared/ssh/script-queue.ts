@@ -1,7 +1,7 @@
 // Batches the tasks for a host from one turn of the event loop into one script, and runs one script at a time. A script consists
-// of a prelude of functions and one subshell per task. parse-answers.ts describes its output.
+// of a prelude of functions and one subshell per task. parse-responses.ts describes its output.
 import type { Host } from "./host.ts";
-import { parseAnswers, type Answer } from "./parse-answers.ts";
+import { parseScriptResponses, type ScriptResponse } from "./parse-responses.ts";
 import { assign, quote } from "./quote.ts";
 
 export interface Task {
@@ -25,27 +25,27 @@ export interface Task {
 
 export interface ScriptQueue {
   /** Runs a task and returns its response. Tasks run in the order of submission. Rejects with the host's errors. */
-  ask(task: Task): Promise<Answer>;
+  ask(task: Task): Promise<ScriptResponse>;
   /**
    * Runs tasks in one script until one fails (see `well` in host-base.sh). Skipped tasks have no response. If it rejects with the
    * host's error, it is unknown which tasks ran. Throws a TypeError for a task with input, which could be left unread.
    */
-  askChain(tasks: readonly Task[]): Promise<readonly Answer[]>;
+  askChain(tasks: readonly Task[]): Promise<readonly ScriptResponse[]>;
 }
 
 interface Waiting {
   /** A single task or a chain. A chain is never split across scripts. */
   readonly tasks: readonly Task[];
-  readonly resolve: (answers: readonly Answer[]) => void;
+  readonly resolve: (answers: readonly ScriptResponse[]) => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** How many calls a caller should submit in parallel. Those of one turn are batched into scripts of {@link mostTasks} tasks. */
+/** How many calls a caller should submit in parallel. Those of one turn are batched into scripts of {@link maxTasks} tasks. */
 export const callsAtOnce = 256;
 
 /** Limits the size of a script, and the work affected by one lost connection. */
-const mostTasks = 64;
-const mostInputBytes = 8 * 1024 * 1024;
+const maxTasks = 64;
+const maxInputBytes = 8 * 1024 * 1024;
 const defaultAnswerBytes = 64 * 1024;
 
 /** Generous, because an old `sync` flushes the whole machine, and a swapping machine needs seconds to start a program. */
@@ -64,7 +64,7 @@ export function openScriptQueue(host: Host, prelude: string): ScriptQueue {
     isRunning = false;
   }
 
-  const askChain = (tasks: readonly Task[]): Promise<readonly Answer[]> =>
+  const askChain = (tasks: readonly Task[]): Promise<readonly ScriptResponse[]> =>
     new Promise((resolve, reject) => {
       waiting.push({ tasks, resolve, reject });
       if (isRunning) return;
@@ -88,7 +88,7 @@ function batchLength(waiting: readonly Waiting[]): number {
   const end = waiting.findIndex(({ tasks }, index) => {
     inputBytes += tasks.reduce((sum, { input }) => sum + (input?.length ?? 0), 0);
     count += tasks.length;
-    return index > 0 && (count > mostTasks || inputBytes > mostInputBytes);
+    return index > 0 && (count > maxTasks || inputBytes > maxInputBytes);
   });
   return end === -1 ? waiting.length : end;
 }
@@ -102,7 +102,7 @@ async function runBatch(host: Host, prelude: string, batch: readonly Waiting[]):
     const text = aheadOf(tasks) + scriptOf(batch.map((one) => one.tasks));
     const most = timeoutMs + tasks.length * taskMs;
     const result = await host.sh(prelude + text, { input, limitBytes, timeoutMs: most });
-    const answers = parseAnswers(result.stdout);
+    const answers = parseScriptResponses(result.stdout);
     const again: Waiting[] = [];
     let first = 0;
     for (const one of batch) {
@@ -119,7 +119,11 @@ async function runBatch(host: Host, prelude: string, batch: readonly Waiting[]):
 }
 
 /** Returns the responses of a chain, up to the first missing one. */
-function answersOf(answers: ReadonlyMap<number, Answer>, first: number, count: number): readonly Answer[] {
+function answersOf(
+  answers: ReadonlyMap<number, ScriptResponse>,
+  first: number,
+  count: number,
+): readonly ScriptResponse[] {
   const own = Array.from({ length: count }, (_, index) => answers.get(first + index));
   const end = own.indexOf(undefined);
   return own.slice(0, end === -1 ? count : end).flatMap((answer) => (answer ? [answer] : []));

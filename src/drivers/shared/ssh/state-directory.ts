@@ -7,15 +7,15 @@ import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
 import { sha256Hex } from "../../../core/pki/fingerprints.ts";
 import type { StateDirectory } from "../../../engine/ports/state.ts";
 import type { Host } from "./host.ts";
-import { refuseLeadingOut, unfinished } from "../files/state-entries.ts";
-import { errorOf, trimmed, unsafeReason } from "./answer-errors.ts";
+import { checkStatePath, incompletePrefix } from "../files/state-entries.ts";
+import { scriptResponseToError, trimTrailingSlash, unsafeReason } from "./response-errors.ts";
 import { errnoOfText } from "./errno.ts";
-import { foldersAbove, isOneLine } from "./file-script.ts";
+import { pathWithAncestors, isOneLine } from "./file-script.ts";
 import { answers, common, hostBase, hostState } from "../../../core/shell/shell.gen.ts";
-import { assign, quote, travelling } from "./quote.ts";
-import { textOf, type Answer } from "./parse-answers.ts";
+import { assign, quote, minifyShell } from "./quote.ts";
+import { decodeScriptField, type ScriptResponse } from "./parse-responses.ts";
 import { callsAtOnce, openScriptQueue, type ScriptQueue } from "./script-queue.ts";
-import { attributeWords } from "./traits.ts";
+import { attributeVariables } from "./file-attributes.ts";
 
 export interface RemoteStateDirectoryOptions {
   readonly host: Host;
@@ -63,7 +63,7 @@ export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOpt
       await ask(state, { call: "state_append", file, input: bytes, results: ["done"] });
     },
     rename: async (from, to) => {
-      refuseLeadingOut(from);
+      checkStatePath(from);
       const values = { from, from_parent: posix.dirname(from) };
       await ask(state, { call: "state_rename", file: to, values, results: ["done"] });
     },
@@ -74,20 +74,20 @@ export function openRemoteStateDirectory({ host, path }: RemoteStateDirectoryOpt
 }
 
 function preludeOf(path: string): string {
-  const above = foldersAbove(posix.dirname(path));
+  const above = pathWithAncestors(posix.dirname(path));
   const made = above.slice(1).map((folder) => `above ${quote(posix.dirname(folder))} ${quote(folder)}`);
   return [
     `${assign({ STATE: path, UP: posix.dirname(path) })}\n`,
     `make_above() {\n${['refuse_link "$UP"', ...made].join("\n")}\n}\n`,
     `safe_above() { safe_folders ${above.map(quote).join(" ")}; }\n`,
-    travelling(answers, common, hostBase, hostState),
+    minifyShell(answers, common, hostBase, hostState),
     `look_ahead ${above.filter(isOneLine).map(quote).join(" ")}\n`,
   ].join("");
 }
 
-async function ask(state: State, wanted: Wanted): Promise<Answer> {
+async function ask(state: State, wanted: Wanted): Promise<ScriptResponse> {
   const { call, file, values = {}, input, answerBytes, before = "", results } = wanted;
-  refuseLeadingOut(file);
+  checkStatePath(file);
   const parent = posix.dirname(file);
   const makeInner = `make_inner() {\n:\n${innerFolders(parent)}}\n`;
   const words = assign({ file: file === "" ? "." : file, parent, ...values });
@@ -101,14 +101,14 @@ async function ask(state: State, wanted: Wanted): Promise<Answer> {
 }
 
 function innerFolders(parent: string): string {
-  const folders = parent === "." ? [] : foldersAbove(`/${parent}`).slice(1);
+  const folders = parent === "." ? [] : pathWithAncestors(`/${parent}`).slice(1);
   return folders
     .map((folder) => `inner ${quote(posix.dirname(folder).slice(1) || ".")} ${quote(folder.slice(1))}\n`)
     .join("");
 }
 
-function stateError(state: State, wanted: Wanted, [kind, ...fields]: Answer): AppError {
-  const [one = "", two = ""] = fields.map(textOf);
+function stateError(state: State, wanted: Wanted, [kind, ...fields]: ScriptResponse): AppError {
+  const [one = "", two = ""] = fields.map(decodeScriptField);
   const refusal = (path: string, reason: ReasonOrText, fault: StateFault = "unsafe"): AppError =>
     new AppError("state-unsafe", { path, fault, reason });
   if (kind === "state-link") return refusal(one, makeReason("link to {}", two));
@@ -117,10 +117,10 @@ function stateError(state: State, wanted: Wanted, [kind, ...fields]: Answer): Ap
     return refusal(one, makeReason("owned by uid {}", two), two === "0" ? "of-root" : "unsafe");
   if (kind === "state-open") return refusal(one, makeReason("mode {}", two.padStart(4, "0")));
   if (kind === "state-unreadable") return refusal(state.path, errnoOfText(one), "not-opened");
-  if (kind === "unsafe") return refusal(trimmed(one), unsafeReason(two));
+  if (kind === "unsafe") return refusal(trimTrailingSlash(one), unsafeReason(two));
   const object = kind === "failed" && one === "chmod" ? state.path : posix.join(state.path, wanted.file);
   const sha256 = wanted.input && sha256Hex(wanted.input);
-  return errorOf([kind, ...fields], { object, ...(sha256 !== undefined && { sha256 }) });
+  return scriptResponseToError([kind, ...fields], { object, ...(sha256 !== undefined && { sha256 }) });
 }
 
 async function read(state: State, file: string): Promise<Uint8Array | null> {
@@ -131,15 +131,18 @@ async function read(state: State, file: string): Promise<Uint8Array | null> {
     results: ["bytes", "missing"],
   });
   if (kind === "missing") return null;
-  if (textOf(ended).trim() === "0") return new Uint8Array(Buffer.from(textOf(content), "base64"));
-  throw errorOf(["unreadable", Buffer.from("Input/output error")], { object: posix.join(state.path, file) });
+  if (decodeScriptField(ended).trim() === "0")
+    return new Uint8Array(Buffer.from(decodeScriptField(content), "base64"));
+  throw scriptResponseToError(["unreadable", Buffer.from("Input/output error")], {
+    object: posix.join(state.path, file),
+  });
 }
 
 async function list(state: State, folder: string): Promise<readonly string[]> {
   const answerBytes = 4 * 1024 * 1024;
   const results = ["names", "missing"];
   const [kind, ...names] = await ask(state, { call: "state_list", file: folder, answerBytes, results });
-  return kind === "missing" ? [] : names.map(textOf).sort();
+  return kind === "missing" ? [] : names.map(decodeScriptField).sort();
 }
 
 /** Creates a file atomically. Returns false if it already exists. */
@@ -148,10 +151,10 @@ async function create(state: State, file: string, bytes: Uint8Array): Promise<bo
     call: "state_create",
     file,
     values: {
-      temporary: posix.join(posix.dirname(file), `${unfinished}${randomBytes(8).toString("hex")}`),
+      temporary: posix.join(posix.dirname(file), `${incompletePrefix}${randomBytes(8).toString("hex")}`),
       sha: sha256Hex(bytes),
       like: "",
-      ...attributeWords({ mode: 0o600 }),
+      ...attributeVariables({ mode: 0o600 }),
     },
     input: bytes,
     results: ["created", "exists"],
@@ -169,16 +172,16 @@ interface Kept {
  * Atomically replaces a file. The lock allows one writer, so the temporary name is fixed, and a retry overwrites a leftover key.
  */
 async function keep(state: State, { file, bytes, attributes }: Kept): Promise<void> {
-  const name = `${unfinished}${posix.basename(file)}`.slice(0, 200);
+  const name = `${incompletePrefix}${posix.basename(file)}`.slice(0, 200);
   await ask(state, {
     call: "state_keep",
     file,
-    before: likening(file, attributes.folders ?? []),
+    before: directoryPermissionsScript(file, attributes.folders ?? []),
     values: {
       temporary: posix.join(posix.dirname(file), name),
       sha: sha256Hex(bytes),
       like: "",
-      ...attributeWords(attributes),
+      ...attributeVariables(attributes),
     },
     input: bytes,
     results: ["done"],
@@ -189,7 +192,10 @@ async function keep(state: State, { file, bytes, attributes }: Kept): Promise<vo
  * Builds the shell function that gives a backup's innermost directories the mode and owner of the live ones. It works outwards,
  * since an outer one may deny access.
  */
-function likening(file: string, folders: NonNullable<Kept["attributes"]["folders"]>): string {
+function directoryPermissionsScript(
+  file: string,
+  folders: NonNullable<Kept["attributes"]["folders"]>,
+): string {
   if (folders.length === 0) return "liken_folders() { :; }\n";
   let folder = posix.dirname(file);
   const names = folders.map(() => {

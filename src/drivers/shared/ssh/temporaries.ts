@@ -1,31 +1,35 @@
 // Manages staged files on a remote node: adopts them under a newer lock, discards them, and sweeps those of older locks.
 import { posix } from "node:path";
 import type { StoredAddress } from "../../../core/model/address.ts";
-import type { Staged } from "../../../core/model/run.ts";
+import type { StagedFile } from "../../../core/model/run.ts";
 import { nameOfTemporary } from "../files/file-target.ts";
 import { joinNodePath } from "../files/node-walk.ts";
 import { runOfTemporary, tokenOfTemporary, withToken } from "../files/temporary-file.ts";
-import { walkable, type RemoteFiles } from "./remote-files.ts";
-import { textOf } from "./parse-answers.ts";
+import { toScriptPath, type RemoteFiles } from "./remote-files.ts";
+import { decodeScriptField } from "./parse-responses.ts";
 
 /** Returns the directory and name of a staged file. Throws `value-invalid` if this store cannot have created it. */
-export function temporaryOf(staged: Staged): { readonly folder: string; readonly name: string } {
+export function splitTemporaryPath(staged: StagedFile): { readonly folder: string; readonly name: string } {
   return { folder: posix.dirname(staged.temporary), name: nameOfTemporary(staged) };
 }
 
 /** Implements `WritableStore.adopt` for a remote file. */
-export async function adoptRemote(files: RemoteFiles, staged: Staged, token: number): Promise<Staged> {
+export async function adoptRemote(
+  files: RemoteFiles,
+  staged: StagedFile,
+  token: number,
+): Promise<StagedFile> {
   if (staged.unchanged) return staged;
-  const { folder, name } = temporaryOf(staged);
+  const { folder, name } = splitTemporaryPath(staged);
   const newName = withToken(name, token);
   const first = tokenOfTemporary(name) ?? token;
   const prefix = `.perennial-${runOfTemporary(name) ?? ""}-`;
   await files.ask({
     object: staged.object,
     call: "adopt",
-    changes: `${walkable(folder)}/.`,
+    changes: `${toScriptPath(folder)}/.`,
     values: {
-      folder: walkable(folder),
+      folder: toScriptPath(folder),
       prefix,
       suffix: name.slice(prefix.length + String(first).length),
       first,
@@ -38,10 +42,10 @@ export async function adoptRemote(files: RemoteFiles, staged: Staged, token: num
 }
 
 /** Implements `WritableStore.discard` for a remote file. */
-export async function discardRemote(files: RemoteFiles, staged: Staged): Promise<void> {
+export async function discardRemote(files: RemoteFiles, staged: StagedFile): Promise<void> {
   if (staged.unchanged) return;
-  const { folder, name } = temporaryOf(staged);
-  const values = { folder: walkable(folder), temporary: name };
+  const { folder, name } = splitTemporaryPath(staged);
+  const values = { folder: toScriptPath(folder), temporary: name };
   const changes = `${values.folder}/.`;
   await files.ask({ object: staged.object, call: "discard", changes, values, results: ["discarded"] });
 }
@@ -56,11 +60,11 @@ export async function sweepRemote(
   const named = new Map(addresses.map((address) => [posix.dirname(address.path), address]));
   const found = await Promise.all([
     ...[...named].map(([folder, address]) => {
-      const path = `${walkable(folder)}/.`.replace(/^\//, "");
+      const path = `${toScriptPath(folder)}/.`.replace(/^\//, "");
       return temporariesBeside(files, address, { path, linked_only: 0 });
     }),
     ...addresses.map((address) =>
-      temporariesBeside(files, address, { path: walkable(address.path), linked_only: 1 }),
+      temporariesBeside(files, address, { path: toScriptPath(address.path), linked_only: 1 }),
     ),
   ]);
   const old = new Map<string, { readonly object: string; readonly names: readonly string[] }>();
@@ -74,8 +78,8 @@ export async function sweepRemote(
         object,
         call: "sweep",
         args: names,
-        changes: `${walkable(folder)}/.`,
-        values: { folder: walkable(folder) },
+        changes: `${toScriptPath(folder)}/.`,
+        values: { folder: toScriptPath(folder) },
         results: ["swept"],
       }),
     ),
@@ -102,5 +106,7 @@ async function temporariesBeside(
     results: ["temporaries", "none"],
     answerBytes: 1024 * 1024,
   });
-  return kind === "none" ? null : { object, folder: textOf(folder) || "/", names: names.map(textOf) };
+  return kind === "none"
+    ? null
+    : { object, folder: decodeScriptField(folder) || "/", names: names.map(decodeScriptField) };
 }

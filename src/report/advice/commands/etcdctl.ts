@@ -1,21 +1,21 @@
 // Builds etcdctl commands to run on an etcd member. They use the etcdctl in etcd's container, with a client certificate.
-import { type EtcdClient, type Objection, formatMemberId } from "../../../core/model/quorum.ts";
+import { type EtcdClient, type EtcdGateProblem, formatMemberId } from "../../../core/model/quorum.ts";
 import { shellQuote } from "../../shell.ts";
-import { insideCommand } from "./processes.ts";
+import { containerExecPrefix } from "./processes.ts";
 
 const pki = "/etc/kubernetes/pki/etcd";
 /** Before 3.4, etcdctl defaults to the v2 API. */
 const api = "ETCDCTL_API=3";
 /** Enters the mount namespace of the etcd process in the node's network namespace. This works with any container runtime. */
-const besideEtcd = "nsenter -m -t $(pgrep -xo --ns $$ --nslist net etcd)";
-const ofKubeadm = `${api} ${besideEtcd} /usr/local/bin/etcdctl --endpoints https://localhost:2379 --cacert ${pki}/ca.crt --cert ${pki}/server.crt --key ${pki}/server.key`;
+const enterEtcdMounts = "nsenter -m -t $(pgrep -xo --ns $$ --nslist net etcd)";
+const kubeadmEtcdctl = `${api} ${enterEtcdMounts} /usr/local/bin/etcdctl --endpoints https://localhost:2379 --cacert ${pki}/ca.crt --cert ${pki}/server.crt --key ${pki}/server.key`;
 
 /** Returns an etcdctl command with the arguments `words`. Without `client`, it assumes a kubeadm control-plane node. */
 export function etcdctl(words: string, client?: EtcdClient): string {
-  if (client === undefined) return `${ofKubeadm} ${words}`;
+  if (client === undefined) return `${kubeadmEtcdctl} ${words}`;
   const { container, url, authority, certificate, key } = client;
   const options = ["--endpoints", url, "--cacert", authority, "--cert", certificate, "--key", key];
-  return `${container ? insideCommand(container, api) : api} etcdctl ${options.map(shellQuote).join(" ")} ${words}`;
+  return `${container ? containerExecPrefix(container, api) : api} etcdctl ${options.map(shellQuote).join(" ")} ${words}`;
 }
 
 /**
@@ -23,7 +23,7 @@ export function etcdctl(words: string, client?: EtcdClient): string {
  * (https://etcd.io/docs/v3.5/op-guide/maintenance/#space-quota). The API server cannot compact a full etcd, because its compactor
  * writes first.
  */
-export function makeRoom(client?: EtcdClient): string {
+export function freeEtcdSpaceCommand(client?: EtcdClient): string {
   return [
     `e() { ${etcdctl('--command-timeout 60s "$@"', client)}; }`,
     `e compact $(e endpoint status -w json | grep -o '"revision":[0-9]*' | grep -o '[0-9]*$')`,
@@ -33,8 +33,8 @@ export function makeRoom(client?: EtcdClient): string {
 }
 
 /** Returns the command that resolves an objection of the quorum gate, or null if there is none. */
-export function cureOf(objection: Objection, client?: EtcdClient): string | null {
-  if (objection.code === "alarm" && objection.kind === "NOSPACE") return makeRoom(client);
+export function objectionRemedyCommand(objection: EtcdGateProblem, client?: EtcdClient): string | null {
+  if (objection.code === "alarm" && objection.kind === "NOSPACE") return freeEtcdSpaceCommand(client);
   return objection.code === "learner"
     ? etcdctl(`member promote ${formatMemberId(objection.memberId)}`, client)
     : null;

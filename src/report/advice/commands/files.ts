@@ -6,7 +6,7 @@ import { shellQuote } from "../../shell.ts";
 import type { Tool } from "../../tool-command.ts";
 
 /** Returns the command that renames a file to `PATH.damaged`. `address` is a path or a result of `formatAddress`. */
-export function asideCommand(address: string): string {
+export function moveAsideCommand(address: string): string {
   const path = address.replace(/^(?:file:)?[^/]*:/, "").replace(/#.*$/, "");
   return `mv ${shellQuote(path)} ${shellQuote(`${path}.damaged`)}`;
 }
@@ -27,7 +27,7 @@ export function decryptCommand(address: string): string {
 }
 
 /** Checks whether the tool was called with a cluster file. */
-export function isOfCluster(tool: Tool): boolean {
+export function usesClusterFile(tool: Tool): boolean {
   return tool.isCluster;
 }
 
@@ -38,7 +38,7 @@ export function installCommand(address: string, tool: Tool, ...options: readonly
 }
 
 /** Reasons that hold for a whole node or run: naming other certificates does not avoid them. */
-const ofNodes: ReadonlySet<RefusalCode> = new Set([
+const nodeWideRefusals: ReadonlySet<RefusalCode> = new Set([
   // Renewing the CA also renews all certificates that it signed.
   "authority-expired",
   "authority-ending",
@@ -58,16 +58,19 @@ const ofNodes: ReadonlySet<RefusalCode> = new Set([
   "clock-differs",
 ]);
 
-export function holdsForAll(refusal: Refusal): boolean {
+export function appliesToAllCertificates(refusal: Refusal): boolean {
   // An unreachable database would distribute the old certificates again.
-  return ofNodes.has(refusal.code) || ("address" in refusal && decodeAddress(refusal.address).kind === "row");
+  return (
+    nodeWideRefusals.has(refusal.code) ||
+    ("address" in refusal && decodeAddress(refusal.address).kind === "row")
+  );
 }
 
 /**
  * Returns the command that moves a run's directory out of `runs/`, given the path of its journal. The run then no longer counts
  * as unfinished, and its backup is kept.
  */
-export function setAside(journal: string): string {
+export function setRunAsideCommand(journal: string): string {
   const folder = journal.replace(/\/journal\.jsonl$/, "");
   return `mv ${shellQuote(folder)} ${shellQuote(folder.replace(/\/runs\/[^/]*$/, "/"))}`;
 }

@@ -34,7 +34,7 @@ export function kubeadmPhase(name: string): string | null {
  * Returns the command that creates a kubeconfig for a node's kubelet. It passes the cluster's configuration, which provides the
  * server address. The file name differs from that of the control-plane node's own kubelet.conf.
  */
-export function kubeletLogin(node: string): string {
+export function kubeletKubeconfigCommand(node: string): string {
   const [config, made] = [`kubeadm-for-${node}.yaml`, `kubelet-${node}.conf`].map(shellQuote);
   return [
     `kubectl --kubeconfig /etc/kubernetes/admin.conf -n kube-system get cm kubeadm-config -o 'jsonpath={.data.ClusterConfiguration}' > ${config}`,

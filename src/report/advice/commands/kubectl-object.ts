@@ -1,7 +1,7 @@
 // Builds kubectl commands for the Secrets, ConfigMaps and workloads of a control plane that runs in another cluster.
 import type { ObjectAddress } from "../../../core/model/address.ts";
 import type { ObjectName } from "../../../core/model/api-object.ts";
-import { kubectlBeside } from "./kubectl-query.ts";
+import { kubectlForTool } from "./kubectl-query.ts";
 import type { Tool } from "../../tool-command.ts";
 import { shellQuote } from "../../shell.ts";
 
@@ -10,17 +10,17 @@ export interface ObjectCommands {
   readonly object: string;
   readonly namespace: string;
   /** Shows the object's certificates without printing private keys. */
-  readonly look: string;
+  readonly inspect: string;
   /** Removes the addressed field from the object's data. */
-  readonly drop: string;
+  readonly removeField: string;
   readonly log: string;
   readonly restart: string;
   /** Resumes a paused rollout. */
   readonly resume: string;
   readonly scale: string;
   /** Recreates an immutable object as a mutable one with the same values. */
-  readonly thaw: string;
-  may(verb: string): string;
+  readonly makeMutable: string;
+  canI(verb: string): string;
 }
 
 /** Returns the kubectl commands for an object, or null if the address names no namespaced object. */
@@ -31,20 +31,20 @@ export function objectCommands(
   if (named?.namespace == null) return null;
   const { namespace, resource, name } = named;
   const object = `${resource}/${name}`;
-  const kubectl = `${kubectlBeside(tool)} -n ${shellQuote(namespace)}`;
+  const kubectl = `${kubectlForTool(tool)} -n ${shellQuote(namespace)}`;
   const quoted = shellQuote(object);
   const removal = JSON.stringify([{ op: "remove", path: `/data/${field ?? ""}` }]);
   return {
     object,
     namespace,
-    look: `${kubectl} get ${quoted} -o yaml | ${tool.program} inspect -`,
-    drop: `${kubectl} patch ${quoted} --type=json -p ${shellQuote(removal)}`,
+    inspect: `${kubectl} get ${quoted} -o yaml | ${tool.program} inspect -`,
+    removeField: `${kubectl} patch ${quoted} --type=json -p ${shellQuote(removal)}`,
     log: `${kubectl} logs ${quoted} --all-containers --tail=50`,
     restart: `${kubectl} rollout restart ${quoted}`,
     resume: `${kubectl} rollout resume ${quoted}`,
     scale: `${kubectl} scale ${quoted} --replicas=1`,
-    thaw: recreateAsMutable({ resource, name, namespace }, tool),
-    may: (verb) => `${kubectl} auth can-i ${verb} ${quoted}`,
+    makeMutable: recreateAsMutable({ resource, name, namespace }, tool),
+    canI: (verb) => `${kubectl} auth can-i ${verb} ${quoted}`,
   };
 }
 
@@ -53,7 +53,7 @@ export function recreateAsMutable(
   { resource, name, namespace }: Omit<ObjectName, "group">,
   tool: Tool,
 ): string {
-  const kubectl = kubectlBeside(tool);
+  const kubectl = kubectlForTool(tool);
   const get = `${kubectl} -n ${shellQuote(namespace ?? "")} get ${shellQuote(`${resource}/${name}`)} -o json`;
   return `${get} | grep -v '"immutable": true' | ${kubectl} replace --force -f -`;
 }

@@ -7,7 +7,7 @@ import { shellQuote } from "../../shell.ts";
 type Refused = ErrorParams["api-refused"];
 
 /** Parses `/api/v1/…` and `/apis/GROUP/VERSION/…`. Returns null for a non-resource path such as `/version`. */
-function resourceIn(path: string): {
+function parseResourcePath(path: string): {
   readonly group: string;
   readonly namespace: string | null;
   readonly kind: string;
@@ -26,10 +26,10 @@ function resourceIn(path: string): {
  * Returns the command that checks the permission for a rejected request, such as `kubectl auth can-i list secrets -n shop`. The
  * verb comes from the server's message if possible, because some requests need a different verb than their method implies.
  */
-export function rightQuestion({ verb, path, message, kubectl }: Refused): string {
+export function canICommand({ verb, path, message, kubectl }: Refused): string {
   const right = /cannot ([a-z]+) (?:resource|path) /.exec(message)?.[1] ?? verb;
   const words = ["kubectl", ...kubectl, "auth", "can-i", right];
-  const found = resourceIn(path);
+  const found = parseResourcePath(path);
   if (found === null) return [...words, path].map(shellQuote).join(" ");
   const { group, namespace, kind, name, subresource } = found;
   const what = `${kind}${group === "" ? "" : `.${group}`}${name === "" ? "" : `/${name}`}`;
@@ -39,28 +39,28 @@ export function rightQuestion({ verb, path, message, kubectl }: Refused): string
 }
 
 /** Returns the command that lists the resources in the API group of a rejected request. */
-export function kindsQuestion({ path, kubectl }: Refused): string {
-  const group = resourceIn(path)?.group ?? "";
+export function apiResourcesCommand({ path, kubectl }: Refused): string {
+  const group = parseResourcePath(path)?.group ?? "";
   return ["kubectl", ...kubectl, "api-resources", `--api-group=${group}`].map(shellQuote).join(" ");
 }
 
 /** Returns the `kubectl get --raw` command for `path`, with the server and user of the rejected request. */
-export function rawQuestion({ kubectl }: Pick<Refused, "kubectl">, path: string): string {
+export function getRawCommand({ kubectl }: Pick<Refused, "kubectl">, path: string): string {
   return ["kubectl", ...kubectl, "get", "--raw", path].map(shellQuote).join(" ");
 }
 
 /** Returns `kubectl` with the `--kubeconfig` and `--context` options that this tool was called with. */
-export function kubectlBeside(tool: Tool): string {
+export function kubectlForTool(tool: Tool): string {
   return ["kubectl", ...tool.kubectlOptions.map(shellQuote)].join(" ");
 }
 
 /** Returns the commands that show the log of the pod holding a lock and delete that pod. Returns null if no pod holds it. */
-export function lockingPod(
+export function lockingPodCommands(
   { host, path }: ErrorParams["locked"],
   tool: Tool,
 ): { readonly log: string; readonly end: string } | null {
   const [, pod] = /^pod\/([-.a-z0-9]+)$/.exec(host) ?? [];
   if (pod === undefined) return null;
-  const kubectl = `${kubectlBeside(tool)} -n ${shellQuote(splitObjectPath(path)?.namespace ?? "")}`;
+  const kubectl = `${kubectlForTool(tool)} -n ${shellQuote(splitObjectPath(path)?.namespace ?? "")}`;
   return { log: `${kubectl} logs ${pod}`, end: `${kubectl} delete pod ${pod}` };
 }

@@ -2,7 +2,7 @@
 import { shellQuote } from "../../shell.ts";
 
 /** Returns the command that moves manifests to a sibling directory, which is on the same file system and below the same root. */
-export function awayCommand(paths: readonly string[]): string {
+export function moveManifestsCommand(paths: readonly string[]): string {
   const folder = shellQuote((paths[0] ?? "").replace(/(?:\/[^/]*){2}$/, "/manifests-kept"));
   return `mkdir -p ${folder} && mv ${paths.map(shellQuote).join(" ")} ${folder}/`;
 }

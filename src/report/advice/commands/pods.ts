@@ -1,6 +1,6 @@
 // Builds kubectl commands for problems that `verify` found through the API. They use the same kubeconfig as `verify`.
 import { formatResource, tryParseObjectName } from "../../../core/model/api-object.ts";
-import type { FindingParams, SweptPart } from "../../../core/model/finding.ts";
+import type { FindingParams, ClusterScanPart } from "../../../core/model/finding.ts";
 import { shellQuote } from "../../shell.ts";
 import { kubectlAs } from "./processes.ts";
 
@@ -29,12 +29,12 @@ export function isMirror(pod: string, node: string): boolean {
 }
 
 /** Returns the command that repeats the failed query. */
-export function sweepQuestion(params: FindingParams["sweep-incomplete"]): string {
+export function repeatQueryCommand(params: FindingParams["sweep-incomplete"]): string {
   const { pod } = params;
   if (pod !== undefined) return `${onPod("logs", { ...params, pod })} --all-containers --tail=1`;
   const { resource } = params;
   if (resource !== undefined) return `${kubectlAs(params)} get ${searchArguments(resource)}`;
-  const resources: Partial<Record<SweptPart, string>> = {
+  const resources: Partial<Record<ClusterScanPart, string>> = {
     apiservices: "apiservices,endpoints",
     "ca-copies": "configmaps,secrets",
   };

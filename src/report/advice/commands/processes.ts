@@ -1,13 +1,13 @@
 // Builds commands that inspect or stop a process. They use the runtime's own client, because a node with Docker or containerd may
 // have no crictl.
 import { parseObjectPath } from "../../../core/model/address.ts";
-import type { Container, Supervised } from "../../../core/model/live.ts";
+import type { Container, SupervisorRef } from "../../../core/model/live.ts";
 import type { Refusal } from "../../../core/model/refusal.ts";
 import { shellQuote } from "../../shell.ts";
-import { rootWord } from "../../tool-command.ts";
+import { quotedRootPrefix } from "../../tool-command.ts";
 import type { Tool } from "../../tool-command.ts";
 
-type Process = Supervised & { readonly consumer: string };
+type Process = SupervisorRef & { readonly consumer: string };
 type Runtime = Pick<Container, "through">;
 
 /** Returns the command that prints the last lines of a process's newest log, even if the process has exited. */
@@ -16,26 +16,26 @@ export function logCommand({ consumer, unit, workload, container }: Process, too
   if (object?.namespace != null)
     return `kubectl -n ${shellQuote(object.namespace)} logs ${shellQuote(`${object.resource}/${object.name}`)} --all-containers --tail=50`;
   if (container === undefined && (unit !== undefined || consumer === "kubelet"))
-    return journalEnd([unit ?? consumer], tool);
+    return journalTailCommand([unit ?? consumer], tool);
   const called = shellQuote(container?.name ?? consumer);
   // Docker may log to the systemd journal. Every other runtime writes the files that the kubelet specifies.
   return container !== undefined && programOf(container) === "docker"
     ? `docker logs --tail 50 $(docker ps -lq -f label=io.kubernetes.container.name=${called})`
-    : `tail -n 50 "$(ls -t ${rootWord(tool)}/var/log/pods/kube-system_*/${called}/*.log | head -n 1)"`;
+    : `tail -n 50 "$(ls -t ${quotedRootPrefix(tool)}/var/log/pods/kube-system_*/${called}/*.log | head -n 1)"`;
 }
 
 function journalOf(units: readonly string[], tool: Tool): string {
-  const root = rootWord(tool) === "" ? [] : [`--root ${rootWord(tool)}`];
+  const root = quotedRootPrefix(tool) === "" ? [] : [`--root ${quotedRootPrefix(tool)}`];
   return ["journalctl", ...root, ...units.map((unit) => `-u ${shellQuote(unit)}`)].join(" ");
 }
 
 /** Returns the command that prints the last journal lines of systemd units. It disables the pager, which truncates long lines. */
-export function journalEnd(units: readonly string[], tool: Tool, lines = 50): string {
+export function journalTailCommand(units: readonly string[], tool: Tool, lines = 50): string {
   return `${journalOf(units, tool)} -n ${lines} --no-pager`;
 }
 
 /** Returns the command that prints the kubelet's newest log lines that contain `word`. */
-export function kubeletSays(word: string, tool: Tool): string {
+export function grepKubeletLogCommand(word: string, tool: Tool): string {
   return `${journalOf(["kubelet"], tool)} | grep -i ${shellQuote(word)} | tail -n 20`;
 }
 
@@ -45,33 +45,34 @@ export function diagnoseJournal(unit: string): string {
 }
 
 /** Returns the command that prints a systemd unit file. On a live node, the output includes the unit's drop-ins. */
-export function unitText(path: string, tool: Tool): string {
-  return rootWord(tool) === ""
+export function showUnitCommand(path: string, tool: Tool): string {
+  return quotedRootPrefix(tool) === ""
     ? `systemctl --no-pager cat ${shellQuote(path.replace(/^.*\//, ""))}`
     : `cat ${shellQuote(path)}`;
 }
 
 /** Returns the unit in a supervisor description such as `systemd etcd.service`, or null for another supervisor. */
-export function unitAsked(through: string): string | null {
+export function parseSystemdUnit(through: string): string | null {
   return /^systemd (\S+)$/.exec(through)?.[1] ?? null;
 }
 
 /** Returns the command that prints the journal of a process's systemd unit, or else that of the container runtimes. */
-export function stopperLog(through: string, tool: Tool): string {
-  const unit = unitAsked(through);
-  return journalEnd(unit === null ? ["containerd", "docker", "crio"] : [unit], tool, 100);
+export function supervisorLogCommand(through: string, tool: Tool): string {
+  const unit = parseSystemdUnit(through);
+  return journalTailCommand(unit === null ? ["containerd", "docker", "crio"] : [unit], tool, 100);
 }
 
 /** The command that lists the units of the container runtimes. `--all` includes stopped units. */
-export const runtimeStates = "systemctl --no-pager list-units --all 'containerd*' 'docker*' 'crio*'";
+export const listRuntimeUnitsCommand =
+  "systemctl --no-pager list-units --all 'containerd*' 'docker*' 'crio*'";
 
 /** Returns the command that stops a process and prevents its restart, or null if it is neither a container nor a unit. */
-export function keepStopped({
+export function keepStoppedCommand({
   container,
   through,
 }: NonNullable<Refusal<"snapshot-impossible">["process"]>): string | null {
   if (container !== undefined) return `systemctl stop kubelet && ${stopCommand(container)}`;
-  const unit = unitAsked(through);
+  const unit = parseSystemdUnit(through);
   return unit === null ? null : `systemctl stop ${shellQuote(unit)}`;
 }
 
@@ -116,7 +117,7 @@ export function stopCommand(container: Container): string {
 }
 
 /** Returns the prefix that runs a program inside a container. Only Docker supports setting the environment `variable`. */
-export function insideCommand(container: Container, variable: string): string {
+export function containerExecPrefix(container: Container, variable: string): string {
   const verbs = { docker: `exec -e ${variable}`, ctr: "tasks exec --exec-id by-hand", crictl: "exec" };
   return `${clientOf(container)} ${verbs[programOf(container)]} ${idOf(container)}`;
 }

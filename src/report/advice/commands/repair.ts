@@ -1,16 +1,16 @@
 // Builds the shell command that repairs one file, on this machine or over SSH.
 import type { FileRepair, NodeFile } from "../../../core/model/next-step.ts";
 import { belowRoot } from "../../below-root.ts";
-import { asideCommand, replaceDirectoryCommand } from "./files.ts";
+import { moveAsideCommand, replaceDirectoryCommand } from "./files.ts";
 import { shellQuote } from "../../shell.ts";
 
 /** Returns the command that performs a file repair. `root` applies to files whose `access` does not specify a location. */
 export function repairCommand(repair: FileRepair, root: string): string {
   const onNode = (file: NodeFile, build: (path: string) => string): string => commandOn(file, root, build);
   if (!("from" in repair))
-    return onNode(repair.file, repair.code === "move-aside" ? asideCommand : replaceDirectoryCommand);
+    return onNode(repair.file, repair.code === "move-aside" ? moveAsideCommand : replaceDirectoryCommand);
   const { file, from, exists } = repair;
-  const aside = exists ? `${onNode(file, asideCommand)} && ` : "";
+  const aside = exists ? `${onNode(file, moveAsideCommand)} && ` : "";
   if (repair.code === "copy" && !isRemote(file) && !isRemote(from))
     return `${aside}cp -p ${shellQuote(localPath(from, root))} ${shellQuote(localPath(file, root))}`;
   const mode = repair.code === "copy" && repair.isPrivate ? "600" : "644";

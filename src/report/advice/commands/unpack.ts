@@ -19,7 +19,7 @@ const programs: Readonly<Record<string, readonly [file: string, input: string]>>
 };
 
 /** Returns the command that prints the content of `path` (`-` for stdin), or null for a format without text, such as an image. */
-export function openingCommand(path: string, form: string): string | null {
+export function convertFileCommand(path: string, form: string): string | null {
   const program = programs[form];
   if (program === undefined) return null;
   const [file, input] = program;

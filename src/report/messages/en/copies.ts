@@ -1,5 +1,5 @@
 // English: the table of the places where a certificate and its key are stored.
-import type { Holding } from "../../../core/model/copies.ts";
+import type { CopyLocation } from "../../../core/model/copies.ts";
 import { flags } from "../../flags.ts";
 
 export const copies = {
@@ -8,7 +8,9 @@ export const copies = {
     certificate: "the certificate",
     "private-key": "its private key",
     "other-certificate": "another certificate of its key",
-  } satisfies Readonly<Record<Holding["holds"], string>> as Readonly<Record<Holding["holds"], string>>,
+  } satisfies Readonly<Record<CopyLocation["holds"], string>> as Readonly<
+    Record<CopyLocation["holds"], string>
+  >,
   kept: (count: number) =>
     `And ${count} that Kubernetes keeps up to date itself: tokens of service accounts, kube-root-ca.crt`,
   none: "No copy was found.",

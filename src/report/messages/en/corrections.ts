@@ -1,5 +1,5 @@
 // English: the changes and drawbacks of a renewal, other than new dates and keys.
-import type { Correction } from "../../../core/model/making-step.ts";
+import type { Correction } from "../../../core/model/certificate-step.ts";
 import type { Notice } from "../../../core/model/notice.ts";
 import { flags } from "../../flags.ts";
 import { formatDay } from "../../time.ts";

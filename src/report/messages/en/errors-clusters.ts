@@ -1,9 +1,9 @@
 // English: errors in cluster.yaml and in connecting to its nodes.
-import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
-import type { Worded } from "../../details.ts";
+import type { ConfigProblem, ConfigProblemCode } from "../../../core/model/cluster.ts";
+import type { Worded } from "../../display-data.ts";
 import type { ErrorMessages } from "../types.ts";
 
-const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) => string } = {
+const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>) => string } = {
   "not-yaml": ({ detail }) => `not valid YAML: ${detail}`,
   "several-documents": () => "a second document begins here; a file has one",
   "unknown-key": ({ detail }) => `is no key that is known here: ${detail}`,
@@ -30,7 +30,7 @@ const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) 
   "second-local": ({ value }) => `${value} cannot be this machine too: only one node is local`,
 };
 
-export function faultLine(fault: Worded<ClusterFault>): string {
+export function faultLine(fault: Worded<ConfigProblem>): string {
   const where = fault.at === "" ? "" : `${fault.at} `;
   return `  line ${fault.line}: ${where}${faults[fault.fault](fault)}`;
 }

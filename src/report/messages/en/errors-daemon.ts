@@ -1,6 +1,6 @@
 // English: errors of `perennial serve`.
 import { faultLine } from "./errors-clusters.ts";
-import type { NotNow } from "../../../core/model/faults.ts";
+import type { RequestConflict } from "../../../core/model/faults.ts";
 import type { ErrorMessages, RequestFaultWords } from "../types.ts";
 
 const requestFaults: RequestFaultWords = {
@@ -14,7 +14,7 @@ const requestFaults: RequestFaultWords = {
   "not-there": (address) => `there is no ${address}`,
 };
 
-const notNow: Readonly<Record<NotNow, (detail: string) => string>> = {
+const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   answered: () => "this plan waits for no answer: it has one, or a newer plan has taken its place",
   "plan-ambiguous": (detail) =>
     `this id is a plan digest, and several clusters have a plan with that digest: ${detail}`,

@@ -1,14 +1,14 @@
 // English: errors of runs over several nodes.
 import type { ErrorParams } from "../../../core/model/errors.ts";
-import type { TakenBack } from "../../../core/model/faults.ts";
-import type { Worded } from "../../details.ts";
-import { say } from "../../say.ts";
+import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
+import type { Worded } from "../../display-data.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { formatDate } from "../../time.ts";
 import { objectionsEn } from "../quorum.ts";
 import { silentEn } from "../readiness.ts";
 import type { ErrorMessages } from "../types.ts";
 
-const outcomes: Readonly<Record<TakenBack, string>> = {
+const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "nothing was changed there yet",
   "rolled-back": "it was taken back alone",
   left: "it is left as it is, since its old certificates have expired",
@@ -32,7 +32,7 @@ function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfini
 
 export const errorsMany = {
   "gate-refused": (p) =>
-    `etcd is not healthy enough to continue with ${p.node}: ${p.objections.map((o) => say(o, objectionsEn)).join("; ")}`,
+    `etcd is not healthy enough to continue with ${p.node}: ${p.objections.map((o) => messageForCode(o, objectionsEn)).join("; ")}`,
   "node-failed": (p) =>
     `${p.node} did not come through${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; done and proved: ${p.done.join(", ")}`}`,
   "run-lacks-quorum": (p) =>

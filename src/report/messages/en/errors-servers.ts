@@ -1,5 +1,5 @@
 // English: errors from querying processes and servers.
-import { faultWords } from "../../../core/model/reasons.ts";
+import { faultReasons } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 
 export const errorsServers = {
@@ -12,7 +12,7 @@ export const errorsServers = {
     `${p.consumer} did not go away (${p.ids.join(", ")} by ${p.through}): ${p.reason}`,
   "process-not-revived": (p) => `${p.consumer} could not be made to start (${p.through}): ${p.reason}`,
   "command-failed": (p) => `${p.command} failed: ${p.reason}`,
-  "endpoint-unreachable": (p) => `${p.endpoint} could not be asked: ${faultWords[p.reason]} (${p.detail})`,
+  "endpoint-unreachable": (p) => `${p.endpoint} could not be asked: ${faultReasons[p.reason]} (${p.detail})`,
   "rpc-failed": (p) => `${p.endpoint} answered ${p.method} with gRPC status ${p.status}: ${p.message}`,
   "api-refused": (p) => {
     const status = p.reason === "" ? String(p.status) : `${p.status} ${p.reason}`;
@@ -29,5 +29,6 @@ export const errorsServers = {
     `the answer of ${p.server} to ${p.path} is larger than ${p.limitBytes} bytes`,
   "protobuf-malformed": (p) => `not a valid protocol buffer at byte ${p.offset}: ${p.reason}`,
   "etcd-not-supported": (p) => `${p.endpoint} is too old for ${p.what}, which etcd has from ${p.since}`,
-  "snapshot-damaged": (p) => `the snapshot ${p.source} cannot be used: ${faultWords[p.reason]} (${p.detail})`,
+  "snapshot-damaged": (p) =>
+    `the snapshot ${p.source} cannot be used: ${faultReasons[p.reason]} (${p.detail})`,
 } satisfies Partial<ErrorMessages>;

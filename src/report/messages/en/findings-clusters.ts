@@ -1,5 +1,5 @@
 // English: findings about the nodes of a cluster.
-import { say } from "../../say.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { saidError } from "../said-error.ts";
 import { serveEn } from "../quorum.ts";
 import type { FindingMessages, FindingView } from "../types.ts";
@@ -19,7 +19,7 @@ export const findingsClusters = {
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} is another authority than on ${others.join(", ")}: what the one signs is refused by the others`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
-    `etcd's members do not make one healthy cluster: ${objections.map((one) => say(one, serveEn)).join("; ")}`,
+    `etcd's members do not make one healthy cluster: ${objections.map((one) => messageForCode(one, serveEn)).join("; ")}`,
 } satisfies FindingMessages<
   "named-cluster" | "node-unreachable" | "authority-differs-between-nodes" | "etcd-cluster-unwell"
 >;

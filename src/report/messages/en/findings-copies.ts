@@ -1,5 +1,5 @@
 // English: findings about copies, files and permissions.
-import { withoutNode } from "../../alike-nodes.ts";
+import { withoutNode } from "../../group-across-nodes.ts";
 import { formatDate, formatDay } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";
 import { isExpired } from "../../../core/model/validity.ts";

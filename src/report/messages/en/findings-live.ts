@@ -1,5 +1,5 @@
 // English: findings about running processes and the live cluster.
-import type { HeldReason } from "../../../core/model/live.ts";
+import type { StaleProcessReason } from "../../../core/model/live.ts";
 import { formatDate } from "../../time.ts";
 import type { FindingMessages } from "../types.ts";
 import { isExpired } from "../../../core/model/validity.ts";
@@ -19,7 +19,7 @@ type Codes =
   | "log-unauthorized"
   | "sweep-incomplete";
 
-const held: Readonly<Record<HeldReason, (what: string) => string>> = {
+const held: Readonly<Record<StaleProcessReason, (what: string) => string>> = {
   "started-before": (what) => `${what} is newer on disk than this process, which reads it only at its start`,
   "serves-other": (what) => `${what} presents another certificate than the one on disk`,
   "loopback-certificate": () => "the certificate it made for itself at its start has ended, or is about to",

@@ -1,5 +1,5 @@
 // English: restarts and their reasons, steps on a running node, and their progress messages.
-import type { TakenBack } from "../../../core/model/faults.ts";
+import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
 import type { KeepRunningReason, RestartReason } from "../../../core/model/live.ts";
 import type { ReadyCount } from "../../../core/model/readiness.ts";
 import { formatDate } from "../../time.ts";
@@ -44,7 +44,7 @@ const keepRunning: MessagesOf<KeepRunningReason> = {
   "not-here": (r) => `it could not be looked at${r.through === "" ? "" : ` (${r.through})`}`,
 };
 
-const taken: Readonly<Record<TakenBack, string>> = {
+const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "nothing was changed there yet",
   "rolled-back": "taken back alone",
   left: "left as it is, since its old certificates have expired",
@@ -80,7 +80,7 @@ export const live = {
       `${ready} of ${of} nodes report and are Ready${least === null ? "" : `, ${least} are needed`}${silent.length === 0 ? "" : `; not: ${silentEn(silent)}`}`,
     stillSilent: (nodes: readonly string[]) =>
       `${nodes.join(", ")} did not report: where a kubelet's certificate has ended as well, add its node to the cluster file with roles: [worker], and renew with that file once more`,
-    workerFailed: (node: string, code: string, outcome: TakenBack) =>
+    workerFailed: (node: string, code: string, outcome: NodeFailureOutcome) =>
       `${node} did not come through (${code}); ${taken[outcome]}`,
     leaderMoved: (from: string, to: string) => `etcd's leadership moved from ${from} to ${to}`,
     adopted: (run: string, from: string, host: string) =>

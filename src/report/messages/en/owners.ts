@@ -1,6 +1,6 @@
 // English: how distributions that Perennial does not renew are renewed. There is one message per method, so that a new
 // distribution needs only a profile.
-import type { Owner, OwnerWay } from "../../../core/model/owner.ts";
+import type { Owner, OwnerProcedure } from "../../../core/model/owner.ts";
 
 /** Returns the phrase that follows "its certificates are renewed by". */
 export function renewsEn({ title, renews, withinDays }: Owner): string {
@@ -20,7 +20,7 @@ export function renewsEn({ title, renews, withinDays }: Owner): string {
   }
 }
 
-const purposes: Readonly<Record<OwnerWay["for"], string>> = {
+const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   all: "to renew them",
   sooner: "to renew also what does not end soon",
   serving: "to renew the API server's certificate alone",
@@ -42,7 +42,7 @@ const orders = {
 } as const;
 
 interface Procedure {
-  readonly purpose: OwnerWay["for"];
+  readonly purpose: OwnerProcedure["for"];
   /** What must be present on the machine that runs the command, or null. */
   readonly machineWith: string | null;
   readonly order: NonNullable<Owner["order"]> | null;

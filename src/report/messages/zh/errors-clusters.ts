@@ -1,6 +1,6 @@
 // Chinese: errors in cluster.yaml and in connecting to its nodes.
-import type { ClusterFault, ClusterFaultCode } from "../../../core/model/cluster.ts";
-import type { Worded } from "../../details.ts";
+import type { ConfigProblem, ConfigProblemCode } from "../../../core/model/cluster.ts";
+import type { Worded } from "../../display-data.ts";
 import type { errorsClusters as english } from "../en/errors-clusters.ts";
 
 /** Converts `a, b` to `a、b`. */
@@ -8,7 +8,7 @@ function list(words: string): string {
   return words.replaceAll(", ", "、");
 }
 
-const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) => string } = {
+const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>) => string } = {
   "not-yaml": ({ detail }) => `不是有效的 YAML：${detail}`,
   "several-documents": () => "此处开始了第二个文档；一个文件只能有一个文档",
   "unknown-key": ({ detail }) => `不是此处可用的键，可用：${list(detail)}`,
@@ -35,7 +35,7 @@ const faults: { readonly [C in ClusterFaultCode]: (fault: Worded<ClusterFault>) 
   "second-local": ({ value }) => `${value === "" ? "" : `${value} `}不能也是本机：只有一个节点可以是 local`,
 };
 
-export function faultLine(fault: Worded<ClusterFault>): string {
+export function faultLine(fault: Worded<ConfigProblem>): string {
   const where = fault.at === "" ? "" : `${fault.at} `;
   return `  第 ${fault.line} 行：${where}${faults[fault.fault](fault)}`;
 }

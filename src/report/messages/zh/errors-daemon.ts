@@ -1,6 +1,6 @@
 // Chinese: errors of `perennial serve`.
 import { faultLine } from "./errors-clusters.ts";
-import type { NotNow } from "../../../core/model/faults.ts";
+import type { RequestConflict } from "../../../core/model/faults.ts";
 import type { ErrorMessages, RequestFaultWords } from "../types.ts";
 
 const requestFaults: RequestFaultWords = {
@@ -14,7 +14,7 @@ const requestFaults: RequestFaultWords = {
   "not-there": (address) => `${address} 不存在`,
 };
 
-const notNow: Readonly<Record<NotNow, (detail: string) => string>> = {
+const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
   answered: () => "这份计划不再等待答复：已有答复，或已被新计划取代",
   "plan-ambiguous": (detail) => `该 ID 是计划校验值，以下多个集群都有校验值相同的计划：${detail}`,
   "nothing-due": (detail) => `${detail} 没有需要续期的证书`,

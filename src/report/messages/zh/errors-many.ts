@@ -1,14 +1,14 @@
 // Chinese: errors of runs over several nodes.
 import type { ErrorParams } from "../../../core/model/errors.ts";
-import type { TakenBack } from "../../../core/model/faults.ts";
-import type { Worded } from "../../details.ts";
-import { say } from "../../say.ts";
+import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
+import type { Worded } from "../../display-data.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { formatDateIso } from "../../time.ts";
 import { objectionsZh } from "../quorum.ts";
 import { silentZh } from "../readiness.ts";
 import type { ErrorMessages } from "../types.ts";
 
-const outcomes: Readonly<Record<TakenBack, string>> = {
+const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
   "rolled-back": "已单独回滚",
   left: "旧证书已过期，故保持现状",
@@ -31,7 +31,7 @@ function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfini
 
 export const errorsMany = {
   "gate-refused": (p) =>
-    `etcd 状态不满足继续处理 ${p.node} 的要求：${p.objections.map((o) => say(o, objectionsZh)).join("；")}`,
+    `etcd 状态不满足继续处理 ${p.node} 的要求：${p.objections.map((o) => messageForCode(o, objectionsZh)).join("；")}`,
   "node-failed": (p) =>
     `${p.node} 未能通过${p.step === "" ? "" : `（步骤 ${p.step}）`}，${outcomes[p.outcome]}${p.done.length === 0 ? "" : `；已完成并通过验证：${p.done.join("、")}`}`,
   "run-lacks-quorum": (p) =>

@@ -1,5 +1,5 @@
 // Chinese: errors from querying processes and servers.
-import { faultWords } from "../../../core/model/reasons.ts";
+import { faultReasons } from "../../../core/model/reasons.ts";
 import type { ErrorMessages } from "../types.ts";
 import { reasons as said } from "./reasons.ts";
 
@@ -11,7 +11,7 @@ export const errorsServers = {
   "process-not-stopped": (p) => `${p.consumer} 未能停止（${p.through}：${p.ids.join("、")}）：${p.reason}`,
   "process-not-revived": (p) => `无法让 ${p.consumer} 重新启动（${p.through}）：${p.reason}`,
   "command-failed": (p) => `${p.command} 执行失败：${p.reason}`,
-  "endpoint-unreachable": (p) => `无法询问 ${p.endpoint}：${said[faultWords[p.reason]]}（${p.detail}）`,
+  "endpoint-unreachable": (p) => `无法询问 ${p.endpoint}：${said[faultReasons[p.reason]]}（${p.detail}）`,
   "rpc-failed": (p) => `${p.endpoint} 对 ${p.method} 的应答是 gRPC 状态 ${p.status}：${p.message}`,
   "api-refused": (p) => {
     const status = p.reason === "" ? String(p.status) : `${p.status} ${p.reason}`;
@@ -27,5 +27,5 @@ export const errorsServers = {
   "api-answer-too-large": (p) => `${p.server} 对 ${p.path} 的应答超过 ${p.limitBytes} 字节`,
   "protobuf-malformed": (p) => `第 ${p.offset} 字节处不是有效的 protobuf：${p.reason}`,
   "etcd-not-supported": (p) => `${p.endpoint} 的版本过旧，不支持 ${p.what}（etcd ${p.since} 起才有）`,
-  "snapshot-damaged": (p) => `快照 ${p.source} 不可用：${said[faultWords[p.reason]]}（${p.detail}）`,
+  "snapshot-damaged": (p) => `快照 ${p.source} 不可用：${said[faultReasons[p.reason]]}（${p.detail}）`,
 } satisfies Partial<ErrorMessages>;

@@ -1,6 +1,6 @@
 // Chinese: findings about the nodes of a cluster.
 import type { findingsClusters as english } from "../en/findings-clusters.ts";
-import { say } from "../../say.ts";
+import { messageForCode } from "../../message-for-code.ts";
 import { saidError } from "../said-error.ts";
 import { serveZh } from "../quorum.ts";
 import type { FindingView } from "../types.ts";
@@ -20,5 +20,5 @@ export const findingsClusters: typeof english = {
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} 与 ${others.join("、")} 上的 CA 不同：一方签发的证书会被另一方拒绝`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
-    `etcd 各成员没有组成一个健康的集群：${objections.map((one) => say(one, serveZh)).join("；")}`,
+    `etcd 各成员没有组成一个健康的集群：${objections.map((one) => messageForCode(one, serveZh)).join("；")}`,
 };

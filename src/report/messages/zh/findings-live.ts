@@ -1,10 +1,10 @@
 // Chinese: findings about running processes and the live cluster.
-import type { HeldReason } from "../../../core/model/live.ts";
+import type { StaleProcessReason } from "../../../core/model/live.ts";
 import { formatDateIso as date } from "../../time.ts";
 import type { findingsLive as english } from "../en/findings-live.ts";
 import { isExpired } from "../../../core/model/validity.ts";
 
-const held: Readonly<Record<HeldReason, (what: string) => string>> = {
+const held: Readonly<Record<StaleProcessReason, (what: string) => string>> = {
   "started-before": (what) => `磁盘上的 ${what} 比该进程新，而它只在启动时读取`,
   "serves-other": (what) => `${what} 使用的证书与磁盘上的不同`,
   "loopback-certificate": () => "它启动时为自己生成的证书已经或即将到期",

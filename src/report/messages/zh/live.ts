@@ -1,10 +1,10 @@
 // Chinese: restarts and their reasons, steps on a running node, and their progress messages.
 import { formatDateIso as date } from "../../time.ts";
-import type { TakenBack } from "../../../core/model/faults.ts";
+import type { NodeFailureOutcome } from "../../../core/model/faults.ts";
 import type { live as english } from "../en/live.ts";
 import { silentZh } from "../readiness.ts";
 
-const taken: Readonly<Record<TakenBack, string>> = {
+const taken: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
   "rolled-back": "已单独回滚",
   left: "旧证书已过期，故保持现状",

@@ -1,5 +1,5 @@
 // Chinese: how distributions that Perennial does not renew are renewed, with one message per method.
-import type { Owner, OwnerWay } from "../../../core/model/owner.ts";
+import type { Owner, OwnerProcedure } from "../../../core/model/owner.ts";
 import type { ownerActions as english } from "../en/owners.ts";
 
 /** Returns the phrase that follows “其证书由”. */
@@ -20,7 +20,7 @@ export function renewsZh({ title, renews, withinDays }: Owner): string {
   }
 }
 
-const purposes: Readonly<Record<OwnerWay["for"], string>> = {
+const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   all: "续期",
   sooner: "尚未临近到期的也一并续期",
   serving: "只续期 apiserver 的证书",

@@ -5,12 +5,12 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { gather } from "../../../../src/app/read/gather.ts";
 import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
-import { placeHere } from "../../../../src/app/session/place.ts";
+import { openLocalPlace } from "../../../../src/app/session/place.ts";
 import { check } from "../../../../src/core/policy/check.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import type { NodeKnowledge } from "../../../../src/core/policy/diagnose/knowledge.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
-import { nextOf } from "../../../../src/core/policy/diagnose/steps.ts";
+import { chooseOverallStep } from "../../../../src/core/policy/diagnose/steps.ts";
 import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 import { fixture } from "../../../support/fixtures.ts";
@@ -34,7 +34,7 @@ function touchAll(folder: string): void {
 async function knowledge(starts: Readonly<Record<string, number>>): Promise<NodeKnowledge> {
   const root = fixture("kubeadm-valid/m1");
   touchAll(join(root, "etc/kubernetes"));
-  const place = placeHere({ root, node: null, environment: {}, allowLinksTo: [], live: null });
+  const place = openLocalPlace({ root, node: null, environment: {}, allowLinksTo: [], live: null });
   const { facts } = await gather(place, { id: null, params: {} }, renewedAt + 60_000);
   const startedAt = new Map(names.map((name) => [name, renewedAt + (starts[name] ?? 10) * 1000]));
   return {
@@ -51,7 +51,7 @@ function judged(node: NodeKnowledge, lines: readonly string[], component: string
   reader.push(lines.map((line) => `${line}\n`).join(""));
   reader.end();
   const diagnoses = diagnose(tally.symptoms(), node, tally.newest);
-  return { diagnoses, next: nextOf(diagnoses, node) };
+  return { diagnoses, next: chooseOverallStep(diagnoses, node) };
 }
 
 function expiredAt(seconds: number): string {

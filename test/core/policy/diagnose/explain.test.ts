@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { diagnose } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
-import { nextOf } from "../../../../src/core/policy/diagnose/steps.ts";
+import { chooseOverallStep } from "../../../../src/core/policy/diagnose/steps.ts";
 import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 
@@ -19,7 +19,7 @@ function symptomsOf(text: string) {
 function summarize(text: string): string {
   const diagnoses = diagnose(symptomsOf(text), null);
   const { code, holder, name } = diagnoses[0]?.explanation ?? {};
-  return `${[code, holder, name].filter(Boolean).join(" ")} | ${nextOf(diagnoses, null).code}`;
+  return `${[code, holder, name].filter(Boolean).join(" ")} | ${chooseOverallStep(diagnoses, null).code}`;
 }
 
 const outside = "x509: certificate has expired or is not yet valid";

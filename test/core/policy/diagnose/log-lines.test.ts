@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import type { LogLine } from "../../../../src/core/model/diagnosis.ts";
 import { createLineSplitter } from "../../../../src/core/policy/diagnose/line-splitter.ts";
-import { longestLine, parseLine } from "../../../../src/core/policy/diagnose/log-lines.ts";
+import { maxLogLineLength, parseLine } from "../../../../src/core/policy/diagnose/log-lines.ts";
 import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 
@@ -183,8 +183,8 @@ describe("memory use for a long log", () => {
     lines.end();
     expect(seen[0]).toBe("1 2");
     expect(seen.slice(1, 3)).toEqual(["2 1", "3 1"]);
-    expect(Number(seen[3]?.split(" ")[1])).toBeGreaterThanOrEqual(longestLine);
-    expect(Number(seen[3]?.split(" ")[1])).toBeLessThanOrEqual(2 * longestLine);
+    expect(Number(seen[3]?.split(" ")[1])).toBeGreaterThanOrEqual(maxLogLineLength);
+    expect(Number(seen[3]?.split(" ")[1])).toBeLessThanOrEqual(2 * maxLogLineLength);
     expect(seen[4]).toBe("5 4");
   });
 

@@ -5,7 +5,7 @@ import { nodeKnowledge } from "../../../../src/app/diagnose/node-knowledge.ts";
 import { diagnose, needsAttention } from "../../../../src/core/policy/diagnose/diagnose.ts";
 import { type NodeKnowledge, changedAt, slotsNamed } from "../../../../src/core/policy/diagnose/knowledge.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
-import { nextOf } from "../../../../src/core/policy/diagnose/steps.ts";
+import { chooseOverallStep } from "../../../../src/core/policy/diagnose/steps.ts";
 import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 import { factsOf, nodeAt } from "../../../support/control-plane.ts";
@@ -43,7 +43,7 @@ function judge(known: NodeKnowledge, logs: Readonly<Record<string, readonly stri
   }
   const node = { ...known, lastErrors: tally.lastErrors() };
   const diagnoses = diagnose(tally.symptoms(), node, tally.newest);
-  return { diagnoses, next: nextOf(diagnoses, node).code, isAlarm: needsAttention(diagnoses) };
+  return { diagnoses, next: chooseOverallStep(diagnoses, node).code, isAlarm: needsAttention(diagnoses) };
 }
 
 function lineAt(at: number, message: string): string {

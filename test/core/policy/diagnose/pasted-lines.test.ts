@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { parseLine } from "../../../../src/core/policy/diagnose/log-lines.ts";
 import { createLogReader } from "../../../../src/core/policy/diagnose/log-reader.ts";
-import { monthAndDay } from "../../../../src/core/policy/diagnose/log-times.ts";
+import { parseMonthAndDay } from "../../../../src/core/policy/diagnose/log-times.ts";
 import { recogniseLine } from "../../../../src/core/policy/diagnose/symptoms.ts";
 import { createTally } from "../../../../src/core/policy/diagnose/tally.ts";
 
@@ -41,7 +41,7 @@ describe("a line of the journal", () => {
       component: null,
       localTime,
     });
-    expect(monthAndDay(date)?.month).toBe(month);
+    expect(parseMonthAndDay(date)?.month).toBe(month);
     expect(line).toMatchObject({ component: "kubelet", message, isYearGuessed: true });
     expect(line?.at).toBe(localTime({ month, day: date.includes("18") ? 18 : 8, clock: "10:22:10" }));
   });

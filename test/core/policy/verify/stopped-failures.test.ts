@@ -1,6 +1,6 @@
 // Whether an authentication failure in a container's log is still a problem.
 import { expect, it } from "vitest";
-import type { Sweep } from "../../../../src/core/model/verification.ts";
+import type { ClusterScan } from "../../../../src/core/model/verification.ts";
 import { sweepProofs } from "../../../../src/core/policy/verify/proofs.ts";
 import { sweepFindings } from "../../../../src/core/policy/verify/sweep-findings.ts";
 
@@ -14,7 +14,7 @@ it.each([
 ])(
   "a failure $age s ago, crash-looping $isCrashLooping, has the severity $severity",
   ({ age, isCrashLooping, severity, outcome }) => {
-    const value: Sweep = {
+    const value: ClusterScan = {
       nodes: { state: "seen", value: [] },
       containers: { state: "seen", value: [{ ...container, restarts: 0, isCrashLooping }] },
       logs: {

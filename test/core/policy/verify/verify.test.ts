@@ -2,7 +2,7 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import type { AnyFinding } from "../../../../src/core/model/finding.ts";
 import type { LiveFacts, ProcessFacts, ProcessSlot, ServedFacts } from "../../../../src/core/model/live.ts";
-import type { EtcdReport, RunningState, Sweep } from "../../../../src/core/model/verification.ts";
+import type { EtcdReport, RunningState, ClusterScan } from "../../../../src/core/model/verification.ts";
 import { decideRestarts } from "../../../../src/core/plan/restarts.ts";
 import type { Facts } from "../../../../src/core/policy/facts.ts";
 import { nodeProofs, sweepProofs } from "../../../../src/core/policy/verify/proofs.ts";
@@ -125,7 +125,7 @@ describe("a unit that no profile lists and that is not running", () => {
 });
 
 const report: EtcdReport = { version: "3.5.9", hasLeader: true, alarms: [], errors: [], readFailure: null };
-const sweep: Sweep = {
+const sweep: ClusterScan = {
   nodes: { state: "seen", value: [] },
   containers: { state: "seen", value: [] },
   logs: { state: "seen", value: [] },
@@ -322,7 +322,7 @@ describe("verify", () => {
 
   it("scans the cluster's nodes, pods and logs, and reports what it could not check", () => {
     const container = { pod: "kube-system/a", container: "c", node: "w1", restarts: 7 };
-    const found: Sweep = {
+    const found: ClusterScan = {
       nodes: {
         state: "seen",
         value: [

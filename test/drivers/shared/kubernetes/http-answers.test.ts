@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { Agent } from "node:https";
 import { afterAll, describe, expect, it } from "vitest";
-import { answered, isUpgraded } from "../../../../src/drivers/shared/kubernetes/http-answers.ts";
+import { sendApiRequest, isUpgraded } from "../../../../src/drivers/shared/kubernetes/http-responses.ts";
 import { makeAuthority } from "../../../../src/lab/lab-issuer.ts";
 import { valid, years } from "../../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../../support/tls-server.ts";
@@ -24,7 +24,7 @@ describe("a keep-alive connection that is closed without a response", () => {
     });
     const agent = new Agent({ keepAlive: true, rejectUnauthorized: false });
     const send = async (): Promise<number | undefined> => {
-      const answer = await answered({ agent, host, port, method });
+      const answer = await sendApiRequest({ agent, host, port, method });
       return isUpgraded(answer) ? undefined : answer.resume().statusCode;
     };
     await Promise.all([send(), once(agent, "free")]);

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { objectOf } from "../../../../src/core/model/foreign-json.ts";
+import { objectOrEmpty } from "../../../../src/core/model/untrusted-json.ts";
 import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { type RealApiServer, startApiServer } from "../../../support/api-server.ts";
 import { errorOf } from "../../../support/errors.ts";
@@ -49,7 +49,7 @@ describe("a kubeconfig with `as`", needs("api-server", "kubectl"), () => {
     kube.close();
     const args = ["--kubeconfig", kubeconfig, "--cache-dir", freshFolder(), "auth", "whoami", "-o", "json"];
     const expected: unknown = JSON.parse(execFileSync(programPath("kubectl"), args, { encoding: "utf8" }));
-    expect(review["status"]).toEqual(objectOf(expected)["status"]);
+    expect(review["status"]).toEqual(objectOrEmpty(expected)["status"]);
     expect(review["status"]).toMatchObject({ userInfo: { username: "张三", uid: "42" } });
   });
 

@@ -9,7 +9,7 @@ import type { TLSSocket } from "node:tls";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { AppError } from "../../../../src/core/model/errors.ts";
 import type { Dial } from "../../../../src/drivers/shared/network/dial.ts";
-import { type AskJson, listObjects } from "../../../../src/drivers/shared/kubernetes/api-list.ts";
+import { type RequestJson, listObjects } from "../../../../src/drivers/shared/kubernetes/api-list.ts";
 import type { KubeClient } from "../../../../src/drivers/shared/kubernetes/client.ts";
 import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-kube-client.ts";
 import { certificatePem, type LabPair, makeAuthority, makeLeaf } from "../../../../src/lab/lab-issuer.ts";
@@ -349,7 +349,7 @@ describe("a list", () => {
 
   it("uses smaller pages if a page is too large", async () => {
     const limits: unknown[] = [];
-    const ask: AskJson = async ({ query }) => {
+    const ask: RequestJson = async ({ query }) => {
       limits.push(query?.["limit"]);
       if (Number(query?.["limit"]) > 10)
         throw new AppError("api-answer-too-large", { server: "", path: things, limitBytes: 1, kubectl: [] });

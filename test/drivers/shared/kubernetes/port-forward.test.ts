@@ -14,7 +14,7 @@ import { errorOf } from "../../../support/errors.ts";
 import { freePorts } from "../../../support/etcd-server.ts";
 import { freshFolder } from "../../../support/fixtures.ts";
 import { kubeconfigText } from "../../../support/kubeconfig-text.ts";
-import { forwardPort } from "../../../support/kubelet-stand-in.ts";
+import { forwardPort } from "../../../support/fake-kubelet.ts";
 import { valid, years } from "../../../support/machine-time.ts";
 import { closeServers, https, servingPair } from "../../../support/tls-server.ts";
 

@@ -7,7 +7,7 @@ import { openKubeClient } from "../../../../src/drivers/shared/kubernetes/open-k
 import { makeAuthority } from "../../../../src/lab/lab-issuer.ts";
 import { type RealApiServer, startApiServer } from "../../../support/api-server.ts";
 import { errorOf } from "../../../support/errors.ts";
-import { forwardPort } from "../../../support/kubelet-stand-in.ts";
+import { forwardPort } from "../../../support/fake-kubelet.ts";
 import { valid, years } from "../../../support/machine-time.ts";
 import { needs } from "../../../support/prerequisites.ts";
 import { closeServers, https, servingPair } from "../../../support/tls-server.ts";

@@ -1,10 +1,13 @@
 // Parsing script output: the contents of many files arrive as one block and must be attributed without guessing.
 import { describe, expect, it } from "vitest";
-import { parseAnswers, textOf } from "../../../../src/drivers/shared/ssh/parse-answers.ts";
+import {
+  parseScriptResponses,
+  decodeScriptField,
+} from "../../../../src/drivers/shared/ssh/parse-responses.ts";
 
 function answersOf(...fields: readonly string[]): readonly (readonly [number, readonly string[]])[] {
-  const answers = parseAnswers(Buffer.from(fields.map((field) => `${field}\0`).join("")));
-  return [...answers].map(([task, [kind, ...rest]]) => [task, [kind, ...rest.map(textOf)]]);
+  const answers = parseScriptResponses(Buffer.from(fields.map((field) => `${field}\0`).join("")));
+  return [...answers].map(([task, [kind, ...rest]]) => [task, [kind, ...rest.map(decodeScriptField)]]);
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString("base64");

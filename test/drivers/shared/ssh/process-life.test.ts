@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { remoteLife } from "../../../../src/drivers/shared/ssh/process-life.ts";
+import { checkRemoteLiveness } from "../../../../src/drivers/shared/ssh/process-liveness.ts";
 import { parseStat, systemProcesses } from "../../../../src/drivers/shared/processes.ts";
 import { openLocalShell, type ShellName } from "../../../support/local-shell.ts";
 import { needs } from "../../../support/prerequisites.ts";
@@ -17,19 +17,19 @@ describe.each<ShellName>(["dash", "bash", "busybox"])("a lock holder, checked wi
   afterAll(() => host.close());
 
   it("is alive while it runs, and dead after it exits", needs(shell), async () => {
-    expect(await remoteLife(host, self)).toBe("alive");
+    expect(await checkRemoteLiveness(host, self)).toBe("alive");
     const child = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"], { stdio: "ignore" });
     await once(child, "spawn");
     const pid = child.pid ?? 0;
     const start = parseStat(readFileSync(`/proc/${pid}/stat`, "utf8"))?.start ?? "";
     const actor = { ...self, pid, processStart: start };
-    expect(await remoteLife(host, actor)).toBe("alive");
+    expect(await checkRemoteLiveness(host, actor)).toBe("alive");
     child.kill("SIGKILL");
     await once(child, "exit");
-    expect(await remoteLife(host, actor)).toBe("dead");
-    expect(await remoteLife(host, { ...self, processStart: "1" })).toBe("dead");
-    expect(await remoteLife(host, { ...self, bootId: "earlier" })).toBe("dead");
-    expect(await remoteLife(host, { ...self, host: "laptop" })).toBe("unknown");
+    expect(await checkRemoteLiveness(host, actor)).toBe("dead");
+    expect(await checkRemoteLiveness(host, { ...self, processStart: "1" })).toBe("dead");
+    expect(await checkRemoteLiveness(host, { ...self, bootId: "earlier" })).toBe("dead");
+    expect(await checkRemoteLiveness(host, { ...self, host: "laptop" })).toBe("unknown");
   });
 
   it(
@@ -38,9 +38,9 @@ describe.each<ShellName>(["dash", "bash", "busybox"])("a lock holder, checked wi
     async () => {
       const mark = join(mkdtempSync(join(tmpdir(), "life-")), "mark");
       const hostile = JSON.parse(JSON.stringify({ ...self, pid: `1; touch ${mark}` }));
-      expect(await remoteLife(host, hostile)).toBe("unknown");
+      expect(await checkRemoteLiveness(host, hostile)).toBe("unknown");
       expect(existsSync(mark)).toBe(false);
-      expect(await remoteLife(host, { ...self, pid: 0 })).toBe("unknown");
+      expect(await checkRemoteLiveness(host, { ...self, pid: 0 })).toBe("unknown");
     },
   );
 });

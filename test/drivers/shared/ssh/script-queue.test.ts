@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileAddress } from "../../../../src/core/model/address.ts";
-import { parseAnswers } from "../../../../src/drivers/shared/ssh/parse-answers.ts";
+import { parseScriptResponses } from "../../../../src/drivers/shared/ssh/parse-responses.ts";
 import { openRemoteFileStore } from "../../../../src/drivers/store/remote-files.ts";
 import { failure, sha256, staging } from "../../../contract/store-contract.ts";
 import { describeShells, openLocalShell, type ShellName } from "../../../support/local-shell.ts";
@@ -169,8 +169,9 @@ describe("a host that disconnects", () => {
     try {
       await recording.read(address);
       const [whole = new Uint8Array()] = recorded;
-      expect(parseAnswers(whole).get(0)?.[0]).toBe("present");
-      for (let at = 0; at < whole.length; at++) expect(parseAnswers(whole.subarray(0, at)).size).toBe(0);
+      expect(parseScriptResponses(whole).get(0)?.[0]).toBe("present");
+      for (let at = 0; at < whole.length; at++)
+        expect(parseScriptResponses(whole.subarray(0, at)).size).toBe(0);
       const store = openRemoteFileStore({
         host: { ...shell, sh: async () => ({ code: 0, stdout: whole.subarray(0, 300), stderr: "" }) },
         root,

@@ -1,0 +1,287 @@
+// Derives findings from journals and locks: interrupted runs, running runs and unreadable records. Loaded only if runs exist.
+import { fileAddress } from "../../core/model/address.ts";
+import { type AppError, codedError, isAppError } from "../../core/model/errors.ts";
+import type { AnyFinding, FindingParams, LockHolderState, NodeTarget } from "../../core/model/finding.ts";
+import type { Actor } from "../../core/model/run.ts";
+import { hasTouchedNothing, isOpen } from "../../engine/derive-run.ts";
+import type { RunInterval } from "../../core/policy/diagnose/knowledge.ts";
+import { stateSubdirectory, readRunDetails } from "../../engine/runs.ts";
+import { clusterStateSubdirectory } from "../../core/model/state-paths.ts";
+import { hasLiveSteps } from "../../core/plan/steps.ts";
+import { systemClock } from "../../drivers/shared/system-ports.ts";
+import {
+  heldLock,
+  type HeldLock,
+  type NodeRunRecords,
+  type CachedRunRecords,
+  checkHolderLocally,
+  openOrDeferError,
+  orError,
+} from "../read/run-records.ts";
+import {
+  type FoundRun,
+  findOpenRun,
+  type RunReadFailure,
+  type RunPlace,
+  surveyRuns,
+} from "../run/run-copies.ts";
+import { mainState, type Session } from "../session/session.ts";
+import { formatReach } from "../session/format-reach.ts";
+
+export interface RunFindings {
+  readonly findings: readonly AnyFinding[];
+  /** The IDs of runs that are or may be open. Their temporary files are not reported as leftovers. */
+  readonly open: readonly string[];
+  /** The start and end, in ms since the epoch, of the newest run that was verified on running processes. */
+  readonly proved: RunInterval | null;
+}
+
+interface RunGroup {
+  /** The state directories that may hold journals of the same runs. */
+  readonly places: readonly RunPlace[];
+  /** The locks of all places that these runs write to. */
+  readonly locks: readonly { readonly place: RunPlace; readonly lock: HeldLock | AppError | null }[];
+  /** Set if a cluster is being checked and these are one node's own runs. */
+  readonly own?: NodeTarget;
+  /** The cluster's name, if these runs belong to a cluster that is not the one being checked. */
+  readonly cluster?: string;
+  /** True if the root is not `/`, so that connecting to the running node requires `--probe`. */
+  readonly isBelowRoot?: boolean;
+}
+
+type NodeWithRuns = NodeRunRecords & { readonly runs: CachedRunRecords };
+
+/**
+ * Returns findings about the session's open run, other open runs on its nodes, and unreadable journals or locks. The newest
+ * intact copy of a journal determines a run's state. A finding from the operator's own journal has an empty node. Never rejects
+ * with an AppError.
+ */
+export async function evaluateRuns(session: Session, read: readonly NodeRunRecords[]): Promise<RunFindings> {
+  const known = read.filter((each): each is NodeWithRuns => each.runs !== null);
+  const own = session.cluster === null ? await ofNode(session, read) : await ofCluster(session, known);
+  return evaluateRunGroups([own, ...known.flatMap((node) => ofOthers(session, node))]);
+}
+
+/** Returns findings about the cluster runs of which a node has copies. Such runs own their staged files on that node. */
+export function evaluateClusterRuns(session: Session, node: NodeRunRecords): Promise<RunFindings> {
+  return evaluateRunGroups(node.runs === null ? [] : ofOthers(session, { ...node, runs: node.runs }));
+}
+
+function provedAmong(found: readonly FoundRun[]): RunInterval | null {
+  const spans = found.flatMap(
+    ({ view: { state, steps, startedAt: from, endedAt: until } }): readonly RunInterval[] =>
+      state === "succeeded" && until !== null && hasProof(steps) ? [{ from, until }] : [],
+  );
+  return latest(spans);
+}
+
+function hasProof(steps: FoundRun["view"]["steps"]): boolean {
+  return [...steps].some(([id, { proof }]) => id.endsWith("/prove-live") && proof !== null);
+}
+
+function latest(spans: readonly RunInterval[]): RunInterval | null {
+  return spans.toSorted((a, b) => b.until - a.until)[0] ?? null;
+}
+
+async function evaluateRunGroups(cases: readonly RunGroup[]): Promise<RunFindings> {
+  // Use the real clock: the age of a lock does not depend on `--at`.
+  const now = systemClock.now();
+  const judged = await Promise.all(cases.map((each) => evaluateRunGroup(each, now)));
+  return {
+    findings: withoutRepeats(judged.flatMap(({ findings }) => findings)),
+    open: judged.flatMap(({ open }) => open),
+    proved: latest(judged.flatMap(({ proved }) => proved ?? [])),
+  };
+}
+
+async function ofNode(session: Session, read: readonly NodeRunRecords[]): Promise<RunGroup> {
+  const [{ place: node, name, runs } = { place: session.places[0], name: "", runs: null }] = read;
+  const place: RunPlace = { node: name, state: stateOf(session) };
+  // The lock is in the node's own state directory even if runs are stored elsewhere.
+  const lock =
+    runs === null && node
+      ? await orError(heldLock(node.state(""), checkHolderLocally))
+      : (runs?.lock ?? null);
+  return { places: [place], locks: [{ place, lock }], isBelowRoot: hasTree(session) };
+}
+
+async function ofCluster(session: Session, known: readonly NodeWithRuns[]): Promise<RunGroup> {
+  const main: RunPlace = { node: null, state: stateOf(session) };
+  const part = clusterStateSubdirectory(session.cluster?.name ?? "");
+  const copies = known
+    .map(({ place, name, runs }) => ({ place, node: name, state: stateSubdirectory(runs.state, part) }))
+    // If the operator works on one of the nodes, that node's directory is the original and not a copy.
+    .filter(({ place, state }) => place.isRemote === true || state.path !== main.state.path);
+  return {
+    places: [main, ...copies],
+    locks: [
+      { place: main, lock: await orError(heldLock(main.state, checkHolderLocally)) },
+      ...known.map(({ name, runs }) => ({ place: { node: name, state: runs.state }, lock: runs.lock })),
+    ],
+    isBelowRoot: hasTree(session),
+  };
+}
+
+/** Returns the runs on a node that are not the session's: the node's own in a cluster session, and those of other clusters. */
+function ofOthers({ cluster }: Session, { place, name, runs }: NodeWithRuns): readonly RunGroup[] {
+  const { state, clusters, lock } = runs;
+  const isBelowRoot = place.root !== "/";
+  const at = (found: RunPlace): RunGroup => ({
+    places: [found],
+    locks: [{ place: found, lock }],
+    isBelowRoot,
+  });
+  const reach = place.node?.reach;
+  return [
+    ...(reach
+      ? [{ ...at({ node: name, state }), own: { reach: reach.kind, where: formatReach(reach) } }]
+      : []),
+    ...clusters
+      .filter((other) => other !== cluster?.name)
+      .map((other) => ({
+        ...at({ node: name, state: stateSubdirectory(state, clusterStateSubdirectory(other)) }),
+        cluster: other,
+      })),
+  ];
+}
+
+function stateOf(session: Session): RunPlace["state"] {
+  return openOrDeferError(() => mainState(session), session.stateDirectory);
+}
+
+function hasTree({ places }: Session): boolean {
+  return places.some(({ root }) => root !== "/");
+}
+
+/** How long an unverifiable lock holder counts as running. Journal copies are updated only when a node has been completed. */
+const heardMs = 30 * 60_000;
+
+async function evaluateRunGroup(judged: RunGroup, now: number): Promise<RunFindings> {
+  const { places, locks, own } = judged;
+  const { found, faults } = await surveyRuns(places);
+  const ofOwn = own === undefined ? {} : { own };
+  const open = findOpenRun(found);
+  const lockFaults = locks.flatMap(({ place, lock }) =>
+    isAppError(lock) ? [{ place, run: null, error: lock }] : [],
+  );
+  const held = locks.flatMap(({ lock }) => (lock === null || isAppError(lock) ? [] : [lock]));
+  const ended = new Set(found.filter(({ view }) => !isOpen(view)).map(({ run }) => run));
+  const unknown = faults.flatMap(({ run }) => (run === null || ended.has(run) ? [] : [run]));
+  return {
+    findings: withoutRepeats([
+      ...(open
+        ? [openFinding(open, holderAmong(held), { now, whose: await describeRunOwner(open, judged) })]
+        : []),
+      ...[...faults, ...lockFaults].map((fault) =>
+        faultFinding(fault, { isEnded: fault.run !== null && ended.has(fault.run), ofOwn }),
+      ),
+    ]),
+    open: [...(open ? [open.run] : []), ...unknown],
+    proved: provedAmong(found),
+  };
+}
+
+/** Removes duplicate findings. A state directory that cannot be opened returns the same error for every read. */
+function withoutRepeats(findings: readonly AnyFinding[]): readonly AnyFinding[] {
+  const told = new Map(findings.map((finding) => [findingKey(finding), finding]));
+  return [...told.values()];
+}
+
+function findingKey({ node, code, name, params }: AnyFinding): string {
+  return JSON.stringify([node, code, name, params]);
+}
+
+type OfOwn = Pick<FindingParams["run-unfinished"], "own">;
+type RunOwnership = Omit<FindingParams["run-unfinished"], "run">;
+
+/** Returns the owner of an open run and whether it needs `--probe`, which determine the command that resumes it. */
+async function describeRunOwner(
+  open: FoundRun,
+  { own, cluster, isBelowRoot }: RunGroup,
+): Promise<RunOwnership> {
+  const { actor, startedAt } = open.view;
+  return {
+    ...(own === undefined ? {} : { own }),
+    ...(cluster === undefined
+      ? {}
+      : { cluster: { name: cluster, user: whoIs(actor), host: actor.host, startedAt } }),
+    ...(isBelowRoot === true && (await isOfLiveNode(open)) ? { needsProbe: true as const } : {}),
+  };
+}
+
+/** Checks whether a run has steps on running processes. An unreadable plan is left for `resume` and `rollback` to report. */
+async function isOfLiveNode({ from, run }: FoundRun): Promise<boolean> {
+  const details = await orError(readRunDetails(from.state, run));
+  return !isAppError(details) && hasLiveSteps(details.plan);
+}
+
+function openFinding(
+  open: FoundRun,
+  held: HeldLock | null,
+  { now, whose }: { readonly now: number; readonly whose: RunOwnership },
+): AnyFinding {
+  const { run, view } = open;
+  const subject = subjectOf(open.from, run);
+  if (held === null) {
+    const params = {
+      run,
+      ...whose,
+      ...(hasTouchedNothing(view) ? { isUntouched: true as const } : {}),
+      ...(view.hasStuckWorkers && { hasStuckWorkers: true as const }),
+    };
+    return { ...subject, code: "run-unfinished", severity: "critical", params };
+  }
+  const { holder, sinceAt, what } = held.record;
+  const heardAt = Math.max(open.heardAt, sinceAt);
+  const isHeard = now - heardAt < heardMs;
+  const life: LockHolderState = held.life === "alive" ? "alive" : isHeard ? "heard" : "silent";
+  const { host, pid } = holder;
+  return {
+    ...subject,
+    code: "run-locked",
+    severity: life === "silent" ? "critical" : "warning",
+    params: { run, ...whose, what, holder: whoIs(holder), host, pid, sinceAt, heardAt, life },
+  };
+}
+
+/** Returns the lock of a holder that may still be running. A holder that any place knows to be dead is ignored everywhere. */
+function holderAmong(held: readonly HeldLock[]): HeldLock | null {
+  const idOf = ({ holder }: HeldLock["record"]): string =>
+    [holder.host, holder.bootId, holder.pid, holder.processStart].join(" ");
+  const dead = new Set(held.filter(({ life }) => life === "dead").map(({ record }) => idOf(record)));
+  const others = held.filter(({ record }) => !dead.has(idOf(record)));
+  const newest = others.toSorted((a, b) => b.record.token - a.record.token);
+  return newest.find(({ life }) => life === "alive") ?? newest[0] ?? null;
+}
+
+function whoIs({ user, sudoUser }: Actor): string {
+  return sudoUser === null ? user : `${user} (${sudoUser})`;
+}
+
+function faultFinding(
+  { place, run, error }: RunReadFailure,
+  { isEnded, ofOwn }: { readonly isEnded: boolean; readonly ofOwn: OfOwn },
+): AnyFinding {
+  const coded = codedError(error);
+  if (run === null)
+    return {
+      ...subjectOf(place, "runs"),
+      code: "runs-unreadable",
+      severity: "warning",
+      params: { error: coded },
+    };
+  return {
+    ...subjectOf(place, run),
+    code: "journal-unreadable",
+    severity: isEnded ? "warning" : "critical",
+    params: { run, ...ofOwn, error: coded, isEnded },
+  };
+}
+
+function subjectOf(
+  { node, state }: RunPlace,
+  name: string,
+): Pick<AnyFinding, "node" | "slot" | "name" | "address"> {
+  const named = node ?? "";
+  return { node: named, slot: null, name, address: fileAddress(named, state.path) };
+}

@@ -1,0 +1,125 @@
+// Reads and caches a node's run records while its connection is open, so that they can be evaluated after it is closed.
+// Reads, below the node's var/lib/perennial: runs/*/journal.jsonl, clusters/NAME/runs/*/journal.jsonl, lock/*
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import { type LivenessCheck, systemProcesses } from "../../drivers/shared/processes.ts";
+import type { ProcessLiveness } from "../../engine/ports/state.ts";
+import type { LockRecord } from "../../engine/lock.ts";
+import type { ReadableState } from "../../engine/runs.ts";
+import { clusterStateSubdirectory, nodeStateDirectory } from "../../core/model/state-paths.ts";
+import type { Place } from "../session/place.ts";
+import type { ReadPlace } from "./read-places.ts";
+
+/** A lock that has not been released, and whether its holder is still running. */
+export interface HeldLock {
+  readonly record: LockRecord;
+  readonly life: ProcessLiveness;
+}
+
+export interface CachedRunRecords {
+  /** A cached view of the node's `var/lib/perennial`. It replays the earlier reads, including their errors. */
+  readonly state: ReadableState;
+  /** The names of the clusters whose runs have copies on the node. */
+  readonly clusters: readonly string[];
+  /** The held lock, the error from reading it, or null if it is free. */
+  readonly lock: HeldLock | AppError | null;
+}
+
+/** A node that was read, with its run records. `runs` is null if it has none. */
+export interface NodeRunRecords extends Pick<ReadPlace, "place" | "name"> {
+  readonly runs: CachedRunRecords | null;
+}
+
+/** Checks whether a lock's holder is still running, as far as this machine can determine. */
+export const checkHolderLocally: LivenessCheck = async (actor) => systemProcesses().isAlive(actor);
+
+/**
+ * Reads a node's journals and lock. Returns null if it has no runs. An AppError is cached and thrown again by the read that
+ * caused it. `asked` names the session's cluster, whose copies are always looked up.
+ */
+export async function readRunRecords(
+  { state: open, lifeOf = checkHolderLocally }: Pick<Place, "state" | "lifeOf">,
+  asked: string | null,
+): Promise<CachedRunRecords | null> {
+  const state = remembered(openOrDeferError(() => open(""), `/${nodeStateDirectory}`));
+  const [own, others] = await Promise.all([orError(state.list("runs")), orError(state.list("clusters"))]);
+  const clusters = isAppError(others) ? [] : others;
+  if (!isAppError(own) && own.length === 0 && clusters.length === 0) return null;
+  const { journalFile } = await import("../../engine/journal.ts");
+  const known = new Set([...clusters, ...(asked === null ? [] : [asked])]);
+  const folders = ["", ...[...known].map((name) => `${clusterStateSubdirectory(name)}/`)];
+  const journals = folders.map(async (folder) => {
+    const runs = await orError(state.list(`${folder}runs`));
+    const files = isAppError(runs) ? [] : runs.map((run) => `${folder}${journalFile(run)}`);
+    await Promise.all(files.map((file) => orError(state.read(file))));
+  });
+  const [lock] = await Promise.all([orError(heldLock(state, lifeOf)), ...journals]);
+  return { state, clusters, lock };
+}
+
+/**
+ * Returns the lock if it is held, otherwise null.
+ * @throws AppError `store-unreadable` for an invalid lock record; errors of the state directory
+ */
+export async function heldLock(state: ReadableState, lifeOf: LivenessCheck): Promise<HeldLock | null> {
+  const { lockDirectory, readLock } = await import("../../engine/lock.ts");
+  const record = await readLock(state);
+  if (record?.state !== "held") return null;
+  if (!isWhole(record))
+    throw new AppError("store-unreadable", {
+      address: `${state.path}/${lockDirectory}`,
+      reason: "not the record of a lock",
+      cause: "",
+    });
+  return { record, life: await lifeOf(record.holder) };
+}
+
+/** Validates the fields of a lock record that messages display. Its other fields are only compared. */
+function isWhole({ what, sinceAt, holder }: LockRecord): boolean {
+  const texts: readonly unknown[] = [what, holder.user, holder.host];
+  const numbers: readonly unknown[] = [sinceAt, holder.pid];
+  return (
+    texts.every((each) => typeof each === "string") && numbers.every((each) => Number.isSafeInteger(each))
+  );
+}
+
+/** Opens a state directory. If that fails, it returns one whose every read throws the error. `path` is used in messages. */
+export function openOrDeferError(open: () => ReadableState, path: string): ReadableState {
+  try {
+    return open();
+  } catch (error) {
+    if (!isAppError(error)) throw error;
+    const refuse = async (): Promise<never> => {
+      throw error;
+    };
+    return { path, list: refuse, read: refuse };
+  }
+}
+
+function remembered(state: ReadableState): ReadableState {
+  const lists = new Map<string, Promise<readonly string[]>>();
+  const files = new Map<string, Promise<Uint8Array | null>>();
+  return {
+    path: state.path,
+    list: (folder) => once(lists, folder, (what) => state.list(what)),
+    read: (file) => once(files, file, (what) => state.read(what)),
+  };
+}
+
+function once<T>(
+  answers: Map<string, Promise<T>>,
+  what: string,
+  ask: (what: string) => Promise<T>,
+): Promise<T> {
+  const answer = answers.get(what) ?? ask(what);
+  answers.set(what, answer);
+  return answer;
+}
+
+export async function orError<T>(answer: Promise<T>): Promise<T | AppError> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isAppError(error)) return error;
+    throw error;
+  }
+}

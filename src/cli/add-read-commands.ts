@@ -1,0 +1,98 @@
+// Defines the commands that change nothing on a node: check, inspect, copies, verify, diagnose, collect and init.
+import type { Command } from "commander";
+import { type CommandContext, liveCommand, output } from "./command-parts.ts";
+import type { CheckOptions } from "./commands/check.ts";
+import type { CollectOptions } from "./commands/collect.ts";
+import type { CopiesOptions } from "./commands/copies.ts";
+import type { DiagnoseOptions } from "./commands/diagnose.ts";
+import type { InitOptions } from "./commands/init.ts";
+import type { InspectOptions } from "./commands/inspect.ts";
+import type { VerifyOptions } from "./commands/verify.ts";
+import { addClusterOption, addLiveOptions, addNodeOptions, collect } from "./options.ts";
+
+export function addCheckAndInspect(program: Command, { io, words, done }: CommandContext): void {
+  const check = addNodeOptions(program.command("check").description(words.commands.check), words);
+  addClusterOption(check, words)
+    .option("--facts <file>", words.options.facts)
+    .option("--at <date>", words.options.at)
+    .option("--within <time>", words.options.within, "30d")
+    .addOption(output(words, "table", "wide", "json", "yaml", "prometheus"))
+    .action(async (_: unknown, command: Command) => {
+      const { runCheck } = await import("./commands/check.ts");
+      await done(runCheck(command.optsWithGlobals<CheckOptions>(), io));
+    });
+  program
+    .command("inspect")
+    .description(words.commands.inspect)
+    .argument("<file...>", words.args.files)
+    .option("--server-name <name>", words.options.serverName)
+    .option("--facts <file>", words.options.facts)
+    .option("--at <date>", words.options.at)
+    .addOption(output(words, "table", "json", "yaml"))
+    .action(async (files: string[], _: unknown, command: Command) => {
+      const { runInspect } = await import("./commands/inspect.ts");
+      await done(runInspect(files, command.optsWithGlobals<InspectOptions>(), io));
+    });
+}
+
+export function addVerify(program: Command, { io, words, done }: CommandContext): void {
+  addClusterOption(liveCommand(program, "verify", words), words)
+    .option("--within <time>", words.options.within, "30d")
+    .option("--read-only", words.options.readOnly)
+    .addOption(output(words, "table", "wide", "json", "yaml"))
+    .action(async (_: unknown, command: Command) => {
+      const { runVerify } = await import("./commands/verify.ts");
+      await done(runVerify(command.optsWithGlobals<VerifyOptions>(), io));
+    });
+}
+
+export function addCopies(program: Command, { io, words, done }: CommandContext): void {
+  const copies = addNodeOptions(program.command("copies").description(words.commands.copies), words);
+  addClusterOption(copies, words)
+    .argument("<what...>", words.args.copied)
+    .addOption(output(words, "table", "json", "yaml"))
+    .action(async (names: string[], _: unknown, command: Command) => {
+      const { runCopies } = await import("./commands/copies.ts");
+      await done(runCopies(names, command.optsWithGlobals<CopiesOptions>(), io));
+    });
+}
+
+export function addDiagnose(program: Command, { io, words, done }: CommandContext): void {
+  const diagnose = addNodeOptions(program.command("diagnose").description(words.commands.diagnose), words);
+  addClusterOption(diagnose, words)
+    .argument("[file...]", words.args.logs)
+    .option("--facts <file>", words.options.facts)
+    .option("--within <time>", words.options.within, "30d")
+    .addOption(output(words, "table", "json", "yaml"))
+    .action(async (files: string[], _: unknown, command: Command) => {
+      const { runDiagnose } = await import("./commands/diagnose.ts");
+      await done(runDiagnose(files, command.optsWithGlobals<DiagnoseOptions>(), io));
+    });
+}
+
+export function addInit(program: Command, { io, words, done }: CommandContext): void {
+  const init = addNodeOptions(program.command("init").description(words.commands.init), words);
+  addLiveOptions(init, words, "only-looks")
+    .option("--node <name=address>", words.options.node, collect, [])
+    .option("--worker <name=address>", words.options.worker, collect, [])
+    .option("--out <file>", words.options.outCluster, "cluster.yaml")
+    .action(async (_: unknown, command: Command) => {
+      const { runInit } = await import("./commands/init.ts");
+      await done(runInit(command.optsWithGlobals<InitOptions>(), io));
+    });
+}
+
+export function addCollect(program: Command, { io, words, done }: CommandContext): void {
+  addClusterOption(
+    addNodeOptions(program.command("collect").description(words.commands.collect), words),
+    words,
+  )
+    .option("--script", words.options.collectScript)
+    .option("--log-lines <count>", words.options.logLines, "40")
+    .option("--bundle <file>", words.options.bundle)
+    .action(async (_: unknown, command: Command) => {
+      const { runCollect } = await import("./commands/collect.ts");
+      const { main } = await import("./main.ts");
+      await done(runCollect(command.optsWithGlobals<CollectOptions>(), io, main));
+    });
+}

@@ -1,0 +1,43 @@
+// Defines the commands `plan`, `renew` and `apply`.
+import type { Command } from "commander";
+import { type CommandContext, liveCommand, output, renewCommand } from "./command-parts.ts";
+import type { ApplyOptions, RenewCommandOptions } from "./commands/renew.ts";
+import { addClusterOption, addPlanningOptions, addRunOptions, isDryRun } from "./options.ts";
+import type { PlanOptions } from "./plan-output.ts";
+
+export function addRenewCommands(program: Command, { io, words, done }: CommandContext): void {
+  const load = () => import("./commands/renew.ts");
+  addPlanningOptions(renewCommand(program, "plan", words), words)
+    .argument("[name...]", words.args.names)
+    .option("--out <file>", words.options.out)
+    .option("--signed <dir>", words.options.signed)
+    .option("--runbook", words.options.runbook)
+    .option("--script", words.options.script)
+    .option("--detailed-exitcode", words.options.detailedExitcode)
+    .addOption(output(words, "table", "json", "yaml"))
+    .action(async (names: string[], _: unknown, command: Command) => {
+      await done((await load()).runPlanCommand(names, command.optsWithGlobals<PlanOptions>(), io));
+    });
+  addRunOptions(addPlanningOptions(renewCommand(program, "renew", words), words), words)
+    .argument("[name...]", words.args.names)
+    .option("--dry-run [how]", words.options.dryRun)
+    .option("--resume", words.options.resumeFirst)
+    .option("--csr-dir <dir>", words.options.csrDir)
+    .option("--signed <dir>", words.options.signed)
+    .addOption(output(words, "table", "json"))
+    .action(async (names: string[], _: unknown, command: Command) => {
+      const options = command.optsWithGlobals<RenewCommandOptions>();
+      const { runPlanCommand, runRenew } = await load();
+      await done(isDryRun(options) ? runPlanCommand(names, options, io) : runRenew(names, options, io));
+    });
+  addRunOptions(addClusterOption(liveCommand(program, "apply", words), words), words)
+    .argument("<plan>", words.args.plan)
+    .option("--dry-run [how]", words.options.dryRun)
+    .option("--approved <digest>", words.options.approved)
+    .option("--window <from/to>", words.options.window)
+    .option("--accept-clock", words.options.acceptClock)
+    .addOption(output(words, "table", "json"))
+    .action(async (path: string, _: unknown, command: Command) => {
+      await done((await load()).runApply(path, command.optsWithGlobals<ApplyOptions>(), io));
+    });
+}

@@ -1,0 +1,123 @@
+// `perennial renew --csr-dir DIR`: writes certificate signing requests (CSRs) for an external CA, and prints the next steps.
+import { join } from "node:path";
+import { encodeDecision } from "../../core/model/encode-records.ts";
+import type { SigningRequest } from "../../app/plan/pending-requests.ts";
+import { requestCertificates, type CsrResult } from "../../app/plan/signing-requests.ts";
+import { AppError } from "../../core/model/errors.ts";
+import type { Decision } from "../../core/model/decision.ts";
+import { makeReason } from "../../core/model/reason.ts";
+import type { SkippedCertificate } from "../../core/plan/skipped-certificates.ts";
+import { cliMessages } from "../../report/cli-messages.ts";
+import { renderReasons } from "../../report/plan-text.ts";
+import { safeText } from "../../report/escape.ts";
+import { formatTable } from "../../report/table.ts";
+import { commandLine } from "../command-line.ts";
+import { exitCodes } from "../exit-codes.ts";
+import type { Io } from "../io.ts";
+import { type PlanningOptions, type RenewOptions, nodeArguments } from "../options.ts";
+import { buildRenewRequest } from "../requests.ts";
+import { withSession } from "../sessions.ts";
+
+export interface RequestCommandOptions extends RenewOptions {
+  readonly csrDir: string;
+  readonly signed?: string;
+  readonly validity?: string;
+  readonly breakLock?: boolean;
+  readonly backupTo?: string;
+  readonly output: string;
+}
+
+export async function runCsrCommand(
+  names: readonly string[],
+  options: RequestCommandOptions & PlanningOptions,
+  io: Io,
+): Promise<number> {
+  refuseMixed(options);
+  return withSession(options, io, async (session) => {
+    const requested = await requestCertificates(session, buildRenewRequest(names, options), {
+      directory: options.csrDir,
+      at: io.now(),
+      breakLock: options.breakLock === true,
+      skipsUnreachable: options.skipUnreachable === true,
+    });
+    const pending = session.cluster === null ? join(session.stateDirectory, "pending") : null;
+    return reportCsrResult(requested, { options, pending, io });
+  });
+}
+
+function refuseMixed({ signed, validity, backupTo }: RequestCommandOptions): void {
+  const other = { "--signed": signed, "--validity": validity, "--backup-to": backupTo } as const;
+  for (const flag of ["--signed", "--validity", "--backup-to"] as const)
+    if (other[flag] !== undefined)
+      throw new AppError("usage", { reason: makeReason("{} and {} exclude each other", "--csr-dir", flag) });
+}
+
+function reportCsrResult({ requests, leftOut }: CsrResult, told: CsrOutputContext): number {
+  const { options, io } = told;
+  if (options.output === "json") io.out(`${JSON.stringify({ type: "requests", requests })}\n`);
+  else if (requests.length > 0 || leftOut.length === 0) printCsrs(requests, told);
+  return reportMissingCertificates(leftOut, options, io);
+}
+
+/** Reports the certificates for which no CSR was created because they are missing. Returns the exit code. */
+function reportMissingCertificates(
+  leftOut: readonly Decision[],
+  options: RequestCommandOptions,
+  io: Io,
+): number {
+  if (leftOut.length === 0) return exitCodes.ok;
+  if (options.output === "json")
+    io.out(`${JSON.stringify({ type: "left-out", slots: leftOut.map(encodeDecision) })}\n`);
+  const words = cliMessages(io.lang);
+  for (const decision of leftOut)
+    io.err(`error: ${words.leftOut(safeText(decision.slot), renderReasons(decision, io.lang))}\n`);
+  const check = commandLine(["check"], nodeArguments(options));
+  io.err(`hint: ${words.leftOutHint(check, words.leftOutAgain)}\n`);
+  return exitCodes.attention;
+}
+
+interface CsrOutputContext {
+  readonly options: RequestCommandOptions;
+  /** The directory of the pending keys. Null for a cluster, where each key is stored on its own node. */
+  readonly pending: string | null;
+  readonly io: Io;
+}
+
+function printCsrs(made: readonly SigningRequest[], { options, pending, io }: CsrOutputContext): void {
+  const { requests: words } = cliMessages(io.lang);
+  if (made.length === 0) return io.out(`${words.none(commandLine(["renew"], nodeArguments(options)))}\n`);
+  const rows = made.map(({ file, authority, algorithm, key }) => [
+    safeText(file.slice(file.lastIndexOf("/") + 1)),
+    safeText(authority),
+    algorithm,
+    words.key[key],
+  ]);
+  io.out(`${words.heading(made.length, safeText(options.csrDir))}\n\n`);
+  io.out(`${formatTable([[...words.columns], ...rows], { minWidth: 0, padding: 2 })}\n`);
+  const isKept = options.keepKey === true;
+  if (!isKept) io.out(`${pending === null ? words.keysOnNodes : words.keys(safeText(pending))}\n`);
+  const keep = isKept ? ["--keep-key"] : [];
+  io.out(
+    `${words.next(commandLine(["renew", "--signed", options.csrDir, ...keep], nodeArguments(options)))}\n`,
+  );
+}
+
+/** Returns the advice for left-out certificates that only an external CA can sign. Empty if there are none. */
+export async function externalCaAdvice(
+  leftOut: readonly SkippedCertificate[],
+  waitingSlots: () => Promise<ReadonlySet<string>>,
+  { options, io }: { readonly options: RenewOptions; readonly io: Io },
+): Promise<readonly string[]> {
+  const outside = leftOut.filter(({ code }) => code === "externally-managed");
+  if (outside.length === 0) return [];
+  const words = cliMessages(io.lang);
+  const again = nodeArguments(options);
+  const signed = commandLine(["renew", "--signed", "DIR"], again);
+  const waiting = await waitingSlots();
+  if (outside.every(({ decision }) => waiting.has(decision.slot))) return [words.askedAlready(signed)];
+  const choice = [
+    ...(options.all === true ? ["--all"] : []),
+    ...(options.within === "30d" ? [] : ["--within", options.within]),
+  ];
+  return [words.askOutside(commandLine(["renew", "--csr-dir", "DIR", ...choice], again), signed)];
+}

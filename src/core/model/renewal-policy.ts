@@ -1,0 +1,32 @@
+// A cluster's renewal policy for `perennial serve`: the `upkeep` section of its cluster file.
+
+/** A weekly maintenance window. `from` and `to` are minutes since midnight; if `to` is smaller, it ends on the next day. */
+export interface WeeklyWindow {
+  /** 0 is Sunday. */
+  readonly days: readonly number[];
+  readonly from: number;
+  readonly to: number;
+  /** The IANA time zone; null means that of the daemon's machine. */
+  readonly zone: string | null;
+}
+
+export interface RenewalPolicy {
+  /** Whether leaf certificates are renewed after an approval (`ask`) or automatically (`alone`). */
+  readonly leaves: "ask" | "alone";
+  /** The CAs that are renewed without an approval. */
+  readonly authorities: readonly string[];
+  /** How long before expiry a certificate is due: a duration in ms, or a fraction of its lifetime. */
+  readonly before: { readonly ms: number } | { readonly share: number };
+  /** The maintenance windows. If there are none, a run may start at any time. */
+  readonly windows: readonly WeeklyWindow[];
+  /** What the daemon does with an interrupted run. */
+  readonly afterCrash: "resume" | "wait";
+}
+
+export const defaultRenewalPolicy: RenewalPolicy = {
+  leaves: "ask",
+  authorities: [],
+  before: { ms: 30 * 86_400_000 },
+  windows: [],
+  afterCrash: "wait",
+};

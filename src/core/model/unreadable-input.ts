@@ -1,0 +1,23 @@
+// The formats of input files that were expected to be text but are not.
+
+/** A format that this tool cannot read. Other programs can convert most of them to text. */
+export type UnsupportedFormat =
+  | "xz"
+  | "bzip2"
+  | "zstd"
+  | "lz4"
+  | "zip"
+  | "7z"
+  | "tar"
+  | "pdf"
+  | "image"
+  | "journal"
+  | "utf-32"
+  | "binary";
+
+/** An input that could not be read in full. `damaged` means truncated compressed text, which was read up to the damage. */
+export interface UnreadableInput {
+  readonly form: UnsupportedFormat | "damaged";
+  /** True if it is gzip-compressed. */
+  readonly isPacked: boolean;
+}

@@ -1,0 +1,19 @@
+// Builds a phase across several nodes, omitting the nodes without steps.
+import type { NodeName } from "../model/address.ts";
+import type { Phase, PhaseId, Step } from "../model/plan.ts";
+
+/** The swap and prove steps of each node. */
+export interface FileSteps {
+  readonly swaps: ReadonlyMap<NodeName, readonly Step[]>;
+  readonly proofs: ReadonlyMap<NodeName, readonly Step[]>;
+}
+
+/** Returns a list with one phase, or an empty list if no node has a step in it. */
+export function buildPhase(
+  id: PhaseId,
+  order: readonly NodeName[],
+  stepsOf: (node: NodeName) => readonly Step[],
+): readonly Phase[] {
+  const nodes = order.map((node) => ({ node, steps: stepsOf(node) })).filter(({ steps }) => steps.length > 0);
+  return nodes.length === 0 ? [] : [{ id, nodes }];
+}

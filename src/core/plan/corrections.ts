@@ -1,0 +1,51 @@
+// Converts a plan's corrections into options for issuing a certificate, and lists the SANs that a renewal adds.
+import type { Correction, IssueStep } from "../model/certificate-step.ts";
+import type { CertificateSlot } from "../model/inventory.ts";
+import type { RenewRequest } from "../model/plan.ts";
+import type { Certificate } from "../pki/certificate.ts";
+import { subjectAltNames } from "../pki/extensions.ts";
+import { encodeLeafSubject } from "../pki/issue-from-scratch.ts";
+import type { Correction as PkiCorrection } from "../pki/issue.ts";
+import { findCorrections } from "../policy/correction.ts";
+import type { Facts, SlotFacts } from "../policy/facts.ts";
+import { sansFor } from "./named.ts";
+
+/** Converts a plan's correction into the options for issuing a certificate. */
+export function toPkiCorrection({ subject, usages, anew, withoutSans }: Correction = {}): PkiCorrection {
+  return {
+    ...(subject === undefined ? {} : { subjectDer: encodeLeafSubject(subject) }),
+    ...(usages === undefined ? {} : { usages }),
+    ...(withoutSans === undefined ? {} : { withoutSans }),
+    isAnew: anew !== undefined,
+  };
+}
+
+/** Returns the SANs to add: those the operator requested, then missing ones that the profile, flags or kubeconfigs require. */
+export function namesToAdd(facts: Facts, slot: SlotFacts, request: RenewRequest): IssueStep["addSans"] {
+  const asked = sansFor(slot.slot, request).map(({ kind, value }) => ({ kind, value }));
+  const { certificate } = slot;
+  const needed =
+    certificate.state === "present"
+      ? [
+          ...missingNames(slot.slot, certificate.value.leaf),
+          ...findCorrections(facts, slot, certificate.value.leaf).addSans,
+        ]
+      : [];
+  const isAsked = (name: (typeof needed)[number]): boolean =>
+    asked.some(({ kind, value }) => kind === name.kind && value === name.value);
+  return [...asked, ...needed.filter((name) => !isAsked(name))];
+}
+
+function missingNames({ expected }: CertificateSlot, leaf: Certificate): IssueStep["addSans"] {
+  const present = new Set(subjectAltNames(leaf).map(({ kind, value }) => `${kind}:${value.toLowerCase()}`));
+  return expected.sans
+    .filter(({ isRequired, kind, value }) => isRequired && !present.has(`${kind}:${value.toLowerCase()}`))
+    .map(({ kind, value }) => ({ kind, value }));
+}
+
+/** Returns the `correction` field of a step, or an empty object if the old certificate needs no correction. */
+export function withCorrection(facts: Facts, slot: SlotFacts): { readonly correction?: Correction } {
+  if (slot.certificate.state !== "present") return {};
+  const { correction } = findCorrections(facts, slot, slot.certificate.value.leaf);
+  return correction === null ? {} : { correction };
+}

@@ -1,0 +1,29 @@
+// Delays a controller-manager's new kubeconfig until enough nodes are ready. The kubelet keeps restarting a failed
+// controller-manager, so delaying only the planned restart would have no effect. Pure.
+import { controllerManagerConsumer } from "../policy/consumers.ts";
+import { formatAddress } from "../model/address.ts";
+import type { LiveFacts } from "../model/live.ts";
+import type { Step } from "../model/plan.ts";
+import { type Facts, isSlotRefused } from "../policy/facts.ts";
+
+/** Returns the slot IDs and addresses of kubeconfigs that only controller-managers read and whose certificate is now rejected. */
+export function findDelayedKubeconfigs(facts: Facts, live: readonly LiveFacts[]): ReadonlySet<string> {
+  const held = live.flatMap(({ inventory: { processes } }) => {
+    const others = new Set(
+      processes.flatMap(({ consumer, reads }) => (consumer === controllerManagerConsumer ? [] : reads)),
+    );
+    const own = processes.find(({ consumer }) => consumer === controllerManagerConsumer);
+    return (own?.reads ?? []).filter((slot) => !others.has(slot) && isSlotRefused(facts, slot));
+  });
+  const objects = held.flatMap((id) => {
+    const holder = facts.slots.get(id)?.slot.holder;
+    return holder?.form === "kubeconfig" ? [id, formatAddress(holder.file)] : [];
+  });
+  return new Set(objects);
+}
+
+/** Checks whether a swap or prove step concerns one of the delayed kubeconfigs in `held`. */
+export function isDelayedStep(held: ReadonlySet<string>, step: Step): boolean {
+  if (step.kind === "swap") return held.has(step.object);
+  return step.kind === "prove" && held.has(step.slot);
+}

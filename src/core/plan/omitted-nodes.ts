@@ -1,0 +1,45 @@
+// Reports cluster nodes that a plan lacks because they are unreachable or not in the cluster file. Pure.
+import type { Notice } from "../model/notice.ts";
+import type { Refusal } from "../model/refusal.ts";
+import type { Facts } from "../policy/facts.ts";
+import type { ClusterPlanInput } from "./arrange.ts";
+import { refuseUnreachableNode } from "./plan-nodes.ts";
+import { isManagerUnread } from "../policy/platform-checks.ts";
+
+/**
+ * Adjusts refusals about a missing CA key when the key may be on a node outside the plan. Copying the key, the usual advice,
+ * would renew every node except that one.
+ */
+export function adjustForOmittedNodes(
+  refusals: readonly Refusal[],
+  facts: Facts,
+  part: ClusterPlanInput,
+): readonly Refusal[] {
+  if (!refusals.some(isKeyAbsent)) return refusals;
+  if (part.unreachable.length > 0 && !part.skipsUnreachable)
+    return [...refusals.filter((one) => !isKeyAbsent(one)), ...part.unreachable.map(refuseUnreachableNode)];
+  return refusals.map((one) =>
+    isKeyAbsent(one) && lacksManager(facts, part) ? { ...one, lacksManager: true } : one,
+  );
+}
+
+/** Warns that a controller-manager or etcd members are outside the plan. Call it only for a plan that writes something. */
+export function reportOmittedNodes(facts: Facts, part: ClusterPlanInput): readonly Notice[] {
+  const etcds = facts.inventory.nodes.flatMap(({ consumers }) =>
+    consumers.filter(({ name }) => name === "etcd"),
+  );
+  const members = Math.max(0, ...etcds.map((one) => one.members ?? 0));
+  const isShort = part.isAlone !== true && members > etcds.length + part.unreachable.length;
+  return [
+    ...(lacksManager(facts, part) ? [{ code: "manager-not-in-plan" as const }] : []),
+    ...(isShort ? [{ code: "members-not-in-plan" as const, members, found: etcds.length }] : []),
+  ];
+}
+
+function isKeyAbsent(refusal: Refusal): refusal is Refusal<"authority-key-absent"> {
+  return refusal.code === "authority-key-absent";
+}
+
+function lacksManager(facts: Facts, part: ClusterPlanInput): boolean {
+  return part.unreachable.length === 0 && isManagerUnread(facts);
+}

@@ -1,0 +1,240 @@
+// Plans everything around the file changes: the order of nodes and restarts, and the resulting notices and refusals.
+import { controllerManagerConsumer } from "../policy/consumers.ts";
+import type { NodeName } from "../model/address.ts";
+import type { Refusal } from "../model/refusal.ts";
+import type { SlotId } from "../model/inventory.ts";
+import type { CommandsByProcess, LiveFacts } from "../model/live.ts";
+import type { PlanCluster } from "../model/live-step.ts";
+import type { Notice } from "../model/notice.ts";
+import type { Phase } from "../model/plan.ts";
+import type { Facts } from "../policy/facts.ts";
+import { checkEtcdQuorum, quorumSize } from "../policy/quorum.ts";
+import {
+  arrange,
+  planWorkerBatches,
+  buildPlanCluster,
+  type ClusterPlanInput,
+  orderNodes,
+  outageMembers,
+  snapshotNode,
+} from "./arrange.ts";
+import { type LiveSteps, liveSteps, noLiveSteps } from "./live-steps.ts";
+import { findWrittenCopies } from "./mounted-copies.ts";
+import { startNotices, startRefusals } from "./not-startable.ts";
+import type { SignedInstall } from "./match-signed-certificates.ts";
+import { buildPhase } from "./build-phase.ts";
+import { buildForgetSteps } from "./signed-plan.ts";
+import { refuseMissingMembers, refuseUnreachableQuorum } from "./quorum-refusals.ts";
+import { type ReadinessApis, findReadinessApis, defaultMinReady } from "./readiness.ts";
+
+/** The input of `planNodePhases`. */
+export interface NodesPlanInput {
+  readonly part: ClusterPlanInput;
+  readonly files: readonly Phase[];
+  /** Slots whose stored bytes the plan changes. */
+  readonly changed: ReadonlySet<SlotId>;
+  /** The externally signed certificates that the plan installs. */
+  readonly installs: readonly SignedInstall[];
+  /** Expiry date of the new certificates, ms since the epoch. */
+  readonly renewedUntil: number;
+  /** False if the plan is already refused, in which case no steps are built. */
+  readonly isPossible: boolean;
+  /** The operator's custom commands for controlling processes on every node. */
+  readonly commands: CommandsByProcess;
+}
+
+/** The ordered phases of a plan, with the notices and refusals that the order causes. */
+export interface NodesPlan {
+  /** The cluster section of the plan, or null for a single node. */
+  readonly cluster: PlanCluster | null;
+  readonly phases: readonly Phase[];
+  /** The restart decisions, inputs and notices of all nodes, merged. */
+  readonly live: LiveSteps;
+  readonly notices: readonly Notice[];
+  readonly refusals: readonly Refusal[];
+}
+
+/** Adds the snapshot, restart and verification steps to the file phases, and orders them across all nodes. */
+export function planNodePhases(facts: Facts, many: NodesPlanInput): NodesPlan {
+  const { part, files, installs, isPossible } = many;
+  const order = buildPlanCluster(facts, part, installs);
+  const changed = new Set([...many.changed, ...findWrittenCopies(facts, part.live, files)]);
+  const live = isPossible ? liveByNode(facts, { ...many, changed }) : new Map<NodeName, LiveSteps>();
+  const known = findReadinessApis(facts, part.live, many.changed);
+  const arranged = arrange({ facts, files, live, cluster: order, part, apis: known.apis });
+  const phases = isPossible ? withForgets(facts, arranged, { installs, part }) : [];
+  const cluster = { ...order, ...planWorkerBatches(part, phases) };
+  return {
+    cluster: part.isAlone ? null : cluster,
+    phases,
+    live: { ...joined(live, part), reads: [...joined(live, part).reads, ...readsOf(phases, known)] },
+    notices: [
+      ...noticesOf(cluster, part, phases),
+      ...readinessNotices(facts, { cluster, part }, phases),
+      ...ofStarts(part, live, startNotices),
+    ],
+    refusals: isPossible
+      ? [
+          ...refusalsOf(cluster, part, phases),
+          ...nodeRefusals(facts, part, live),
+          ...ofStarts(part, live, startRefusals),
+        ]
+      : [],
+  };
+}
+
+/** Appends the steps that delete pending keys. They run last so that the signed certificates stay usable after a rollback. */
+function withForgets(
+  facts: Facts,
+  phases: readonly Phase[],
+  { installs, part }: Pick<NodesPlanInput, "installs" | "part">,
+): readonly Phase[] {
+  const steps = buildForgetSteps(installs);
+  const last = phases.at(-1);
+  if (steps.length === 0 || !last) return phases;
+  if (part.isAlone) {
+    const nodes = last.nodes.map((each) => ({ ...each, steps: [...each.steps, ...steps] }));
+    return [...phases.slice(0, -1), { ...last, nodes }];
+  }
+  const ofNode = (node: NodeName): typeof steps => steps.filter(({ id }) => id.startsWith(`${node}/`));
+  return [...phases, ...buildPhase("prove", orderNodes(facts), ofNode)];
+}
+
+/** Returns the kubeconfigs that readiness steps use, if the plan has any such steps. */
+function readsOf(phases: readonly Phase[], { reads }: ReadinessApis): ReadinessApis["reads"] {
+  const steps = phases.flatMap(({ nodes }) => nodes.flatMap((each) => each.steps));
+  return steps.some(({ kind }) => kind === "ready") ? reads : [];
+}
+
+/** Warns if controller-managers start without waiting for nodes to become ready. */
+function readinessNotices(
+  facts: Facts,
+  { cluster, part }: { readonly cluster: PlanCluster; readonly part: ClusterPlanInput },
+  phases: readonly Phase[],
+): readonly Notice[] {
+  const steps = phases.flatMap(({ nodes }) => nodes.flatMap((each) => each.steps));
+  const started = phases
+    .flatMap(({ nodes }) => nodes)
+    .find((each) =>
+      each.steps.some((step) => step.kind === "bounce" && step.consumer === controllerManagerConsumer),
+    );
+  const isAwaited = steps.some((step) => step.kind === "ready" && step.need !== null);
+  if (cluster.order !== "outage" || !started || isAwaited || part.isAlone === true) return [];
+  const { minReady = defaultMinReady } = part;
+  if (minReady === null) return [{ code: "nodes-not-awaited", because: "not-wanted" }];
+  const { node } = started;
+  const holder = facts.slots.get(`${node}/controller-manager.conf`)?.slot.holder;
+  const login = holder?.form === "kubeconfig" && { login: { node, path: holder.file.path } };
+  return [{ code: "nodes-not-awaited", because: "not-askable", ...login }];
+}
+
+function liveByNode(
+  facts: Facts,
+  { part: { live, takesSnapshot, isAlone }, changed, installs, renewedUntil, commands }: NodesPlanInput,
+): ReadonlyMap<NodeName, LiveSteps> {
+  return new Map(
+    live.map((each) => {
+      const { node } = each.inventory;
+      const own = new Set([...changed].filter((slot) => slot.startsWith(`${node}/`)));
+      const nodePart = { facts: each, takesSnapshot, isGated: isAlone !== true, commands };
+      return [node, liveSteps(facts, nodePart, { changed: own, installs, renewedUntil })];
+    }),
+  );
+}
+
+/** Calls `ask` with each node's steps and processes, and concatenates the results. */
+function ofStarts<T>(
+  part: ClusterPlanInput,
+  live: ReadonlyMap<NodeName, LiveSteps>,
+  ask: (steps: LiveSteps, facts: LiveFacts) => readonly T[],
+): readonly T[] {
+  return part.live.flatMap((facts) => ask(live.get(facts.inventory.node) ?? noLiveSteps, facts));
+}
+
+function joined(live: ReadonlyMap<NodeName, LiveSteps>, { isAlone }: ClusterPlanInput): LiveSteps {
+  const all = [...live];
+  const notices = all.flatMap(([, steps]) => steps.notices);
+  const loopback = "loopback-expires-first";
+  return {
+    ...noLiveSteps,
+    restarts: all.flatMap(([node, { restarts }]) =>
+      isAlone ? restarts : restarts.map((each) => ({ ...each, node })),
+    ),
+    reads: all.flatMap(([, { reads }]) => reads),
+    // Every API server gives the same warning about its loopback certificate.
+    notices: notices.filter(
+      (notice) => notice.code !== loopback || notice === notices.find(({ code }) => code === loopback),
+    ),
+  };
+}
+
+/** Returns the refusals of all nodes. Only one node has to be able to take a snapshot. */
+function nodeRefusals(
+  facts: Facts,
+  part: ClusterPlanInput,
+  live: ReadonlyMap<NodeName, LiveSteps>,
+): readonly Refusal[] {
+  const chosen = snapshotNode({ live, part }, orderNodes(facts));
+  return [...live].flatMap(([node, { refusals }]) =>
+    refusals.filter(({ code }) => code !== "snapshot-impossible" || node === chosen),
+  );
+}
+
+function noticesOf(
+  cluster: PlanCluster,
+  part: ClusterPlanInput,
+  phases: readonly Phase[],
+): readonly Notice[] {
+  const restarts = phases
+    .flatMap(({ nodes }) => nodes.flatMap(({ steps }) => steps))
+    .filter(({ kind }) => kind === "bounce").length;
+  const isInPods = part.live.some(({ inventory }) => inventory.processes.some((one) => one.isInPod));
+  const hasQuorum = part.members.length > 0 && checkEtcdQuorum(part.members).length === 0;
+  return [
+    ...(isInPods && restarts > 0 ? [{ code: "api-pauses" as const }] : []),
+    ...(cluster.order === "outage" && restarts > 0 && !isInPods && part.isAlone !== true
+      ? [{ code: "outage-order" as const, hasQuorum, restarts }]
+      : []),
+    ...(part.unreachable.length > 0 && part.skipsUnreachable
+      ? [{ code: "nodes-skipped" as const, nodes: part.unreachable.map(({ node }) => node) }]
+      : []),
+  ];
+}
+
+/** Returns the refusal for an unreachable node. */
+export function refuseUnreachableNode({
+  node,
+  reason,
+  error,
+}: ClusterPlanInput["unreachable"][number]): Refusal<"node-unreachable"> {
+  const refusal = { code: "node-unreachable" as const, nodes: [node], reason, canBeSkipped: true };
+  return error === undefined ? refusal : { ...refusal, error };
+}
+
+function refusalsOf(
+  cluster: PlanCluster,
+  part: ClusterPlanInput,
+  phases: readonly Phase[],
+): readonly Refusal[] {
+  const { members } = cluster;
+  const stopped = part.acceptOutage ? [] : outageMembers(phases, { members, part });
+  const missing = part.skipsUnreachable ? [] : part.unreachable;
+  const lost = refuseUnreachableQuorum(cluster, part);
+  const isNeeded = lost.length > 0;
+  const outside = phases.length > 0 && !isNeeded ? refuseMissingMembers(part) : [];
+  const away = [
+    ...missing.map((each) => ({ ...refuseUnreachableNode(each), canBeSkipped: !isNeeded })),
+    ...lost,
+    ...outside,
+  ];
+  if (stopped.length === 0) return away;
+  return [
+    ...away,
+    {
+      code: "outage-not-accepted",
+      slots: stopped.map((node) => `${node}/etcd`),
+      needed: quorumSize(members.length),
+      voters: members.length,
+    },
+  ];
+}

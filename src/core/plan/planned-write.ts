@@ -1,0 +1,26 @@
+// Describes an object that a plan writes and how its content is produced.
+import type { Address } from "../model/address.ts";
+import type { Content } from "../model/plan.ts";
+import type { ObjectFacts } from "../policy/facts.ts";
+
+export interface PlannedWrite {
+  readonly address: string;
+  readonly facts: ObjectFacts;
+  readonly content: Content;
+  readonly isKey: boolean;
+  /** True if a rollback keeps the object. See `SwapStep`. */
+  readonly isKept?: true;
+}
+
+/** Returns the facts of an object that does not exist yet. A file gets `mode` and the owner of `like`, or root without `like`. */
+export function absentObject(address: Address, mode: number, like?: ObjectFacts): ObjectFacts {
+  const owner = like ? like.permissions : { uid: 0, gid: 0 };
+  return {
+    address,
+    sha256: "absent",
+    size: 0,
+    link: null,
+    linkLeavesTree: false,
+    ...(owner && { permissions: { ...owner, mode } }),
+  };
+}

@@ -1,0 +1,30 @@
+// Decides when a renewal overrides the defaults to keep a certificate's key or its lifetime.
+import type { CertificateSlot } from "../model/inventory.ts";
+import type { RenewRequest } from "../model/plan.ts";
+import type { SlotFacts } from "../policy/facts.ts";
+
+/** Checks whether the existing key is kept. A service account signing key always is: replacing it would invalidate all tokens. */
+export function keepsKey(
+  { signsTokens }: CertificateSlot,
+  { keepKey }: Pick<RenewRequest, "keepKey">,
+): boolean {
+  return keepKey || signsTokens === true;
+}
+
+/**
+ * Returns the new certificate's lifetime in seconds: the requested one, or the old one if the slot keeps it and none was chosen.
+ */
+export function chooseValiditySeconds(
+  { slot, certificate }: SlotFacts,
+  request: Pick<RenewRequest, "validitySeconds" | "validityIsExplicit" | "validitySource">,
+): number {
+  const isChosen = request.validityIsExplicit || request.validitySource?.kind === "cluster-file";
+  if (slot.keepsValidity !== true || isChosen || certificate.state !== "present")
+    return request.validitySeconds;
+  const { notBefore, notAfter } = certificate.value.leaf;
+  const seconds = Math.round((notAfter - notBefore) / 1000);
+  // A certificate that expires before it becomes valid has no lifetime to keep.
+  if (seconds <= 0) return request.validitySeconds;
+  // Renewals are backdated by five minutes. Subtract them so that the lifetime does not grow with each renewal.
+  return seconds > 3600 && seconds % 3600 === 300 ? seconds - 300 : seconds;
+}

@@ -1,0 +1,63 @@
+// Checks whether the reachable nodes are enough to restore etcd's quorum. Pure.
+import type { LiveFacts } from "../model/live.ts";
+import type { PlanCluster } from "../model/live-step.ts";
+import type { Refusal } from "../model/refusal.ts";
+import { quorumSize, countVoters } from "../policy/quorum.ts";
+import type { ClusterPlanInput } from "./arrange.ts";
+
+/**
+ * Refuses an outage recovery if too few etcd nodes are reachable: it would renew the certificates and then fail at the quorum
+ * gate. With `--accept-outage` the operator states that etcd is running on the other nodes.
+ */
+export function refuseUnreachableQuorum(
+  { order, acceptOutage }: PlanCluster,
+  part: ClusterPlanInput,
+): readonly Refusal[] {
+  const hosts = part.live.filter(({ inventory }) => inventory.etcd !== null);
+  const away = part.unreachable.filter(({ node }) => part.workers?.includes(node) !== true);
+  if (order !== "outage" || acceptOutage || hosts.length === 0 || away.length === 0) return [];
+  const told = hosts.map(({ inventory }) => inventory.etcd?.members ?? 0);
+  // With stacked etcd, an unreachable control-plane node also has a member.
+  const isStacked = hosts.every(hasApiServer);
+  const voters = Math.max(
+    ...told,
+    countVoters(part.members).voters,
+    hosts.length + (isStacked ? away.length : 0),
+  );
+  const needed = quorumSize(voters);
+  if (hosts.length >= needed) return [];
+  return [
+    {
+      code: "quorum-out-of-reach",
+      nodes: away.map(({ node }) => node),
+      coveredNodes: hosts.map(({ inventory }) => inventory.node),
+      needed,
+      voters,
+    },
+  ];
+}
+
+/** Refuses a plan whose nodes, together with the other members that are still available, are fewer than a quorum. */
+export function refuseMissingMembers({
+  live,
+  outsideMembers = [],
+}: Pick<ClusterPlanInput, "live" | "outsideMembers">): readonly Refusal[] {
+  const hosts = live.filter(({ inventory }) => inventory.etcd !== null);
+  const missing = outsideMembers.filter(({ isAvailable }) => !isAvailable);
+  const voters = Math.max(0, ...hosts.map(({ inventory }) => inventory.etcd?.members ?? 0));
+  const needed = quorumSize(voters);
+  if (missing.length === 0 || voters - missing.length >= needed) return [];
+  return [
+    {
+      code: "members-missing",
+      missingMembers: missing.map(({ name, host }) => ({ name, host })),
+      coveredNodes: hosts.map(({ inventory }) => inventory.node),
+      needed,
+      voters,
+    },
+  ];
+}
+
+function hasApiServer({ inventory: { processes } }: LiveFacts): boolean {
+  return processes.some(({ consumer }) => consumer === "kube-apiserver");
+}

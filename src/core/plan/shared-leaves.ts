@@ -1,0 +1,56 @@
+// Handles certificates that several nodes share. They are issued once and renewed on all nodes together.
+import type { Decision } from "../model/decision.ts";
+import type { SlotId } from "../model/inventory.ts";
+import type { Facts, SlotFacts } from "../policy/facts.ts";
+import type { Refusal } from "../model/refusal.ts";
+import { locateRefusedSlot } from "./refusals.ts";
+import { sharesCertificate } from "../policy/shared-certificates.ts";
+
+/** Extends each renewal to all slots that share the certificate, even those that are not due. */
+export function extendToSharedSlots(facts: Facts, decisions: readonly Decision[]): readonly Decision[] {
+  const slotOf = ({ slot }: Decision): readonly SlotFacts[] => {
+    const found = facts.slots.get(slot);
+    return found === undefined ? [] : [found];
+  };
+  const renewed = decisions.filter(({ action }) => action === "renew").flatMap(slotOf);
+  return decisions.map((decision): Decision => {
+    const [own] = slotOf(decision);
+    if (decision.action !== "keep" || own?.certificate.state !== "present") return decision;
+    const original = renewed.find((one) => sharesCertificate(facts.authorities, one, own))?.slot.id;
+    if (original === undefined) return decision;
+    return {
+      slot: decision.slot,
+      action: "renew",
+      reasons: [{ code: "follows", original, because: "same-key" }],
+    };
+  });
+}
+
+/**
+ * Refuses to renew a shared certificate if one copy is unreadable. That copy could not be replaced and would be distributed
+ * again.
+ */
+export function unsharedRefusals(facts: Facts, decisions: readonly Decision[]): readonly Refusal[] {
+  const renewed = decisions.flatMap(({ slot, action }) =>
+    action === "renew" ? [facts.slots.get(slot)] : [],
+  );
+  return [...facts.slots.values()].flatMap((slot): readonly Refusal[] => {
+    const { certificate } = slot;
+    const isOut =
+      certificate.state === "unreadable" &&
+      renewed.some((one) => one !== undefined && sharesCertificate(facts.authorities, one, slot));
+    return isOut
+      ? [{ code: "certificate-not-usable", ...locateRefusedSlot(slot.slot), reason: certificate.reason }]
+      : [];
+  });
+}
+
+/** Returns the slot whose newly issued certificate this slot reuses, or undefined if it is issued for this slot. */
+export function findIssuingSlot(
+  facts: Facts,
+  slot: SlotFacts,
+  renewed: readonly SlotFacts[],
+): SlotId | undefined {
+  const first = renewed.find((one) => sharesCertificate(facts.authorities, one, slot));
+  return first === undefined || first === slot ? undefined : first.slot.id;
+}

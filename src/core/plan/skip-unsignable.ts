@@ -1,0 +1,59 @@
+// Removes the renewals that cannot be signed from the selection, so that one bad CA or encrypted key does not block the others.
+import type { Refusal } from "../model/refusal.ts";
+import type { Decision } from "../model/decision.ts";
+import type { RenewRequest } from "../model/plan.ts";
+import type { Facts } from "../policy/facts.ts";
+import { isDefaultSelection } from "./named.ts";
+import { renewalRefusals } from "./refusals.ts";
+
+/** Refusals caused by stored files. Those that an option causes or could resolve still refuse the whole plan. */
+const ofTheDisk = [
+  "authority-not-usable",
+  "authority-key-mismatch",
+  "authority-expired",
+  "authority-ending",
+  "key-encrypted",
+] as const;
+
+type Fault = Refusal<(typeof ofTheDisk)[number]>;
+
+/**
+ * Changes the renewals that stored files prevent into `keep` decisions, with the refusal as their reason. Applies only to the
+ * default selection. Slots that share a CA or a file are skipped together. If no renewal would remain, the decisions are returned
+ * unchanged and the plan is refused.
+ */
+export function skipUnsignable(
+  facts: Facts,
+  decisions: readonly Decision[],
+  request: RenewRequest,
+): readonly Decision[] {
+  if (!isDefaultSelection(request)) return decisions;
+  const renewed = decisions.filter(({ action }) => action === "renew").map(({ slot }) => slot);
+  const faults = new Map<string, Fault>();
+  for (const id of renewed) {
+    const fault = faultOf(facts, id, request);
+    if (fault) faults.set(slotStorageKey(facts, id), fault);
+  }
+  const isOut = (id: string): boolean => faults.has(slotStorageKey(facts, id));
+  if (faults.size === 0 || renewed.every(isOut)) return decisions;
+  return decisions.map((decision): Decision => {
+    const refusal = faults.get(slotStorageKey(facts, decision.slot));
+    if (refusal === undefined || decision.action !== "renew") return decision;
+    return {
+      slot: decision.slot,
+      action: "keep",
+      reasons: [{ code: "refused", refusal: { ...refusal, slots: [decision.slot] } }],
+    };
+  });
+}
+
+function faultOf(facts: Facts, id: string, request: RenewRequest): Fault | undefined {
+  const slot = facts.slots.get(id);
+  const refusals = slot ? renewalRefusals(facts, slot, request) : [];
+  return refusals.find((refusal): refusal is Fault => ofTheDisk.some((code) => code === refusal.code));
+}
+
+/** Returns a key that is equal for slots stored in the same files, such as etcd's server and peer certificates. */
+export function slotStorageKey(facts: Facts, id: string): string {
+  return JSON.stringify(facts.slots.get(id)?.slot.holder ?? id);
+}

@@ -1,0 +1,22 @@
+// Describes where a slot's certificate is read from when the plan runs.
+import { formatAddress } from "../model/address.ts";
+import type { IssueTemplate, Template } from "../model/certificate-step.ts";
+import type { SlotFacts } from "../policy/facts.ts";
+
+export function buildSlotTemplate(slot: SlotFacts): Template {
+  const { holder } = slot.slot;
+  if (holder.form === "kubeconfig")
+    return { form: "kubeconfig", file: formatAddress(holder.file), user: holder.user };
+  const index = slot.certificate.state === "present" ? slot.certificate.value.leafIndex : 0;
+  return {
+    form: "pem",
+    certificate: formatAddress(holder.certificate),
+    index,
+    key: holder.key === null ? null : formatAddress(holder.key),
+  };
+}
+
+/** Checks whether a template refers to a stored leaf certificate, as opposed to a profile definition or a CA. */
+export function isTemplate(template: IssueTemplate): template is Template {
+  return template.form === "pem" || template.form === "kubeconfig";
+}

@@ -1,0 +1,60 @@
+// Evaluates certificates of other services, such as registries, webhooks, web pages and meshes. The node's files are not
+// involved.
+import type { Service, Symptom } from "../../model/diagnosis.ts";
+import { type DiagnosisDraft, logEvidence } from "./draft.ts";
+import type { NodeKnowledge } from "./knowledge.ts";
+import { isRefusal } from "./certificate-rejections.ts";
+
+/** Evaluates a rejected certificate of another service. Returns null if the line may be about the control plane. */
+export function evaluateService(symptom: Symptom): readonly DiagnosisDraft[] | null {
+  const { code, params } = symptom;
+  const { service } = params;
+  if (service === undefined || !isRefusal(code)) return null;
+  // Certificates are not issued with future start dates, so one of the two clocks is wrong.
+  const clock: readonly DiagnosisDraft[] =
+    code === "not-yet-valid"
+      ? [{ cause: "clock-wrong", certainty: "likely", evidence: [logEvidence(symptom)] }]
+      : [];
+  return [
+    ...clock,
+    {
+      cause: "service-certificate",
+      certainty: "likely",
+      evidence: [logEvidence(symptom)],
+      subject: nameOf(service),
+      refusal: code,
+      service,
+    },
+  ];
+}
+
+function nameOf({ address, name, kind }: Service): string {
+  return name ?? address ?? kind;
+}
+
+/** Evaluates a browser error for a TKEStack component, which serves the certificate that its API pod loaded at startup. */
+export function evaluateWeb(symptom: Symptom, node: NodeKnowledge | null): readonly DiagnosisDraft[] {
+  const subject = symptom.params.subject ?? null;
+  const isPlatform =
+    node === null || node.facts.inventory.nodes.some(({ platform }) => platform !== undefined);
+  const certainty = isPlatform ? "likely" : "possible";
+  return [{ cause: "platform-web-certificate", certainty, evidence: [logEvidence(symptom)], subject }];
+}
+
+/**
+ * Evaluates an alert about a hosted mesh. Its certificates are Secrets in another cluster, so the node's files cannot confirm it.
+ */
+export function evaluateMesh(symptom: Symptom): readonly DiagnosisDraft[] {
+  const subject = symptom.params.subject ?? null;
+  return [
+    { cause: "hosted-mesh-certificate", certainty: "likely", evidence: [logEvidence(symptom)], subject },
+  ];
+}
+
+/**
+ * Evaluates a sidecar without configuration. An expired root is only one possible cause; an unreachable control plane is another.
+ */
+export function evaluateMeshConfiguration(symptom: Symptom): readonly DiagnosisDraft[] {
+  const step = { code: "secrets", namespace: "istio-system" } as const;
+  return [{ cause: "mesh-not-configured", certainty: "possible", evidence: [logEvidence(symptom)], step }];
+}

@@ -1,0 +1,63 @@
+// Decides whether a logged error predates the current state. Restarts and renewals leave obsolete errors in the logs.
+import type { Symptom } from "../../model/diagnosis.ts";
+import type { SlotFacts } from "../facts.ts";
+import { type NodeKnowledge, changedAt } from "./knowledge.ts";
+
+/** The time that a newly started process needs to connect to its servers. */
+export const startupGraceMs = 60_000;
+
+/**
+ * Checks whether an error is obsolete: a related file changed after it, or it is no later than the restart of the processes that
+ * loaded the changed files. Valid files that predate the line do not make it obsolete. Returns false if its time is unknown.
+ */
+export function isObsoleteError(symptom: Symptom, node: NodeKnowledge, slots: readonly SlotFacts[]): boolean {
+  const { lastAt } = symptom;
+  const changes = slots.flatMap((slot) => changedAt(slot) ?? []);
+  if (lastAt === null || changes.length === 0) return false;
+  const changed = Math.max(...changes);
+  if (lastAt < changed) return true;
+  // Until every member has its new files, etcd logs errors about those that it reads during a handshake.
+  if (node.proved && Math.min(...changes) >= node.proved.from && lastAt <= node.proved.until) return true;
+  const starts = readersOf(symptom, node, slots).map((name) => node.startedAt.get(name));
+  const known = starts.flatMap((at) => at ?? []);
+  if (known.length === 0 || known.length < starts.length || Math.min(...known) < changed) return false;
+  return lastAt <= Math.max(...known) + startupGraceMs;
+}
+
+/** Returns the processes that use these certificates, and the process that logged the error. */
+function readersOf(
+  { component }: Symptom,
+  { facts, startedAt }: NodeKnowledge,
+  slots: readonly SlotFacts[],
+): readonly string[] {
+  const ids = new Set(slots.map(({ slot }) => slot.id));
+  const consumers = facts.inventory.nodes.flatMap((node) => node.consumers);
+  const readers = consumers.filter((one) => one.slots.some((id) => ids.has(id))).map(({ name }) => name);
+  const writer = component !== null && startedAt.has(component) ? [component] : [];
+  return [...new Set([...readers, ...writer])];
+}
+
+/**
+ * Checks whether an error last occurred no later than the latest process startup or verified run. Any restart causes such errors.
+ */
+export function isStartupError({ lastAt }: Symptom, { startedAt, proved }: NodeKnowledge): boolean {
+  if (lastAt === null) return false;
+  if (proved && lastAt <= proved.until) return true;
+  if (startedAt.size === 0) return false;
+  return lastAt <= Math.max(...startedAt.values()) + startupGraceMs;
+}
+
+/** Returns whether every process that uses the certificates started after they were written; null if no start is known. */
+export function wasStartedAfter(
+  symptom: Symptom,
+  node: NodeKnowledge,
+  slots: readonly SlotFacts[],
+): boolean | null {
+  const answers = slots.flatMap((slot) =>
+    readersOf(symptom, node, [slot]).flatMap((name) => {
+      const started = node.startedAt.get(name);
+      return started === undefined ? [] : [started >= (changedAt(slot) ?? 0)];
+    }),
+  );
+  return answers.length === 0 ? null : answers.every(Boolean);
+}

@@ -1,0 +1,53 @@
+// Recreates a directory that was moved away (`mv pki pki.old`), so that its files can be recreated. It creates only one level,
+// inside the allowed trees, and only if the parent exists and is reached without a symlink.
+import { chmodSync, closeSync, fstatSync, mkdirSync } from "node:fs";
+import { posix } from "node:path";
+import { formatAddress, type StoredAddress } from "../../../core/model/address.ts";
+import { childPath, errnoOf, syncDirectory } from "./directory-handles.ts";
+import { withReadErrors } from "./read-errors.ts";
+import type { FileStoreContext } from "./file-replacing.ts";
+import type { NodeFiles } from "./node-files.ts";
+import type { DirectoryEntry } from "./node-walk.ts";
+import { withWriteErrors } from "./temporary-file.ts";
+
+/**
+ * Calls `action` with the location at which a file's missing directory can be created. Passes null if the directory exists, is
+ * behind a symlink or outside the allowed trees, or if its parent is missing too, which suggests an unmounted file system.
+ */
+export function withMissingDirectory<T>(
+  files: NodeFiles,
+  address: StoredAddress,
+  action: (place: DirectoryEntry | null) => T,
+): T {
+  const folder = { ...address, path: posix.dirname(address.path) };
+  if (!files.isInTree(folder.path)) return action(null);
+  const located = withReadErrors(formatAddress(address), () => files.locate(folder));
+  try {
+    const isMissing = located.state === "absent" && located.danglingLink === null;
+    return action(isMissing && located.place?.isLinked === false ? located.place : null);
+  } finally {
+    if (located.place) closeSync(located.place.directory);
+  }
+}
+
+/**
+ * Creates a file's missing directory with its parent's mode, minus write access for group and others. Throws `store-write-failed`
+ * (`make-directory`).
+ */
+export function createMissingDirectory(store: FileStoreContext, address: StoredAddress): void {
+  withMissingDirectory(store.files, address, (place) => {
+    if (!place) return;
+    const object = formatAddress(address);
+    const path = childPath(place.directory, place.name);
+    withWriteErrors(object, "make-directory", () => {
+      try {
+        mkdirSync(path, 0o700);
+      } catch (error) {
+        if (errnoOf(error) === "EEXIST") return;
+        throw error;
+      }
+      chmodSync(path, fstatSync(place.directory).mode & 0o755);
+      syncDirectory(place.directory, store.sync);
+    });
+  });
+}

@@ -1,0 +1,24 @@
+// Checks on a remote host whether the holder of a lock is still running there.
+import type { Actor } from "../../../core/model/run.ts";
+import type { Host } from "./host.ts";
+import { answers, processLife } from "../../../core/shell/shell.gen.ts";
+import type { ProcessLiveness } from "../../../engine/ports/state.ts";
+import { determineLiveness } from "../processes.ts";
+import { minifyShell } from "./quote.ts";
+import { decodeScriptField } from "./parse-responses.ts";
+import { openScriptQueue } from "./script-queue.ts";
+
+/** Checks whether a process runs on `host`. Returns `unknown` for another machine or an invalid pid. Throws the host's errors. */
+export async function checkRemoteLiveness(host: Host, actor: Actor): Promise<ProcessLiveness> {
+  // Validate the pid: it comes from a file that another process wrote, and is inserted into a script.
+  if (!Number.isSafeInteger(actor.pid) || actor.pid < 1) return "unknown";
+  const [kind, ...fields] = await openScriptQueue(host, minifyShell(answers, processLife)).ask({
+    text: `life ${actor.pid}`,
+  });
+  const [name = "", boot = "", gone = "", stat = ""] = fields.map(decodeScriptField);
+  if (kind !== "life") return "unknown";
+  return determineLiveness({ host: name.trim(), bootId: boot.trim() }, actor, {
+    stat: () => stat,
+    isGone: () => gone !== "",
+  });
+}

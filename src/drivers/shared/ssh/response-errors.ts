@@ -1,0 +1,94 @@
+// Converts the error responses of a remote script to AppErrors.
+import { AppError } from "../../../core/model/errors.ts";
+import { type ReasonOrText, makeReason } from "../../../core/model/reason.ts";
+import { errnoOfText } from "./errno.ts";
+import { decodeScriptField, type ScriptResponse } from "./parse-responses.ts";
+
+export interface ScriptErrorContext {
+  /** The address to show in errors. */
+  readonly object: string;
+  readonly root?: string;
+  /** The revision that was expected to be live. */
+  readonly expected?: string;
+  /** sha256 of the new bytes. */
+  readonly sha256?: string;
+  readonly limitBytes?: number;
+  /** The directory and token of the lock that protects the write. */
+  readonly claim?: { readonly lock: string; readonly token: number };
+}
+
+/**
+ * Converts an error response to an AppError. An unknown kind, from a caller's mistake or truncated output, is `store-unreadable`.
+ */
+export function scriptResponseToError(answer: ScriptResponse, asked: ScriptErrorContext): AppError {
+  const [kind, ...fields] = answer;
+  const [one, two] = fields.map(decodeScriptField);
+  const { object: address, expected = "absent", limitBytes = 1024 * 1024 } = asked;
+  switch (kind) {
+    case "unreadable":
+      return unreadable(address, errnoOfText(one ?? ""));
+    case "irregular":
+      return new AppError("store-not-regular", { address, type: one ?? "" });
+    case "large":
+      return new AppError("store-too-large", { address, bytes: Number(one), limitBytes });
+    case "refused":
+      return new AppError("store-link-refused", { address, target: one ?? "" });
+    case "conflict":
+      return new AppError("store-conflict", { address, expected, found: one ?? "" });
+    case "mismatch":
+      return new AppError("store-mismatch", {
+        address,
+        expected: asked.sha256 ?? expected,
+        found: one ?? "",
+      });
+    case "failed":
+      return failed(address, one ?? "", errnoOfText(two ?? ""));
+    case "unverified":
+      return failed(address, "verify-temporary", one ?? "");
+    case "unsafe":
+      return unsafeDirectories(address, fields.map(decodeScriptField));
+    case "lost":
+      return new AppError("lock-lost", {
+        path: asked.claim?.lock ?? "",
+        token: asked.claim?.token ?? 0,
+        found: Number(one),
+      });
+    case "rootless":
+      return new AppError("not-a-node", { root: asked.root ?? "/" });
+    default:
+      return unreadable(address, "no-answer");
+  }
+}
+
+/** Describes a directory that others can write to, given its `UID MODE`. */
+export function unsafeReason(traits: string): ReasonOrText {
+  const [uid = "", mode = ""] = traits.split(" ");
+  return makeReason("owned by uid {}", `${uid}, mode ${mode.padStart(4, "0")}`);
+}
+
+export function trimTrailingSlash(folder: string): string {
+  return folder === "/" ? "/" : folder.replace(/\/$/, "");
+}
+
+function unreadable(address: string, reason: ReasonOrText): AppError {
+  return new AppError("store-unreadable", { address, reason, cause: reason });
+}
+
+/** Builds the error for unsafe directories. `fields` alternate between a path and its `UID MODE`. */
+function unsafeDirectories(address: string, fields: readonly string[]): AppError {
+  const [first = "", traits = ""] = fields;
+  const directories = fields.flatMap((path, index) => {
+    const [uid = "", mode = ""] = fields[index + 1]?.split(" ") ?? [];
+    return index % 2 === 0 ? { path: trimTrailingSlash(path), uid, mode } : [];
+  });
+  return new AppError("store-write-failed", {
+    address,
+    operation: "open-directory",
+    cause: makeReason("{}: {}", trimTrailingSlash(first), unsafeReason(traits)),
+    unsafeDirectories: directories,
+  });
+}
+
+function failed(address: string, operation: string, cause: ReasonOrText): AppError {
+  return new AppError("store-write-failed", { address, operation, cause });
+}

@@ -1,0 +1,139 @@
+// Detects open runs of other state directories that affect the same node. Their staged files are next to the live ones, and a new
+// run would sweep them. Each node's var/lib/perennial is searched in two places:
+//
+// - runs/: the node's own runs.
+// - clusters/NAME/runs/: copies of cluster runs. A copy is ours if our state directory has the same run.
+import { AppError, isAppError } from "../core/model/errors.ts";
+import type { RunId } from "../core/model/run.ts";
+import { hasTouchedNothing, isOpen, type RunView } from "./derive-run.ts";
+import { journalFile, runDirectory } from "./journal.ts";
+import type { EnginePorts, LockPlace } from "./ports/engine-ports.ts";
+import { stateSubdirectory, listRuns, type ReadableState } from "./runs.ts";
+
+interface RunLocation {
+  readonly place: LockPlace;
+  /** Empty for the node's own runs. */
+  readonly cluster: string;
+  readonly state: ReadableState;
+}
+
+/**
+ * Checks that no other state directory has an open run on the locked nodes. Call it only under the lock.
+ * @throws AppError `run-unfinished-elsewhere`, `journal-damaged`
+ */
+export async function checkNoForeignOpenRun(ports: EnginePorts): Promise<void> {
+  const own = new Set(await ports.state.list("runs"));
+  const places = ports.locks ?? [{ node: null, state: ports.state }];
+  const open = await Promise.all(places.map((place) => firstOpen(ports, place, own)));
+  const first = open.find((each) => each !== null);
+  if (first) throw first;
+}
+
+/**
+ * Updates the nodes' outdated copies of finished runs, and returns those runs. A node that was unreachable when a run ended still
+ * has it as open; if it is still unreachable, it keeps that copy. Needs no lock, because a finished journal does not change.
+ */
+export async function endStaleCopies(ports: EnginePorts): Promise<readonly RunId[]> {
+  const ended = (await listRuns(ports.state)).flatMap(({ run, view }) =>
+    view && !isOpen(view) ? [run] : [],
+  );
+  const places = ports.locks ?? [];
+  const stale = new Set((await Promise.all(places.map((place) => staleAt(ports, place, ended)))).flat());
+  for (const run of stale) await ports.copies?.update(run);
+  return [...stale];
+}
+
+async function staleAt(
+  ports: EnginePorts,
+  place: LockPlace,
+  ended: readonly RunId[],
+): Promise<readonly RunId[]> {
+  try {
+    const stale: RunId[] = [];
+    for (const { state } of await listRunLocations(ports, place)) {
+      const names = (await state.list("runs")).filter((run) => ended.includes(run));
+      for (const run of names) if (!(await isSameJournal(ports.state, state, run))) stale.push(run);
+    }
+    return stale;
+  } catch (error) {
+    if (isAppError(error)) return [];
+    throw error;
+  }
+}
+
+async function isSameJournal(a: ReadableState, b: ReadableState, run: RunId): Promise<boolean> {
+  const [ours, copy] = [await a.read(journalFile(run)), await b.read(journalFile(run))];
+  return ours?.length === copy?.length;
+}
+
+async function firstOpen(
+  ports: EnginePorts,
+  place: LockPlace,
+  own: ReadonlySet<RunId>,
+): Promise<AppError<"run-unfinished-elsewhere"> | null> {
+  for (const folder of await listRunLocations(ports, place)) {
+    // Skip our own runs: the local journal is authoritative, and the copies may be older.
+    const others = await listRuns(without(folder.state, own));
+    const damaged = others.find(({ error }) => error !== null);
+    if (damaged?.error) throw damaged.error;
+    for (const { view } of others)
+      if (
+        view !== null &&
+        isOpen(view) &&
+        !hasTouchedNothing(view) &&
+        !(await isOfOtherMachines(folder, view))
+      )
+        return refusal(folder, view);
+  }
+  return null;
+}
+
+/**
+ * Returns true if a cluster run has made backups, but none here. Backups are stored on the machine that has the files, so this is
+ * an operator's machine with only the journal, and nothing is staged on it.
+ */
+async function isOfOtherMachines(
+  { cluster, state }: RunLocation,
+  { run, images }: RunView,
+): Promise<boolean> {
+  return cluster !== "" && images.size > 0 && (await state.list(`${runDirectory(run)}/before`)).length === 0;
+}
+
+async function listRunLocations(ports: EnginePorts, place: LockPlace): Promise<readonly RunLocation[]> {
+  const clusters = await place.state.list("clusters");
+  const all: readonly RunLocation[] = [
+    { place, cluster: "", state: place.state },
+    ...clusters.map((cluster) => ({
+      place,
+      cluster,
+      state: stateSubdirectory(place.state, `clusters/${cluster}`),
+    })),
+  ];
+  // Skip our own state directory. The same path on another machine is a different directory.
+  const isHere = place.node === null || place.isHere === true;
+  return all.filter(({ state }) => !isHere || state.path !== ports.state.path);
+}
+
+function without(state: ReadableState, runs: ReadonlySet<RunId>): ReadableState {
+  const list = async (directory: string): Promise<readonly string[]> => {
+    const names = await state.list(directory);
+    return directory === "runs" ? names.filter((name) => !runs.has(name)) : names;
+  };
+  return { ...state, list, read: (file) => state.read(file) };
+}
+
+function refusal(
+  { place, cluster, state }: RunLocation,
+  view: RunView,
+): AppError<"run-unfinished-elsewhere"> {
+  const { user, sudoUser, host } = view.actor;
+  return new AppError("run-unfinished-elsewhere", {
+    run: view.run,
+    cluster,
+    node: place.node ?? "",
+    path: `${state.path}/${journalFile(view.run)}`,
+    user: sudoUser ?? user,
+    host,
+    startedAt: view.startedAt,
+  });
+}

@@ -1,0 +1,53 @@
+// Rolls back a single failed node of a multi-node run, unless that would restore expired certificates.
+import type { NodeName } from "../core/model/address.ts";
+import { type AppError, isAppError } from "../core/model/errors.ts";
+import type { NodeFailureOutcome } from "../core/model/faults.ts";
+import { allSteps, planOfNode } from "../core/plan/steps.ts";
+import { listExpiredBackupNames } from "./expired-before.ts";
+import { isTouched } from "./node-progress.ts";
+import { type RunContext, currentRunView } from "./run-context.ts";
+import { undoNode } from "./undo-node.ts";
+
+export interface NodeRollbackResult {
+  readonly outcome: NodeFailureOutcome;
+  /** The rollback's error if the outcome is `stuck`; otherwise null. */
+  readonly failure: AppError | null;
+}
+
+/**
+ * Rolls back one node and returns the outcome. Leaves the node as it is if `wouldRestoreExpired` is true.
+ * @throws AppError `lock-lost`, `interrupted`
+ */
+export async function rollBackNode(context: RunContext, node: NodeName): Promise<NodeRollbackResult> {
+  if (!isTouched(context, node)) return { outcome: "untouched", failure: null };
+  try {
+    if (await wouldRestoreExpired(context, node)) return { outcome: "left", failure: null };
+    await undoNode(context, node);
+    return { outcome: "rolled-back", failure: null };
+  } catch (error) {
+    // The run stays open with a partly restored node. Both resume and rollback can continue from there.
+    if (!isAppError(error) || isRunStopError(error)) throw error;
+    const { code, message } = error;
+    await context.journal.append({ type: "failed", step: `${node}/`, code, detail: message });
+    context.tell({ type: "step-failed", step: node, code });
+    return { outcome: "stuck", failure: error };
+  }
+}
+
+/** Returns true for errors that stop the whole run and are not caused by a node. */
+export function isRunStopError(error: AppError): boolean {
+  return isAppError(error, "interrupted") || isAppError(error, "lock-lost");
+}
+
+/**
+ * Returns true if a rollback would restore expired certificates after the new files were verified or a restart began. A process
+ * that fails with verified files would fail with expired ones too, so only the operator may choose that rollback.
+ */
+export async function wouldRestoreExpired(context: RunContext, node?: NodeName): Promise<boolean> {
+  const { steps } = currentRunView(context);
+  const own = allSteps(node === undefined ? context.plan : planOfNode(context.plan, node));
+  const hasBounced = own.some(({ id }) => (steps.get(id)?.instances ?? null) !== null);
+  const proofs = own.filter(({ kind }) => kind === "prove");
+  const isProved = proofs.length > 0 && proofs.every(({ id }) => (steps.get(id)?.proof ?? null) !== null);
+  return (hasBounced || isProved) && (await listExpiredBackupNames(context, node)).length > 0;
+}

@@ -1,0 +1,100 @@
+// Verifies that the scheduler and the controller-manager have a leader. Without one, no pod is scheduled or replaced.
+//
+// A lease has a leader if it is renewed between two polls. A restarted process becomes leader once its predecessor's lease is
+// released or has expired, which takes 15 s. The check fails after two lease durations plus a margin.
+import { AppError } from "../../core/model/errors.ts";
+import type { RestartStep, VerifyLiveStep } from "../../core/model/live-step.ts";
+import { type ReasonOrText, makeReason } from "../../core/model/reason.ts";
+import { findConsumerKind } from "../../core/policy/consumers.ts";
+import { bounceSteps } from "../../core/plan/steps.ts";
+import type { LeaderLease } from "../ports/live.ts";
+import type { ProcessInstance } from "../ports/node-processes.ts";
+import { checkSignal, livePortsForStep, nodeOf, type RunContext } from "../run-context.ts";
+import { adminAccessFor, asAdmin } from "./admin-api.ts";
+
+const pollMs = 500;
+/** Added to two lease durations, because an API server that has just started is slow too. */
+const marginMs = 30_000;
+
+/**
+ * Waits until each leader-elected component that this run restarts has a leader. Does nothing without API access.
+ * @throws AppError `live-proof-failed`, `interrupted`
+ */
+export async function verifyLeaders(context: RunContext, step: VerifyLiveStep): Promise<void> {
+  const consumers = [
+    ...new Set(
+      bounceSteps(context.plan).flatMap(({ consumer }) =>
+        findConsumerKind(consumer)?.leads === true ? [consumer] : [],
+      ),
+    ),
+  ];
+  const { timer, api } = livePortsForStep(context, step);
+  if (consumers.length === 0 || step.api === null || api.leases === undefined) return;
+  const first = new Map<string, LeaderLease>();
+  const begin = timer.elapsedMs();
+  for (;;) {
+    const answer = await look(context, step, consumers);
+    const leases = "failure" in answer ? [] : answer.leases;
+    for (const lease of leases) if (!first.has(lease.consumer)) first.set(lease.consumer, lease);
+    const late = leases.filter((lease) => !isRenewed(lease, first.get(lease.consumer)));
+    if (!("failure" in answer) && late.length === 0) {
+      if (leases.length > 0)
+        context.tell({ type: "leading", consumers: leases.map(({ consumer }) => consumer) });
+      return;
+    }
+    checkSignal(context);
+    const patienceMs = Math.max(0, ...leases.map(({ durationSeconds }) => durationSeconds * 2000)) + marginMs;
+    if (timer.elapsedMs() - begin >= patienceMs) throw notLed(answer, late);
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+type Answer = { readonly leases: readonly LeaderLease[] } | { readonly failure: ReasonOrText };
+
+async function look(
+  context: RunContext,
+  step: VerifyLiveStep,
+  consumers: readonly string[],
+): Promise<Answer> {
+  const { api } = livePortsForStep(context, step);
+  if (step.api === null) return { leases: [] };
+  const answer = await asAdmin(
+    context,
+    step.api,
+    async (login) => (await api.leases?.({ ...login, consumers }, context.signal)) ?? { leases: [] },
+  );
+  return answer ?? { failure: makeReason("{} is not there", step.api.kubeconfig) };
+}
+
+/**
+ * Releases the lease of the process that a restart has replaced, as that process would have done with valid credentials. A
+ * failure is not an error: the lease then expires.
+ */
+export async function releasePredecessorLease(
+  context: RunContext,
+  step: RestartStep,
+  { startedAt }: ProcessInstance,
+): Promise<void> {
+  const { consumer, workload } = step;
+  if (findConsumerKind(consumer)?.leads !== true || workload !== undefined || startedAt === null) return;
+  const access = adminAccessFor(context, step);
+  if (access === null) return;
+  const { api } = livePortsForStep(context, step);
+  const predecessor = { consumer, node: nodeOf(context, step.id), goneBy: startedAt };
+  await asAdmin(context, access, async (login) =>
+    api.releaseLease?.({ ...login, ...predecessor }, context.signal),
+  );
+}
+
+/** Returns true if the lease has changed since the first poll. This avoids comparing the clocks of two machines. */
+function isRenewed({ holder, renewed }: LeaderLease, first: LeaderLease | undefined): boolean {
+  return holder !== "" && first !== undefined && renewed !== first.renewed;
+}
+
+function notLed(answer: Answer, [first]: readonly LeaderLease[]): AppError<"live-proof-failed"> {
+  if ("failure" in answer)
+    return new AppError("live-proof-failed", { where: "kube-apiserver", reason: answer.failure });
+  const { consumer = "", renewed = "", holder = "" } = first ?? {};
+  const reason = `nobody leads: its lease was renewed last at ${renewed} by ${holder}`;
+  return new AppError("live-proof-failed", { where: consumer, reason });
+}

@@ -1,0 +1,197 @@
+// Replaces a process with a new instance. Used by the step kind `bounce` and by its rollback.
+import { AppError, isAppError } from "../../core/model/errors.ts";
+import type { ProcessState } from "../../core/model/event.ts";
+import type { RestartStep } from "../../core/model/live-step.ts";
+import { isUnverified } from "../../core/plan/steps.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
+import type { ProcessInstance } from "../ports/node-processes.ts";
+import { findSupervisor } from "../process-errors.ts";
+import { checkSignal, eventNode, type RunContext } from "../run-context.ts";
+import { type BackOffClearer, isDown } from "./back-off.ts";
+
+/** The kubelet checks its pods every second and its manifests every 20 s. If it takes longer, `revive` is needed. */
+const returnMs = 25_000;
+/** Timeout for a kubelet that is slow until the API server responds: it admits pods one at a time, 10 s each. */
+const slowReturnMs = 90_000;
+/** A kubelet that has just started has no back-off, and starts its static pods within this time unless they are disturbed. */
+const kubeletStartsPodsMs = 10_000;
+const pollMs = 100;
+
+export function reportProcessState(
+  context: RunContext,
+  step: RestartStep,
+  state: ProcessState | "down",
+): void {
+  const told = state === "down" ? ({ state: "stopping", isDown: true } as const) : { state };
+  const unverified = state === "well" && isUnverified(step) && ({ isUnverified: true } as const);
+  context.tell({
+    type: "process",
+    ...eventNode(context, step.id),
+    consumer: step.consumer,
+    ...told,
+    ...unverified,
+  });
+}
+
+interface ProcessReplacement {
+  readonly step: Pick<
+    RestartStep,
+    | "id"
+    | "consumer"
+    | "unit"
+    | "workload"
+    | "commands"
+    | "graceSeconds"
+    | "timeoutSeconds"
+    | "demands"
+    | "isOutOfService"
+  >;
+  /** The instances from the latest poll. `before` may also have ids from an earlier one. */
+  readonly instances: readonly ProcessInstance[];
+  readonly before: readonly string[];
+  readonly help: BackOffClearer;
+}
+
+/** How long to wait for a process that is expected to fail. Longer than a kubelet needs to start it once. */
+const lastLookMs = 10_000;
+
+/** Stops a process and returns its successor, starting one if none appears. @throws AppError `bounce-failed` on timeout */
+export async function replaceProcess(
+  context: RunContext,
+  live: LiveNodePorts,
+  life: ProcessReplacement,
+): Promise<ProcessInstance> {
+  const { consumer, timeoutSeconds } = life.step;
+  const returns = live.processes.returnsByItself(consumer);
+  if (isDown(life.instances) && (await live.processes.startsSoon?.(consumer)) === true) {
+    const started = await untilReturned(context, live, { ...life, timeoutMs: slowReturnMs });
+    if (started) return started;
+  }
+  const kubeletUpMs = context.memory.beforeKubelet.get(life.step.id)?.kubeletUpMs;
+  if (kubeletUpMs !== undefined && !life.instances.some(({ state }) => state === "running")) {
+    const timeoutMs = kubeletUpMs + kubeletStartsPodsMs - live.timer.elapsedMs();
+    const started = await untilReturned(context, live, { step: life.step, before: life.before, timeoutMs });
+    if (started) return started;
+  }
+  await stopOrRevive(context, live, life);
+  const first = await untilReturned(context, live, {
+    ...life,
+    timeoutMs: returns ? returnMs : timeoutSeconds * 1000,
+  });
+  if (first) return first;
+  if (returns) await live.processes.revive(consumer, { timeoutSeconds });
+  const second = await untilReturned(context, live, { ...life, timeoutMs: timeoutSeconds * 1000 });
+  if (second) return second;
+  throw new AppError("bounce-failed", {
+    consumer,
+    stage: "return",
+    where: consumer,
+    reason: "no new process",
+    ...(await findSupervisor(live, life.step)),
+  });
+}
+
+/**
+ * Restarts a process that is expected to fail with the files it loads. Waits briefly and does not retry. Returns undefined if no
+ * successor appears.
+ */
+export async function restartWithoutRetry(
+  context: RunContext,
+  live: LiveNodePorts,
+  life: Omit<ProcessReplacement, "help">,
+): Promise<ProcessInstance | undefined> {
+  await stopOrRevive(context, live, life);
+  return untilReturned(context, live, { ...life, timeoutMs: lastLookMs });
+}
+
+async function stopOrRevive(
+  context: RunContext,
+  live: LiveNodePorts,
+  { step, instances }: Omit<ProcessReplacement, "help">,
+): Promise<void> {
+  const { consumer, timeoutSeconds } = step;
+  if (instances.length > 0 && live.processes.returnsByItself(consumer))
+    await stopIfThere(live, consumer, await gracePeriod(context, live, step));
+  else await live.processes.revive(consumer, { timeoutSeconds });
+  await context.ports.failpoints.hit("run.after-stop");
+}
+
+/**
+ * Returns the seconds between SIGTERM and SIGKILL. A server that clients reject, or that presents nothing on any listener, has no
+ * request to finish, and an API server that waits for etcd ignores SIGTERM for up to 20 s. etcd has data to write in any case.
+ */
+export async function gracePeriod(
+  context: RunContext,
+  live: LiveNodePorts,
+  { consumer, graceSeconds, demands, commands, isOutOfService }: ProcessReplacement["step"],
+): Promise<number> {
+  if (consumer === "etcd" || demands.length === 0) return graceSeconds;
+  if (isOutOfService !== true) {
+    const { hurriedProbes: probes = live.probes } = live;
+    const served = await Promise.all(demands.map(({ endpoint }) => probes.served(endpoint, context.signal)));
+    if (served.some(({ state }) => state !== "unreachable")) return graceSeconds;
+  }
+  // For an operator's custom stop command, the grace period is its timeout.
+  return commands?.stop === undefined ? 0 : Math.min(graceSeconds, 1);
+}
+
+/** Stops a process. One that has already disappeared is not an error: it comes back as if it had been stopped. */
+export async function stopIfThere(
+  { processes }: LiveNodePorts,
+  consumer: string,
+  graceSeconds: number,
+): Promise<void> {
+  try {
+    await processes.stop(consumer, { graceSeconds });
+  } catch (error) {
+    if (!isAppError(error, "process-not-found")) throw error;
+  }
+}
+
+interface Waiting extends Pick<ProcessReplacement, "step" | "before"> {
+  readonly help?: BackOffClearer;
+  readonly timeoutMs: number;
+}
+
+/** Gives the kubelet its usual time to replace a static pod that was just stopped. */
+export async function awaitSuccessor(
+  context: RunContext,
+  live: LiveNodePorts,
+  life: Pick<ProcessReplacement, "step" | "before">,
+): Promise<void> {
+  if (live.processes.returnsByItself(life.step.consumer))
+    await untilReturned(context, live, { ...life, timeoutMs: returnMs });
+}
+
+/** Waits for a successor. @throws AppError `interrupted`; the supervisor or the next command then starts the stopped process */
+async function untilReturned(
+  context: RunContext,
+  { processes, timer }: LiveNodePorts,
+  { step, before, help, timeoutMs }: Waiting,
+): Promise<ProcessInstance | undefined> {
+  const end = timer.elapsedMs() + timeoutMs;
+  for (;;) {
+    const { instances } = await processes.look(step.consumer);
+    const successor = findRunningSuccessor(instances, before);
+    if (successor || timer.elapsedMs() >= end) return successor;
+    checkSignal(context);
+    await help?.seen(instances);
+    await timer.sleep(pollMs, context.signal);
+  }
+}
+
+/** Checks whether the pod that a step names was deleted after planning. No container of that pod will start again. */
+export async function isPodGone(
+  { processes }: LiveNodePorts,
+  { consumer, pod }: RestartStep,
+): Promise<boolean> {
+  return pod?.namespace !== undefined && (await processes.look(consumer)).instances.length === 0;
+}
+
+/** Returns a running instance whose id is not in `before`. */
+export function findRunningSuccessor(
+  instances: readonly ProcessInstance[],
+  before: readonly string[],
+): ProcessInstance | undefined {
+  return instances.find(({ id, state }) => state === "running" && !before.includes(id));
+}

@@ -1,0 +1,181 @@
+// Rolls back `bounce` steps.
+import { AppError, type ErrorParams } from "../../core/model/errors.ts";
+import type { RestartStep } from "../../core/model/live-step.ts";
+import { isExpired } from "../../core/model/validity.ts";
+import { toFailureReason } from "../../core/model/error-reason.ts";
+import { installSteps, issueSteps, swapSteps } from "../../core/plan/steps.ts";
+import { noSuccessor } from "../derive-run.ts";
+import type { LiveNodePorts } from "../ports/live.ts";
+import type { ProcessInstance } from "../ports/node-processes.ts";
+import { isProcessError, findSupervisor } from "../process-errors.ts";
+import { guardQuorum } from "../quorum-guard.ts";
+import { checkSignal, livePortsForStep, nodeOf, type RunContext, currentRunView } from "../run-context.ts";
+import { touchedNodes } from "../touched-nodes.ts";
+import { createBackOffClearer } from "./back-off.ts";
+import { replaceProcess, isPodGone, restartWithoutRetry, reportProcessState } from "./replace-process.ts";
+import { checkServedCertificate, type FailedLiveCheck, pollUntilPassing } from "./live-checks.ts";
+import type { PreparedUndo } from "./step-handler.ts";
+
+/**
+ * Prepares to restart processes again once the old files are restored. Their health is not checked: the old certificates may have
+ * expired, and the operator was warned. A run that wrote nothing restarts nothing. A process that does not come back does not
+ * stop the others; all failures are reported at the end.
+ */
+export async function prepareUndoRestarts(
+  context: RunContext,
+  steps: readonly RestartStep[],
+): Promise<PreparedUndo> {
+  const view = currentRunView(context);
+  const wrote = swapSteps(context.plan).some(({ id }) => view.steps.get(id)?.intent === true);
+  const touched = await touchedNodes(context, view);
+  // Restoring the files clears this from the view.
+  const reloaded = new Set(steps.filter(({ id }) => view.steps.get(id)?.effect === "reloaded"));
+  const begun = steps.filter((step) => {
+    const record = view.steps.get(step.id);
+    if (record?.undone === true) return false;
+    return (
+      touched.has(nodeOf(context, step.id)) ||
+      (wrote && (reloaded.has(step) || (record?.instances ?? null) !== null))
+    );
+  });
+  return {
+    restored: [],
+    leftAlone: [],
+    run: async () => {},
+    afterwards: async () => {
+      // Restart the kubelet last: it may fail to start with expired certificates, and no static pod starts without it.
+      const failures: RestartFailure[] = [];
+      const rank = ({ consumer }: RestartStep): number => (consumer === "kubelet" ? 1 : 0);
+      context.memory.beforeKubelet.clear();
+      for (const step of begun.toReversed().toSorted((one, other) => rank(one) - rank(other))) {
+        checkSignal(context);
+        if (reloaded.has(step) && (await reloadsPreviousFiles(context, step))) continue;
+        failures.push(...(await tryRebounce(context, step)));
+      }
+      if (failures.length > 0) throw new AppError("rebounce-failed", { failures });
+    },
+    discard: async () => {},
+  };
+}
+
+/**
+ * Waits for a process that loaded its new files without a restart to load the restored ones too. Returns false if it needs a
+ * restart. An API server before 1.23 takes up to a minute.
+ */
+async function reloadsPreviousFiles(context: RunContext, step: RestartStep): Promise<boolean> {
+  // A process that still serves a valid certificate is not made to load an expired one.
+  if (
+    context.ports.live === undefined ||
+    failsWithRestoredFiles(context, step) ||
+    restoresExpired(context, step)
+  )
+    return true;
+  const live = livePortsForStep(context, step);
+  const findRenewed = async (): Promise<FailedLiveCheck | null> => {
+    for (const demand of step.demands.filter(({ slot }) => slot !== null))
+      if ((await checkServedCertificate(context, live, demand)) === null)
+        return { what: "served", where: demand.id, reason: "" };
+    return null;
+  };
+  if ((await findRenewed()) === null) return true;
+  reportProcessState(context, step, "reloading");
+  const renewed = await pollUntilPassing(live, step.reloadSeconds * 1000, findRenewed, context.signal);
+  checkSignal(context);
+  return renewed === null;
+}
+
+function restoresExpired({ plan, ports }: RunContext, { demands }: RestartStep): boolean {
+  return [...issueSteps(plan), ...installSteps(plan)].some(
+    ({ slot, old }) =>
+      demands.some((demand) => demand.slot === slot) && (old === null || isExpired(old, ports.clock.now())),
+  );
+}
+
+type RestartFailure = ErrorParams["rebounce-failed"]["failures"][number];
+
+/**
+ * Restarts a process and returns its failure, if any. A failure is not returned if the process cannot work with its old files or
+ * already failed in an earlier attempt. It then no longer keeps the rollback open, and the final health check reports it as down.
+ */
+async function tryRebounce(context: RunContext, step: RestartStep): Promise<readonly RestartFailure[]> {
+  const { undoIntent = false, failed = null } = currentRunView(context).steps.get(step.id) ?? {};
+  const isLastTry = failsWithRestoredFiles(context, step) || (undoIntent && failed !== null);
+  try {
+    await rebounce(context, step);
+    return [];
+  } catch (error) {
+    if (!isProcessError(error)) throw error;
+    const { id, consumer } = step;
+    await context.journal.append({ type: "failed", step: id, code: error.code, detail: error.message });
+    context.tell({
+      type: "step-failed",
+      step: id,
+      code: error.code,
+      ...(isLastTry && { staysDown: consumer }),
+    });
+    if (!isLastTry)
+      return [
+        {
+          consumer,
+          reason: toFailureReason(error),
+          ...(await findSupervisor(livePortsForStep(context, step), step)),
+        },
+      ];
+    await context.journal.append({ type: "undone", step: id, sha256: noSuccessor });
+    return [];
+  }
+}
+
+/** Returns true if the process cannot work with the restored files. */
+function failsWithRestoredFiles(context: RunContext, { id, consumer }: RestartStep): boolean {
+  const node = nodeOf(context, id);
+  const dead = context.memory.outlook?.dead ?? [];
+  return dead.some((each) => each.node === node && each.consumer === consumer);
+}
+
+async function rebounce(context: RunContext, step: RestartStep): Promise<void> {
+  const { journal, ports, lock } = context;
+  // Without a running node (`--root` without `--probe`), only files are restored.
+  if (ports.live === undefined) return;
+  const live = livePortsForStep(context, step);
+  const node = nodeOf(context, step.id);
+  await live.processes.restore();
+  await journal.append({ type: "undo-intent", step: step.id });
+  await ports.failpoints.hit("rollback.before-rebounce");
+  if (await isPodGone(live, step)) {
+    await journal.append({ type: "undone", step: step.id, sha256: noSuccessor });
+    return;
+  }
+  const { instances } = await live.processes.look(step.consumer);
+  const { original = null } = currentRunView(context).steps.get(step.id) ?? {};
+  const survivor = instances.find(({ id, state }) => state === "running" && original?.includes(id) === true);
+  if (survivor && step.when === "always" && original !== null) {
+    // The restart was recorded but never happened, so the running instance has only loaded the old files.
+    await journal.append({ type: "undone", step: step.id, sha256: survivor.id });
+    return;
+  }
+  const isUp = instances.some(({ state }) => state === "running");
+  if (step.consumer === "etcd" && isUp) await guardQuorum(context, step, node);
+  await lock.fence(node);
+  reportProcessState(context, step, isUp ? "stopping" : "down");
+  const successor = await restartAfterRestore(context, live, { step, instances });
+  await ports.failpoints.hit("rollback.after-rebounce");
+  await journal.append({ type: "undone", step: step.id, sha256: successor?.id ?? noSuccessor });
+  if (successor) reportProcessState(context, step, "returned");
+}
+
+/** Restarts the process. Returns undefined only if it cannot work with its files and does not come back promptly. */
+function restartAfterRestore(
+  context: RunContext,
+  live: LiveNodePorts,
+  { step, instances }: { readonly step: RestartStep; readonly instances: readonly ProcessInstance[] },
+): Promise<ProcessInstance | undefined> {
+  const life = {
+    step,
+    before: instances.map((instance) => instance.id),
+    instances,
+  };
+  return failsWithRestoredFiles(context, step)
+    ? restartWithoutRetry(context, live, life)
+    : replaceProcess(context, live, { ...life, help: createBackOffClearer(context, live, step) });
+}

@@ -1,0 +1,38 @@
+// Assigns a rehearsed cluster's addresses inside the lab's network. Each has its own route, and no traffic leaves the namespaces.
+import { isIP, isIPv6 } from "node:net";
+import type { Lab, LabNetwork } from "./lab-file.ts";
+
+/** Returns shell commands that add the `own` addresses to `device`, and routes from them to all other collected addresses. */
+export function buildRouteScript(
+  { hosts, network }: Lab,
+  { own, device }: { readonly own: readonly string[]; readonly device: string },
+): string {
+  const fronts = network ? extraBalancerAddresses(network) : [];
+  const all = [...hosts.flatMap(({ rehearsed }) => rehearsed?.addresses ?? []), ...fronts].filter(isAddress);
+  const far = [...new Set(all)].filter((address) => !own.includes(address));
+  const routes = far.map((address) => {
+    const from = own.find((one) => isIPv6(one) === isIPv6(address));
+    return `ip route replace ${alone(address)} dev ${device}${from === undefined ? "" : ` src ${from}`}`;
+  });
+  return [
+    ...own
+      .filter(isAddress)
+      .map((address) => `ip addr add ${alone(address)} dev ${device}${isIPv6(address) ? " nodad" : ""}`),
+    ...routes,
+    "",
+  ].join("\n");
+}
+
+/** Accepts only plain IP addresses, because the value is inserted into a shell command. */
+function isAddress(address: string): boolean {
+  return isIP(address) > 0 && !address.includes("%");
+}
+
+function alone(address: string): string {
+  return isIPv6(address) ? `${address}/128` : `${address}/32`;
+}
+
+/** Returns the load balancer addresses that still have to be added to the bridge, which already has the lab balancer's own. */
+export function extraBalancerAddresses({ fronts = [], endpoint }: LabNetwork): readonly string[] {
+  return [...new Set(fronts.map(({ address }) => address))].filter((address) => address !== endpoint);
+}

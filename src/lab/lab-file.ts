@@ -1,0 +1,150 @@
+// The description of a lab: its file, its hosts, and the paths of each host.
+// INPUTS, OUTPUTS: DIR/lab.json
+import { existsSync, readFileSync, realpathSync, renameSync, writeFileSync } from "node:fs";
+import { basename, dirname, isAbsolute, join, relative, sep } from "node:path";
+import { AppError } from "../core/model/errors.ts";
+import { makeReason } from "../core/model/reason.ts";
+import { type LabPorts, type LabRuntime, runtimeSockets } from "./lab-node.ts";
+
+export interface LabHost {
+  readonly name: string;
+  readonly ports: LabPorts;
+  /** Absent for a host on 127.0.0.1. */
+  readonly address?: string;
+  /** The default is `control-plane`. */
+  readonly role?: "control-plane" | "worker";
+  /** `/` for processes inside the host's namespaces. The default is the lab's subdirectory with the host's name. */
+  readonly root?: string;
+  /** Set for a host that is rebuilt from collected facts. */
+  readonly rehearsed?: RehearsedHost;
+}
+
+/** The additional properties of a host that is rebuilt from collected facts. */
+export interface RehearsedHost {
+  /** Its address in the lab's network, for SSH; `address` is the collected one, which only the lab's hosts can reach. */
+  readonly way: string;
+  /** All addresses that its processes listen on. */
+  readonly addresses: readonly string[];
+  /** The container runtime's socket, on the node. */
+  readonly socket: string;
+  /** The programs of its static pods. */
+  readonly programs: readonly string[];
+}
+
+/** The network of a multi-host lab. */
+export interface LabNetwork {
+  /**
+   * `rooms`: each host has namespaces and sshd. `loopback`: addresses in 127.0.0.0/8, without sshd. `files`: nothing runs, and no
+   * connections are made.
+   */
+  readonly kind: "rooms" | "loopback" | "files";
+  readonly family: "ipv4" | "ipv6";
+  /** The name of this machine's interface to the lab's network; null without namespaces. */
+  readonly link: string | null;
+  /** This machine's address in the lab's network. */
+  readonly gateway: string;
+  readonly prefixLength: number;
+  /** The address of the load balancer in front of the API servers. */
+  readonly endpoint: string;
+  readonly port: number;
+  /** In a rehearsal, the addresses of the real cluster's load balancers. */
+  readonly fronts?: readonly BalancerAddress[];
+}
+
+/** An address of a real load balancer, which the lab's balancer takes over. */
+export interface BalancerAddress {
+  readonly address: string;
+  readonly port: number;
+  /** For /etc/hosts; null for one that is known by its address. */
+  readonly name: string | null;
+}
+
+export interface Lab {
+  /** Absolute. */
+  readonly directory: string;
+  /** Identifies the lab's processes, which all have it in their environment. */
+  readonly id: string;
+  /** The factor by which all waiting times are multiplied; 1 gives Kubernetes' own timing. */
+  readonly pace: number;
+  /** The container runtime that the kubelets use. */
+  readonly runtime: LabRuntime;
+  /** The directory of the real kube-apiserver, kube-controller-manager and kube-scheduler. Missing programs are simulated. */
+  readonly assets: string | null;
+  readonly hosts: readonly LabHost[];
+  /** Absent for a lab of one host. */
+  readonly network?: LabNetwork;
+}
+
+/** Name of the environment variable that holds the lab's id. */
+export const labVariable = "PERENNIAL_LAB";
+
+export function labFile(directory: string): string {
+  return join(directory, "lab.json");
+}
+
+/** Reads a lab's `lab.json`. @throws AppError `input-unreadable` if the directory holds no lab */
+export function readLab(directory: string): Lab {
+  const path = labFile(directory);
+  try {
+    return { ...(JSON.parse(readFileSync(path, "utf8")) as Omit<Lab, "directory">), directory };
+  } catch (cause) {
+    const reason = cause instanceof Error && "code" in cause ? String(cause.code) : "not JSON";
+    throw new AppError("input-unreadable", { path, reason }, { cause });
+  }
+}
+
+/**
+ * Reads a lab for a command that runs outside its hosts, and checks that every host's root is below the lab's directory. The lab
+ * file inside a host gives `/` as the root, so expiring or removing that lab from outside would act on this machine.
+ * @throws AppError `input-unreadable` when a host's root is not below the lab's directory
+ */
+export function readLabFromOutside(directory: string): Lab {
+  const lab = readLab(directory);
+  const path = labFile(directory);
+  if (!Array.isArray(lab.hosts))
+    throw new AppError("input-unreadable", { path, reason: "it describes no lab" });
+  const elsewhere = lab.hosts
+    .map((host) => hostRootDirectory(lab, host))
+    .find((root) => !isBelow(root, directory));
+  if (elsewhere === undefined) return lab;
+  const reason = makeReason("a root outside of the lab's directory: {}", elsewhere);
+  throw new AppError("input-unreadable", { path, reason });
+}
+
+function isBelow(path: string, directory: string): boolean {
+  // Resolve symlinks, which could redirect writes out of the directory.
+  const way = relative(realOf(directory), realOf(path));
+  return way !== "" && way !== ".." && !way.startsWith(`..${sep}`) && !isAbsolute(way);
+}
+
+function realOf(path: string): string {
+  return existsSync(path) ? realpathSync(path) : join(realOf(dirname(path)), basename(path));
+}
+
+export function writeLab({ directory, ...rest }: Lab): void {
+  // Replace the file atomically, because `lab status` may be reading it.
+  const file = labFile(directory);
+  writeFileSync(`${file}.new`, `${JSON.stringify(rest, null, 2)}\n`, { mode: 0o600 });
+  renameSync(`${file}.new`, file);
+}
+
+/** Returns the host's root directory. */
+export function hostRootDirectory(lab: Lab, host: LabHost): string {
+  return host.root ?? join(lab.directory, host.name);
+}
+
+/** Returns the directory of the lab's fake `crictl` and `docker`, for use in PATH. */
+export function labBinDirectory(lab: Lab): string {
+  return join(lab.directory, "bin");
+}
+
+/** Returns the host with this name. @throws AppError `name-unknown` */
+export function hostNamed(lab: Lab, name: string): LabHost {
+  const host = lab.hosts.find((each) => each.name === name);
+  if (host) return host;
+  throw new AppError("name-unknown", { name, known: lab.hosts.map((each) => each.name) });
+}
+
+export function runtimeSocketPath(lab: Lab, host: LabHost): string {
+  return join(hostRootDirectory(lab, host), host.rehearsed?.socket ?? runtimeSockets[lab.runtime]);
+}

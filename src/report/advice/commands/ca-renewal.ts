@@ -1,0 +1,26 @@
+// Builds the commands that renew a CA certificate with its existing key, or restore it from a kubeconfig.
+import { flags } from "../../flags.ts";
+import { shellQuote } from "../../shell.ts";
+import { toolCommand } from "../../tool-command.ts";
+import type { Tool } from "../../tool-command.ts";
+import { initCommands } from "./cluster-file.ts";
+
+/**
+ * Returns the command that renews the CAs in one run. If other nodes have them too (`isShared`), it writes a cluster file first.
+ */
+export function renewCasCommand(names: readonly string[], tool: Tool, isShared = false): string {
+  if (isShared) return [...initCommands(tool), renewClusterCommand(names)].join("; ");
+  const words = [...new Set(names)].map((name) => `${flags.authority} ${shellQuote(name)}`);
+  return tool(["renew", ...words].join(" "));
+}
+
+/** Returns the command that renews the named CAs on all nodes of cluster.yaml. Without names, it renews the due certificates. */
+export function renewClusterCommand(names: readonly string[] = []): string {
+  return renewCasCommand(names, toolCommand(["-f", "cluster.yaml"]));
+}
+
+/** Returns the command that writes the CA embedded in a kubeconfig to `path`. The old file is kept as `PATH.renamed`. */
+export function extractCaCommand(kubeconfig: string, path: string): string {
+  const [from, to, kept] = [shellQuote(kubeconfig), shellQuote(path), shellQuote(`${path}.renamed`)];
+  return `cp -p ${to} ${kept} && grep -m 1 certificate-authority-data ${from} | cut -d: -f2 | base64 -di > ${to}`;
+}

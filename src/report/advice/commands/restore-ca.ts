@@ -1,0 +1,25 @@
+// Builds the commands that restore a lost CA certificate and its key.
+import { shellQuote } from "../../shell.ts";
+import { quotedRootPrefix } from "../../tool-command.ts";
+import type { Tool } from "../../tool-command.ts";
+
+/** Returns the path of a certificate's key: `ca.key` for kubeadm, `ca-key.pem` for cfssl. */
+function keyPathFor(certificate: string): string {
+  return certificate.replace(/\.[^./]+$/, (end) => (end === ".pem" ? "-key.pem" : ".key"));
+}
+
+/**
+ * Returns two commands that restore the CA certificate at `path` and its key: `far` copies them from another node, and `near`
+ * from the old certificate `found` on the same node. Both arguments are paths on the node.
+ */
+export function restoreCaCommands(
+  path: string,
+  found: string,
+  tool: Tool,
+): { readonly far: string; readonly near: string } {
+  const here = (file: string): string => `${quotedRootPrefix(tool)}${shellQuote(file)}`;
+  return {
+    far: `scp -p OTHER:${shellQuote(path)} OTHER:${shellQuote(keyPathFor(path))} ${here(path.replace(/[^/]*$/, ""))}`,
+    near: `cp -p ${here(found)} ${here(path)} && cp -p ${here(keyPathFor(found))} ${here(keyPathFor(path))}`,
+  };
+}

@@ -1,0 +1,39 @@
+// Prepares the parameters of a message: escapes them for display and translates the reasons among them.
+import {
+  type ComposedReason,
+  type ReasonOrText,
+  isComposedReason,
+  reasonFields,
+} from "../core/model/reason.ts";
+import { safeData } from "./escape.ts";
+import type { Language } from "./language.ts";
+import { reasonText } from "./reason-text.ts";
+
+/** `T` with every reason replaced by its translated text. */
+export type Worded<T> = T extends ComposedReason
+  ? never
+  : T extends string | number | boolean | null | undefined
+    ? T
+    : { [K in keyof T]: Worded<T[K]> };
+
+/** In these fields a string may be a fixed reason or a code, which is looked up. */
+const lookedUp: ReadonlySet<string> = new Set([...reasonFields, "anomaly", "format", "type", "what"]);
+
+/** Returns a copy of `value` that is escaped by {@link safeData}, with every reason translated by {@link reasonText}. */
+export function prepareForDisplay<T>(value: T, lang: Language): Worded<T>;
+export function prepareForDisplay(value: unknown, lang: Language): unknown {
+  const safe: unknown = safeData(value);
+  return translate(safe, (reason) => reasonText(reason, lang));
+}
+
+function translate(value: unknown, say: (reason: ReasonOrText) => string): unknown {
+  if (isComposedReason(value)) return say(value);
+  if (Array.isArray(value)) return value.map((each: unknown) => translate(each, say));
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, item]: readonly [string, unknown]) => [
+      key,
+      lookedUp.has(key) && typeof item === "string" ? say(item) : translate(item, say),
+    ]),
+  );
+}

@@ -1,0 +1,70 @@
+// Produces the trees that SIGKILL would leave at many failpoints, with one process instead of one per failpoint.
+import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { build } from "esbuild";
+import { finished, type ProcessResult } from "./cli.ts";
+import type { Copying } from "./copying-world.ts";
+import { freshFolder } from "./fixtures.ts";
+import { copyOf } from "./operator.ts";
+
+export interface CrashSnapshots {
+  /** The result of the process, which ran to completion. Its output includes everything that a killed one could have printed. */
+  readonly whole: ProcessResult;
+  /** Returns a separate tree as a kill at this failpoint would leave it. Throws if the process did not reach the failpoint. */
+  readonly at: (failpoint: string) => string;
+}
+
+/** Runs one command on the tree, and copies the tree at each failpoint, `NAME` or `NAME:COUNT`. */
+export async function captureCrashSnapshots(
+  root: string,
+  points: readonly string[],
+  ...words: readonly string[]
+): Promise<CrashSnapshots> {
+  const copies = freshFolder();
+  const copying: Copying = { root, copies, points };
+  const child = spawn(process.execPath, [await copyingCli(), ...words, "--root", root], {
+    env: { PATH: process.env["PATH"] ?? "", LANG: "C", PERENNIAL_COPYING: JSON.stringify(copying) },
+    stdio: ["ignore", "pipe", "pipe"],
+  });
+  const whole = await finished(child);
+  const at = (failpoint: string): string => {
+    const copy = join(copies, failpoint);
+    if (!existsSync(copy)) throw new Error(`it never came to ${failpoint}: ${JSON.stringify(whole)}`);
+    return copyOf(copy);
+  };
+  return { whole, at };
+}
+
+const bundles = new Map<string, Promise<string>>();
+
+function copyingCli(): Promise<string> {
+  const known = bundles.get("cli") ?? makeCopyingCli();
+  bundles.set("cli", known);
+  return known;
+}
+
+/** Bundles the command line with the failpoints of copying-world.ts. */
+async function makeCopyingCli(): Promise<string> {
+  const outfile = join(freshFolder(), "perennial.cjs");
+  const path = resolve(import.meta.dirname, "copying-world.ts");
+  await build({
+    entryPoints: [resolve(import.meta.dirname, "../../src/cli/start.ts")],
+    outfile,
+    bundle: true,
+    platform: "node",
+    format: "cjs",
+    target: "node20",
+    logLevel: "error",
+    plugins: [
+      {
+        name: "copying-world",
+        setup: (builder) =>
+          builder.onResolve({ filter: /\/shared\/world\.ts$/ }, ({ importer }) =>
+            importer === path ? undefined : { path },
+          ),
+      },
+    ],
+  });
+  return outfile;
+}
