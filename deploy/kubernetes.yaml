@@ -45,7 +45,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: perennial
-          image: perennial-serve:0.1.0
+          image: perennial-serve:0.2.0
           args:
             - serve
             - /etc/perennial/clusters
