@@ -13,7 +13,7 @@ type Remarks = Readonly<Record<StaleCopy["verdict"], readonly string[]>>;
 
 const remarksEn: Remarks = {
   update: [],
-  "not-named": ["not updated unless named"],
+  "not-named": ["not updated unless selected explicitly"],
   published: ["not yet updated by Kubernetes"],
   "no-key": ["stored without the private key"],
   immutable: ["immutable"],
@@ -22,23 +22,23 @@ const remarksEn: Remarks = {
 export const apiCopyFindingsEn: Messages = {
   "api-leaf-expiring": ({ params: p, at }) =>
     [
-      `the object holds the certificate ${stagesEn.dueLeaf(p.commonName, p.authority)}`,
+      `the object contains the certificate ${stagesEn.dueLeaf(p.commonName, p.authority)}`,
       stagesEn.expiry(p.notAfter, at),
-      "it is not a copy of a node's certificate, so no run renews it",
+      "it is not a copy of a node's certificate, so Perennial does not renew it",
       ...(p.hasKey ? [] : remarksEn["no-key"]),
       ...(p.managedBy === null ? [] : [stagesEn.managedBy(p.managedBy)]),
       ...(p.others === 0 ? [] : [`perennial plan -o json lists ${p.others} more`]),
     ].join("; "),
   "api-copy-outdated": ({ params: p, at }) =>
     [
-      `the object holds an outdated copy of ${stagesEn.copy(p.sources.join(", "), p.hasKey)}`,
+      `the object contains an outdated copy of ${stagesEn.copy(p.sources.join(", "), p.hasKey)}`,
       stagesEn.expiry(p.notAfter, at),
       ...remarksEn[p.verdict],
       ...(p.managedBy === null ? [] : [stagesEn.owner(p.managedBy)]),
     ].join("; "),
   "api-copies-omitted": ({ params: { count, verdict } }) =>
     [
-      count === 1 ? "1 more object holds an outdated copy" : `${count} more objects hold outdated copies`,
+      count === 1 ? "1 more object contains an outdated copy" : `${count} more objects contain outdated copies`,
       ...remarksEn[verdict],
     ].join("; "),
   "api-backend-expiring": ({ params: { backend, notAfter }, at }) =>
@@ -50,7 +50,7 @@ export const manyApiCopiesEn: ManyMessage<"api-copy-outdated"> = (views) =>
     ...views.flatMap(({ params: { object, managedBy } }) =>
       managedBy === null ? [] : [`${object}: ${stagesEn.owner(managedBy)}`],
     ),
-    `${views.length} objects in the API hold outdated copies of certificates`,
+    `${views.length} objects in the API contain outdated copies of certificates`,
   ].join("; ");
 
 const remarksZh: Remarks = {
@@ -64,22 +64,22 @@ const remarksZh: Remarks = {
 export const apiCopyFindingsZh: Messages = {
   "api-leaf-expiring": ({ params: p, at }) =>
     [
-      `该对象持有证书 ${stagesZh.dueLeaf(p.commonName, p.authority)}`,
+      `该对象包含证书 ${stagesZh.dueLeaf(p.commonName, p.authority)}`,
       stagesZh.expiry(p.notAfter, at),
-      "它不是节点证书的副本，任何运行都不会为它续期",
+      "它不是节点证书的副本，Perennial 不会为它续期",
       ...(p.hasKey ? [] : remarksZh["no-key"]),
       ...(p.managedBy === null ? [] : [stagesZh.managedBy(p.managedBy)]),
       ...(p.others === 0 ? [] : [`另有 ${p.others} 个，见 perennial plan -o json`]),
     ].join("；"),
   "api-copy-outdated": ({ params: p, at }) =>
     [
-      `该对象持有过时的证书副本：${stagesZh.copy(p.sources.join("、"), p.hasKey)}`,
+      `该对象包含过时的证书副本：${stagesZh.copy(p.sources.join("、"), p.hasKey)}`,
       stagesZh.expiry(p.notAfter, at),
       ...remarksZh[p.verdict],
       ...(p.managedBy === null ? [] : [stagesZh.owner(p.managedBy)]),
     ].join("；"),
   "api-copies-omitted": ({ params: { count, verdict } }) =>
-    [`另有 ${count} 个对象持有过时的副本`, ...remarksZh[verdict]].join("；"),
+    [`另有 ${count} 个对象包含过时的副本`, ...remarksZh[verdict]].join("；"),
   "api-backend-expiring": ({ params: { backend, notAfter }, at }) =>
     `API 服务器 ${formatWorkload(backend)} 内存中的证书${notAfter < at ? "已" : "将"}于 ${formatDateIso(notAfter)} 过期；重启后会生成新证书`,
 };
@@ -89,5 +89,5 @@ export const manyApiCopiesZh: ManyMessage<"api-copy-outdated"> = (views) =>
     ...views.flatMap(({ params: { object, managedBy } }) =>
       managedBy === null ? [] : [`${object}：${stagesZh.owner(managedBy)}`],
     ),
-    `API 中有 ${views.length} 个对象持有过时的证书副本`,
+    `API 中有 ${views.length} 个对象包含过时的证书副本`,
   ].join("；");

@@ -7,7 +7,7 @@ export const namedClusterEn = {
     const read = `${nodes.length === 0 ? "no node" : nodes.join(", ")}${nodesServer === null ? "" : ` (API server ${nodesServer})`}`;
     return {
       same: `read the files of ${read}: ${named} is the same cluster, with the same CA key`,
-      different: `read the files of ${read}, not the cluster of ${named}: that cluster has another CA key`,
+      different: `read the files of ${read}, not the cluster of ${named}: that cluster has a different CA key`,
       unknown: `read the files of ${read}, and cannot confirm that ${named} is the same cluster: the kubeconfig or the nodes have no readable cluster CA certificate`,
     }[match];
   },

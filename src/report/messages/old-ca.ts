@@ -6,7 +6,7 @@ type OldCaMessages = FindingMessages<"cluster-info-old-ca" | "pods-old-ca">;
 
 export const oldCaFindingsEn: OldCaMessages = {
   "cluster-info-old-ca": ({ params: { notAfter }, at }) =>
-    `the ConfigMap cluster-info in kube-public holds the old CA certificate${notAfter < at ? `, which expired on ${formatDate(notAfter)}: kubeadm join fails` : `: kubeadm join will fail from ${formatDate(notAfter)}`}`,
+    `the ConfigMap cluster-info in kube-public contains the old CA certificate${notAfter < at ? `, which expired on ${formatDate(notAfter)}: kubeadm join fails` : `: kubeadm join will fail from ${formatDate(notAfter)}`}`,
   "pods-old-ca": ({ params: { pods, notAfter }, at }) => {
     const when =
       notAfter === null
@@ -27,8 +27,8 @@ export const oldCaFindingsZh: OldCaMessages = {
 export const afterCaRenewalEn = {
   summary: (notAfter: number, hasExpired: boolean): string =>
     hasExpired
-      ? `The cluster is not fully recovered yet. Running pods and the ConfigMap cluster-info still hold the old CA certificate, which expired on ${formatDate(notAfter)}: kube-proxy and other in-cluster clients cannot reach the API, changes to Services have no effect, and kubeadm join fails.`
-      : `One step remains. Running pods and the ConfigMap cluster-info still hold the old CA certificate: from ${formatDate(notAfter)}, kube-proxy and other in-cluster clients will not reach the API, and kubeadm join will fail.`,
+      ? `The cluster is not fully recovered yet. Running pods and the ConfigMap cluster-info still hold the old CA certificate, which expired on ${formatDate(notAfter)}: kube-proxy and other in-cluster clients cannot connect to the API server, changes to Services have no effect, and kubeadm join fails.`
+      : `One step remains. Running pods and the ConfigMap cluster-info still hold the old CA certificate: from ${formatDate(notAfter)}, kube-proxy and other in-cluster clients will fail to connect to the API server, and kubeadm join will fail.`,
   renew: (command: string): string =>
     `Next, on the running cluster, update cluster-info and restart the affected pods: ${command}`,
   verify: (command: string): string => `Next, list the affected pods: ${command}`,

@@ -3,13 +3,13 @@ import type { VerificationResult, SkipReason } from "../../core/model/verificati
 import { formatDate } from "../time.ts";
 
 const outcomes: Readonly<Record<VerificationResult["outcome"], string>> = {
-  proved: "proved",
+  proved: "verified",
   failed: "FAILED",
-  skipped: "not looked at",
+  skipped: "skipped",
 };
 
 export const verifyEn = {
-  columns: ["PROOF", "RESULT", "SEEN"],
+  columns: ["CHECK", "RESULT", "DETAILS"],
   /** The heading of the additional column for several nodes. */
   node: "NODE",
   outcomes,
@@ -17,31 +17,31 @@ export const verifyEn = {
     write: "object created and deleted",
     nodes: "nodes ready",
     pods: "pods not crashing",
-    logs: "nobody turned away (newest logs)",
+    logs: "no authentication errors in logs",
     etcd: "etcd: status, alarms, linearizable read",
-    members: "etcd: the members are one healthy cluster",
+    members: "etcd: cluster healthy",
     copies: "copies in the API are current",
     platformCopies: "copies in TKEStack's API are current",
   },
-  serves: (serialHex: string, notAfter: number) => `serial ${serialHex}, until ${formatDate(notAfter)}`,
-  stored: { same: "as on disk", other: "NOT what is on disk", own: "its own" },
+  serves: (serialHex: string, notAfter: number) => `serial ${serialHex}, valid until ${formatDate(notAfter)}`,
+  stored: { same: "matches disk", other: "DIFFERS from disk", own: "self-generated" },
   runs: (startedAt: number | null, through: string) =>
-    `${startedAt === null ? "runs" : `since ${formatDate(startedAt)}`} (${through === "process" ? "a plain process" : through})`,
-  etcdRead: (version: string) => `version ${version}, read through the quorum`,
-  members: (healthy: number, voters: number) => `${healthy} of ${voters} voters are well`,
+    `${startedAt === null ? "running" : `running since ${formatDate(startedAt)}`} (${through === "process" ? "host process" : through})`,
+  etcdRead: (version: string) => `version ${version}, quorum read succeeded`,
+  members: (healthy: number, voters: number) => `${healthy} of ${voters} voting members are healthy`,
   wrote: "the API accepts writes",
-  counted: (count: number, faulty: number) => `${count} looked at, ${faulty} not well`,
+  counted: (count: number, faulty: number) => `${count} checked, ${faulty} unhealthy`,
   outdated: (objects: number, workloads: number) =>
-    objects + workloads === 0 ? "no outdated copy" : `outdated objects: ${objects}, workloads: ${workloads}`,
+    objects + workloads === 0 ? "no outdated copies" : `outdated objects: ${objects}, workloads: ${workloads}`,
   joiner: ", ",
   notAsked: "-",
   skipped: {
     "read-only": "--read-only: nothing is written",
-    "no-identity": "nobody to ask as: no API server here, or no usable admin.conf or etcd client",
+    "no-identity": "no API server on this node, or no usable admin.conf or etcd client certificate",
     "pod-ip-only": "it listens on the pod IP only, which a port-forward cannot reach",
     "no-global-cluster": "the cluster file has no globalCluster",
   } satisfies Readonly<Record<SkipReason, string>>,
-  nothingThere: "nothing was there to look at",
+  nothingThere: "nothing to verify",
   summary: (proved: number, failed: number, skipped: number) =>
-    `${proved} proved on the running node, ${failed} failed, ${skipped} not looked at`,
+    `Live checks: ${proved} verified, ${failed} failed, ${skipped} skipped`,
 };

@@ -3,38 +3,38 @@ import { formatDateIso as date } from "../time.ts";
 import type { verifyEn } from "./verify-en.ts";
 
 export const verifyZh: typeof verifyEn = {
-  columns: ["验证项", "结果", "所见"],
+  columns: ["验证项", "结果", "详情"],
   node: "节点",
-  outcomes: { proved: "已证实", failed: "失败", skipped: "未查看" },
+  outcomes: { proved: "已验证", failed: "失败", skipped: "已跳过" },
   subjects: {
     write: "创建并删除一个对象",
     nodes: "节点就绪",
-    pods: "没有反复崩溃的 pod",
-    logs: "最新日志中没有被拒绝的请求",
+    pods: "没有反复崩溃的 Pod",
+    logs: "日志中没有认证错误",
     etcd: "etcd：状态、告警、线性一致读",
-    members: "etcd：各成员组成一个健康的集群",
+    members: "etcd：集群健康",
     copies: "API 中的副本是最新的",
     platformCopies: "TKEStack API 中的副本是最新的",
   },
   serves: (serialHex, notAfter) => `序列号 ${serialHex}，${date(notAfter)} 到期`,
   stored: { same: "与磁盘一致", other: "与磁盘不一致", own: "自行生成" },
   runs: (startedAt, through) =>
-    `${startedAt === null ? "运行中" : `自 ${date(startedAt)} 起运行`}（${through === "process" ? "普通进程" : through}）`,
-  etcdRead: (version) => `版本 ${version}，读取经过法定人数确认`,
-  members: (healthy, voters) => `${voters} 个投票成员中 ${healthy} 个正常`,
+    `${startedAt === null ? "运行中" : `自 ${date(startedAt)} 起运行`}（${through === "process" ? "主机进程" : through}）`,
+  etcdRead: (version) => `版本 ${version}，法定人数读取成功`,
+  members: (healthy, voters) => `${voters} 个投票成员中 ${healthy} 个健康`,
   wrote: "API 可以写入",
-  counted: (count, faulty) => `查看 ${count} 个，其中 ${faulty} 个有问题`,
+  counted: (count, faulty) => `已检查 ${count} 个，${faulty} 个不健康`,
   outdated: (objects, workloads) =>
     objects + workloads === 0 ? "没有过时的副本" : `过时的对象 ${objects} 个，工作负载 ${workloads} 个`,
   joiner: "，",
   notAsked: "-",
   skipped: {
     "read-only": "--read-only：不写入任何内容",
-    "no-identity": "没有可用来询问的身份：此处没有 apiserver，或没有可用的 admin.conf 或 etcd 客户端证书",
+    "no-identity": "本节点没有 apiserver，或没有可用的 admin.conf 或 etcd 客户端证书",
     "pod-ip-only": "它只监听 Pod IP，端口转发无法访问",
     "no-global-cluster": "集群文件中没有 globalCluster",
   },
-  nothingThere: "没有可查看的对象",
+  nothingThere: "没有需要验证的对象",
   summary: (proved, failed, skipped) =>
-    `在运行中的节点上：证实 ${proved} 项，失败 ${failed} 项，未查看 ${skipped} 项`,
+    `在线验证：通过 ${proved} 项，失败 ${failed} 项，跳过 ${skipped} 项`,
 };

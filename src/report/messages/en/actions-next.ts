@@ -4,22 +4,22 @@ import type { Texts } from "../types.ts";
 export const nextActions = {
   next: "",
   "restart-named-pods": "to restart them (a pod that is replaced loses its emptyDir)",
-  "describe-workload": "find out why",
+  "describe-workload": "find the cause",
   "restart-workloads-again": "to restart them again once the cause is fixed",
-  "close-without-api": "if the API cannot be brought back, end the run and leave its objects as they are",
-  "resume-with-api": "when the API answers again",
+  "close-without-api": "if the API cannot be recovered, close the run and leave its objects unchanged",
+  "resume-with-api": "when the API responds again",
   "request-signing": (p: { readonly authorities: readonly string[] }) =>
-    `the key of CA ${p.authorities.join(", ")} is on no node that was read, so write certificate signing requests`,
+    `the key of CA ${p.authorities.join(", ")} was not found on any checked node, so write certificate signing requests`,
   "restore-lost-files": (p: { readonly files: readonly string[] }) =>
-    `no node that was read has a usable copy of ${p.files.join(", ")}, which cannot be recreated: restore from another control-plane node or a backup`,
+    `no checked node has a usable copy of ${p.files.join(", ")}, which cannot be recreated: restore from another control-plane node or a backup`,
   "search-copies": "search this node for other copies",
   "restore-replaced-files": (p: { readonly files: readonly string[] }) =>
     `the installed CA has signed none of the certificates; if it was replaced by mistake, restore ${p.files.join(", ")} from another control-plane node or a backup`,
   "adopt-new-ca":
     "only if the whole cluster is to use the new CA, which the other nodes and the pods do not trust yet",
   "repair-and-check": (p: { readonly files: readonly string[] }) =>
-    `repair ${p.files.join(", ")}, keeping a replaced file as FILE.damaged, then see what is left to do`,
+    `repair ${p.files.join(", ")}, keeping a replaced file as FILE.damaged, then check again`,
   "repair-and-renew": (p: { readonly files: readonly string[] }) =>
-    `move ${p.files.join(", ")} out of the way, then renew (shows the plan first and asks)`,
+    `move ${p.files.join(", ")} aside, then renew (asks you to confirm the plan)`,
   "renewal-refused": (p: Texts<"renewal">) => `at present, ${p.renewal} would be refused`,
 };

@@ -45,14 +45,14 @@ export const check = {
   no: "no",
   /** How a path was discovered. */
   origins: { default: "default", scan: "found" },
-  kubeletRotates: "(the kubelet rotates it)",
+  kubeletRotates: "(rotated by the kubelet)",
   kubeletEmbedded: "(embedded: not rotated)",
-  unmanaged: "(nothing)",
+  unmanaged: "(none)",
   outsideKubeadm: "(renewable; not in kubeadm's list)",
   allWell: (certificates: number, authorities: number, node: string, at: number) =>
-    `all well: ${counted(certificates, "certificate")} and ${counted(authorities, "CA")} on ${node} as of ${formatDate(at)}`,
+    `no problems found: ${counted(certificates, "certificate")} and ${counted(authorities, "CA")} on ${node} as of ${formatDate(at)}`,
   firstEnd: (name: string, notAfter: number, residual: string) =>
-    `; ${name} ends first, on ${formatDate(notAfter)} (${residual})`,
+    `; ${name} expires first, on ${formatDate(notAfter)} (${residual})`,
   summary: (counts: CheckCounts, node: string, at: number, hasWritten: boolean) =>
     `${[
       counted(counts.critical, "critical", "critical"),
@@ -60,7 +60,7 @@ export const check = {
       counted(counts.info, "note"),
     ].join(
       ", ",
-    )} on ${node} as of ${formatDate(at)}; ${hasWritten ? "nothing was changed but a test object, created and deleted again" : "nothing was changed"}`,
+    )} on ${node} as of ${formatDate(at)}; ${hasWritten ? "nothing was changed, except that a test object was created and deleted" : "nothing was changed"}`,
   nodes: (names: readonly string[]) =>
     names.length === 1 ? (names[0] ?? "") : counted(names.length, "node"),
 };

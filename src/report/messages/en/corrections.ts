@@ -5,11 +5,11 @@ import { flags } from "../../flags.ts";
 import { formatDay } from "../../time.ts";
 import type { MessagesOf } from "../types.ts";
 
-const anew: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
+const regenerated: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
   "old-version":
-    "it gets X.509 version 3 and the extensions of its role; the old one has an older version and none",
-  "extension-twice": "its extensions are made anew; the old one has one of them twice",
-  "was-authority": "it is a leaf; the old one is a CA certificate",
+    "it is issued as X.509 v3 with the extensions for its role; the old one has an earlier version and no extensions",
+  "extension-twice": "its extensions are regenerated; the old one has a duplicate extension",
+  "was-authority": "it is issued as a leaf certificate; the old one is a CA certificate",
 };
 
 function changes({ subject, addedUsages = [], ...rest }: Correction): readonly string[] {
@@ -17,16 +17,16 @@ function changes({ subject, addedUsages = [], ...rest }: Correction): readonly s
   return [
     ...(subject === undefined
       ? []
-      : [`it becomes the certificate of ${nameOf(subject)}; the old one is that of ${subject.from}`]),
-    ...(addedUsages.length === 0 ? [] : [`it gets ${addedUsages.join(", ")}, which the old one lacks`]),
-    ...(rest.anew === undefined ? [] : [anew[rest.anew]]),
+      : [`its subject changes from ${subject.from} to ${nameOf(subject)}`]),
+    ...(addedUsages.length === 0 ? [] : [`the missing usage ${addedUsages.join(", ")} is added`]),
+    ...(rest.anew === undefined ? [] : [regenerated[rest.anew]]),
     ...(withoutSans.length === 0
       ? []
-      : [`it leaves out the names of another host: ${withoutSans.map(({ value }) => value).join(", ")}`]),
+      : [`the SANs of another host are removed: ${withoutSans.map(({ value }) => value).join(", ")}`]),
     ...(isNamedByFlags === true
-      ? ["its names come from flags and kubeconfigs: compare them with the load balancer's"]
+      ? ["its SANs are derived from flags and kubeconfigs: check that they include the load balancer's addresses"]
       : []),
-    ...(isRecoded === true ? ["it leaves out what newer versions refuse in the old one's encoding"] : []),
+    ...(isRecoded === true ? ["encoding errors that newer versions reject are removed"] : []),
   ];
 }
 
@@ -39,11 +39,11 @@ type Codes = "corrected" | "ends-earlier" | "manifests-copied" | "copies-elsewhe
 export const correctionNotices: MessagesOf<Extract<Notice, { readonly code: Codes }>> = {
   corrected: (n) => `${n.slot} changes: ${changes(n.correction).join("; ")}`,
   "ends-earlier": (n) =>
-    `these end earlier than now, on ${formatDay(n.newNotAfter)} instead of ${formatDay(n.notAfter)}: ${n.slots.join(", ")}; for longer ones say ${flags.validity}`,
+    `these certificates will expire earlier after renewal, on ${formatDay(n.newNotAfter)} instead of ${formatDay(n.notAfter)}: ${n.slots.join(", ")}; for a longer lifetime, pass ${flags.validity}`,
   "copies-elsewhere": (n) =>
-    `copies of these certificates may be elsewhere, and no step writes there; look at them afterwards: ${n.places.join(", ")}`,
+    `this run does not update the following locations, which may contain copies of the certificates; check them afterwards: ${n.places.join(", ")}`,
   "manifests-copied": (n) =>
-    `the kubelet of ${n.node} may start an old copy of a manifest in place of the one it replaces: move the copy away before anything is restarted`,
+    `the kubelet on ${n.node} may start an outdated copy of a manifest instead of the original: move the copy out of the directory before any restart`,
   "signing-bundle": (n) =>
-    `kube-controller-manager will not start again: it signs with ${n.flag}, which holds several certificates, and it takes one`,
+    `kube-controller-manager will fail to restart: it signs with ${n.flag}, which contains several certificates, but it accepts only one`,
 };

@@ -14,12 +14,12 @@ export function reasonOf({ params: { error } }: FindingView<"node-unreachable">)
 export const findingsClusters = {
   "named-cluster": ({ params }) => namedClusterEn.sentence(params),
   "node-unreachable": ({ params: { reach, where, roles, error } }) =>
-    `the node could not be reached or read (${reach === "local" ? "this machine" : `${reach} ${where}`}): ${saidError(error, errors)}; nothing is known of its certificates, and no plan can renew them` +
-    (roles.includes("etcd") ? "; as an etcd member it counts as absent for the quorum" : ""),
+    `failed to connect to or read the node (${reach === "local" ? "this machine" : `${reach} ${where}`}): ${saidError(error, errors)}; its certificates were not checked and cannot be renewed` +
+    (roles.includes("etcd") ? "; its etcd member does not count toward the quorum" : ""),
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
-    `${path} is another authority than on ${others.join(", ")}: what the one signs is refused by the others`,
+    `${path} differs from the CA on ${others.join(", ")}: these nodes reject each other's certificates`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
-    `etcd's members do not make one healthy cluster: ${objections.map((one) => messageForCode(one, serveEn)).join("; ")}`,
+    `the etcd cluster is unhealthy: ${objections.map((one) => messageForCode(one, serveEn)).join("; ")}`,
 } satisfies FindingMessages<
   "named-cluster" | "node-unreachable" | "authority-differs-between-nodes" | "etcd-cluster-unwell"
 >;

@@ -24,51 +24,51 @@ type Codes =
   | "etcd-unit-unclear"
   | "credential-without-certificate";
 
-function ends(notAfter: number, at: number): string {
-  return `${isExpired({ notAfter }, at) ? "ended" : "ends"} ${formatDay(notAfter)}`;
+function expiry(notAfter: number, at: number): string {
+  return `${isExpired({ notAfter }, at) ? "expired" : "expires"} on ${formatDay(notAfter)}`;
 }
 
 export const findingsCopies = {
   "replica-differs": ({ params, node, at, path, entry }) =>
     entry.startsWith("clusters/")
-      ? `${path} holds the certificate that CA ${withoutNode(params.original, node)} had before, which ${ends(params.notAfter, at)}; from then on clients that use it reject the API server`
-      : `the copy holds a certificate that ${ends(params.notAfter, at)}, its original ${withoutNode(params.original, node)} one that ${ends(params.originalNotAfter, at)}; clients of the copy use ${params.notAfter < params.originalNotAfter ? "an old" : "another"} one`,
+      ? `${path} contains the previous certificate of CA ${withoutNode(params.original, node)}, which ${expiry(params.notAfter, at)}; after that date, clients that use the file reject the API server`
+      : `this copy differs from its original: it ${expiry(params.notAfter, at)}, and ${withoutNode(params.original, node)} ${expiry(params.originalNotAfter, at)}; clients of the copy use ${params.notAfter < params.originalNotAfter ? "an outdated" : "a different"} certificate`,
   "copy-of-nothing": ({ params, path }) =>
-    `${path} holds a client certificate of ${params.subject} that no known original has; nothing keeps it up to date`,
+    `${path} contains a client certificate for ${params.subject} that is not a copy of any known certificate; it is not updated automatically`,
   "service-account-pair-differs": ({ params }) =>
-    `service account key ${params.path} does not match its other half or the other nodes; tokens signed by one API server are refused by another`,
+    `service account key ${params.path} does not match the other key of its pair, or differs between nodes; tokens signed by one API server are rejected by another`,
   "trusted-file-differs": ({ params }) =>
-    `${params.path} trusts ${params.found}, which holds no valid certificate of this node's CA; its user refuses an API server of that CA`,
+    `${params.path} trusts ${params.found}, which contains no valid certificate of this node's CA; clients that use it reject API servers signed by that CA`,
   "kubelet-embedded": ({ params }) =>
-    `${params.path} holds the kubelet's certificate itself, so the kubelet's rotation does not reach it (kubeadm before 1.17)`,
+    `${params.path} embeds the kubelet's certificate, so certificate rotation does not update it (kubeadm before 1.17)`,
   "mode-too-open": ({ params }) =>
-    `${params.path} has mode ${params.mode}, at most ${params.atMost} is right; others can read what is in it`,
+    `${params.path} has mode ${params.mode}, expected ${params.atMost} or stricter; other users can read it`,
   "owner-unexpected": ({ params }) =>
-    `${params.path} belongs to uid ${params.uid}, gid ${params.gid} instead of root`,
+    `${params.path} is owned by uid ${params.uid}, gid ${params.gid} instead of root`,
   "link-leaves-tree": ({ params }) =>
-    `${params.path} leads to ${params.target}, outside the tree that is managed; it is not written`,
+    `${params.path} links to ${params.target}, which is outside the managed directory; Perennial does not modify it`,
   "left-over-temporary": ({ params }) =>
-    `${params.path} is left over from a run that was cut off; it may hold a private key`,
+    `${params.path} is a temporary file from an interrupted run; it may contain a private key`,
   "name-not-utf8": ({ params }) =>
-    `the name of ${params.path} is not UTF-8 (its bytes are shown as \\xNN): the file was not read and is never written`,
+    `the name of ${params.path} is not UTF-8 (invalid bytes are shown as \\xNN): the file was not read and is never modified`,
   "holds-system-masters": ({ params }) =>
-    `${params.subject} is in system:masters until ${formatDate(params.notAfter)}: full rights that no RBAC rule can take away`,
+    `${params.subject} is in system:masters until ${formatDate(params.notAfter)}: this group has full access, which RBAC cannot restrict`,
   "lives-for-decades": ({ params }) =>
-    `valid until ${formatDay(params.notAfter)}: a stolen key stays good for as long, since Kubernetes asks no revocation list`,
+    `valid until ${formatDay(params.notAfter)}: a stolen key can be used until then, because Kubernetes does not support certificate revocation`,
   "key-in-clear": ({ params }) =>
-    `the private key in ${params.path} is stored unencrypted in a ${params.store === "configmap" ? "ConfigMap, which every user who may view the namespace can read" : "database, and in each of its backups"}`,
+    `the private key in ${params.path} is stored unencrypted in a ${params.store === "configmap" ? "ConfigMap, which any user with view access to the namespace can read" : "database, and in each of its backups"}`,
   "authority-shared": ({ params }) =>
-    `the same CA key signs for ${params.clusters.join(", ")}: an administrator of one cluster is an administrator of all`,
+    `clusters ${params.clusters.join(", ")} share one CA key: an administrator of one cluster has full access to all of them`,
   "externally-managed": ({ params }) =>
-    `the private key of CA ${params.authority} is not on this node: what it signed is renewed where the key is kept`,
+    `the private key of CA ${params.authority} is not on this node: its certificates must be signed externally (external CA)`,
   "external-etcd": ({ params }) =>
     params.source.startsWith("http://")
-      ? `etcd is reached without TLS (${params.source}): no certificate of it is in this answer`
-      : `etcd does not run on this node (${params.source}): its certificates are not in this answer`,
+      ? `the connection to etcd does not use TLS (${params.source}): no etcd certificates were checked`
+      : `etcd does not run on this node (${params.source}): its certificates were not checked`,
   "etcd-unit-unclear": ({ params }) =>
-    `systemd runs etcd here (${params.path}), and which certificates it has cannot be told: ${params.reason}; they are not in this answer`,
+    `failed to determine the certificates of the etcd systemd unit ${params.path}: ${params.reason}; they were not checked`,
   "credential-without-certificate": ({ params }) =>
     params.kind === "no credential"
-      ? `${params.path} holds no credential at all: nothing here to renew`
-      : `${params.path} logs in by ${params.kind}, not by a certificate: nothing here to renew`,
+      ? `${params.path} contains no credentials: nothing to renew`
+      : `${params.path} authenticates with ${params.kind}, not with a certificate: nothing to renew`,
 } satisfies FindingMessages<Codes>;

@@ -15,19 +15,19 @@ type Codes =
 
 export const findingsCover = {
   "renewed-elsewhere": ({ params: { owner } }) =>
-    `this is a node of ${owner.title}: its certificates are renewed by ${renewsEn(owner)}; they are listed here and never written${owner.leftover === undefined ? "" : `; only the agent is set up here, so the unused server certificates in ${owner.leftover} are not checked`}`,
+    `this node is managed by ${owner.title}: its certificates are renewed by ${renewsEn(owner)}; Perennial only reports them${owner.leftover === undefined ? "" : `; only the agent is set up here, so the unused server certificates in ${owner.leftover} are not checked`}`,
   "named-unread": ({ params }) =>
-    `${params.process} reads ${params.path} (${params.field} in ${params.source}), which could not be looked at: ${params.reason}; what it holds is not in this answer`,
+    `failed to read ${params.path}, which ${params.process} uses (${params.field} in ${params.source}): ${params.reason}; the file was not checked`,
   "process-unclear": ({ params }) =>
-    `${params.path} starts ${params.process}, and which certificates it reads cannot be told: ${params.reason}; they are not in this answer`,
+    `failed to determine the certificates of ${params.process} from ${params.path}: ${params.reason}; they were not checked`,
   "manifest-missing": ({ params }) =>
-    `${params.component} has no manifest: ${params.path} is gone, and ${params.neededBy} needs ${params.component} on this node${params.found === null ? "" : `; one lies at ${params.found}`}`,
+    `${params.component} has no manifest: ${params.path} is missing, and ${params.neededBy} needs ${params.component} on this node${params.found === null ? "" : `; a manifest was found at ${params.found}`}`,
   "manifest-copied": ({ params }) =>
-    `${params.path} describes the same pod as ${params.original}: the kubelet runs every file of this folder that has no leading dot, so the old one may run in place of the new`,
+    `${params.path} defines the same pod as ${params.original}: the kubelet loads every file in this directory except dotfiles, so it may run the outdated manifest`,
   "pod-loses-certificate": ({ params, at }) =>
-    `static pod ${params.pod} logs in with ${params.certificate}, which ${params.notAfter < at ? "ended" : "ends"} ${formatDate(params.notAfter)}: ${params.holdsAddress ? "the address that clients find the API server by is lost with it" : "what it does stops with it"}`,
+    `static pod ${params.pod} authenticates with ${params.certificate}, which ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}: ${params.holdsAddress ? "without a valid certificate, the API server's virtual IP is unavailable" : "without a valid certificate, the pod does not work"}`,
   "rotation-off": ({ params, at }) =>
-    `the kubelet does not renew this certificate: rotateCertificates is not set in its configuration; the node drops out of the cluster in ${spanEn(params.notAfter - at)}`,
+    `the kubelet does not renew this certificate: rotateCertificates is not set in its configuration; the node will lose access to the cluster in ${spanEn(params.notAfter - at)}`,
   "rotation-overdue": () =>
-    "less than a tenth of this certificate's time is left, and the kubelet has not renewed it: its requests fail or are not approved",
+    "less than 10% of this certificate's lifetime remains, and the kubelet has not renewed it: its CSRs are failing or have not been approved",
 } satisfies FindingMessages<Codes>;

@@ -31,9 +31,9 @@ function orNone(values: readonly string[]): string {
 
 export const findingsIdentity = {
   "key-does-not-match": ({ params }) =>
-    `certificate and private key do not belong together (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); no TLS handshake can succeed`,
+    `certificate and private key do not match (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); TLS handshakes will fail`,
   "authority-key-does-not-match": ({ params, name }) =>
-    `certificate and private key of CA ${name} do not belong together (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); nothing can be signed`,
+    `certificate and private key of CA ${name} do not match (public key ${short(params.certificateSpki)} in the certificate, ${short(params.keySpki)} in the key); the CA cannot sign certificates`,
   "wrong-issuer": ({ params }) =>
     params.sameName
       ? `certificate was not signed by CA ${params.authority} on this node, but by another CA of the same name (${params.issuer})`
@@ -41,32 +41,32 @@ export const findingsIdentity = {
   "common-name-unexpected": ({ params }) =>
     `common name is ${params.found}, expected ${params.expected.join(" or ")}`,
   "organization-unexpected": ({ params }) =>
-    `organization is ${orNone(params.found)}, expected ${params.expected.map((value) => (value === "" ? "none" : value)).join(" or ")}; RBAC decides by it`,
+    `organization is ${orNone(params.found)}, expected ${params.expected.map((value) => (value === "" ? "none" : value)).join(" or ")}; RBAC uses it as the group name`,
   "san-missing": ({ params }) =>
-    `certificate lacks ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value} (needed by ${san.source})`).join(", ")}; clients that dial it by that name refuse it`,
+    `certificate is missing the SAN ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value} (needed by ${san.source})`).join(", ")}; clients that connect by that name reject it`,
   "usage-missing": ({ params }) =>
     params.isUnlimited === true
-      ? `certificate names no extended key usage (${params.missing.join(", ")} belongs there); etcd and Kubernetes take it in any role`
-      : `certificate lacks the extended key usage ${params.missing.join(", ")}; peers refuse it in that role`,
+      ? `certificate has no extended key usage (expected ${params.missing.join(", ")}); etcd and Kubernetes accept it for any purpose`
+      : `certificate is missing the extended key usage ${params.missing.join(", ")}; peers reject it for that purpose`,
   "usage-unexpected": ({ params }) =>
     `certificate also has the extended key usage ${params.unexpected.join(", ")}, which its role does not need`,
   "is-authority": () =>
-    "certificate is a CA certificate where a leaf belongs; its key can sign certificates for any identity",
+    "expected a leaf certificate, found a CA certificate; its key can sign certificates for any identity",
   "authority-renamed": ({ name, params: { subject, issuer } }) =>
-    `CA ${name} has its old key and ${subject === issuer ? "its name in another encoding, as after openssl req -x509" : `the name ${subject} in place of ${issuer}`}: Kubernetes and etcd refuse what it signed before, and other nodes would refuse what it signs now`,
+    `CA ${name} has the same key as before, but ${subject === issuer ? "its subject is encoded differently (for example by openssl req -x509)" : `its subject changed from ${issuer} to ${subject}`}: Kubernetes and etcd reject the certificates that it signed earlier, and other nodes would reject new ones`,
   "authority-is-leaf": ({ name }) =>
-    `CA ${name} is not a CA certificate (basic constraints); nothing it signed is accepted`,
+    `CA ${name} is not a CA certificate (basic constraints); all certificates that it signed are rejected`,
   "more-than-one-certificate": ({ params, path }) =>
-    `${path} holds ${params.count} certificates; kubeadm before 1.24 stops at that`,
+    `${path} contains ${params.count} certificates; kubeadm before 1.24 fails on such a file`,
   "leaf-not-first": ({ params, path }) =>
-    `the leaf is certificate number ${params.position} in ${path}; servers send the first one and fail`,
+    `the leaf certificate is at position ${params.position} in ${path}; servers present the first certificate, so TLS handshakes fail`,
   "authority-bundle": ({ params, path }) =>
     params.signing === null
-      ? `${path} holds ${params.count} CA certificates, and none of them belongs to the CA's private key`
-      : `${path} holds ${params.count} CA certificates; number ${params.signing} signs`,
-  "certificate-anomaly": ({ params }) => `certificate departs from RFC 5280: ${params.anomaly}`,
+      ? `${path} contains ${params.count} CA certificates, and none of them matches the CA's private key`
+      : `${path} contains ${params.count} CA certificates; certificate ${params.signing} is used for signing`,
+  "certificate-anomaly": ({ params }) => `certificate does not conform to RFC 5280: ${params.anomaly}`,
   "kubeconfig-authority-differs": ({ params }) =>
     params.endedAt === undefined
-      ? `${params.path} trusts another CA than CA ${params.authority} of this node; clients that use it reject the API server`
-      : `${params.path} holds the certificate that CA ${params.authority} had before, which ended ${formatDate(params.endedAt)}; clients that use it reject the API server`,
+      ? `${params.path} trusts a different CA than this node's CA ${params.authority}; clients that use it reject the API server`
+      : `${params.path} contains the previous certificate of CA ${params.authority}, which expired on ${formatDate(params.endedAt)}; clients that use it reject the API server`,
 } satisfies FindingMessages<Codes>;

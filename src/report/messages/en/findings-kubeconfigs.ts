@@ -10,13 +10,13 @@ type Codes =
 
 export const findingsKubeconfigs = {
   "context-missing": ({ params }) =>
-    `current-context of ${params.path} is none of its contexts: kubectl, and every process that starts with this file, finds neither server nor user`,
+    `current-context of ${params.path} does not match any of its contexts: kubectl and other clients cannot find a server or user in this file`,
   "kubeconfig-of-older-cluster": ({ params }) =>
-    `${params.path} was left by an earlier cluster: its CA and its client certificate are not of this one, and kubectl fails with it`,
+    `${params.path} is from a previous cluster: its CA and client certificate do not belong to this cluster, so kubectl fails with it`,
   "kubelet-client-no-link": ({ params }) =>
-    `${params.path} is a file where the kubelet expects its own link: it never renews this certificate`,
+    `${params.path} is a regular file, but the kubelet expects a symlink: the kubelet will not rotate this certificate`,
   "server-has-moved": ({ params }) =>
-    `${params.path} dials ${params.former}, an address that this node had; its API server is at ${params.now}`,
+    `${params.path} points to ${params.former}, a previous address of this node; the API server is now at ${params.now}`,
   "authority-is-intermediate": ({ params, name }) =>
-    `the key of CA ${name} belongs to an intermediate, ${params.subject}, whose certificate stands in ${params.path}; renewals are signed by it and carry it`,
+    `the key of CA ${name} belongs to the intermediate CA ${params.subject} in ${params.path}; renewed certificates are signed by it and include it in their chain`,
 } satisfies FindingMessages<Codes>;

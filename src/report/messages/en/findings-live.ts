@@ -19,45 +19,45 @@ type Codes =
   | "log-unauthorized"
   | "sweep-incomplete";
 
-const held: Readonly<Record<StaleProcessReason, (what: string) => string>> = {
-  "started-before": (what) => `${what} is newer on disk than this process, which reads it only at its start`,
-  "serves-other": (what) => `${what} presents another certificate than the one on disk`,
-  "loopback-certificate": () => "the certificate it made for itself at its start has ended, or is about to",
+const staleReasons: Readonly<Record<StaleProcessReason, (what: string) => string>> = {
+  "started-before": (what) => `${what} changed after the process started, and is loaded only at startup`,
+  "serves-other": (what) => `${what} serves a different certificate than the one on disk`,
+  "loopback-certificate": () => "the loopback certificate that it generated at startup has expired or expires soon",
 };
 
 export const findingsLive = {
   "served-differs": ({ params: p }) =>
-    `${p.endpoint} presents serial ${p.serialHex} (until ${formatDate(p.notAfter)}), ${p.path} holds serial ${p.storedSerialHex}: what is on disk is not what is used${(p.storedNotAfter ?? p.notAfter) < p.notAfter ? `, and ends earlier (${formatDate(p.storedNotAfter ?? 0)}), as after a rollback` : ""}`,
+    `${p.endpoint} serves serial ${p.serialHex} (expiry date ${formatDate(p.notAfter)}), but ${p.path} has serial ${p.storedSerialHex}: the certificate on disk is not in use${(p.storedNotAfter ?? p.notAfter) < p.notAfter ? ` and expires earlier (${formatDate(p.storedNotAfter ?? 0)}), possibly because of a rollback` : ""}`,
   "served-expired": ({ params: p, at }) =>
-    `${p.endpoint} presents a certificate (serial ${p.serialHex}) that ended ${formatDate(p.notAfter)}${p.storedNotAfter !== null && !isExpired({ notAfter: p.storedNotAfter }, at) ? "; the one on disk is valid: renewed on disk, still old in memory" : ""}`,
+    `${p.endpoint} serves a certificate (serial ${p.serialHex}) that expired on ${formatDate(p.notAfter)}${p.storedNotAfter !== null && !isExpired({ notAfter: p.storedNotAfter }, at) ? "; the one on disk is valid: renewed on disk but not reloaded" : ""}`,
   "endpoint-unreachable": ({ params: p }) =>
-    `${p.endpoint}, where ${p.consumer} should listen, cannot be reached: ${p.reason}`,
+    `failed to connect to ${p.consumer} at ${p.endpoint}: ${p.reason}`,
   "process-down": ({ params: p }) =>
     p.state === "unwell"
       ? `${p.consumer} is running but unhealthy: ${p.detail}`
-      : `${p.consumer} ${p.state === "exited" ? "has exited and was not started again yet" : "does not run"}`,
+      : `${p.consumer} ${p.state === "exited" ? "has exited and has not been restarted yet" : "is not running"}`,
   "process-unseen": ({ params: p }) =>
-    `whether ${p.consumer} runs, and since when, could not be found out${p.through === "" ? "" : ` (${p.through})`}`,
+    `failed to determine the status and start time of ${p.consumer}${p.through === "" ? "" : ` (${p.through})`}`,
   "process-holds-old": ({ params: p }) =>
-    `${p.isNewer === true ? "newer in memory, older on disk" : "renewed on disk, still old in memory"}: ${p.consumer}${p.startedAt === null ? "" : ` runs since ${formatDate(p.startedAt)}`}; ${held[p.because](p.what)}`,
+    `${p.isNewer === true ? "the loaded certificate is newer than the one on disk" : "renewed on disk but not reloaded"}: ${p.consumer}${p.startedAt === null ? "" : ` started on ${formatDate(p.startedAt)}`}; ${staleReasons[p.because](p.what)}`,
   "etcd-unwell": ({ params: p }) =>
     ({
-      "no-read": `etcd answers, and a read that needs the quorum fails: ${p.detail}`,
-      alarm: `etcd has raised an alarm (kind and member: ${p.detail}): it takes no writes until it is cleared`,
-      "no-leader": "the etcd member knows no leader: there is no quorum",
+      "no-read": `etcd responds, but a quorum read failed: ${p.detail}`,
+      alarm: `etcd has raised an alarm (type and member: ${p.detail}): it rejects writes until the alarm is disarmed`,
+      "no-leader": "the etcd member has no leader: there is no quorum",
       errors: `the etcd member reports: ${p.detail}`,
-      "no-status": `the etcd member cannot be asked: ${p.detail}`,
+      "no-status": `failed to get the status of the etcd member: ${p.detail}`,
     })[p.problem],
   "api-not-writable": ({ params }) =>
-    `an object could not be created and deleted through the API: ${params.reason}`,
+    `failed to create and delete a test object in the API: ${params.reason}`,
   "node-not-ready": ({ params: p }) =>
-    `the node is not ready${p.reason === "" ? "" : ` (${p.reason})`}${p.since === null ? "" : `, since ${formatDate(p.since)}`}`,
+    `the node is not ready${p.reason === "" ? "" : ` (${p.reason})`}${p.since === null ? "" : ` since ${formatDate(p.since)}`}`,
   "pod-crashing": ({ params: p }) =>
     `container ${p.container} of pod ${p.pod} is in CrashLoopBackOff, ${p.restarts} restarts`,
   "api-backend-old": ({ params: p }) =>
-    `pod ${p.pod} answers for ${p.apiServices.join(", ")} and runs since ${formatDate(p.runsSince)}: a certificate that it made for itself lives a year, and it knows the front-proxy CA of then`,
+    `pod ${p.pod} serves ${p.apiServices.join(", ")} and has been running since ${formatDate(p.runsSince)}: a certificate that it generated at startup is valid for one year, and it trusts the front-proxy CA from that time`,
   "log-unauthorized": ({ params: p }) =>
-    `container ${p.container} of pod ${p.pod} was turned away, ${p.count} ${p.count === 1 ? "line" : "lines"} among its newest: ${p.line}`,
+    `container ${p.container} of pod ${p.pod} logs authentication errors (${p.count} recent ${p.count === 1 ? "line" : "lines"}): ${p.line}`,
   "sweep-incomplete": ({ params: p }) =>
-    `${{ nodes: "the nodes of the cluster", pods: "the pods of the cluster", logs: "the newest lines of the pods", apiservices: "the pods behind APIServices", "ca-copies": "the copies of certificates in the API" }[p.what]}${p.resource === undefined ? "" : ` (${p.resource})`} could not be checked: ${p.reason}`,
+    `failed to check ${{ nodes: "the nodes of the cluster", pods: "the pods of the cluster", logs: "the recent pod logs", apiservices: "the pods behind APIServices", "ca-copies": "the copies of certificates in the API" }[p.what]}${p.resource === undefined ? "" : ` (${p.resource})`}: ${p.reason}`,
 } satisfies FindingMessages<Codes>;

@@ -5,8 +5,8 @@ import type { ManyMessages } from "../types.ts";
 import { reasonOf } from "./findings-clusters.ts";
 
 /** Formats timestamps as `on Nov 01, 2025 (386 days ago)`, or as a range of dates. */
-function when(instants: readonly number[], at: number): string {
-  const [first, last] = [Math.min(...instants), Math.max(...instants)];
+function when(timestamps: readonly number[], at: number): string {
+  const [first, last] = [Math.min(...timestamps), Math.max(...timestamps)];
   if (formatDay(first) !== formatDay(last)) return `between ${formatDay(first)} and ${formatDay(last)}`;
   return `on ${formatDay(first)} (${first < at ? `${spanEn(at - first)} ago` : `in ${spanEn(first - at)}`})`;
 }
@@ -22,48 +22,48 @@ export const findingsMany: ManyMessages = {
       views[0].at,
     )}`,
   "certificate-expiring": (views) => {
-    return `${views.length} certificates end ${when(
+    return `${views.length} certificates expire ${when(
       views.map(({ params }) => params.notAfter),
       views[0].at,
     )}`;
   },
   "certificate-not-yet-valid": (views) =>
-    `${views.length} certificates are valid only from a time after this node's clock (${when(
+    `${views.length} certificates are not yet valid according to this node's clock (validity starts ${when(
       views.map(({ params }) => params.notBefore),
       views[0].at,
     )})`,
   "outlives-authority": (views) =>
-    `${views.length} certificates end after their CA (${distinct(views.map(({ params }) => `${params.authority}: ${formatDay(params.authorityNotAfter)}`))}) and are worthless from its end on`,
+    `${views.length} certificates expire after their CA (${distinct(views.map(({ params }) => `${params.authority}: ${formatDay(params.authorityNotAfter)}`))}) and become invalid when the CA expires`,
   "certificate-missing": (views) => `${views.length} certificate files do not exist`,
   "kubeconfig-missing": (views) => `${views.length} kubeconfigs do not exist`,
   "key-missing": (views) =>
-    `${views.length} private keys do not exist, the certificates beside them are useless`,
+    `${views.length} private keys do not exist, so their certificates cannot be used`,
   "object-unreadable": (views) =>
     views.every(({ needsRoot }) => needsRoot)
       ? `${views.length} files are unreadable: run as root (sudo)`
       : `${views.length} files exist but could not be read (${distinct(views.map(({ params }) => params.reason))})`,
   "key-does-not-match": (views) =>
-    `${views.length} certificates and their private keys do not belong together; no TLS handshake can succeed`,
+    `${views.length} certificates and their private keys do not match; TLS handshakes will fail`,
   "wrong-issuer": (views) =>
     `${views.length} certificates were not signed by the CA on this node (${distinct(views.map(({ params }) => params.authority))})`,
   "certificate-anomaly": (views) =>
-    `${views.length} departures from RFC 5280 (${distinct(views.map(({ params }) => params.anomaly))})`,
+    `${views.length} violations of RFC 5280 (${distinct(views.map(({ params }) => params.anomaly))})`,
   "replica-differs": (views) =>
-    `${views.length} copies hold other certificates than their originals: their clients use old certificates`,
+    `${views.length} copies differ from their originals, so their clients use outdated certificates`,
   "api-copy-outdated": manyApiCopiesEn,
-  "mode-too-open": (views) => `${views.length} files can be read by others than root`,
+  "mode-too-open": (views) => `${views.length} files are readable by users other than root`,
   "owner-unexpected": (views) =>
-    `${views.length} files do not belong to root (${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,
+    `${views.length} files are not owned by root (${distinct(views.map(({ params }) => `uid ${params.uid}, gid ${params.gid}`))})`,
   "left-over-temporary": (views) =>
-    `${views.length} files are left over from a run that was cut off; they may hold private keys`,
+    `${views.length} temporary files remain from an interrupted run; they may contain private keys`,
   "holds-system-masters": (views) =>
-    `${views.length} certificates are in system:masters: full rights that no RBAC rule can take away`,
+    `${views.length} certificates are in system:masters: this group has full access, which RBAC cannot restrict`,
   "lives-for-decades": (views) =>
-    `${views.length} certificates are valid for decades, the longest until ${formatDay(Math.max(...views.map(({ params }) => params.notAfter)))}: a stolen key stays good for as long, since Kubernetes asks no revocation list`,
+    `${views.length} certificates are valid for decades, the longest until ${formatDay(Math.max(...views.map(({ params }) => params.notAfter)))}: a stolen key can be used until then, because Kubernetes does not support certificate revocation`,
   "externally-managed": (views) =>
-    `the private keys of ${views.length} CAs are not on this node: what they signed is renewed where the keys are kept`,
+    `the private keys of ${views.length} CAs are not on this node: their certificates must be signed externally (external CAs)`,
   "node-unreachable": (views) => {
     const [first] = views;
-    return `${views.length} nodes could not be reached or read (${first.node}: ${reasonOf(first)}); nothing is known of their certificates, and no plan can renew them`;
+    return `failed to connect to or read ${views.length} nodes (${first.node}: ${reasonOf(first)}); their certificates were not checked and cannot be renewed`;
   },
 };

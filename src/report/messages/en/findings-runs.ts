@@ -11,9 +11,9 @@ type Codes = "run-unfinished" | "run-locked" | "runs-unreadable" | "journal-unre
 function named({ run, own, cluster }: FindingParams["run-unfinished"], node: string): string {
   if (cluster) {
     const { name, user, host, startedAt } = cluster;
-    return `run ${run} of cluster ${name}, begun by ${user} on ${host} at ${formatDate(startedAt)},`;
+    return `run ${run} of cluster ${name}, started by ${user} on ${host} at ${formatDate(startedAt)},`;
   }
-  return own === undefined ? `run ${run}` : `run ${run} of ${node} itself (not of the cluster)`;
+  return own === undefined ? `run ${run}` : `run ${run} (local to ${node}, not a cluster run)`;
 }
 
 function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locked"]): string {
@@ -23,17 +23,17 @@ function holderOf({ what, holder, host, pid, sinceAt }: FindingParams["run-locke
 export const findingsRuns = {
   "run-unfinished": ({ params, node }) =>
     params.hasStuckWorkers
-      ? `${named(params, node)} is not finished: its workers failed, also when it was resumed`
-      : `${named(params, node)} was cut off${params.isUntouched ? " before it changed anything" : ": some files may be new, others old"}`,
+      ? `${named(params, node)} is not finished: renewal of its workers failed, and failed again on resume`
+      : `${named(params, node)} was interrupted${params.isUntouched ? " before it changed anything" : ": only some of the files may have been replaced"}`,
   "run-locked": ({ params, node }) =>
     ({
-      alive: `${named(params, node)} is at work now: ${holderOf(params)}`,
-      heard: `${named(params, node)} is at work now, as its lock says: ${holderOf(params)}, last heard of ${formatDate(params.heardAt)}`,
-      silent: `${named(params, node)} is open, and whether it was cut off cannot be seen from here: its lock is held (${holderOf(params)}), and nothing was heard of it since ${formatDate(params.heardAt)}`,
+      alive: `${named(params, node)} is in progress: ${holderOf(params)}`,
+      heard: `${named(params, node)} is in progress according to its lock: ${holderOf(params)}, last activity on ${formatDate(params.heardAt)}`,
+      silent: `${named(params, node)} is not finished and may have been interrupted: its lock is held (${holderOf(params)}), but there has been no activity since ${formatDate(params.heardAt)}`,
     })[params.life],
   "runs-unreadable": ({ params: { error } }) =>
-    `the run records here cannot be read, so it is unknown whether a run was interrupted: ${saidError(error, errors)}`,
+    `failed to read the run records, so an interrupted run cannot be detected: ${saidError(error, errors)}`,
   "journal-unreadable": ({ params, node }) =>
-    `what ${named(params, node)} has done is not known for certain: ${saidError(params.error, errors)}` +
-    (params.isEnded ? "; other copies of its journal say that it has ended" : ""),
+    `failed to determine the changes made by ${named(params, node).replace(/,$/, "")}: ${saidError(params.error, errors)}` +
+    (params.isEnded ? "; other copies of its journal show that it has finished" : ""),
 } satisfies FindingMessages<Codes>;

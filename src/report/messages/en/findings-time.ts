@@ -30,40 +30,40 @@ type Codes =
 export const findingsTime = {
   "clock-ahead": ({ params }) => clockAheadEn(params),
   "certificate-expired": ({ params, at }) =>
-    `certificate expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; ${params.kubeletVerification ? kubeletServing.effects[params.isWithheld ? "withheld" : params.kubeletVerification] : "peers refuse it"}`,
+    `certificate expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; ${params.kubeletVerification ? kubeletServing.effects[params.isWithheld ? "withheld" : params.kubeletVerification] : "peers reject it"}`,
   "certificate-expiring": ({ params, at }) =>
-    `certificate ends on ${formatDate(params.notAfter)}, in ${spanEn(params.notAfter - at)}; the threshold is ${spanEn(params.withinMs)}`,
+    `certificate expires on ${formatDate(params.notAfter)}, in ${spanEn(params.notAfter - at)}; the threshold is ${spanEn(params.withinMs)}`,
   "certificate-not-yet-valid": ({ params, at }) =>
-    `certificate is valid only from ${formatDate(params.notBefore)}, ${spanEn(params.notBefore - at)} after this node's clock`,
+    `certificate is not valid until ${formatDate(params.notBefore)}, ${spanEn(params.notBefore - at)} ahead of this node's clock`,
   "authority-expired": ({ params, at, name }) =>
-    `CA ${name} expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; every certificate it signed is refused`,
+    `CA ${name} expired on ${formatDate(params.notAfter)}, ${spanEn(at - params.notAfter)} ago; all certificates that it signed are rejected`,
   "authority-expiring": ({ params, at, name }) =>
-    `CA ${name} ends on ${formatDate(params.notAfter)}, in ${spanEn(params.notAfter - at)} (threshold ${spanEn(params.withinMs)}); no certificate below it can last longer`,
+    `CA ${name} expires on ${formatDate(params.notAfter)}, in ${spanEn(params.notAfter - at)} (threshold ${spanEn(params.withinMs)}); the certificates that it signed become invalid on that date`,
   "authority-not-yet-valid": ({ params, at, name }) =>
-    `CA ${name} is valid only from ${formatDate(params.notBefore)}, ${spanEn(params.notBefore - at)} after this node's clock`,
+    `CA ${name} is not valid until ${formatDate(params.notBefore)}, ${spanEn(params.notBefore - at)} ahead of this node's clock`,
   "outlives-authority": ({ params }) =>
-    `certificate ends on ${formatDate(params.notAfter)}, after its CA ${params.authority} (${formatDate(params.authorityNotAfter)}); it is worthless from the CA's end on`,
+    `certificate expires on ${formatDate(params.notAfter)}, after its CA ${params.authority} (${formatDate(params.authorityNotAfter)}); it becomes invalid when the CA expires`,
   "certificate-missing": ({ path }) => `certificate file ${path} does not exist`,
   "key-missing": ({ params, name }) =>
     name === "sa"
-      ? `service account key ${params.path} does not exist: the API server cannot start again without it`
-      : `private key ${params.path} does not exist, the certificate beside it is useless`,
+      ? `service account key ${params.path} does not exist: the API server cannot restart without it`
+      : `private key ${params.path} does not exist, so its certificate cannot be used`,
   "kubeconfig-missing": ({ path }) => `kubeconfig ${path} does not exist`,
   "authority-missing": ({ path, name }) =>
-    `CA certificate ${path} does not exist; nothing signed by ${name} can be checked or renewed`,
+    `CA certificate ${path} does not exist; certificates signed by ${name} cannot be verified or renewed`,
   "object-unreadable": ({ params }) => `${params.path} exists but could not be read: ${params.reason}`,
-  "link-dangling": ({ params }) => `${params.path} is a link to ${params.target}, which does not exist`,
+  "link-dangling": ({ params }) => `${params.path} is a symlink to ${params.target}, which does not exist`,
   "certificate-broken": ({ params }) =>
-    `${params.path} does not hold a readable certificate: ${params.reason}`,
+    `${params.path} does not contain a readable certificate: ${params.reason}`,
   "file-truncated": ({ params }) =>
-    `${params.path} ends in the middle (${params.bytes} bytes): a write was cut off or the disk was full`,
+    `${params.path} is truncated (${params.bytes} bytes): a write was interrupted or the disk was full`,
   "key-broken": ({ params, name }) =>
-    `${params.path} does not hold a readable ${name === "sa" ? "key" : "private key"}: ${params.reason}`,
+    `${params.path} does not contain a readable ${name === "sa" ? "key" : "private key"}: ${params.reason}`,
   "key-encrypted": ({ params }) =>
-    `private key ${params.path} is encrypted (${params.format}); no component of Kubernetes can load it`,
-  "kubeconfig-broken": ({ params }) => `kubeconfig ${params.path} cannot be understood: ${params.reason}`,
+    `private key ${params.path} is encrypted (${params.format}); Kubernetes components cannot load it`,
+  "kubeconfig-broken": ({ params }) => `failed to parse kubeconfig ${params.path}: ${params.reason}`,
   "manifest-broken": ({ params }) =>
-    `static pod manifest ${params.path} cannot be understood: ${params.reason}; the paths of its certificates are assumed to be kubeadm's`,
+    `failed to parse static pod manifest ${params.path}: ${params.reason}; using kubeadm's default certificate paths`,
   "kubelet-config-broken": ({ params }) =>
-    `kubelet configuration ${params.path} cannot be understood: ${params.reason}; its certificate paths are assumed to be the defaults`,
+    `failed to parse kubelet configuration ${params.path}: ${params.reason}; using the default certificate paths`,
 } satisfies FindingMessages<Codes>;

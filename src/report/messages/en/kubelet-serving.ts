@@ -10,12 +10,12 @@ export const kubeletServing = {
     unknown: "this affects kubectl logs and exec only if the API server has --kubelet-certificate-authority",
   },
   requested: (address: string): string =>
-    `the kubelet requests ${address} from the API (serverTLSBootstrap), and each request needs an approval`,
+    `the kubelet requests ${address} from the API (serverTLSBootstrap), and each CSR must be approved`,
   overdue: ({ notAfter }: { readonly notAfter: number }): string =>
-    `the kubelet requests it from the API and has not replaced it (expiry date ${formatDate(notAfter)}); its request needs an approval`,
+    `the kubelet requests it from the API and has not replaced it (expiry date ${formatDate(notAfter)}); its CSR must be approved`,
   untrusted: ({ slots }: { readonly slots: readonly string[] }): string =>
-    `the API server verifies kubelets and will reject the self-signed ${slots.join(", ")} unless you add the new certificate to the file of --kubelet-certificate-authority. Alternatively, set serverTLSBootstrap: true in the kubelet's configuration and approve its request`,
+    `the API server verifies kubelets and will reject the self-signed ${slots.join(", ")} unless you add the new certificate to the file specified by --kubelet-certificate-authority. Alternatively, set serverTLSBootstrap: true in the kubelet's configuration and approve its CSR`,
   selfSigned: (names: string, span: string): string =>
-    `Self-signed, with the same subject, names and usages: ${names}; valid ${span}.`,
+    `Self-signed, with the same subject, SANs and usages: ${names}; valid for ${span}.`,
   selfSignedStep: (name: string): string => `${name}, self-signed`,
 };

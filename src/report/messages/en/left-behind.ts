@@ -21,7 +21,7 @@ export const leftBehind: MessagesOf<
     `the renewal turns the hard links ${n.paths.join(", ")} on ${n.node} into separate files. Each is renewed, and a later change to one does not affect the others`,
   "pod-restart-needed": (n) =>
     `container ${n.container} of pod ${n.namespace}/${n.pod} on ${n.node} keeps the old certificate until you restart it`,
-  "unit-failed": (n) => `${n.unit} on ${n.node} has failed, and the run does not start it`,
+  "unit-failed": (n) => `${n.unit} on ${n.node} is in the failed state, and the run does not start it`,
   "readers-unknown": (n) =>
     `no process was found that reads ${n.slots.join(", ")}. Any pod or service that uses ${n.slots.length === 1 ? "it" : "them"} needs a restart after the renewal`,
 };

@@ -7,29 +7,29 @@ export function renewsEn({ title, renews, withinDays }: Owner): string {
   switch (renews) {
     case "at-start":
       return withinDays === undefined
-        ? `${title} itself, whenever it starts`
-        : `${title} itself when it starts, if they end within ${withinDays} days`;
+        ? `${title} at every startup`
+        : `${title} at startup, if they expire within ${withinDays} days`;
     case "while-running":
-      return `${title} itself, while it runs`;
+      return `${title} automatically while it is running`;
     case "with-upgrade":
       return `${title}, which replaces nodes when the cluster is upgraded`;
     case "on-command":
-      return `${title}, when it is told to`;
+      return `${title} on request`;
     case "by-hand":
-      return "whoever made them";
+      return "the administrator who issued them";
   }
 }
 
 const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   all: "to renew them",
-  sooner: "to renew also what does not end soon",
-  serving: "to renew the API server's certificate alone",
-  "after-outage": "after a long outage, approve the requests that wait",
+  sooner: "to also renew certificates that do not expire soon",
+  serving: "to renew only the API server's certificate",
+  "after-outage": "after a long outage, approve the pending CSRs",
   "api-down": "if the API is down, to replace only the control-plane nodes without draining them",
-  kubeconfig: "for a new kubeconfig",
-  rejoin: "join this node to the cluster again; to get a join token, run on a control-plane node",
+  kubeconfig: "to get a new kubeconfig",
+  rejoin: "rejoin this node to the cluster; to get a join token, run on a control-plane node",
   "new-authority":
-    "to regenerate everything with a new CA (the cluster is down meanwhile, kubeconfigs have to be distributed again, and other nodes may have to rejoin)",
+    "to regenerate everything with a new CA (this causes downtime, kubeconfigs must be redistributed, and other nodes may have to rejoin)",
   "rotate-authority":
     "to rotate the default self-signed CAs (the server has to be running, and the command cannot connect to it once the server CA has expired; afterwards configure the new token that the script prints, and restart all servers, then all agents)",
   "regenerate-authority":

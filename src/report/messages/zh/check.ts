@@ -33,7 +33,7 @@ export const check: typeof english = {
   unmanaged: "（无）",
   outsideKubeadm: "（可续期；不在 kubeadm 的列表中）",
   allWell: (certificates, authorities, node, at) =>
-    `一切正常：${node} 上共 ${certificates} 个证书、${authorities} 个 CA（截至 ${formatDateIso(at)}）`,
+    `未发现问题：${node} 上共 ${certificates} 个证书、${authorities} 个 CA（截至 ${formatDateIso(at)}）`,
   firstEnd: (name, notAfter, residual) => `；最早到期的是 ${name}，${formatDateIso(notAfter)}（${residual}）`,
   summary: (counts, node, at, hasWritten) =>
     `${node}：严重 ${counts.critical} 项，警告 ${counts.warning} 项，提示 ${counts.info} 项（截至 ${formatDateIso(at)}）；${hasWritten ? "除创建后又删除的测试对象外，" : ""}未做任何改动`,

@@ -4,7 +4,7 @@ import { flags } from "../../flags.ts";
 import { formatDayIso } from "../../time.ts";
 import { type correctionNotices as english, nameOf } from "../en/corrections.ts";
 
-const anew: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
+const regenerated: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
   "old-version": "改为 X.509 第 3 版，并带上其角色应有的扩展；旧证书版本过低，没有扩展",
   "extension-twice": "重新生成扩展；旧证书中有一项重复",
   "was-authority": "改为叶子证书；旧的是 CA 证书",
@@ -13,13 +13,13 @@ const anew: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
 function changes({ subject, addedUsages = [], ...rest }: Correction): readonly string[] {
   const { withoutSans = [], isNamedByFlags, isRecoded } = rest;
   return [
-    ...(subject === undefined ? [] : [`身份改为 ${nameOf(subject)}；旧证书的身份是 ${subject.from}`]),
+    ...(subject === undefined ? [] : [`主体从 ${subject.from} 改为 ${nameOf(subject)}`]),
     ...(addedUsages.length === 0 ? [] : [`补上旧证书缺少的用途 ${addedUsages.join("、")}`]),
-    ...(rest.anew === undefined ? [] : [anew[rest.anew]]),
+    ...(rest.anew === undefined ? [] : [regenerated[rest.anew]]),
     ...(withoutSans.length === 0
       ? []
-      : [`去掉属于另一台主机的名称：${withoutSans.map(({ value }) => value).join("、")}`]),
-    ...(isNamedByFlags === true ? ["名称来自启动参数与 kubeconfig，请与负载均衡的地址逐一核对"] : []),
+      : [`移除属于其他主机的 SAN：${withoutSans.map(({ value }) => value).join("、")}`]),
+    ...(isNamedByFlags === true ? ["SAN 来自启动参数与 kubeconfig，请与负载均衡的地址逐一核对"] : []),
     ...(isRecoded === true ? ["去掉旧证书编码中会被新版本拒绝的部分"] : []),
   ];
 }
@@ -29,7 +29,7 @@ export const correctionNotices: typeof english = {
   "ends-earlier": (n) =>
     `以下证书的到期日会提前，从 ${formatDayIso(n.notAfter)} 变为 ${formatDayIso(n.newNotAfter)}：${n.slots.join("、")}；需要更长的有效期请加 ${flags.validity}`,
   "copies-elsewhere": (n) =>
-    `别处可能还有这些证书的副本，本计划不会写入，之后请自行检查：${n.places.join("、")}`,
+    `以下位置可能存有这些证书的副本，本次运行不会更新，之后请自行检查：${n.places.join("、")}`,
   "manifests-copied": (n) =>
     `${n.node} 的 kubelet 可能会启动旧的清单副本而不是原清单：请在重启任何组件之前移走副本`,
   "signing-bundle": (n) =>

@@ -15,10 +15,10 @@ export function reasonOf({ params: { error } }: FindingView<"node-unreachable">)
 export const findingsClusters: typeof english = {
   "named-cluster": ({ params }) => namedClusterZh.sentence(params),
   "node-unreachable": ({ params: { reach, where, roles, error } }) =>
-    `无法到达或读取该节点（${reach === "local" ? "本机" : `${reach} ${where}`}）：${saidError(error, errors)}；它的证书状况不明，任何计划都无法续期` +
-    (roles.includes("etcd") ? "；作为 etcd 成员，计算法定人数时视为缺席" : ""),
+    `无法连接或读取该节点（${reach === "local" ? "本机" : `${reach} ${where}`}）：${saidError(error, errors)}；其证书未经检查，也无法续期` +
+    (roles.includes("etcd") ? "；其 etcd 成员不计入法定人数" : ""),
   "authority-differs-between-nodes": ({ params: { path, others } }) =>
     `${path} 与 ${others.join("、")} 上的 CA 不同：一方签发的证书会被另一方拒绝`,
   "etcd-cluster-unwell": ({ params: { objections } }) =>
-    `etcd 各成员没有组成一个健康的集群：${objections.map((one) => messageForCode(one, serveZh)).join("；")}`,
+    `etcd 集群不健康：${objections.map((one) => messageForCode(one, serveZh)).join("；")}`,
 };

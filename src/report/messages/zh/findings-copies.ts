@@ -6,20 +6,20 @@ import type { findingsCopies as english } from "../en/findings-copies.ts";
 export const findingsCopies: typeof english = {
   "replica-differs": ({ params, node, path, entry }) =>
     entry.startsWith("clusters/")
-      ? `${path} 中仍是 CA ${withoutNode(params.original, node)} 的旧证书，将于 ${day(params.notAfter)} 到期，届时使用它的客户端会拒绝 apiserver`
-      : `副本中的证书 ${day(params.notAfter)} 到期，原件 ${withoutNode(params.original, node)} 的证书 ${day(params.originalNotAfter)} 到期；使用该副本就是在用${params.notAfter < params.originalNotAfter ? "旧" : "另一个"}证书`,
+      ? `${path} 中仍是 CA ${withoutNode(params.original, node)} 的旧证书，到期时间为 ${day(params.notAfter)}，此后使用它的客户端会拒绝 apiserver`
+      : `副本中的证书 ${day(params.notAfter)} 到期，原件 ${withoutNode(params.original, node)} 的证书 ${day(params.originalNotAfter)} 到期；该副本的客户端正在使用${params.notAfter < params.originalNotAfter ? "过时的" : "不同的"}证书`,
   "copy-of-nothing": ({ params, path }) =>
-    `${path} 中有 ${params.subject} 的客户端证书，但找不到对应的原件，没有机制更新它`,
+    `${path} 中有 ${params.subject} 的客户端证书，但它不是任何已知证书的副本，不会自动更新`,
   "service-account-pair-differs": ({ params }) =>
-    `service account 密钥 ${params.path} 与另一半或其他节点不一致；一个 apiserver 签发的 token 会被另一个拒绝`,
+    `服务账号密钥 ${params.path} 与配对的密钥不匹配，或与其他节点不一致；一个 apiserver 签发的令牌会被另一个拒绝`,
   "trusted-file-differs": ({ params }) =>
     `${params.path} 信任 ${params.found}，其中没有本节点 CA 的有效证书；使用它的客户端会拒绝该 CA 签发的 apiserver`,
   "kubelet-embedded": ({ params }) =>
     `${params.path} 直接内嵌了 kubelet 证书，kubelet 的自动轮换不会更新它（kubeadm 1.17 之前的做法）`,
   "mode-too-open": ({ params }) =>
-    `${params.path} 的权限为 ${params.mode}，最多应为 ${params.atMost}；其他用户可以读取其内容`,
+    `${params.path} 的权限为 ${params.mode}，应为 ${params.atMost} 或更严格；其他用户可以读取其内容`,
   "owner-unexpected": ({ params }) => `${params.path} 属于 uid ${params.uid}、gid ${params.gid}，而不是 root`,
-  "link-leaves-tree": ({ params }) => `${params.path} 指向受管目录之外的 ${params.target}，不会写入`,
+  "link-leaves-tree": ({ params }) => `${params.path} 指向受管目录之外的 ${params.target}，Perennial 不会修改它`,
   "left-over-temporary": ({ params }) => `${params.path} 是某次中断的运行留下的临时文件，其中可能有私钥`,
   "name-not-utf8": ({ params }) =>
     `文件名 ${params.path} 不是 UTF-8（相应字节以 \\xNN 表示），该文件未被读取，也不会被写入`,
@@ -32,15 +32,15 @@ export const findingsCopies: typeof english = {
   "authority-shared": ({ params }) =>
     `${params.clusters.join("、")} 使用同一个 CA 私钥：其中一个集群的管理员就是所有集群的管理员`,
   "externally-managed": ({ params }) =>
-    `CA ${params.authority} 的私钥不在本节点，由它签发的证书须在私钥所在处续期`,
+    `CA ${params.authority} 的私钥不在本节点，其证书须由外部 CA 签发`,
   "external-etcd": ({ params }) =>
     params.source.startsWith("http://")
-      ? `连接 etcd 未使用 TLS（${params.source}）：本次结果不含其证书`
-      : `etcd 不在本节点运行（${params.source}）：本次结果不含其证书`,
+      ? `连接 etcd 未使用 TLS（${params.source}）：未检查其证书`
+      : `etcd 不在本节点运行（${params.source}）：未检查其证书`,
   "etcd-unit-unclear": ({ params }) =>
-    `本节点的 etcd 由 systemd 运行（${params.path}），无法确定它使用哪些证书：${params.reason}；本次结果不含这些证书`,
+    `本节点的 etcd 由 systemd 运行（${params.path}），无法确定它使用哪些证书：${params.reason}；未检查这些证书`,
   "credential-without-certificate": ({ params }) =>
     params.kind === "no credential"
-      ? `${params.path} 中没有任何登录凭据：这里没有可续期的内容`
-      : `${params.path} 使用 ${params.kind} 登录，而非证书：这里没有可续期的内容`,
+      ? `${params.path} 中没有任何凭据：无需续期`
+      : `${params.path} 使用 ${params.kind} 认证，而非证书：无需续期`,
 };

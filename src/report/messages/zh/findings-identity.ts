@@ -19,18 +19,18 @@ export const findingsIdentity: typeof english = {
   "organization-unexpected": ({ params }) =>
     `O 为 ${orNone(params.found)}，应为 ${params.expected.map((value) => (value === "" ? "无" : value)).join(" 或 ")}；RBAC 按 O 授权`,
   "san-missing": ({ params }) =>
-    `证书缺少 ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value}（来自 ${san.source}）`).join("、")}，用该名称访问的客户端会拒绝它`,
+    `证书缺少 SAN ${params.missing.map((san) => `${san.kind.toUpperCase()}:${san.value}（来自 ${san.source}）`).join("、")}，用该名称访问的客户端会拒绝它`,
   "usage-missing": ({ params }) =>
     params.isUnlimited === true
-      ? `证书没有写明扩展密钥用途（应为 ${params.missing.join("、")}）；etcd 与 Kubernetes 仍会接受它`
-      : `证书缺少扩展密钥用途 ${params.missing.join("、")}，对端会拒绝它承担该角色`,
+      ? `证书未设置扩展密钥用途（应为 ${params.missing.join("、")}）；etcd 与 Kubernetes 仍会接受它`
+      : `证书缺少扩展密钥用途 ${params.missing.join("、")}，用于该用途时会被对端拒绝`,
   "usage-unexpected": ({ params }) => `证书多出扩展密钥用途 ${params.unexpected.join("、")}，其角色并不需要`,
   "is-authority": () => "此处应为叶子证书，实际却是 CA 证书；持有其私钥者可以签发任意身份",
   "authority-renamed": ({ name, params: { subject, issuer } }) =>
     `CA ${name} 的私钥未变，但${subject === issuer ? "名称的编码变了（常见于 openssl req -x509）" : `名称从 ${issuer} 变成了 ${subject}`}：Kubernetes 和 etcd 不再接受它以前签发的证书，其他节点也不会接受它新签发的证书`,
   "authority-is-leaf": ({ name }) => `${name} 不是 CA 证书（basic constraints），由它签发的证书都不被接受`,
   "more-than-one-certificate": ({ params, path }) =>
-    `${path} 中有 ${params.count} 个证书；1.24 之前的 kubeadm 遇到会中止`,
+    `${path} 中有 ${params.count} 个证书；1.24 之前的 kubeadm 读取该文件时会报错`,
   "leaf-not-first": ({ params, path }) =>
     `叶子证书是 ${path} 中的第 ${params.position} 个；服务端只发送第一个，握手会失败`,
   "authority-bundle": ({ params, path }) =>

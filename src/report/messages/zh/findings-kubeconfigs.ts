@@ -7,7 +7,7 @@ export const findingsKubeconfigs: typeof english = {
   "kubeconfig-of-older-cluster": ({ params }) =>
     `${params.path} 是以前的集群留下的：其中的 CA 与客户端证书都不属于现在的集群，kubectl 用它会报错`,
   "kubelet-client-no-link": ({ params }) =>
-    `${params.path} 本应是 kubelet 自己的链接，却是普通文件：kubelet 永远不会为它轮换证书`,
+    `${params.path} 是普通文件，而 kubelet 需要符号链接：kubelet 不会轮换该证书`,
   "server-has-moved": ({ params }) =>
     `${params.path} 访问的 ${params.former} 是本节点以前的地址，现在 apiserver 在 ${params.now}`,
   "authority-is-intermediate": ({ params, name }) =>

@@ -4,14 +4,14 @@ import { manyApiCopiesZh } from "../api-copies.ts";
 import type { ManyMessages } from "../types.ts";
 import { reasonOf } from "./findings-clusters.ts";
 
-function days(instants: readonly number[]): string {
-  const [first, last] = [Math.min(...instants), Math.max(...instants)];
+function days(timestamps: readonly number[]): string {
+  const [first, last] = [Math.min(...timestamps), Math.max(...timestamps)];
   return day(first) === day(last) ? `${day(first)} ` : `${day(first)} 至 ${day(last)} 之间`;
 }
 
 /** Returns the distance from now in parentheses, if all timestamps are on the same day. */
-function distance(instants: readonly number[], at: number): string {
-  const [first, last] = [Math.min(...instants), Math.max(...instants)];
+function distance(timestamps: readonly number[], at: number): string {
+  const [first, last] = [Math.min(...timestamps), Math.max(...timestamps)];
   if (day(first) !== day(last)) return "";
   return first < at ? `（${spanZh(at - first)}前）` : `（${spanZh(first - at)}后）`;
 }
@@ -45,7 +45,7 @@ export const findingsMany: ManyMessages = {
     `${views.length} 个证书不是由本节点的 CA（${distinct(views.map(({ params }) => params.authority))}）签发`,
   "certificate-anomaly": (views) =>
     `证书中有 ${views.length} 处不符合 RFC 5280（${distinct(views.map(({ params }) => params.anomaly))}）`,
-  "replica-differs": (views) => `${views.length} 个副本与原件中的证书不同（使用它们就是在用旧证书）`,
+  "replica-differs": (views) => `${views.length} 个副本与原件中的证书不同，其客户端正在使用过时的证书`,
   "api-copy-outdated": manyApiCopiesZh,
   "mode-too-open": (views) => `${views.length} 个文件可被 root 以外的用户读取`,
   "owner-unexpected": (views) =>
@@ -56,9 +56,9 @@ export const findingsMany: ManyMessages = {
   "lives-for-decades": (views) =>
     `${views.length} 个证书的有效期长达几十年，最长至 ${day(Math.max(...views.map(({ params }) => params.notAfter)))}：私钥一旦泄露，在此之前一直可用，因为 Kubernetes 不检查吊销列表`,
   "externally-managed": (views) =>
-    `${views.length} 个 CA 的私钥不在节点上，由它们签发的证书须在私钥所在处续期`,
+    `${views.length} 个 CA 的私钥不在节点上，其证书须由外部 CA 签发`,
   "node-unreachable": (views) => {
     const [first] = views;
-    return `${views.length} 个节点无法到达或读取（${first.node}：${reasonOf(first)}）；它们的证书状况不明，任何计划都无法续期`;
+    return `${views.length} 个节点无法连接或读取（${first.node}：${reasonOf(first)}）；其证书未经检查，也无法续期`;
   },
 };

@@ -27,16 +27,16 @@ export const findingsRuns: typeof english = {
   "run-unfinished": ({ params, node }) =>
     params.hasStuckWorkers
       ? `${named(params, node)}尚未结束：工作节点续期失败，继续运行后仍然失败`
-      : `${named(params, node)}中途中断${params.isUntouched ? "，尚未改动任何文件" : "：部分文件可能是新的，部分仍是旧的"}`,
+      : `${named(params, node)}已中断${params.isUntouched ? "，尚未改动任何文件" : "：可能只替换了部分文件"}`,
   "run-locked": ({ params, node }) =>
     ({
       alive: `${named(params, node)}正在进行：${holderOf(params)}`,
-      heard: `${named(params, node)}正在进行（依据其锁）：${holderOf(params)}，最近的记录在 ${date(params.heardAt)}`,
-      silent: `${named(params, node)}尚未结束，从这里看不出是否已中断：它的锁仍被持有（${holderOf(params)}），而 ${date(params.heardAt)} 之后没有任何记录`,
+      heard: `${named(params, node)}正在进行（依据其锁）：${holderOf(params)}，最近一次活动于 ${date(params.heardAt)}`,
+      silent: `${named(params, node)}尚未结束，可能已中断：它的锁仍被持有（${holderOf(params)}），而 ${date(params.heardAt)} 之后没有任何活动`,
     })[params.life],
   "runs-unreadable": ({ params: { error } }) =>
-    `无法读取此处的运行记录，因此不知道是否有中断的运行：${saidError(error, errors)}`,
+    `无法读取运行记录，因此无法判断是否有中断的运行：${saidError(error, errors)}`,
   "journal-unreadable": ({ params, node }) =>
-    `无法确知${named(params, node)}做了什么：${saidError(params.error, errors)}` +
-    (params.isEnded ? "；日志的其他副本表明它已结束" : ""),
+    `无法确定${named(params, node)}所做的更改：${saidError(params.error, errors)}` +
+    (params.isEnded ? "；操作日志的其他副本表明它已结束" : ""),
 };

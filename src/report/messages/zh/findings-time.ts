@@ -15,7 +15,7 @@ export const findingsTime: typeof english = {
   "authority-expired": ({ params, at, name }) =>
     `CA ${name} 已于 ${date(params.notAfter)} 过期（${spanZh(at - params.notAfter)}前），它签发的证书全部被拒绝`,
   "authority-expiring": ({ params, at, name }) =>
-    `CA ${name} 将于 ${date(params.notAfter)} 过期，还剩 ${spanZh(params.notAfter - at)}（阈值 ${spanZh(params.withinMs)}），它签发的证书都不能晚于这一天`,
+    `CA ${name} 将于 ${date(params.notAfter)} 过期，还剩 ${spanZh(params.notAfter - at)}（阈值 ${spanZh(params.withinMs)}），届时它签发的证书都将失效`,
   "authority-not-yet-valid": ({ params, at, name }) =>
     `CA ${name} 从 ${date(params.notBefore)} 才开始生效，比本节点时钟晚 ${spanZh(params.notBefore - at)}`,
   "outlives-authority": ({ params }) =>
@@ -23,12 +23,12 @@ export const findingsTime: typeof english = {
   "certificate-missing": ({ path }) => `证书文件 ${path} 不存在`,
   "key-missing": ({ params, name }) =>
     name === "sa"
-      ? `service account 密钥 ${params.path} 不存在，apiserver 下次将无法启动`
+      ? `服务账号密钥 ${params.path} 不存在，apiserver 下次将无法启动`
       : `私钥 ${params.path} 不存在，对应的证书无法使用`,
   "kubeconfig-missing": ({ path }) => `kubeconfig 文件 ${path} 不存在`,
-  "authority-missing": ({ path, name }) => `CA 证书文件 ${path} 不存在，无法校验或续期由 ${name} 签发的证书`,
+  "authority-missing": ({ path, name }) => `CA 证书文件 ${path} 不存在，无法验证或续期由 ${name} 签发的证书`,
   "object-unreadable": ({ params }) => `${params.path} 存在但无法读取：${params.reason}`,
-  "link-dangling": ({ params }) => `${params.path} 是指向 ${params.target} 的链接，而目标不存在`,
+  "link-dangling": ({ params }) => `${params.path} 是指向 ${params.target} 的符号链接，但目标不存在`,
   "certificate-broken": ({ params }) => `${params.path} 中没有可解析的证书：${params.reason}`,
   "file-truncated": ({ params }) => `${params.path} 不完整（${params.bytes} 字节）：写入中断或磁盘已满`,
   "key-broken": ({ params, name }) =>

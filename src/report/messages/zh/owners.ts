@@ -16,7 +16,7 @@ export function renewsZh({ title, renews, withinDays }: Owner): string {
     case "on-command":
       return `${title} 按命令续期`;
     case "by-hand":
-      return "当初签发的人手工续期";
+      return "签发证书的管理员手动续期";
   }
 }
 
@@ -24,7 +24,7 @@ const purposes: Readonly<Record<OwnerProcedure["for"], string>> = {
   all: "续期",
   sooner: "尚未临近到期的也一并续期",
   serving: "只续期 apiserver 的证书",
-  "after-outage": "长时间停机之后，批准等待中的请求",
+  "after-outage": "长时间停机之后，批准待处理的 CSR",
   "api-down": "API 不可用时，只替换控制平面节点且不腾空节点",
   kubeconfig: "取得新的 kubeconfig",
   rejoin: "将本节点重新加入集群；在控制平面节点上执行以获取加入令牌",
