@@ -107,7 +107,7 @@ describe("with a corporate PKI", () => {
       writeFileSync(pki(root, "ca.key"), keyPem(intermediate));
       expect(await findings(root)).toEqual(["certificate-expired apiserver"]);
       expect((await ask(root, "check")).out).toContain(
-        "belongs to an intermediate, CN=kubernetes-intermediate",
+        "belongs to the intermediate CA CN=kubernetes-intermediate",
       );
       const asked = await ask(root, "renew", "--csr-dir", join(root, "requests"));
       expect(asked.out).toMatch(new RegExp(`is signed here: perennial renew --root ${root}\n$`));
@@ -136,7 +136,7 @@ describe("with a corporate PKI", () => {
       "utf8",
     );
     expect(manifest).toContain("--cluster-signing-cert-file=/etc/kubernetes/pki/ca-signing.crt\n");
-    expect((await ask(root, "plan", "controller-manager.conf")).out).not.toContain("will not start again");
+    expect((await ask(root, "plan", "controller-manager.conf")).out).not.toContain("will fail to restart");
   });
 });
 

@@ -60,7 +60,7 @@ it(
     const [file, first] = [join(folder, "cluster.yaml"), join(folder, "m1")];
     writeFileSync(file, JSON.stringify({ apiVersion: "perennial/v1", kind: "Cluster", name: "k", nodes }));
     writeFileSync(pki(first, "ca.crt"), underName(first, "/CN=kubernetes"));
-    expect((await runCli(["check", "-f", file])).out).toMatch(/m1\/ca: .* another authority than on m2, m3/);
+    expect((await runCli(["check", "-f", file])).out).toMatch(/m1\/ca: .* differs from the CA on m2, m3/);
     const { code, err } = await runCli([
       "renew",
       "--authority",
@@ -93,7 +93,7 @@ it.each([[[]], [["--authority", "ca"]]])(
   async (words) => {
     const root = await extended(5);
     const { code, out } = await runCli(["check", "--root", root]);
-    expect([code, out]).toEqual([3, expect.stringContaining("holds the certificate that CA ca had before")]);
+    expect([code, out]).toEqual([3, expect.stringContaining("contains the previous certificate of CA ca")]);
     expect(await renew(root, ...words)).toBe(0);
     expect(trustedBy(root)).toEqual([readFileSync(pki(root, "ca.crt"), "utf8")]);
     expect((await runCli(["check", "--root", root])).code).toBe(0);
@@ -147,7 +147,7 @@ it(
       expect(out.match(/perennial \w+(?= .*--root)/g)?.at(-1)).toBe("perennial check");
     }
     const { out } = await runCli(["check", "--root", root]);
-    expect(out).toContain("its name in another encoding");
+    expect(out).toContain("its subject is encoded differently");
     expect(out).not.toMatch(/^Next: perennial renew/m);
   },
 );

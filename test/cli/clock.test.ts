@@ -151,7 +151,7 @@ describe("a clock that is far ahead, without another machine to compare with", (
     const root = await wellMaster();
     const bare = await on(root);
     expect(bare.code).toBe(3);
-    expect(bare.out).toContain("this node last wrote a file on");
+    expect(bare.out).toContain("the last file write on this node was on");
     expect(bare.out).toContain(
       `Next: date -u; then perennial init --root ${root}; then perennial renew -f cluster.yaml`,
     );

@@ -85,11 +85,11 @@ describe("a cluster run that was interrupted midway", () => {
   it("is reported with the next step in both languages, and comes first in the bare command", async () => {
     const english = await runCli(["check", "-f", scene.file]);
     expect(english.out).toMatch(
-      new RegExp(`^CRITICAL m[123]/${run}: run ${run} was cut off: some files may be new, others old$`, "m"),
+      new RegExp(`^CRITICAL m[123]/${run}: run ${run} was interrupted: only some of the files may have been replaced$`, "m"),
     );
     expect(english.out).toContain(`to finish it: perennial resume -f ${scene.file}\n`);
     const chinese = await runCli(["check", "-f", scene.file], { lang: "zh" });
-    expect(chinese.out).toMatch(new RegExp(`^严重 m[123]/${run}：运行 ${run} 中途中断`, "m"));
+    expect(chinese.out).toMatch(new RegExp(`^严重 m[123]/${run}：运行 ${run} 已中断`, "m"));
     const bare = await runCli(["-f", scene.file]);
     expect([bare.code, bare.out]).toEqual([
       3,
@@ -164,7 +164,7 @@ describe("a cluster run whose journal is on no node", () => {
       const scene = setUp();
       await cutOff(scene, "run.before-back-up");
       const { out: told } = await runCli(["check", "-f", scene.file, "--state-dir", scene.of("first")]);
-      const [, run = ""] = /run (\S+) was cut off before it changed anything/.exec(told) ?? [];
+      const [, run = ""] = /run (\S+) was interrupted before it changed anything/.exec(told) ?? [];
       const words = ["renew", "m1/apiserver", "--yes", "-f", scene.file, "--key-algorithm", "ECDSA-P256"];
       const { code, out, err } = await runCli([...words, "--state-dir", scene.of(next)]);
       expect([code, err]).toEqual([0, ""]);

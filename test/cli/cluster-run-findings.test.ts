@@ -40,11 +40,11 @@ describe("an interrupted single-node run", () => {
       },
     ]);
     expect(findings[0]?.message).toBe(
-      `run ${run} of m2 itself (not of the cluster) was cut off: some files may be new, others old`,
+      `run ${run} (local to m2, not a cluster run) was interrupted: only some of the files may have been replaced`,
     );
     expect(findings[0]?.next).toEqual([
-      `see what the run did: perennial runs show ${run} --root ${root}`,
-      `to restore what was there before: perennial rollback ${run} --root ${root}`,
+      `show the changes made by the run: perennial runs show ${run} --root ${root}`,
+      `to roll back the run: perennial rollback ${run} --root ${root}`,
       `to finish it: perennial resume --root ${root}`,
     ]);
     expect(await verified(scene)).toMatchObject([
@@ -97,7 +97,7 @@ describe("unreadable run state", () => {
     expect(findings).toMatchObject([
       { code: "runs-unreadable", severity: "warning", node: "m3", name: "runs", params: { error } },
     ]);
-    expect(findings[0]?.message).toContain("it is unknown whether a run was interrupted");
+    expect(findings[0]?.message).toContain("an interrupted run cannot be detected");
     expect(findings[0]?.next).toEqual([
       expect.stringContaining(`ls -ld ${stateOf(scene.roots.m3)}`),
       expect.stringContaining(`chmod 0700 ${stateOf(scene.roots.m3)}`),
@@ -182,7 +182,7 @@ describe("a corrupt journal", () => {
         params: { run, isEnded: false, error: { code: "journal-damaged", params: { path: copy, line: 1 } } },
       },
     ]);
-    expect(findings[1]?.next.at(-1)).toMatch(/^on m2: once that is settled, set it aside, .*: mv \S+ \S+$/);
+    expect(findings[1]?.next.at(-1)).toMatch(/^on m2: once that is resolved, move it aside; .*: mv \S+ \S+$/);
     expect((await verified(scene)).map((one) => [one.code, one.node === "m2"])).toEqual([
       ["run-unfinished", false],
       ["journal-unreadable", true],
@@ -222,7 +222,7 @@ describe("a corrupt journal", () => {
       3,
       [{ code: "journal-unreadable", severity: "warning", node: "m2", params: { run, isEnded: true } }],
     ]);
-    expect(findings[0]?.message).toContain("other copies of its journal say that it has ended");
+    expect(findings[0]?.message).toContain("other copies of its journal show that it has finished");
   });
 
   it("of a single-node run is reported for the cluster and for the node alone", async () => {

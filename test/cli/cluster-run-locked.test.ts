@@ -48,7 +48,7 @@ describe("a run whose lock is held", () => {
       },
     ]);
     expect(findings[0]?.message).toMatch(
-      new RegExp(`^run ${run} is at work now: renew by ann on ${host} \\(pid ${pid}\\) since `),
+      new RegExp(`^run ${run} is in progress: renew by ann on ${host} \\(pid ${pid}\\) since `),
     );
     expect(findings[0]?.next).toEqual([
       `on ${host}: wait for it, or ask ann; to see the process: ps -fp ${pid}`,
@@ -56,7 +56,7 @@ describe("a run whose lock is held", () => {
     ]);
     expect(await verified(scene)).toMatchObject([{ code: "run-locked", params: { run, life: "alive" } }]);
     const bare = await runCli(["-f", scene.file]);
-    expect(bare.out).toContain("is at work now");
+    expect(bare.out).toContain("is in progress");
     expect(bare.out).not.toMatch(/resume|cut off|perennial renew/);
     expect(bare.out).toMatch(/^Next:\n.*wait for it/m);
   });
@@ -67,7 +67,7 @@ describe("a run whose lock is held", () => {
     expect(findings).toMatchObject([
       { code: "run-locked", severity: "warning", params: { run, host: "laptop", life: "heard" } },
     ]);
-    expect(findings[0]?.message).toContain("is at work now, as its lock says: renew by ann on laptop");
+    expect(findings[0]?.message).toContain("is in progress according to its lock: renew by ann on laptop");
     expect(findings[0]?.next.join(" ")).not.toContain("resume");
   });
 
@@ -80,8 +80,8 @@ describe("a run whose lock is held", () => {
     ]);
     expect(texts[0]?.next).toEqual([
       expect.stringMatching(/^on laptop: wait for it, or ask ann; to see the process: ps -fp \d+$/),
-      "only if that process is gone, finish the run: perennial resume --break-lock -f prod.yaml",
-      `or, only if that process is gone, roll the run back: perennial rollback ${run} --break-lock -f prod.yaml`,
+      "only if that process is no longer running, finish the run: perennial resume --break-lock -f prod.yaml",
+      `or, only if that process is no longer running, roll back the run: perennial rollback ${run} --break-lock -f prod.yaml`,
     ]);
   });
 

@@ -23,7 +23,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     const [found] = findings;
     expect(found).toMatchObject({ severity: "critical", params: { run, cluster: { name: "prod" } } });
     expect(found?.message).toMatch(
-      new RegExp(`^run ${run} of cluster prod, begun by \\S+ on \\S+ at .*, was cut off`),
+      new RegExp(`^run ${run} of cluster prod, started by \\S+ on \\S+ at .*, was interrupted`),
     );
     expect(found?.next).toEqual([
       expect.stringContaining("FILE below is the file of cluster prod"),
@@ -40,7 +40,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     const list = await runCli(["runs", "list", "--root", root]);
     expect(list).toMatchObject({ code: 0, err: "" });
     expect(list.out).toMatch(
-      new RegExp(`^No runs on this node\\.\\n\\nrun ${run} of cluster prod, begun by`),
+      new RegExp(`^No runs on this node\\.\\n\\nrun ${run} of cluster prod, started by`),
     );
     const chinese = await runCli(["runs", "list", "--root", root], { lang: "zh" });
     expect(chinese.out).toContain(`集群 prod 的运行 ${run}`);

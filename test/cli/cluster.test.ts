@@ -129,7 +129,7 @@ describe("check -f", () => {
     });
     const { code, out } = await runCli(["check", "-f", path], { now, lang: "zh" });
     expect(code).toBe(3);
-    expect(out).toMatch(/^严重 m2：无法到达或读取该节点（root .*计算法定人数时视为缺席$/m);
+    expect(out).toMatch(/^严重 m2：无法连接或读取该节点（root .*其 etcd 成员不计入法定人数$/m);
   });
 
   it("reports when no node can be read", async () => {
@@ -147,7 +147,7 @@ describe("check -f", () => {
     const path = clusterFile(freshFolder(), "gone.yaml", lines);
     const { out } = await runCli(["check", "-f", path], { now });
     expect(out.match(/^WARNING .*$/gm)).toEqual([
-      expect.stringMatching(/^WARNING 4 nodes could not be reached or read \(w1: .*: w1, w2, w3, w4$/),
+      expect.stringMatching(/^WARNING failed to connect to or read 4 nodes \(w1: .*: w1, w2, w3, w4$/),
     ]);
     expect(out).toContain(`perennial check -o json -f ${path} | jq -r `);
     const { findings } = await json("check", "-f", path);
@@ -201,10 +201,10 @@ describe("check -f", () => {
   it("warns if two clusters share a CA key, but not if the nodes of one cluster do", async () => {
     const folder = freshFolder();
     clusterFile(folder, "blue.yaml", [master("m1"), master("m2")]);
-    expect((await runCli(["check", "-f", folder], { now })).out).not.toContain("the same CA key");
+    expect((await runCli(["check", "-f", folder], { now })).out).not.toContain("share one CA key");
     clusterFile(folder, "green.yaml", [master("m3")]);
     const { out } = await runCli(["check", "-f", folder], { now });
-    expect(out.match(/the same CA key signs for blue, green/g)).toHaveLength(6);
+    expect(out.match(/clusters blue, green share one CA key/g)).toHaveLength(6);
   });
 
   it("checks every file in a directory even if one is invalid, and exits with the worst code", async () => {
@@ -371,7 +371,7 @@ describe("plan -f", () => {
     const { code, err } = await runCli(["plan", "-f", path], { now });
     expect(code).toBe(4);
     expect(err).toContain(
-      "hint: see what is there: ls -ld /nowhere/m2\nhint: the cluster file sets how a node is reached,",
+      "hint: list the path: ls -ld /nowhere/m2\nhint: the cluster file sets how a node is reached,",
     );
     expect(err).not.toContain("--root");
   });

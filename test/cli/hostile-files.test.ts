@@ -317,7 +317,7 @@ describe("malicious YAML", () => {
     writeFileSync(join(root, admin), text.replace(token, "    token: secret-token"));
     const checked = await ask(root, ["check"]);
     expect(checked.code).toBe(0);
-    expect(checked.out).toContain("logs in by token, not by a certificate");
+    expect(checked.out).toContain("authenticates with token, not with a certificate");
     expect((await planTree(root)).decisions["admin.conf"]).toBe("keep: observed-only");
     const { code, out, err } = await ask(root, ["renew", "--yes"]);
     expect(code).toBe(0);

@@ -172,7 +172,7 @@ describe("valid contents in the wrong file", () => {
     const before = names();
     writeFileSync(join(root, crt), readFileSync(join(root, pki, "ca.crt")));
     expect(await aboutApiserver(root)).toContain("critical is-authority apiserver");
-    expect((await ask(root, ["plan"])).out).toContain("compare them with the load balancer's");
+    expect((await ask(root, ["plan"])).out).toContain("check that they include the load balancer's addresses");
     const { code, err } = await ask(root, ["renew", "--yes"], { slow: true, now: Date.now() });
     expect({ code, err }).toEqual({ code: 0, err: "" });
     expect(basicConstraints(leafAt(root))?.isCa).toBe(false);
@@ -190,7 +190,7 @@ describe("valid contents in the wrong file", () => {
       if (what === "pairs") exchange(root, `${pki}/apiserver.key`, `${pki}/front-proxy-client.key`);
       const { out } = await ask(root, ["plan"]);
       expect(out).toContain(
-        "apiserver changes: it becomes the certificate of CN=kube-apiserver; the old one is that of CN=front-proxy-client",
+        "apiserver changes: its subject changes from CN=front-proxy-client to CN=kube-apiserver",
       );
       expect((await ask(root, ["renew", "--yes"])).code).toBe(0);
       expect(summary(await checkTree(root, [], Date.now()))).toEqual([]);

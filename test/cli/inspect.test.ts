@@ -185,7 +185,7 @@ describe("inspect of kubectl output", () => {
     expect(await items(["-"], objects(certs))).toEqual(held);
     const { code, out } = await inspect(["-"], objects(certs));
     expect(code).toBe(0);
-    expect(out).toContain("belongs to     secrets/istio-system/demo-kube-certs/chain.crt\n");
+    expect(out).toContain("matches        secrets/istio-system/demo-kube-certs/chain.crt\n");
   });
 
   it("reads a List, and a typed list whose items omit their kind", async () => {
@@ -263,7 +263,7 @@ describe("inspect of a listener", () => {
     ]);
     const { code, out } = await inspect([`https://127.0.0.1:${port}/readyz`]);
     expect(code).toBe(0);
-    expect(out).toMatch(/^shown as number 1 {2}certificate\n {2}subject +CN=kube-apiserver$/m);
+    expect(out).toMatch(/^chain position 1 {2}certificate\n {2}subject +CN=kube-apiserver$/m);
     expect(out).not.toContain("private key");
   });
 
@@ -373,7 +373,7 @@ describe("files as users save them", () => {
       ];
       execFileSync("openssl", words);
       const { code, out } = await runCli(["inspect", store], { now: today });
-      const [, command = ""] = /open it\s+(.*) \| perennial inspect -\n/.exec(out) ?? [];
+      const [, command = ""] = /open with\s+(.*) \| perennial inspect -\n/.exec(out) ?? [];
       expect([code, command]).toEqual([3, `openssl pkcs12 -nokeys -in ${store}`]);
       const opened = execFileSync("sh", ["-c", `${command} -passin pass:x`]);
       expect(await found(opened)).toEqual(certificate);

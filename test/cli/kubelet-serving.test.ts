@@ -193,7 +193,7 @@ describe("an expired serving certificate of the cluster CA", () => {
     expect((await on(root)).out).toMatch(/^Next: +perennial renew --root \S+$/m);
     const { out } = await on(root, "check");
     expect(out).toContain(`perennial renew kubelet-server --root ${root}`);
-    expect(out).not.toMatch(/self-signed|its issuer renews it/);
+    expect(out).not.toMatch(/self-signed|its issuer must renew it/);
     const line =
       'Error from server: Get "https://192.0.2.11:10250/containerLogs/default/web/web": x509: certificate has expired or is not yet valid';
     expect((await diagnosed(root, line)).next.command).toBe(`perennial renew --root ${root}`);

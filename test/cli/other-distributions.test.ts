@@ -53,7 +53,7 @@ describe("a node of another distribution", () => {
     const owner = ownerOf(ownedProfile(id).profile);
     const { out } = await runCli(["check", "--root", root, "-o", "json"]);
     expect(JSON.parse(out)).toMatchObject({ perennial: { profile: id } });
-    expect(out).toContain(`this is a node of ${owner.title}`);
+    expect(out).toContain(`this node is managed by ${owner.title}`);
     const { code, err } = await runCli(["renew", "--root", root, "--yes"]);
     expect(code).toBe(4);
     expect(err).toContain(`is a node of ${owner.title} (`);
@@ -127,7 +127,7 @@ describe("the certificate that such a node serves", () => {
     const { code, out, err } = await runCli(["verify", "--root", root, "--probe"]);
     expect(err).toBe("");
     expect(code).not.toBe(4);
-    expect(out).toContain("this is a node of k3s");
+    expect(out).toContain("this node is managed by k3s");
   });
 });
 

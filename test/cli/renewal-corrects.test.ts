@@ -81,11 +81,11 @@ describe("a manually created certificate", () => {
     const root = await tree();
     plant(root, "apiserver-etcd-client", { version: 1 }, "etcd/ca");
     const { out } = await ask(root, "check");
-    expect(out).toContain("etcd and Kubernetes take it in any role");
-    expect(out).not.toContain("peers refuse");
+    expect(out).toContain("etcd and Kubernetes accept it for any purpose");
+    expect(out).not.toContain("peers reject");
     const plan = await renewed(root, "apiserver-etcd-client");
     expect(plan).toContain(
-      "apiserver-etcd-client changes: it gets clientAuth, which the old one lacks; it gets",
+      "apiserver-etcd-client changes: the missing usage clientAuth is added; it is issued as",
     );
     const leaf = certificateIn(pki(root, "apiserver-etcd-client.crt"));
     expect([leaf.version, extendedKeyUsages(leaf)?.usages]).toEqual([3, ["clientAuth"]]);
@@ -136,7 +136,7 @@ describe("a wrong identity", () => {
     });
     const plan = await renewed(root, "kubelet.conf");
     expect(plan).toContain(
-      "kubelet.conf changes: it becomes the certificate of CN=system:node:m1, O=system:nodes; the old one is that of CN=kubernetes-admin, O=system:masters",
+      "kubelet.conf changes: its subject changes from CN=kubernetes-admin, O=system:masters to CN=system:node:m1, O=system:nodes",
     );
     expect(subjectOf(join(root, kubernetes, "kubelet.conf"))).toBe("CN=system:node:m1, O=system:nodes");
   });
@@ -169,7 +169,7 @@ describe("a wrong identity", () => {
       sans: [...names, ...addresses],
     });
     const plan = await renewed(root, "etcd-server");
-    expect(plan).toContain("it leaves out the names of another host: m2, 192.0.2.12");
+    expect(plan).toContain("the SANs of another host are removed: m2, 192.0.2.12");
     const found = subjectAltNames(certificateIn(pki(root, "etcd/server.crt"))).map(({ value }) => value);
     expect(found.toSorted()).toEqual(
       ["127.0.0.1", "192.0.2.11", "::1", "etcd.example.internal", "localhost", "m1"].toSorted(),
@@ -251,13 +251,13 @@ describe("certificates that are valid for a century", () => {
     const root = await controlPlane({ issuedAt, validitySeconds: seconds, caValiditySeconds: seconds });
     const { out } = await ask(root, "plan", "apiserver", "front-proxy-client");
     expect(out).toMatch(
-      /these end earlier than now, on .* instead of .*: apiserver, front-proxy-client; for/,
+      /these certificates will expire earlier after renewal, on .* instead of .*: apiserver, front-proxy-client; for/,
     );
     const refused = await ask(root, "plan", "apiserver", "--validity", "99y");
     expect(refused.code).toBe(4);
     const [, longest = ""] = /--validity (\d+d)/.exec(refused.err) ?? [];
     const good = await ask(root, "plan", "apiserver", "--validity", longest);
     expect(good.code).toBe(0);
-    expect(good.out).toContain("these end earlier");
+    expect(good.out).toContain("these certificates will expire earlier");
   });
 });

@@ -56,7 +56,7 @@ describe("a TKEStack control-plane node", () => {
     expect(findings.filter(({ code }) => code === "credential-without-certificate")).toEqual([]);
     const before = readFileSync(join(root, "root/.kube/config"));
     const { out } = await runCli(["renew", "--root", root, "--yes", "--key-algorithm", "ECDSA-P256"]);
-    expect(out).toContain("/root/.kube/config: TKEStack's kubeconfig by token, left alone");
+    expect(out).toContain("/root/.kube/config: TKEStack's token-based kubeconfig is not modified");
     expect(readFileSync(join(root, "root/.kube/config"))).toEqual(before);
   });
 
@@ -79,7 +79,7 @@ describe("a TKEStack control-plane node", () => {
     expect(findings.map(({ code }) => code)).toContain("platform-left-alone");
     const { code, err } = await runCli(["plan", "--root", root, "--profile", "tkestack"], { now });
     expect(code).toBe(4);
-    expect(err).toContain("the cluster was imported, or is another one");
+    expect(err).toContain("the cluster was imported, or is not a TKEStack cluster");
     expect(err).toContain(`perennial plan --profile kubeadm --root ${root}`);
   });
 
@@ -157,7 +157,7 @@ describe("copies that only the API of TKEStack holds", () => {
     const renewed = await runCli(["renew", "--root", root, "--yes", "--key-algorithm", "ECDSA-P256"]);
     expect(renewed.code).toBe(0);
     expect(renewed.out).toContain(
-      "Copies that still hold the old certificate: ConfigMap tke/certs (etcd.crt, etcd.key), ClusterCredential (global) (etcdAPIClientCert, etcdAPIClientKey)",
+      "Copies that still contain the old certificate: ConfigMap tke/certs (etcd.crt, etcd.key), ClusterCredential (global) (etcdAPIClientCert, etcdAPIClientKey)",
     );
     const report = await runCli(["runs", "report", "last", "--root", root]);
     expect(report.out).toContain("kubectl get -n tke cm certs -o yaml > certs.bak.yaml");

@@ -74,7 +74,7 @@ describe("Transwarp TOS", () => {
     const { code, err } = await run("renew", "--yes");
     expect(code).toBe(4);
     expect(err).toContain("/db.properties!/transwarp_manager/manager_info/key=etcd.pem/value");
-    expect(err).toContain("hint: does the database run, and may the login in ");
+    expect(err).toContain("hint: check that the database is running and that the account in ");
     expect(trees()).toEqual(before);
   });
 
@@ -101,8 +101,8 @@ describe("Transwarp TOS", () => {
     expect(out).toContain("no manager is among these nodes");
     await run("renew", "--yes", "--authority", "etcd-ca", "--authority-key", key);
     for (const words of [["check"], []])
-      expect((await run(...words)).out).toContain("not looked at: the manager");
-    expect((await cluster().run("check")).out).not.toContain("not looked at: the manager");
+      expect((await run(...words)).out).toContain("cluster was not checked; it redistributes");
+    expect((await cluster().run("check")).out).not.toContain("cluster was not checked; it redistributes");
   });
 
   it("reports no outage if only the manager's copies have expired", async () => {
@@ -130,7 +130,7 @@ describe("Transwarp TOS", () => {
     const files = ["tos-etcd.manifest", "tos-apiserver.manifest"];
     for (const file of files) renameSync(join(folder, "manifests-multi", file), join(folder, file));
     const { out } = await run("check");
-    for (const file of files) expect(out).toMatch(new RegExp(`one lies at \\S*/opt/kubernetes/${file}`));
+    for (const file of files) expect(out).toMatch(new RegExp(`a manifest was found at \\S*/opt/kubernetes/${file}`));
   });
 
   it("validates a certificate against its own node's CA if only the manager has the old one", async () => {

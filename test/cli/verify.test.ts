@@ -366,10 +366,10 @@ describe("verify", () => {
   it("prints the verification results as text", async () => {
     const { root } = await node();
     const { out } = await runCli(["verify", "--root", root, "--probe"], { now: today });
-    expect(out).toMatch(/^kube-apiserver 127\.0\.0\.1:\d+ +proved +as on disk, serial [0-9a-f]+, until /m);
+    expect(out).toMatch(/^kube-apiserver 127\.0\.0\.1:\d+ +verified +matches disk, serial [0-9a-f]+, valid until /m);
     expect(out).toMatch(/^object created and deleted +proved +the API accepts writes$/m);
     expect(out).toContain("nothing was changed but a test object, created and deleted again");
-    expect(out).toMatch(/^\d+ proved on the running node, \d+ failed, \d+ not looked at$/m);
+    expect(out).toMatch(/^Live checks: \d+ verified, \d+ failed, \d+ skipped$/m);
   });
 
   it("queries etcd with a client certificate that it generates", needs("etcd", "etcdctl"), async () => {

@@ -171,7 +171,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
         );
         const [log = "", meaning = ""] = found.find(({ code }) => code === "etcd-unwell")?.next ?? [];
         expect(type(log.replace("read the log of etcd: ", ""))).toContain("ready to serve client requests");
-        expect(meaning).toBe(`explain the logs: perennial diagnose --root ${root}`);
+        expect(meaning).toBe(`diagnose the logs: perennial diagnose --root ${root}`);
         asked = found.find(({ code }) => code === "api-not-writable")?.next[0] ?? "";
       } finally {
         process.kill(etcd?.pid ?? 0, "SIGCONT");
@@ -270,7 +270,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     const [old, ...others] = await verified();
     expect([old?.code, old?.name, others]).toEqual(["process-holds-old", "kube-scheduler", []]);
     const byHand =
-      /^or stop its container by hand; the kubelet starts it again: (.*)/.exec(old?.next.at(-1) ?? "")?.[1] ??
+      /^or stop its container manually; the kubelet restarts it: (.*)/.exec(old?.next.at(-1) ?? "")?.[1] ??
       "";
     expect(type(byHand)).toMatch(/^\S+\n$/);
     await expect.poll(() => verified(), { timeout: 180_000, interval: 700 }).toEqual([]);

@@ -60,7 +60,7 @@ describe("check as JSON", () => {
     ]);
     expect(json.details.length).toBe(4);
     expect(json.findings[0]?.message).toBe(
-      "certificate expired on Nov 19, 2026 16:00 UTC, 3 days ago; peers refuse it",
+      "certificate expired on Nov 19, 2026 16:00 UTC, 3 days ago; peers reject it",
     );
   });
 

@@ -30,7 +30,7 @@ front-proxy-ca          Nov 19, 2036 15:35 UTC   9y              no${"      "}
 describe("check as text", () => {
   it("prints kubeadm's two tables byte for byte, then one line", () => {
     expect(renderCheck(validCheck(), plain)).toBe(
-      `${kubeadmText}\nall well: 10 certificates and 3 CAs on m1 as of Nov 22, 2026 16:00 UTC; admin.conf ends first, on Nov 22, 2027 15:35 UTC (364d)\n`,
+      `${kubeadmText}\nno problems found: 10 certificates and 3 CAs on m1 as of Nov 22, 2026 16:00 UTC; admin.conf expires first, on Nov 22, 2027 15:35 UTC (364d)\n`,
     );
   });
 
@@ -45,7 +45,7 @@ describe("check as text", () => {
     expect(text).toContain("CA               到期时间               剩余时间   外部管理\n");
     expect(text).not.toMatch(/EXPIRES|RESIDUAL|Nov|<invalid>/);
     expect(text).toContain(
-      "\n一切正常：m1 上共 10 个证书、3 个 CA（截至 2026-11-22 16:00 UTC）；最早到期的是 admin.conf，2027-11-22 15:35 UTC（364d）\n",
+      "\n未发现问题：m1 上共 10 个证书、3 个 CA（截至 2026-11-22 16:00 UTC）；最早到期的是 admin.conf，2027-11-22 15:35 UTC（364d）\n",
     );
   });
 
@@ -109,11 +109,11 @@ describe("check as text", () => {
       `\
 OTHER CERTIFICATE   EXPIRES                  RESIDUAL TIME   FOLLOWS
 root/.kube/config   Nov 22, 2027 15:35 UTC   364d            apiserver
-kubelet.conf        Nov 22, 2027 15:35 UTC   364d            (the kubelet rotates it)
+kubelet.conf        Nov 22, 2027 15:35 UTC   364d            (rotated by the kubelet)
 
-CRITICAL apiserver: certificate expired on Nov 20, 2026 16:00 UTC, 2 days ago; peers refuse it
-    -> renew (shows the plan first and asks): perennial renew apiserver
-WARNING admin.conf: /a has mode 0644, at most 0600 is right; others can read what is in it
+CRITICAL apiserver: certificate expired on Nov 20, 2026 16:00 UTC, 2 days ago; peers reject it
+    -> renew (asks you to confirm the plan): perennial renew apiserver
+WARNING admin.conf: /a has mode 0644, expected 0600 or stricter; other users can read it
     -> restrict access: chmod 0600 /a
 
 1 critical, 1 warning, 0 notes on m1 as of Nov 22, 2026 16:00 UTC; nothing was changed

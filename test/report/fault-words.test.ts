@@ -68,11 +68,11 @@ describe("a member that cannot be queried", () => {
       const one = finding("etcd-unwell", { problem: "no-status", detail });
       const context = { at: validAt, nodes: ["m1"], root: "/" };
       expect(renderFinding(one, context, "en").sentence).toBe(
-        `the etcd member cannot be asked: ${String(detail)}`,
+        `failed to get the status of the etcd member: ${String(detail)}`,
       );
       const chinese = renderFinding(one, context, "zh").sentence;
       expect(chinese).not.toContain(words);
-      expect(chinese).toMatch(detail === words ? /^无法询问该 etcd 成员：/ : /（ECONNRESET）$/);
+      expect(chinese).toMatch(detail === words ? /^无法获取该 etcd 成员的状态：/ : /（ECONNRESET）$/);
     }
   });
 

@@ -91,7 +91,7 @@ Plan: 2 to renew, 0 copies to update, 1 left as it is.
       "Refused:\n  - m1/apiserver, m1/admin.conf: the CA in m1:/etc/kubernetes/pki/ca.crt expired Jan 01, 2025 00:00 UTC;",
     );
     expect(text).toContain(
-      "-> renew the CA with its own key; the certificates that it signed stay valid: perennial renew --authority ca --root /mnt/m1\n",
+      "-> renew the CA with its existing key; the certificates that it signed stay valid: perennial renew --authority ca --root /mnt/m1\n",
     );
     expect(text).toContain("Refused: 2 reasons; nothing can be applied.\n");
     expect(text).not.toContain("Digest:");
@@ -287,7 +287,7 @@ describe("the detail page of a run", () => {
         .map((line) => line.trim()),
     ).toEqual([
       "Failed    Nov 22, 2026 16:00 UTC at m1/bounce/etcd: step m1/bounce/etcd failed: no etcdctl",
-      "-> to restore what was there before: perennial rollback last",
+      "-> to roll back the run: perennial rollback last",
     ]);
     expect(page).toContain("85 steps, from m1/swap/0 on   not begun\n");
     expect(page.match(/not begun/g)).toHaveLength(1);

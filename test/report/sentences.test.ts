@@ -165,8 +165,8 @@ describe("messages", () => {
   it("name the real command, with the root and the slot id where they are needed", () => {
     const expired = finding("certificate-expired", { notAfter: validAt - 2 * 86_400_000 });
     expect(renderFinding(expired, context, "en")).toMatchObject({
-      sentence: "certificate expired on Nov 20, 2026 16:00 UTC, 2 days ago; peers refuse it",
-      next: ["renew (shows the plan first and asks): perennial renew apiserver"],
+      sentence: "certificate expired on Nov 20, 2026 16:00 UTC, 2 days ago; peers reject it",
+      next: ["renew (asks you to confirm the plan): perennial renew apiserver"],
     });
     expect(renderFinding(expired, { at: validAt, nodes: ["m1", "m2"], root: "/mnt/a b" }, "zh").next).toEqual(
       ["续期（先显示计划，确认后才执行）：perennial renew m1/apiserver --root '/mnt/a b'"],

@@ -25,7 +25,7 @@ export const findingsCover = {
   "manifest-copied": ({ params }) =>
     `${params.path} defines the same pod as ${params.original}: the kubelet loads every file in this directory except dotfiles, so it may run the outdated manifest`,
   "pod-loses-certificate": ({ params, at }) =>
-    `static pod ${params.pod} authenticates with ${params.certificate}, which ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}: ${params.holdsAddress ? "without a valid certificate, the API server's virtual IP is unavailable" : "without a valid certificate, the pod does not work"}`,
+    `static pod ${params.pod} authenticates with ${params.certificate}, which ${params.notAfter < at ? "expired" : "expires"} on ${formatDate(params.notAfter)}: ${params.holdsAddress ? "without a valid certificate, the API server's virtual IP or load balancer is unavailable" : "without a valid certificate, the pod does not work"}`,
   "rotation-off": ({ params, at }) =>
     `the kubelet does not renew this certificate: rotateCertificates is not set in its configuration; the node will lose access to the cluster in ${spanEn(params.notAfter - at)}`,
   "rotation-overdue": () =>
