@@ -57,7 +57,7 @@ describe("a run whose lock is held", () => {
     expect(await verified(scene)).toMatchObject([{ code: "run-locked", params: { run, life: "alive" } }]);
     const bare = await runCli(["-f", scene.file]);
     expect(bare.out).toContain("is in progress");
-    expect(bare.out).not.toMatch(/resume|cut off|perennial renew/);
+    expect(bare.out).not.toMatch(/resume|cut off|interrupted|perennial renew/);
     expect(bare.out).toMatch(/^Next:\n.*wait for it/m);
   });
 

@@ -203,7 +203,7 @@ describe("units as installation guides create them", () => {
     }
     const { out } = await run(root, "renew", "--yes");
     expect(out).toMatch(/kubelet\.conf renewed.*proxy\.conf renewed/s);
-    expect(out).not.toMatch(/bootstrap|gone/);
+    expect(out).not.toMatch(/bootstrap|gone|is missing/);
   });
 
   it("keeps the lifetime across several renewals", async () => {
@@ -277,7 +277,7 @@ describe("a kubeadm control plane with additions", () => {
       "apiVersion: v1\nkind: Pod\nmetadata: {name: kube-vip}\nspec:\n  containers:\n  - name: vip\n    image: kube-vip:v0.8.9\n    args: [manager]\n    volumeMounts:\n    - {name: k, mountPath: /etc/kubernetes/admin.conf}\n  volumes:\n  - name: k\n    hostPath: {path: /etc/kubernetes/super-admin.conf}\n",
     );
     const { out } = await run(root, "check");
-    expect(out).toContain("the address that clients find the API server by is lost with it");
+    expect(out).toContain("the API server's virtual IP or load balancer is unavailable");
     expect(out).toContain(`ctr -a ${root}/run/containerd/containerd.sock -n k8s.io tasks kill`);
     expect((await run(root)).out).toMatch(/Dead or dying: .*the address that clients find the API server by/);
     expect((await run(root, "renew", "super-admin.conf", "--yes")).out).toContain("restarted: kube-vip");
