@@ -85,7 +85,10 @@ describe("a cluster run that was interrupted midway", () => {
   it("is reported with the next step in both languages, and comes first in the bare command", async () => {
     const english = await runCli(["check", "-f", scene.file]);
     expect(english.out).toMatch(
-      new RegExp(`^CRITICAL m[123]/${run}: run ${run} was interrupted: only some of the files may have been replaced$`, "m"),
+      new RegExp(
+        `^CRITICAL m[123]/${run}: run ${run} was interrupted: only some of the files may have been replaced$`,
+        "m",
+      ),
     );
     expect(english.out).toContain(`to finish it: perennial resume -f ${scene.file}\n`);
     const chinese = await runCli(["check", "-f", scene.file], { lang: "zh" });

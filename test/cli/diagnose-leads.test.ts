@@ -74,5 +74,7 @@ it("an unknown authority on one of several consistent nodes leads to the node wi
   for (const name of ["ca.crt", "ca.key"]) copyFileSync(pki(other, name), pki(m1, name));
   const line = `E1225 08:00:00.000000 1 authentication.go:70] Unable to authenticate the request due to an error: ${untrusted}`;
   const shell = (command: string) => localShell()(`cd ${folder} && ${command}`);
-  expect(await typeAdvice("step compare-nodes: {", told(m3, line), { shell })).toContain("differs from the CA on");
+  expect(await typeAdvice("step compare-nodes: {", told(m3, line), { shell })).toContain(
+    "differs from the CA on",
+  );
 });

@@ -172,7 +172,9 @@ describe("valid contents in the wrong file", () => {
     const before = names();
     writeFileSync(join(root, crt), readFileSync(join(root, pki, "ca.crt")));
     expect(await aboutApiserver(root)).toContain("critical is-authority apiserver");
-    expect((await ask(root, ["plan"])).out).toContain("check that they include the load balancer's addresses");
+    expect((await ask(root, ["plan"])).out).toContain(
+      "check that they include the load balancer's addresses",
+    );
     const { code, err } = await ask(root, ["renew", "--yes"], { slow: true, now: Date.now() });
     expect({ code, err }).toEqual({ code: 0, err: "" });
     expect(basicConstraints(leafAt(root))?.isCa).toBe(false);

@@ -130,7 +130,8 @@ describe("Transwarp TOS", () => {
     const files = ["tos-etcd.manifest", "tos-apiserver.manifest"];
     for (const file of files) renameSync(join(folder, "manifests-multi", file), join(folder, file));
     const { out } = await run("check");
-    for (const file of files) expect(out).toMatch(new RegExp(`a manifest was found at \\S*/opt/kubernetes/${file}`));
+    for (const file of files)
+      expect(out).toMatch(new RegExp(`a manifest was found at \\S*/opt/kubernetes/${file}`));
   });
 
   it("validates a certificate against its own node's CA if only the manager has the old one", async () => {

@@ -366,7 +366,9 @@ describe("verify", () => {
   it("prints the verification results as text", async () => {
     const { root } = await node();
     const { out } = await runCli(["verify", "--root", root, "--probe"], { now: today });
-    expect(out).toMatch(/^kube-apiserver 127\.0\.0\.1:\d+ +verified +matches disk, serial [0-9a-f]+, valid until /m);
+    expect(out).toMatch(
+      /^kube-apiserver 127\.0\.0\.1:\d+ +verified +matches disk, serial [0-9a-f]+, valid until /m,
+    );
     expect(out).toMatch(/^object created and deleted +proved +the API accepts writes$/m);
     expect(out).toContain("nothing was changed, except that a test object was created and deleted");
     expect(out).toMatch(/^Live checks: \d+ verified, \d+ failed, \d+ skipped$/m);

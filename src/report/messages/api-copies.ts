@@ -38,7 +38,9 @@ export const apiCopyFindingsEn: Messages = {
     ].join("; "),
   "api-copies-omitted": ({ params: { count, verdict } }) =>
     [
-      count === 1 ? "1 more object contains an outdated copy" : `${count} more objects contain outdated copies`,
+      count === 1
+        ? "1 more object contains an outdated copy"
+        : `${count} more objects contain outdated copies`,
       ...remarksEn[verdict],
     ].join("; "),
   "api-backend-expiring": ({ params: { backend, notAfter }, at }) =>

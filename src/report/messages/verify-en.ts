@@ -32,7 +32,9 @@ export const verifyEn = {
   wrote: "the API accepts writes",
   counted: (count: number, faulty: number) => `${count} checked, ${faulty} unhealthy`,
   outdated: (objects: number, workloads: number) =>
-    objects + workloads === 0 ? "no outdated copies" : `outdated objects: ${objects}, workloads: ${workloads}`,
+    objects + workloads === 0
+      ? "no outdated copies"
+      : `outdated objects: ${objects}, workloads: ${workloads}`,
   joiner: ", ",
   notAsked: "-",
   skipped: {

@@ -35,6 +35,5 @@ export const verifyZh: typeof verifyEn = {
     "no-global-cluster": "集群文件中没有 globalCluster",
   },
   nothingThere: "没有需要验证的对象",
-  summary: (proved, failed, skipped) =>
-    `在线验证：通过 ${proved} 项，失败 ${failed} 项，跳过 ${skipped} 项`,
+  summary: (proved, failed, skipped) => `在线验证：通过 ${proved} 项，失败 ${failed} 项，跳过 ${skipped} 项`,
 };

@@ -14,7 +14,8 @@ export const findingActions = {
   "recreate-cluster-file": (p: Texts<"host" | "name">) =>
     `if ${p.host} or its file is lost, write a new file on any control-plane node (name: ${p.name}); the same commands then resume from the copies on the nodes, or mark the run as finished on this node`,
   "finish-abandoned-run": "only if that process is no longer running, finish the run",
-  "set-journal-aside": "once that is resolved, move it aside; until then it is reported again and blocks new runs",
+  "set-journal-aside":
+    "once that is resolved, move it aside; until then it is reported again and blocks new runs",
   "update-copy": "update the copy",
   "restrict-mode": "restrict access",
   "find-run-of-leftovers": "check for an unfinished run, because resume or rollback removes its files",
@@ -90,7 +91,8 @@ export const findingActions = {
   "copy-service-account-keys":
     "or copy sa.key and sa.pub from another control-plane node; never create a new pair: all service account tokens would become invalid",
   "add-ca-key": (p: Texts<"option">) => `its key was not found: specify the key file with ${p.option}`,
-  "compare-clock": "compare with a reliable time source, and correct this clock if necessary before you renew",
+  "compare-clock":
+    "compare with a reliable time source, and correct this clock if necessary before you renew",
   "plan-maintenance": "plan a maintenance window before that date",
   "compare-installed-ca": "if the clock is correct, the wrong CA was installed; compare it on all nodes",
   "renew-ca-before": (p: { readonly notAfter: number; readonly authority: string }) =>
@@ -142,7 +144,8 @@ export const findingActions = {
     `a renewal keeps it; restore ${p.name} from a backup only if its requests fail with Forbidden`,
   "add-names": "renew it with the missing SANs",
   "add-usage": "a renewal adds it",
-  "narrow-usage": "this causes no failures; find out who issued it, and remove the usage when it is next issued",
+  "narrow-usage":
+    "this causes no failures; find out who issued it, and remove the usage when it is next issued",
   "replace-with-leaf": "a renewal replaces it with a leaf certificate",
   "restore-old-ca": (p: Texts<"path">) =>
     `restore the old ${p.path} from another node or a backup, even if it has expired`,

@@ -15,16 +15,16 @@ const regenerated: Readonly<Record<NonNullable<Correction["anew"]>, string>> = {
 function changes({ subject, addedUsages = [], ...rest }: Correction): readonly string[] {
   const { withoutSans = [], isNamedByFlags, isRecoded } = rest;
   return [
-    ...(subject === undefined
-      ? []
-      : [`its subject changes from ${subject.from} to ${nameOf(subject)}`]),
+    ...(subject === undefined ? [] : [`its subject changes from ${subject.from} to ${nameOf(subject)}`]),
     ...(addedUsages.length === 0 ? [] : [`the missing usage ${addedUsages.join(", ")} is added`]),
     ...(rest.anew === undefined ? [] : [regenerated[rest.anew]]),
     ...(withoutSans.length === 0
       ? []
       : [`the SANs of another host are removed: ${withoutSans.map(({ value }) => value).join(", ")}`]),
     ...(isNamedByFlags === true
-      ? ["its SANs are derived from flags and kubeconfigs: check that they include the load balancer's addresses"]
+      ? [
+          "its SANs are derived from flags and kubeconfigs: check that they include the load balancer's addresses",
+        ]
       : []),
     ...(isRecoded === true ? ["encoding errors that newer versions reject are removed"] : []),
   ];

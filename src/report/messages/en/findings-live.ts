@@ -22,7 +22,8 @@ type Codes =
 const staleReasons: Readonly<Record<StaleProcessReason, (what: string) => string>> = {
   "started-before": (what) => `${what} changed after the process started, and is loaded only at startup`,
   "serves-other": (what) => `${what} serves a different certificate than the one on disk`,
-  "loopback-certificate": () => "the loopback certificate that it generated at startup has expired or expires soon",
+  "loopback-certificate": () =>
+    "the loopback certificate that it generated at startup has expired or expires soon",
 };
 
 export const findingsLive = {

@@ -36,8 +36,7 @@ export const findingsMany: ManyMessages = {
     `${views.length} certificates expire after their CA (${distinct(views.map(({ params }) => `${params.authority}: ${formatDay(params.authorityNotAfter)}`))}) and become invalid when the CA expires`,
   "certificate-missing": (views) => `${views.length} certificate files do not exist`,
   "kubeconfig-missing": (views) => `${views.length} kubeconfigs do not exist`,
-  "key-missing": (views) =>
-    `${views.length} private keys do not exist, so their certificates cannot be used`,
+  "key-missing": (views) => `${views.length} private keys do not exist, so their certificates cannot be used`,
   "object-unreadable": (views) =>
     views.every(({ needsRoot }) => needsRoot)
       ? `${views.length} files are unreadable: run as root (sudo)`
@@ -57,7 +56,7 @@ export const findingsMany: ManyMessages = {
   "left-over-temporary": (views) =>
     `${views.length} temporary files remain from an interrupted run; they may contain private keys`,
   "holds-system-masters": (views) =>
-    `${views.length} certificates are in system:masters: this group has full access, which RBAC cannot restrict`,
+    `${views.length} certificates are in the group system:masters (full access that RBAC cannot restrict)`,
   "lives-for-decades": (views) =>
     `${views.length} certificates are valid for decades, the longest until ${formatDay(Math.max(...views.map(({ params }) => params.notAfter)))}: a stolen key can be used until then, because Kubernetes does not support certificate revocation`,
   "externally-managed": (views) =>

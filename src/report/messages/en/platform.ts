@@ -66,7 +66,8 @@ export const manual = {
     store === "config-map"
       ? "the last serial shown matches the second one; every pod that mounts it has been restarted, APIs first"
       : "the last serial shown matches the second one; TKEStack 1.3.0 and later does this automatically at the next cluster update",
-  undo: (command: string) => `${command}; the file contains private keys: remove it once the cluster is healthy`,
+  undo: (command: string) =>
+    `${command}; the file contains private keys: remove it once the cluster is healthy`,
   stopLabel: "stop if",
   expectedLabel: "expected",
   undoLabel: "undo",

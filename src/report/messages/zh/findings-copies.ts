@@ -19,7 +19,8 @@ export const findingsCopies: typeof english = {
   "mode-too-open": ({ params }) =>
     `${params.path} 的权限为 ${params.mode}，应为 ${params.atMost} 或更严格；其他用户可以读取其内容`,
   "owner-unexpected": ({ params }) => `${params.path} 属于 uid ${params.uid}、gid ${params.gid}，而不是 root`,
-  "link-leaves-tree": ({ params }) => `${params.path} 指向受管目录之外的 ${params.target}，Perennial 不会修改它`,
+  "link-leaves-tree": ({ params }) =>
+    `${params.path} 指向受管目录之外的 ${params.target}，Perennial 不会修改它`,
   "left-over-temporary": ({ params }) => `${params.path} 是某次中断的运行留下的临时文件，其中可能有私钥`,
   "name-not-utf8": ({ params }) =>
     `文件名 ${params.path} 不是 UTF-8（相应字节以 \\xNN 表示），该文件未被读取，也不会被写入`,
@@ -31,8 +32,7 @@ export const findingsCopies: typeof english = {
     `${params.path} 中的私钥以明文保存在${params.store === "configmap" ? " ConfigMap 中，能查看该命名空间的人都能读取" : "数据库及其每份备份中"}`,
   "authority-shared": ({ params }) =>
     `${params.clusters.join("、")} 使用同一个 CA 私钥：其中一个集群的管理员就是所有集群的管理员`,
-  "externally-managed": ({ params }) =>
-    `CA ${params.authority} 的私钥不在本节点，其证书须由外部 CA 签发`,
+  "externally-managed": ({ params }) => `CA ${params.authority} 的私钥不在本节点，其证书须由外部 CA 签发`,
   "external-etcd": ({ params }) =>
     params.source.startsWith("http://")
       ? `连接 etcd 未使用 TLS（${params.source}）：未检查其证书`

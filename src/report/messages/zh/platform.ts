@@ -37,7 +37,8 @@ export const platformRefusals: Pick<RefusalMessages, "platform-too-old" | "platf
     r.version === null
       ? `${r.path ?? ""} 由 1.2.5 之前的 TKEStack 写出：其证书保存方式未知，Perennial 不会修改它`
       : `TKEStack ${r.version} 早于 1.2.5：其证书保存方式未知，Perennial 不会修改它`,
-  "platform-not-here": () => "本节点上未找到 TKEStack 的文件：集群是导入的，或不是 TKEStack 集群；Perennial 不会修改它",
+  "platform-not-here": () =>
+    "本节点上未找到 TKEStack 的文件：集群是导入的，或不是 TKEStack 集群；Perennial 不会修改它",
 };
 
 export const manual: typeof englishManual = {
