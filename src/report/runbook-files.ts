@@ -24,7 +24,7 @@ function inDatabase(object: string): StepCommands | null {
   const { kind, path } = decodeAddress(object);
   if (kind !== "row") return null;
   return {
-    run: [`stop ${shellQuote(`${path} is a value in a database, which only perennial renew writes`)}`],
+    run: [`stop ${shellQuote(`${path} is stored in a database; use perennial renew to update it`)}`],
     undo: [":"],
   };
 }
@@ -33,7 +33,7 @@ export function backUpCommands({ object }: BackUpStep, plan: Plan): StepCommands
   const elsewhere = inDatabase(object);
   if (elsewhere !== null) return elsewhere;
   const [path, kept, guard] = [quotedPath(object, plan), backupPath(object), findGuard(object, plan)];
-  if (guard?.presence === "absent") return { run: [`[ ! -e ${path} ] || stop "it exists"`], undo: [":"] };
+  if (guard?.presence === "absent") return { run: [`[ ! -e ${path} ] || stop "the file already exists"`], undo: [":"] };
   return {
     run: [
       `mkdir -p ${backupDirectory(object)} && cp -p ${path} ${kept}`,
@@ -51,7 +51,7 @@ export function archiveCommands(step: ArchiveStep, plan: Plan): StepCommands {
   return {
     run: [
       'set -- before; for each in etcd-snapshot.db etcd-data; do [ ! -e "$each" ] || set -- "$@" "$each"; done',
-      `if [ -e ${file} ]; then stop "it exists"; else tar -cf - "$@" | (umask 077 && age ${recipients} -o ${file}) && ls -l ${file}; fi`,
+      `if [ -e ${file} ]; then stop "the archive already exists"; else tar -cf - "$@" | (umask 077 && age ${recipients} -o ${file}) && ls -l ${file}; fi`,
     ],
     undo: [`rm -f ${file}`],
   };
@@ -64,9 +64,9 @@ function archiveFromNodes(plan: Plan, file: string, recipients: string): StepCom
   const nodes = [...new Set(kept.map(({ id }) => of.get(id) ?? ""))].map(shellQuote).join(" ");
   return {
     run: [
-      "# on the machine that the backup is for; `ssh NODE` has to be root's there",
+      "# run on the machine that stores the backup; `ssh NODE` must log in as root",
       `for node in ${nodes}; do`,
-      `  if [ -e ${file}-"$node" ]; then stop "it exists"; break; fi`,
+      `  if [ -e ${file}-"$node" ]; then stop "the archive already exists"; break; fi`,
       `  ssh "$node" "cd '$W' && tar -cf - \\$(ls -d before etcd-snapshot.db etcd-data 2>/dev/null)" |`,
       `    (umask 077 && age ${recipients} -o ${file}-"$node") && ls -l ${file}-"$node"`,
       "done",
@@ -97,7 +97,7 @@ export function stageCommands({ object, content, mode, owner }: StageStep, plan:
     run: [
       ...(old === null ? [] : [`cp -p ${old} ${staged}${isRecreated ? ` && : > ${staged}` : ""}`]),
       ...(way?.commands(content, { old: isRecreated ? null : old, staged, plan }) ?? [
-        'stop "only perennial renew writes such a file"',
+        'stop "this file can only be written by perennial renew"',
       ]),
       ...anchorsOf(content).map(
         ({ slot }) => `renew_anchor ${codecOf(content).name} ${staged} ${workFileName(slot)}.crt`,
@@ -169,7 +169,7 @@ const contentWriters: { readonly [Form in Content["form"]]?: ContentWriter<Conte
       const edits = fields.map(
         ({ name, from, to }) => `-e ${shellQuote(`s/\\("${name}" *: *\\)"${from}"/\\1"${to}"/g`)}`,
       );
-      return [old === null ? 'stop "there is no old file"' : `sed ${edits.join(" ")} ${old} > ${staged}`];
+      return [old === null ? 'stop "the original file is missing"' : `sed ${edits.join(" ")} ${old} > ${staged}`];
     },
   },
   copy: { commands: ({ from }, { staged, plan }) => [`cat ${quotedPath(from, plan)} > ${staged}`] },

@@ -45,7 +45,7 @@ export function issueCommands(step: IssueStep, plan: Plan): StepCommands {
             ...(step.correction ? correctExtensions(step.correction, `${name}.ext`) : []),
             `cat ${name}.ext`,
           ]),
-      `DAYS=$(( (${Math.floor(step.notAfterCap / 1000)} - $(date +%s)) / 86400 )); [ "$DAYS" -le ${days} ] || DAYS=${days}; [ "$DAYS" -ge 1 ] || stop "the CA ends"`,
+      `DAYS=$(( (${Math.floor(step.notAfterCap / 1000)} - $(date +%s)) / 86400 )); [ "$DAYS" -le ${days} ] || DAYS=${days}; [ "$DAYS" -ge 1 ] || stop "the CA has expired or expires within a day"`,
       `for_issuer ${certificate} ${name}.${template.form === "profile" ? "new" : "ext"} > ${name}.cnf`,
       `openssl x509 -req -in ${name}.csr -CA ${certificate} -CAkey ${key} -set_serial "0x1$(openssl rand -hex 7)" -days "$DAYS" -sha256 -extfile ${name}.cnf -out ${name}.crt`,
       `openssl verify -partial_chain -CAfile ${certificate} ${name}.crt`,
@@ -313,7 +313,7 @@ export function newKey(algorithm: string, name: string): readonly string[] {
     P521: "secp521r1",
   };
   const curve = curves[size];
-  if (curve === undefined) return [`stop ${shellQuote(`no command for keys of the kind ${algorithm}`)}`];
+  if (curve === undefined) return [`stop ${shellQuote(`no manual command for key algorithm ${algorithm}`)}`];
   return [`openssl ecparam -name ${curve} -genkey -noout -out ${name}.key`];
 }
 

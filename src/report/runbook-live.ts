@@ -23,7 +23,7 @@ export function snapshotCommands({ access, dataDirectory }: SnapshotStep): StepC
       : `cp -a ${shellQuote(dataDirectory)} etcd-data # only when etcd is stopped`;
   return {
     run: [
-      "# with a client certificate that has expired this fails: sign one with etcd's CA first, or copy the files of the stopped member",
+      "# this fails if the client certificate has expired: first issue a new one from etcd's CA, or copy the files of the stopped member",
       `ETCDCTL_API=3 etcdctl --endpoints ${shellQuote(first ? formatEndpointUrl(first) : "")} --cacert ${path(access.authorityCertificate)}${identity} snapshot save etcd-snapshot.db && echo "snapshot ok" || ${copy}`,
     ],
     undo: ["# nothing to undo"],
@@ -69,14 +69,14 @@ function healthCheckCommands({ health, demands }: RestartStep): readonly string[
   if (health.form !== "http") return demands.map(servedCommand);
   const { endpoint, path } = health;
   return [
-    `curl -sfk --max-time 5 ${shellQuote(`${formatEndpointUrl(endpoint)}${path}`)} >/dev/null && echo well || stop "not well yet"`,
+    `curl -sfk --max-time 5 ${shellQuote(`${formatEndpointUrl(endpoint)}${path}`)} >/dev/null && echo healthy || stop "not healthy yet"`,
   ];
 }
 
 /** Returns the commands that query the health of every etcd member. The operator has to compare the leaders and terms. */
 export function gateCommands({ nodes }: Plan): StepCommands {
   const [first] = nodes?.members ?? [];
-  if (!first) return { run: ["# etcd is elsewhere"], undo: ["# nothing to undo"] };
+  if (!first) return { run: ["# etcd is external"], undo: ["# nothing to undo"] };
   const { access } = first;
   const endpoints = (nodes?.members ?? [])
     .flatMap((member) => member.access.endpoints.slice(-1))
@@ -98,7 +98,7 @@ export function gateCommands({ nodes }: Plan): StepCommands {
  */
 export function readyCommands({ id, of, apis }: ReadyStep): StepCommands {
   const [first] = apis;
-  if (!first) return { run: ["# no API server to ask"], undo: ["# nothing to undo"] };
+  if (!first) return { run: ["# no API server to query"], undo: ["# nothing to undo"] };
   const node = of === "node" ? ` ${shellQuote(id.slice(0, id.indexOf("/")))}` : "";
   const kubectl = `kubectl --kubeconfig ${shellQuote(parseAddress(first.kubeconfig).path)}`;
   return {

@@ -64,6 +64,6 @@ function readBack(
       : `user_field ${quotedPath(object, plan)} ${shellQuote(template.user)} client-certificate-data`;
   return [
     `${read} > proof.crt && openssl x509 -in proof.crt -noout -serial -enddate`,
-    `[ "$(openssl x509 -in proof.crt -noout -fingerprint -sha256)" = "$(openssl x509 -in ${name}.crt -noout -fingerprint -sha256)" ] && echo "${name} ok" || stop "another certificate is in place"`,
+    `[ "$(openssl x509 -in proof.crt -noout -fingerprint -sha256)" = "$(openssl x509 -in ${name}.crt -noout -fingerprint -sha256)" ] && echo "${name} ok" || stop "the stored certificate is not the expected one"`,
   ];
 }

@@ -178,7 +178,7 @@ pick_authority() {
 }
 
 # belongs TEXT CERT KEY: checks that TEXT, the output of openssl for the certificate, contains the public key in $public.
-belongs() { case $1 in *"$public"*) ;; *) stop "$2 and $3 do not belong together" ;; esac; }
+belongs() { case $1 in *"$public"*) ;; *) stop "$2 and $3 do not match" ;; esac; }
 
 # make_certificate: creates $t.crt from $t.old, $t.ca, the CA key and $t.key. Sets public to the public key of $t.key.
 make_certificate() {

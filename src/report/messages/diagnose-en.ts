@@ -37,16 +37,16 @@ const certainties: Readonly<Record<Certainty, string>> = {
 const refusals: Readonly<Record<RejectionReason, string>> = {
   expired: "it has expired",
   "not-yet-valid": "it is not valid yet",
-  "unknown-authority": "whoever asks does not know the CA that signed it",
-  "wrong-name": "it lacks the name that is asked for",
-  "wrong-usage": "it may not be used for this (extended key usage)",
-  refused: "the line does not say why",
+  "unknown-authority": "the peer does not trust the CA that signed it",
+  "wrong-name": "it is not valid for the requested name",
+  "wrong-usage": "its extended key usage does not allow this use",
+  refused: "the log line gives no reason",
 };
 
 const services: Readonly<Record<Service["kind"], (subject: string | null) => string>> = {
   registry: (subject) => `the certificate of the image registry ${subject ?? ""}`,
-  webhook: (subject) => `the certificate behind the webhook ${subject ?? ""}`,
-  "aggregated-api": (subject) => `the certificate behind the API ${subject ?? ""}`,
+  webhook: (subject) => `the certificate of the webhook ${subject ?? ""}`,
+  "aggregated-api": (subject) => `the certificate of the aggregated API ${subject ?? ""}`,
   oidc: (subject) => `the certificate of the identity provider ${subject ?? ""}`,
   page: (subject) => `the certificate of the web page ${subject ?? ""}`,
   proxy: (subject) => `a certificate at a proxy ${subject ?? ""}`,
@@ -57,117 +57,117 @@ const services: Readonly<Record<Service["kind"], (subject: string | null) => str
 };
 
 const tokens: Readonly<Record<string, string>> = {
-  token: "a service-account token is refused: another sa key signed it",
-  "token-expired": "a service-account token has expired: whoever holds it did not fetch a new one",
-  "token-audience": "a service-account token is refused: it was made for somebody else (audience)",
-  "token-gone": "a service-account token is refused: its account, Secret or pod is gone",
-  "token-unknown": "a token is refused; the line does not say why",
-  "token-login": "a person's login has ended, or the program that logs in failed",
-  oidc: "the identity provider's token is refused",
+  token: "a service-account token is rejected: it was signed with a different service-account key",
+  "token-expired": "a service-account token has expired: the client did not refresh it",
+  "token-audience": "a service-account token is rejected: it was issued for a different audience",
+  "token-gone": "a service-account token is rejected: its account, Secret or pod no longer exists",
+  "token-unknown": "a token is rejected; the log line gives no reason",
+  "token-login": "a user's login has expired, or the credential plugin failed",
+  oidc: "the identity provider's token is rejected",
 };
 
 const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseView) => string>> = {
-  "authority-expired": () => "a CA has expired: everything it signed is refused, fresh or not",
+  "authority-expired": () => "a CA has expired: all certificates that it signed are rejected, including new ones",
   "certificate-expired": () => "a certificate has expired",
   "certificate-not-yet-valid": () => "a certificate is not valid yet",
   "clock-wrong": (subject) =>
     subject === "ahead" ? "the clock may be far ahead" : "a clock is wrong or was set back",
-  "unknown-authority": () => "a certificate is signed by another CA than its peer trusts",
+  "unknown-authority": () => "a certificate is signed by a CA that the peer does not trust",
   "wrong-name": (subject) =>
     subject === null
-      ? "a certificate lacks the name that is asked for"
-      : `a certificate lacks the name that is asked for: ${subject}`,
-  "wrong-usage": () => "a certificate may not be used for this (extended key usage)",
-  "key-mismatch": () => "a private key does not belong to its certificate",
-  "file-missing": () => "a certificate, key or kubeconfig is not there",
+      ? "a certificate is not valid for the requested name"
+      : `a certificate is not valid for the requested name: ${subject}`,
+  "wrong-usage": () => "a certificate's extended key usage does not allow this use",
+  "key-mismatch": () => "a private key does not match its certificate",
+  "file-missing": () => "a certificate, key or kubeconfig is missing",
   "file-unusable": () => "a certificate, key or kubeconfig cannot be read",
   "etcd-unreachable": () =>
-    "the API server does not reach etcd because of certificates (context deadline exceeded)",
+    "the API server cannot connect to etcd because of a certificate problem (context deadline exceeded)",
   "bootstrap-kubeconfig-missing": () =>
-    "the kubelet asks for a bootstrap kubeconfig because its own client certificate is of no use",
+    "the kubelet needs a bootstrap kubeconfig because its client certificate is unusable",
   "wrong-kubelet-client": (subject) =>
     subject === "embedded"
-      ? "kubelet.conf holds an old certificate itself, while a rotated one lies beside it"
+      ? "kubelet.conf embeds an old certificate instead of using the rotated one"
       : subject === "other-node"
-        ? "the kubelet logs in as another node than the one it registers: its certificate is another node's, or the host was renamed"
-        : "the kubelet uses a client certificate that is not the one it should",
+        ? "the kubelet authenticates with another node's name: it has that node's certificate, or the host was renamed"
+        : "the kubelet uses the wrong client certificate",
   "loopback-certificate-expired": () =>
-    "the API server's certificate for itself (in memory, made at its start) is a year old",
+    "the API server's loopback certificate (generated in memory at startup) is a year old",
   "renewed-not-loaded": () =>
     "the file is valid; a process may still hold an old certificate or CA in memory",
-  "credentials-refused": (subject) => tokens[subject ?? ""] ?? "a peer refuses the credentials it is shown",
+  "credentials-refused": (subject) => tokens[subject ?? ""] ?? "a peer rejects the client's credentials",
   "platform-web-certificate": (subject) =>
-    `the web page of ${subject ?? "a platform component"} shows the certificate its api pod loaded at its start`,
+    `the web page of ${subject ?? "a platform component"} serves the certificate that its API pod loaded at startup`,
   "hosted-mesh-certificate": (subject) =>
-    `certificates of the hosted mesh ${subject ?? "MESH_ID"} have expired or are about to`,
+    `certificates of the hosted mesh ${subject ?? "MESH_ID"} have expired or expire soon`,
   "process-not-running": (subject) => `${subject ?? "a process"} is not running`,
   "api-server-down": (subject) =>
     subject === null || subject === "kube-apiserver"
-      ? "the API server is not working"
-      : `the API server is not working, because ${subject} is not`,
+      ? "the API server is unavailable"
+      : `the API server is unavailable because ${subject} is not working`,
   "mesh-not-configured": () =>
-    "an Istio sidecar gets no configuration; an expired root certificate of the mesh is one of several causes",
+    "an Istio sidecar receives no configuration; one possible cause is an expired root certificate of the mesh",
   "certificate-expiring": () => "a certificate is about to expire",
   "service-certificate": (subject, { refusal = "refused", service } = {}) =>
-    `${services[service?.kind ?? "service"](subject === service?.kind ? null : subject).trimEnd()} is refused: ${refusals[refusal]}; no certificate of this node is meant`,
+    `${services[service?.kind ?? "service"](subject === service?.kind ? null : subject).trimEnd()} is rejected: ${refusals[refusal]}; this node's certificates are not involved`,
   "certificate-refused": (subject, { refusal = "refused" } = {}) =>
     subject === null
-      ? `a certificate is refused: ${refusals[refusal]}`
-      : `${subject === "client" ? "a client" : `the client at ${subject}`} shows a certificate that is refused: ${refusals[refusal]}`,
+      ? `a certificate is rejected: ${refusals[refusal]}`
+      : `${subject === "client" ? "a client" : `the client at ${subject}`} presents a certificate that is rejected: ${refusals[refusal]}`,
   "copied-certificate": (subject) =>
-    `${subject ?? "another node"} shows a copy of this node's certificate; it needs one of its own`,
+    `${subject ?? "another node"} presents a copy of this node's certificate; each node needs a separate certificate`,
   "kubeconfig-of-other-cluster": () =>
-    "this kubeconfig belongs to another cluster, or to the one before: its CA and its client certificate are not this cluster's",
+    "this kubeconfig belongs to another cluster or an earlier installation: its CA and client certificate do not match this cluster",
   "certificate-request-pending": () =>
-    "a kubelet asked the cluster for a certificate, and its request waits to be signed",
+    "a kubelet's certificate signing request (CSR) is pending",
   "kubelet-self-signed": () =>
-    "a kubelet serves with a certificate that it signed itself, as they do by default: whoever asks it cannot verify that",
+    "a kubelet uses a self-signed serving certificate (the default), which clients cannot verify",
   "network-plugin-credentials": (subject) =>
-    `the network plugin${subject === null ? "" : ` ${subject}`} keeps an old token or CA in /etc/cni/net.d; no certificate of this node is meant`,
+    `the network plugin${subject === null ? "" : ` ${subject}`} has an old token or CA in /etc/cni/net.d; this node's certificates are not involved`,
   misconfigured: () => "a TLS or authentication setting is wrong",
   "join-refused": (subject) =>
     subject === "certs"
-      ? "the CAs that kubeadm uploaded for new control-plane nodes are gone: they are kept for two hours"
-      : "a node cannot join: the token has ended, or the CA's hash is not that of this cluster",
+      ? "the CAs that kubeadm uploaded for new control-plane nodes have been deleted: they are kept for two hours"
+      : "a node failed to join: the token has expired, or the CA hash does not match this cluster",
   "log-unreadable": (subject, { unread } = {}) =>
     unread?.form === "damaged"
-      ? `${subject ?? "a log"} ends in the middle: only its beginning was read`
+      ? `${subject ?? "a log"} is truncated: only its beginning was read`
       : `${subject ?? "a log"} was not read: it is ${unreadForms[unread?.form ?? "binary"] ?? unread?.form}`,
   "other-fault": (subject) =>
     isOtherFault(subject)
-      ? `${otherFaultsEn[subject]}; no certificate is meant`
-      : "a fault that has nothing to do with certificates",
-  "log-shortened": () => "lines were shortened by whoever showed them: what they complain of is left out",
+      ? `${otherFaultsEn[subject]}; certificates are not involved`
+      : "a failure that is unrelated to certificates",
+  "log-shortened": () => "the log viewer truncated the lines, so the error message is missing",
 };
 
 const unreadForms: Readonly<Record<string, string>> = {
   image: "an image",
-  binary: "no text",
-  journal: "a journal file of systemd",
+  binary: "a binary file",
+  journal: "a systemd journal file",
   pdf: "a PDF",
   tar: "a tar archive",
   zip: "a zip archive",
   "7z": "a 7z archive",
-  xz: "packed with xz",
-  bzip2: "packed with bzip2",
-  zstd: "packed with zstd",
-  lz4: "packed with lz4",
-  "utf-32": "text in UTF-32",
+  xz: "compressed with xz",
+  bzip2: "compressed with bzip2",
+  zstd: "compressed with zstd",
+  lz4: "compressed with lz4",
+  "utf-32": "encoded in UTF-32",
 };
 
 /** The message for a cause that the facts rule out. */
 const ruledOut: Partial<Readonly<Record<CauseCode, string>>> = {
-  "certificate-expired": "an expired file: no stored certificate that this can be about has ended",
-  "certificate-not-yet-valid": "a certificate of the future: every stored one has begun",
-  "key-mismatch": "a wrong key: every key here belongs to its certificate",
-  "wrong-name": "a missing name: the stored certificate has the one that was asked for",
-  "file-missing": "a missing file: it is there now",
+  "certificate-expired": "an expired certificate: none of the relevant stored certificates has expired",
+  "certificate-not-yet-valid": "a certificate that is not valid yet: no stored certificate has a start date in the future",
+  "key-mismatch": "a key mismatch: every key on this node matches its certificate",
+  "wrong-name": "a missing name: the stored certificate includes the requested name",
+  "file-missing": "a missing file: the file exists now",
   "etcd-unreachable":
-    "certificates between the API server and etcd: they are well, so that etcd is out of reach for another reason",
+    "certificates between the API server and etcd: they are valid, so etcd is unreachable for another reason",
   "bootstrap-kubeconfig-missing": "the kubelet's client certificate: the one on disk is valid",
   "wrong-kubelet-client": "the kubelet's client file: it is valid",
   "loopback-certificate-expired":
-    "the API server's certificate for itself: it was started less than a year ago",
+    "the API server's loopback certificate: the API server started less than a year ago",
 };
 
 const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
@@ -175,23 +175,23 @@ const findingWords: Partial<Readonly<Record<FindingCode, string>>> = {
   "key-missing": "private key is missing",
   "kubeconfig-missing": "kubeconfig is missing",
   "authority-missing": "CA certificate is missing",
-  "link-dangling": "the link leads nowhere",
+  "link-dangling": "the symbolic link is broken",
   "object-unreadable": "cannot be read",
-  "certificate-broken": "holds no readable certificate",
-  "file-truncated": "ends in the middle",
-  "key-broken": "holds no readable key",
+  "certificate-broken": "contains no readable certificate",
+  "file-truncated": "is truncated",
+  "key-broken": "contains no readable key",
   "key-encrypted": "the key is encrypted",
-  "kubeconfig-broken": "cannot be understood",
-  "key-does-not-match": "the key does not belong to the certificate",
-  "authority-key-does-not-match": "the CA's key does not belong to its certificate",
-  "authority-renamed": "has its old key and another name",
+  "kubeconfig-broken": "cannot be parsed",
+  "key-does-not-match": "the key does not match the certificate",
+  "authority-key-does-not-match": "the CA's key does not match its certificate",
+  "authority-renamed": "has the same key as before but a different name",
   "authority-differs-between-nodes": "is not the CA that the other nodes use",
   "wrong-issuer": "not signed by the CA on this node",
-  "kubeconfig-authority-differs": "trusts another CA than this node's",
-  "san-missing": "names are missing",
+  "kubeconfig-authority-differs": "trusts a different CA than this node's",
+  "san-missing": "subject alternative names are missing",
   "usage-missing": "an extended key usage is missing",
-  "service-account-pair-differs": "private and public half differ",
-  "kubelet-embedded": "the certificate is embedded: rotation does not reach it",
+  "service-account-pair-differs": "the private and public keys do not match",
+  "kubelet-embedded": "the certificate is embedded, so rotation does not update it",
 };
 
 const evidence: EvidenceMessages = {
@@ -206,73 +206,73 @@ const evidence: EvidenceMessages = {
   finding: ({ finding, name, path }) => `${name}: ${findingWords[finding] ?? finding} (${path})`,
   ended: ({ name, notAfter }, at) =>
     isExpired({ notAfter }, at)
-      ? `${name} ended ${formatDate(notAfter)}, ${spanEn(at - notAfter)} ago`
-      : `${name} ends ${formatDate(notAfter)}, in ${spanEn(notAfter - at)}`,
-  begins: ({ name, notBefore }) => `${name} begins ${formatDate(notBefore)}`,
-  "same-serial": ({ name, serialHex }) => `the line names serial ${serialHex}: that is ${name}`,
-  "same-date": ({ name, notAfter }) => `the line names the end ${formatDate(notAfter)}: that is ${name}`,
-  "same-names": ({ name, wanted }) => `the line lists the names of ${name}; ${wanted} is not among them`,
-  "name-is-there": ({ name, wanted }) => `${name} on disk has ${wanted}`,
+      ? `${name} expired ${formatDate(notAfter)}, ${spanEn(at - notAfter)} ago`
+      : `${name} expires ${formatDate(notAfter)}, in ${spanEn(notAfter - at)}`,
+  begins: ({ name, notBefore }) => `${name} is not valid before ${formatDate(notBefore)}`,
+  "same-serial": ({ name, serialHex }) => `the log line contains serial ${serialHex}, which matches ${name}`,
+  "same-date": ({ name, notAfter }) => `the log line contains the expiry date ${formatDate(notAfter)}, which matches ${name}`,
+  "same-names": ({ name, wanted }) => `the log line lists the names of ${name}; ${wanted} is not among them`,
+  "name-is-there": ({ name, wanted }) => `${name} on disk includes ${wanted}`,
   "all-well": ({ names, firstEnd }) =>
-    `within their dates, keys and CA fit: ${shortList(names)}${firstEnd === null ? "" : ` (first end ${formatDate(firstEnd)})`}`,
+    `valid, with matching keys and CA: ${shortList(names)}${firstEnd === null ? "" : ` (earliest expiry ${formatDate(firstEnd)})`}`,
   "renewed-since": ({ name, changedAt }) => `the file of ${name} was last written ${formatDate(changedAt)}`,
   listening: ({ port, isThere }) =>
-    isThere ? `port ${port} is listened on now` : `nobody listens on port ${port} now`,
-  "file-is-there": ({ path }) => `${path} is there`,
+    isThere ? `a process is listening on port ${port}` : `no process is listening on port ${port}`,
+  "file-is-there": ({ path }) => `${path} exists`,
   "clock-behind-log": ({ source, newestAt }) =>
-    `${source} has lines of ${formatDate(newestAt)}, which is in the future here`,
+    `${source} has lines dated ${formatDate(newestAt)}, which is later than this node's clock`,
   "clock-behind-file": ({ path, newestAt }) =>
-    `${path} was changed ${formatDate(newestAt)}, which is in the future here`,
+    `${path} was modified at ${formatDate(newestAt)}, which is later than this node's clock`,
   "clock-of-peer": ({ endpoint, theirs, ours }) =>
-    `${endpoint} said ${formatDate(theirs)} when the clock here said ${formatDate(ours)}`,
+    `${endpoint} reported ${formatDate(theirs)} when this node's clock showed ${formatDate(ours)}`,
   "clock-ahead": clockAheadEn,
-  "clock-of-writer": ({ currentAt }) => `the writer's clock said ${formatDate(currentAt)}`,
-  "running-since": ({ consumer, startedAt }) => `${consumer} runs since ${formatDate(startedAt)}`,
-  "no-facts": () => "no node was looked at: run it on the node, or with the root of its files, to be sure",
+  "clock-of-writer": ({ currentAt }) => `the clock of the host that logged this showed ${formatDate(currentAt)}`,
+  "running-since": ({ consumer, startedAt }) => `${consumer} has been running since ${formatDate(startedAt)}`,
+  "no-facts": () => "no node was checked: to confirm, run this command on the node, or with --root on a copy of its files",
 };
 
 const harms: Readonly<Record<ImpactCode, string>> = {
-  "api-refused": "the API server is refused by kubectl, kubelets and controllers",
-  "api-down": "the API server cannot reach etcd and exits",
-  "etcd-clients": "etcd is refused by its clients",
+  "api-refused": "kubectl, kubelets and controllers reject the API server's certificate",
+  "api-down": "the API server cannot connect to etcd and exits",
+  "etcd-clients": "etcd's clients reject its certificate",
   "worker-clients":
     "programs on the worker that use these client certificates, such as a network plugin, are rejected",
-  quorum: "etcd members that reconnect are lost, at last the quorum",
+  quorum: "etcd members cannot reconnect, and etcd eventually loses quorum",
   "exec-logs": "kubectl logs and exec fail",
   "exec-logs-if-verified":
     "kubectl logs and exec fail only if the API server has --kubelet-certificate-authority",
   "kubelet-clients":
     "only clients that verify the kubelet's certificate reject it, and the API server does not verify it",
   "aggregated-apis": "aggregated APIs (metrics-server) fail",
-  controllers: "no controllers: nothing is created, scaled or healed",
+  controllers: "controllers stop, so workloads are not created, scaled or replaced",
   scheduling: "new pods are not scheduled",
-  "node-not-ready": "the node goes NotReady",
-  "kubelet-start": "the kubelet does not start again",
+  "node-not-ready": "the node becomes NotReady",
+  "kubelet-start": "the kubelet fails to restart",
   "admin-access": "administrators are locked out",
-  "emergency-access": "super-admin.conf, the login that needs no RBAC rule, is refused",
-  "api-address": "the address that clients find the API server by is lost",
-  "etcd-probe": "etcdctl with this certificate, and etcd's liveness probe of old versions, fail",
-  "everything-signed": "everything signed by the CA is refused",
-  "old-in-memory": "what that process serves or asks for is refused until it is restarted",
-  tokens: "pods' tokens are refused",
-  "handed-out": "nodes get these certificates from the manager when roles change",
-  "web-page": "browsers refuse that page",
+  "emergency-access": "super-admin.conf, the emergency login that bypasses RBAC, is rejected",
+  "api-address": "the API server's virtual IP address becomes unavailable",
+  "etcd-probe": "etcdctl fails with this certificate, as does the liveness probe of older etcd versions",
+  "everything-signed": "all certificates signed by the CA are rejected",
+  "old-in-memory": "connections to or from that process fail until it is restarted",
+  tokens: "pods' service-account tokens are rejected",
+  "handed-out": "the manager distributes these certificates to nodes when their roles change",
+  "web-page": "browsers reject that page",
   "mesh-control": "mesh policies and new mesh resources are not accepted",
-  metrics: "metrics-server, and whoever else verifies kubelets",
+  metrics: "metrics-server and other clients that verify kubelets fail",
   "new-pods": "new pods on that node do not start",
-  join: "the new node stays outside",
-  soon: "nothing yet; the day it ends, what it is for",
-  unknown: "the connection that the line is about",
+  join: "the new node cannot join",
+  soon: "none yet; its consumers fail when it expires",
+  unknown: "the connection in the log line fails",
 };
 
 const spares: Readonly<Record<UnaffectedCode, string>> = {
   containers: "running containers and their traffic",
   data: "etcd's data",
   tokens: "service-account keys",
-  files: "the files on disk: they are right",
+  files: "the files on disk, which are valid",
   "mesh-traffic": "traffic of services in the mesh",
   cluster: "the cluster and its API",
-  now: "everything, today",
+  now: "everything, for now",
 };
 
 /** Lists at most four names, followed by the number of the remaining ones. */
@@ -288,50 +288,50 @@ export const diagnoseEn = {
   refusals,
   explanations: explanationsEn,
   owned: ownerTitlesEn,
-  past: (title: string) => `an earlier failure that is over: ${title}`,
+  past: (title: string) => `an earlier failure, now resolved: ${title}`,
   evidence,
   harms,
   spares,
   steps: stepNotesEn,
   shortList,
-  labels: { certificate: "files", why: "why", fix: "fix", harms: "harms", spares: "not", next: "next" },
+  labels: { certificate: "files", why: "why", fix: "fix", harms: "impact", spares: "intact", next: "next" },
   ended: (notAfter: number, at: number) =>
-    notAfter < at ? `ended ${formatDate(notAfter)}` : `ends ${formatDate(notAfter)}`,
+    notAfter < at ? `expired ${formatDate(notAfter)}` : `expires ${formatDate(notAfter)}`,
   heading: (node: string | null, sources: number, lines: number) =>
-    `${node === null ? "Log text alone" : `Node ${node}`}: ${sources === 0 ? "no logs, the files only" : `${lines} ${lines === 1 ? "line" : "lines"} of ${sources} ${sources === 1 ? "log" : "logs"}`}`,
-  logsThere: (command: string) => `With its logs, read through SSH: ${command}`,
-  unread: (list: string) => `Not read: ${list}`,
-  nothing: "Nothing here speaks of certificates.",
-  more: (count: number) => `${count} more: -o json shows them`,
+    `${node === null ? "Logs only" : `Node ${node}`}: ${sources === 0 ? "files only, no logs" : `${lines} ${lines === 1 ? "line" : "lines"} in ${sources} ${sources === 1 ? "log" : "logs"}`}`,
+  logsThere: (command: string) => `To include its logs over SSH: ${command}`,
+  unread: (list: string) => `Failed to read: ${list}`,
+  nothing: "No certificate problems found.",
+  more: (count: number) => `${count} more: use -o json to list them`,
   also: "Also:",
   next: (note: string) => `next: ${note}`,
   nextOn: (note: string, node: string) => `next, on ${node}: ${note}`,
-  harmed: (list: string) => `Dead or dying: ${list}`,
-  unharmed: (list: string) => `Not harmed: ${list}`,
+  harmed: (list: string) => `Current or expected impact: ${list}`,
+  unharmed: (list: string) => `Not affected: ${list}`,
   recovery: {
     renew: (count: number, isCluster: boolean) =>
-      `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} ${isCluster ? "with the cluster's CAs" : "from the CAs on this node"}; needs no API server`,
+      `Recovery: renew ${count} ${count === 1 ? "certificate" : "certificates"} ${isCluster ? "with the cluster's CAs" : "with the CAs on this node"}; the API server is not required`,
     leftOut: (names: readonly string[], count: number) =>
       `Not covered by that renewal: ${names.join(", ")}${count > names.length ? ` and ${count - names.length} more` : ""}`,
     together: (members: number) =>
-      `Together: renew all masters in one run: etcd has ${members} members and needs a majority`,
+      `Scope: renew all control-plane nodes in one run: etcd has ${members} members and needs a quorum`,
     withWorkers: (nodes: number) =>
       `Scope: renew all ${nodes} nodes in one run, because every kubelet has a copy of the CA`,
-    perhapsTogether: (api: string) => `Together: renew all masters in one run, if others serve ${api} too`,
+    perhapsTogether: (api: string) => `Scope: renew all control-plane nodes in one run if other nodes also serve ${api}`,
     elsewhere: (count: number) =>
-      `Recovery: ${count} ${count === 1 ? "certificate is" : "certificates are"} signed by a CA whose key is not on this node: make requests, have them signed where it is kept`,
+      `Recovery: ${count} ${count === 1 ? "certificate is" : "certificates are"} signed by an external CA: generate CSRs and have that CA sign them`,
     compareClock:
-      "First make sure that the clock is right: if it is ahead, set it, and the certificates are well again",
-    clock: "Recovery: set the clock right first; dates mean nothing until then",
-    authority: "Recovery: renew the CA before anything else; new leafs of an expired CA are worthless",
+      "First check the clock: if it is ahead, correct it, and the certificates will be valid again",
+    clock: "Recovery: correct the clock first; expiry dates cannot be checked until then",
+    authority: "Recovery: renew the CA first; certificates signed by an expired CA are rejected",
     files:
-      "Recovery: bring back what is missing that no renewal makes again (other control-plane nodes, backups), then check again",
+      "Recovery: restore the missing files that a renewal cannot recreate (from another control-plane node or a backup), then check again",
     copyAuthority:
       "First check the other control-plane nodes: if one has front-proxy-ca, copy its certificate and key here. Do not create a second CA",
-    kubelet: "Recovery: the kubelet's files first; a dead kubelet restarts nothing",
+    kubelet: "Recovery: repair the kubelet's files first; the kubelet is required to restart the other components",
   },
-  orderInPods: "Order: etcd and the API server, then what logs in to it",
-  order: "Order: kubelet if it is dead, etcd, kube-apiserver, kube-scheduler, kube-controller-manager last",
+  orderInPods: "Order: etcd and the API server, then their clients",
+  order: "Order: kubelet if it is down, etcd, kube-apiserver, kube-scheduler, kube-controller-manager last",
   others: (count: number) => `${count} more`,
   colon: ": ",
   separator: "; ",

@@ -12,12 +12,12 @@ export type OwnerTitles = (attribution: Attribution, worded: Worded) => string;
 
 export const ownerTitlesEn: OwnerTitles = (attribution, { title, reason }) => {
   if (attribution.owner === "node" || attribution.owner === "service") return title;
-  if (attribution.owner === "unknown") return `${title}; the line does not show whose certificate it is`;
+  if (attribution.owner === "unknown") return `${title}; the log line does not identify the certificate's owner`;
   const because = reason === null ? "" : ` (${reason})`;
   const client =
     attribution.owner === "host"
       ? `the client at ${attribution.host}, which is not this node,`
-      : `${attribution.program ?? "a program"}, which is no part of the control plane,`;
+      : `${attribution.program ?? "a program"}, which is not part of the control plane,`;
   switch (attribution.role) {
     case "client":
       return `${client} presents credentials that are rejected${because}; it may use an old copy`;

@@ -7,33 +7,33 @@ export type StepNotes = {
 };
 
 export const stepNotesEn: StepNotes = {
-  none: () => "Nothing to do, as far as files and logs tell.",
+  none: () => "Nothing to do, based on the files and logs.",
   renew: ({ slots, sans }) =>
     sans.length > 0
-      ? `makes it anew with ${sans.join(", ")} in it; shows the plan first and asks`
+      ? `reissues the certificate with ${sans.join(", ")} added, after you confirm the plan`
       : slots.length > 0
-        ? "makes it anew; shows the plan first and asks"
-        : "renews everything that is due; shows the plan first and asks",
+        ? "reissues the certificate after you confirm the plan"
+        : "renews all certificates that are due, after you confirm the plan",
   recreate: ({ authority }) =>
-    `if another control-plane node has CA ${authority}, copy it from there instead; this restores it from a backup or creates a new one, and renews what is due; shows the plan first and asks`,
+    `if another control-plane node has CA ${authority}, copy it from there instead; after you confirm the plan, this restores the CA from a backup or creates a new one, and renews the certificates that are due`,
   replace: ({ repair }) =>
-    `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps a replaced file as FILE.damaged; ${repair.renewal === undefined ? "then shows what is left to do" : "then shows the plan of the renewal and asks"}`,
+    `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps a replaced file as FILE.damaged; ${repair.renewal === undefined ? "then shows the remaining steps" : "then shows the renewal plan for confirmation"}`,
   request: () =>
-    "the CA's key is not on this node: this writes requests into the folder requests, to be signed where the key is kept",
+    "the CA's key is not on this node: this writes CSRs to the directory requests, for the external CA to sign",
   init: ({ members }) =>
-    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, and they come back only together`}: this lists the nodes in cluster.yaml and says how to go on`,
-  run: () => "a run of this tool is open or at work on this node: this says which, and how it goes on",
-  "as-root": () => "files are closed to this user",
+    `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}: this lists the nodes in cluster.yaml and shows the next step`,
+  run: () => "a Perennial run is unfinished or still running on this node: this shows the run and how to continue",
+  "as-root": () => "this user does not have permission to read some files",
   authority: ({ members }) =>
-    `a CA has expired or expires soon: this gives it a new certificate for its own key and renews what is due below it${members === undefined ? "" : ` on all ${members} members of etcd, which come back only together`}; shows the plan first and asks`,
+    `a CA has expired or expires soon: after you confirm the plan, this renews the CA with its existing key, and its certificates that are due${members === undefined ? "" : ` on all ${members} etcd members, which must be recovered together`}`,
   find: ({ path }) =>
-    `${path} is gone and must not be made anew: this looks for a copy of it; other control-plane nodes and backups have one, too`,
-  check: () => "what is wrong with this node's certificates, and what helps",
-  "check-there": () => "on a control-plane node: what is wrong with its certificates, and what helps",
+    `${path} is missing and must not be regenerated: this searches for a copy; other control-plane nodes and backups also have one`,
+  check: () => "checks this node's certificates and suggests fixes",
+  "check-there": () => "on a control-plane node: checks its certificates and suggests fixes",
   "other-host": ({ host }) =>
     host === null
       ? "on each control-plane node other than this one: checks its certificates and logs"
-      : `on ${host}, if it is a node of yours: checks its certificates and logs`,
+      : `on ${host}, if it is one of your nodes: checks its certificates and logs`,
   address: ({ address }) =>
     `shows the pod or node that has the address ${address}; no output means that it is outside the cluster`,
   copies: () =>
@@ -47,12 +47,12 @@ export const stepNotesEn: StepNotes = {
         ? `on the node: ${title} renews this certificate itself, and this is its procedure`
         : `on the node: first add ${addName.name} to ${addName.setting} in ${addName.file}; ${title} then reissues the certificate`,
   verify: () =>
-    "asks the running processes how they are and which certificates they use, and says what to do",
+    "checks the health of the running processes and the certificates that they use, and suggests fixes",
   "verify-there": () =>
-    "on the node itself: asks the running processes which certificates they really use, and says what to restart",
-  clock: () => "compare with a clock that is right, and set this one before anything is renewed",
+    "on the node itself: checks which certificates the running processes use, and lists the processes to restart",
+  clock: () => "compare with an accurate clock, and correct this node's clock before you renew",
   "compare-clock": () =>
-    "compare with a clock that is right; set this one if it is wrong, and go on with renew only if it is right",
+    "compare with an accurate clock; correct this node's clock if needed, and renew only when it is correct",
   "other-fault": ({ fault }) => faultNotesEn[fault],
   diagnose: () => "reads this node's own logs",
   "diagnose-writer": () =>
@@ -67,43 +67,43 @@ export const stepNotesEn: StepNotes = {
     "this node's certificates match its own CAs, but other control-plane nodes may have different ones: lists the nodes in cluster.yaml and compares their CAs over SSH",
   "move-leftover": ({ path }) => `renames ${path} to ${path}.unused; nothing is deleted`,
   inspect: ({ target, isOnWriter }) =>
-    `${isOnWriter === true ? "on the host or in the pod that logged this: " : ""}shows what ${target} presents: until when, for which names, signed by whom`,
-  listeners: () => "first find out who serves it; this lists the servers of this node",
-  secrets: ({ namespace }) => `shows the certificates that namespace ${namespace} keeps in its Secrets`,
-  "api-services": () => "names the API that fails and the service behind it",
-  webhooks: () => "names the webhooks; the certificate is that of the service behind them",
+    `${isOnWriter === true ? "on the host or in the pod that logged this: " : ""}shows the expiry date, names and issuer of the certificate that ${target} presents`,
+  listeners: () => "first identify the process that serves the certificate; this lists the listening processes on this node",
+  secrets: ({ namespace }) => `shows the certificates in the Secrets of namespace ${namespace}`,
+  "api-services": () => "shows the failing API and its Service",
+  webhooks: () => "lists the webhooks; the certificate belongs to the webhook's Service",
   "oldest-pods": () =>
-    "the oldest come first: delete the pod that still holds the old token or CA, its controller makes a new one",
-  nodes: () => "a client elsewhere has the bad certificate; kubelets with one are NotReady here",
-  identity: () => "shows who you are to the cluster: log in again at your identity provider",
+    "lists pods, oldest first: delete the pod that still has the old token or CA, and its controller recreates it",
+  nodes: () => "a client on another host has the rejected certificate; if it is a kubelet, this shows its node as NotReady",
+  identity: () => "shows your identity in the cluster: log in again at your identity provider",
   requests: () =>
-    "lists the kubelets' requests: kubectl certificate approve NAME signs one; those for serving certificates come once serverTLSBootstrap is true in a kubelet's configuration",
+    "lists the kubelets' CSRs: approve one with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
   "plugin-pods": ({ plugin = "Calico" }) =>
     `lists the pods of ${plugin}: delete the one on the node where pods do not start; its replacement writes a new token and CA`,
   join: ({ isForCerts }) =>
     isForCerts
-      ? "on a control-plane node: uploads them again and shows the key for the join command"
-      : "on a control-plane node: makes a new token and shows the whole join command",
+      ? "on a control-plane node: uploads the CAs again and shows the key for the join command"
+      : "on a control-plane node: creates a new token and shows the full join command",
   "service-account-keys": () =>
-    "compare on every control-plane node: they must be alike; bring the old pair back, never make a new one",
+    "compare the output on all control-plane nodes: it must be identical; restore the original key pair, and never generate a new one",
   "container-log": ({ component }) =>
     `this node's certificates are not the cause; shows the end of the log of ${component}`,
   "unit-log": ({ isMeant, unit }) =>
     isMeant
-      ? "the same lines, whole"
+      ? "shows the same lines without truncation"
       : `this node's certificates are not the cause; shows the end of the journal of ${unit}`,
   "renew-there": ({ host }) =>
-    `on a control-plane node: ${host} shows the wrong certificate; every member of etcd gets its own, over SSH`,
+    `on a control-plane node: ${host} presents the wrong certificate; this issues a separate certificate to each etcd member over SSH`,
   kubeconfig: ({ to }) =>
-    `puts this cluster's admin.conf in place of ${to}; the old one stays beside it as .old`,
-  "restart-platform": () => "it reads its certificate at its start only",
+    `replaces ${to} with this cluster's admin.conf, and keeps the old file as .old`,
+  "restart-platform": () => "restarts the component, which loads its certificate only at startup",
   mesh: () =>
-    "shows the certificates of its API server; renewing them is the mesh's own runbook (etcd, hosted-apiserver, ckube-remote, istiod in this order)",
-  meshes: () => "MESH_ID-kube-certs among them are the meshes' certificates",
+    "shows the certificates of the mesh's API server; to renew them, follow the mesh's runbook (in this order: etcd, hosted-apiserver, ckube-remote, istiod)",
+  meshes: () => "the entries named MESH_ID-kube-certs contain the meshes' certificates",
   unpack: ({ form: { form } }) =>
     form === "damaged"
-      ? "the file ends in the middle: copy it again; this says so once more when it is still damaged"
+      ? "the file is truncated: copy it again; this command reports whether it is still damaged"
       : form === "image" || form === "binary"
-        ? "this holds no text; on the node the same lines are read like this"
-        : "unpacks it and reads it",
+        ? "the file contains no text; run this on the node to read the same log"
+        : "extracts the file and reads it",
 };

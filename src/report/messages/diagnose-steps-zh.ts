@@ -6,24 +6,24 @@ export const stepNotesZh: StepNotes = {
   none: () => "从文件和日志看，无需处理。",
   renew: ({ slots, sans }) =>
     sans.length > 0
-      ? `重新签发并加入 ${sans.join("、")}；先显示计划并询问`
+      ? `重新签发并加入 ${sans.join("、")}；确认计划后才执行`
       : slots.length > 0
-        ? "重新签发；先显示计划并询问"
-        : "续期所有到期的证书；先显示计划并询问",
+        ? "重新签发；确认计划后才执行"
+        : "续期所有到期的证书；确认计划后才执行",
   recreate: ({ authority }) =>
-    `若其他控制平面节点存有 CA ${authority}，请改为从该节点复制；本命令用备份恢复它（没有则新建），并续期到期的证书；先显示计划并询问`,
+    `若其他控制平面节点存有 CA ${authority}，请改为从该节点复制；本命令用备份恢复它（没有则新建），并续期到期的证书；确认计划后才执行`,
   replace: ({ repair }) =>
     `修复 ${repair.repairs.map(({ file }) => file.path).join("、")}，被替换的文件保留为 FILE.damaged；${repair.renewal === undefined ? "然后显示还需要做什么" : "然后显示续期计划，确认后才执行"}`,
-  request: () => "CA 私钥不在本节点：把签名请求写入 requests 目录，拿到保存私钥的地方签发",
+  request: () => "CA 私钥不在本节点：把 CSR 写入 requests 目录，交给外部 CA 签发",
   init: ({ members }) =>
-    `${members === null ? "其他控制平面节点很可能也需要续期" : `etcd 有 ${members} 个成员，只能一起恢复`}：先把各节点写入 cluster.yaml，它会说明接下来怎么做`,
-  run: () => "本节点上有一次未完成或正在进行的操作：执行它，看是哪一次、如何继续",
+    `${members === null ? "其他控制平面节点很可能也需要续期" : `etcd 有 ${members} 个成员，必须一起恢复`}：先把各节点写入 cluster.yaml，并显示下一步`,
+  run: () => "本节点上有未结束或正在进行的运行：显示该运行以及如何继续",
   "as-root": () => "当前用户无权读取部分文件",
   authority: ({ members }) =>
-    `CA 已过期或即将过期：私钥不变，为它换新证书，并续期其下到期的证书${members === undefined ? "" : `；etcd 的 ${members} 个成员只能一起恢复，因此所有 master 一并处理`}；先显示计划并询问`,
-  find: ({ path }) => `${path} 不见了，而且不能重新生成：先在本机找副本；其他控制平面节点和备份里也有`,
-  check: () => "看本节点的证书哪里有问题、怎么处理",
-  "check-there": () => "在控制平面节点上执行：看证书哪里有问题、怎么处理",
+    `CA 已过期或即将过期：私钥不变，为其续期，并续期其下到期的证书${members === undefined ? "" : `；etcd 的 ${members} 个成员必须一起恢复，因此所有控制平面节点一并处理`}；确认计划后才执行`,
+  find: ({ path }) => `${path} 缺失，且不能重新生成：先在本机查找副本；其他控制平面节点和备份里也有`,
+  check: () => "检查本节点的证书并给出处理办法",
+  "check-there": () => "在控制平面节点上执行：检查其证书并给出处理办法",
   "other-host": ({ host }) =>
     host === null
       ? "在本节点以外的各控制平面节点上执行：检查其证书和日志"
@@ -42,7 +42,7 @@ export const stepNotesZh: StepNotes = {
   verify: () => "核实各进程的状态和实际使用的证书，并给出处理办法",
   "verify-there": () => "在该节点上执行：向运行中的进程核实实际使用的证书，并指出需要重启哪个",
   clock: () => "与准确的时钟对比；先校准时钟，再续期",
-  "compare-clock": () => "与准确的时钟对比；不对就先校准，确认无误再续期（renew）",
+  "compare-clock": () => "与准确的时钟对比；如有偏差请先校准，确认无误再续期（renew）",
   "other-fault": ({ fault }) => faultNotesZh[fault],
   diagnose: () => "读取本节点自己的日志",
   "diagnose-writer": () => "在产生这行日志的节点上执行：检查其证书和日志，并给出修复方法",
@@ -57,36 +57,36 @@ export const stepNotesZh: StepNotes = {
   "move-leftover": ({ path }) => `把 ${path} 重命名为 ${path}.unused；不会删除任何文件`,
   inspect: ({ target, isOnWriter }) =>
     `${isOnWriter === true ? "在产生这行日志的主机或 Pod 中执行：" : ""}查看 ${target} 使用的证书：何时到期、包含哪些名称、由谁签发`,
-  listeners: () => "先弄清是谁在提供服务；这条命令列出本节点上的监听进程",
+  listeners: () => "先确定提供该证书的进程；这条命令列出本节点上的监听进程",
   secrets: ({ namespace }) => `查看命名空间 ${namespace} 的 Secret 中保存的证书`,
   "api-services": () => "列出失败的 API 以及它背后的服务",
   webhooks: () => "列出 webhook；出问题的是它背后那个服务的证书",
   "oldest-pods": () => "运行最久的排在最前：删除仍持有旧令牌或旧 CA 的 Pod，控制器会重建它",
-  nodes: () => "出问题的证书在别处的客户端上；如果是 kubelet，对应节点在这里显示 NotReady",
+  nodes: () => "被拒绝的证书在其他主机的客户端上；如果是 kubelet，对应节点会显示为 NotReady",
   identity: () => "查看访问集群所用的身份；请在身份提供方（SSO）重新登录",
   requests: () =>
-    "列出各 kubelet 的签名请求，用 kubectl certificate approve NAME 批准；kubelet 配置了 serverTLSBootstrap: true 之后才会申请服务端证书",
+    "列出各 kubelet 的 CSR，用 kubectl certificate approve NAME 批准；kubelet 配置了 serverTLSBootstrap: true 之后才会申请服务端证书",
   "plugin-pods": ({ plugin = "Calico" }) =>
     `列出 ${plugin} 的 Pod：删除无法启动 Pod 的节点上的那一个，新 Pod 会写入新的令牌和 CA`,
   join: ({ isForCerts }) =>
     isForCerts
       ? "在控制平面节点上执行：重新上传 CA，并显示加入命令所需的密钥"
       : "在控制平面节点上执行：创建新令牌，并显示完整的加入命令",
-  "service-account-keys": () => "在每个控制平面节点上执行并对比，必须完全一致；找回旧的一对，不要生成新的",
+  "service-account-keys": () => "在每个控制平面节点上执行并对比，必须完全一致；请恢复原密钥对，不要重新生成",
   "container-log": ({ component }) => `原因不在本节点的证书：查看 ${component} 最后的日志`,
   "unit-log": ({ isMeant, unit }) =>
     isMeant ? "读取完整的同一段日志" : `原因不在本节点的证书：查看 ${unit} 最后的日志`,
   "renew-there": ({ host }) =>
-    `在控制平面节点上执行：${host} 使用了错误的证书；通过 SSH 为 etcd 的每个成员换上各自的证书`,
+    `在控制平面节点上执行：${host} 使用了错误的证书；通过 SSH 为 etcd 的每个成员签发单独的证书`,
   kubeconfig: ({ to }) => `用本集群的 admin.conf 替换 ${to}；原文件保留为 .old`,
-  "restart-platform": () => "它只在启动时读取证书",
+  "restart-platform": () => "重启该组件：它只在启动时加载证书",
   mesh: () =>
-    "查看其 apiserver 的证书；续期请按网格自己的手册，依次重启 etcd、hosted-apiserver、ckube-remote、istiod",
+    "查看网格 API 服务器的证书；续期请按网格自己的手册，依次重启 etcd、hosted-apiserver、ckube-remote、istiod",
   meshes: () => "其中的 MESH_ID-kube-certs 就是各网格的证书",
   unpack: ({ form: { form } }) =>
     form === "damaged"
       ? "文件不完整：请重新拷贝一份；这条命令可检查是否仍有损坏"
       : form === "image" || form === "binary"
-        ? "其中没有文字；在节点上这样读取同样的日志"
+        ? "文件中没有文本；请在节点上用这条命令读取同一份日志"
         : "解压并读取",
 };

@@ -40,7 +40,7 @@ const refusals: Readonly<Record<RejectionReason, string>> = {
   expired: "已过期",
   "not-yet-valid": "尚未生效",
   "unknown-authority": "访问方不信任签发它的 CA",
-  "wrong-name": "其中没有所访问的名称",
+  "wrong-name": "不包含所访问的名称",
   "wrong-usage": "不允许用于此用途（扩展密钥用途）",
   refused: "日志没有说明原因",
 };
@@ -59,12 +59,12 @@ const services: Readonly<Record<Service["kind"], string>> = {
 };
 
 const tokens: Readonly<Record<string, string>> = {
-  token: "ServiceAccount 令牌被拒绝：由另一把 sa 私钥签发",
+  token: "ServiceAccount 令牌被拒绝：由其他 ServiceAccount 私钥签发",
   "token-expired": "ServiceAccount 令牌已过期：持有它的程序没有换用新令牌",
-  "token-audience": "ServiceAccount 令牌被拒绝：它不是给对方用的（audience 不符）",
+  "token-audience": "ServiceAccount 令牌被拒绝：受众（audience）不匹配",
   "token-gone": "ServiceAccount 令牌被拒绝：对应的账号、Secret 或 Pod 已不存在",
   "token-unknown": "令牌被拒绝；日志没有说明原因",
-  "token-login": "个人登录已失效，或者负责登录的程序执行失败",
+  "token-login": "用户登录已过期，或凭据插件执行失败",
   oidc: "身份提供方签发的令牌被拒绝",
 };
 
@@ -91,10 +91,10 @@ function shortList(names: readonly string[]): string {
 export const diagnoseZh: typeof diagnoseEn = {
   certainties: { confirmed: "确认", likely: "很可能", possible: "可能", rejected: "排除" },
   causes: {
-    "authority-expired": () => "CA 已过期：它签发的一切都会被拒绝，无论新旧",
+    "authority-expired": () => "CA 已过期：它签发的所有证书都会被拒绝，包括新证书",
     "certificate-expired": () => "证书已过期",
     "certificate-not-yet-valid": () => "证书尚未生效",
-    "clock-wrong": (subject) => (subject === "ahead" ? "时钟可能偏快很多" : "时钟不对，或被往回调过"),
+    "clock-wrong": (subject) => (subject === "ahead" ? "时钟可能偏快很多" : "时钟不准确，或曾被回拨"),
     "unknown-authority": () => "签发证书的 CA 不是对方信任的 CA",
     "wrong-name": (subject) =>
       subject === null ? "证书缺少所访问的名称" : `证书缺少所访问的名称：${subject}`,
@@ -102,15 +102,15 @@ export const diagnoseZh: typeof diagnoseEn = {
     "key-mismatch": () => "私钥与证书不匹配",
     "file-missing": () => "证书、私钥或 kubeconfig 不存在",
     "file-unusable": () => "证书、私钥或 kubeconfig 无法读取",
-    "etcd-unreachable": () => "因证书问题，apiserver 连不上 etcd（context deadline exceeded）",
-    "bootstrap-kubeconfig-missing": () => "kubelet 自己的客户端证书不可用，所以去找 bootstrap kubeconfig",
+    "etcd-unreachable": () => "因证书问题，API 服务器无法连接 etcd（context deadline exceeded）",
+    "bootstrap-kubeconfig-missing": () => "kubelet 的客户端证书不可用，因此需要 bootstrap kubeconfig",
     "wrong-kubelet-client": (subject) =>
       subject === "embedded"
-        ? "kubelet.conf 内嵌了旧证书，而旁边已有轮换过的新证书"
+        ? "kubelet.conf 内嵌了旧证书，没有使用轮换后的新证书"
         : subject === "other-node"
-          ? "kubelet 登录时的节点名与它注册的节点名不同：用了其他节点的证书，或主机已改名"
-          : "kubelet 使用的客户端证书不是应该用的那一个",
-    "loopback-certificate-expired": () => "apiserver 启动时在内存中生成的自用证书已满一年",
+          ? "kubelet 认证所用的节点名与它注册的节点名不同：用了其他节点的证书，或主机已改名"
+          : "kubelet 使用了错误的客户端证书",
+    "loopback-certificate-expired": () => "API 服务器的回环证书（启动时在内存中生成）已满一年",
     "renewed-not-loaded": () => "文件有效；某个进程的内存中可能仍是旧证书或旧 CA",
     "credentials-refused": (subject) => tokens[subject ?? ""] ?? "对方拒绝了所使用的凭据",
     "platform-web-certificate": (subject) =>
@@ -132,10 +132,10 @@ export const diagnoseZh: typeof diagnoseEn = {
       subject === null
         ? `证书被拒绝：${refusals[refusal]}`
         : `${subject === "client" ? "某个客户端" : `客户端 ${subject} `}使用的证书被拒绝：${refusals[refusal]}`,
-    "copied-certificate": (subject) => `${subject ?? "另一节点"} 使用的是本节点证书的副本；它需要自己的证书`,
+    "copied-certificate": (subject) => `${subject ?? "另一节点"} 使用的是本节点证书的副本；每个节点都需要单独的证书`,
     "kubeconfig-of-other-cluster": () =>
       "这个 kubeconfig 属于另一个集群（或重装之前的集群）：其中的 CA 和客户端证书都不是本集群的",
-    "certificate-request-pending": () => "kubelet 向集群申请了证书，签名请求还在等待批准",
+    "certificate-request-pending": () => "kubelet 的证书签名请求（CSR）仍在等待批准",
     "kubelet-self-signed": () => "kubelet 使用自签名的服务端证书（默认如此），访问方无法验证",
     "network-plugin-credentials": (subject) =>
       `网络插件${subject === null ? "" : ` ${subject} `}在 /etc/cni/net.d 中保存的令牌或 CA 是旧的；与本节点的证书无关`,
@@ -155,17 +155,17 @@ export const diagnoseZh: typeof diagnoseEn = {
   refusals,
   explanations: explanationsZh,
   owned: ownerTitlesZh,
-  past: (title) => `此前的故障，现已结束：${title}`,
+  past: (title) => `此前的故障，现已恢复：${title}`,
   ruledOut: {
     "certificate-expired": "证书文件过期：与此有关的证书在磁盘上都有效",
     "certificate-not-yet-valid": "证书尚未生效：磁盘上的证书都已生效",
     "key-mismatch": "私钥不匹配：本节点的私钥与证书都匹配",
     "wrong-name": "缺少名称：磁盘上的证书已包含所访问的名称",
     "file-missing": "文件缺失：文件现在存在",
-    "etcd-unreachable": "apiserver 与 etcd 之间的证书问题：证书都正常，连不上 etcd 另有原因",
+    "etcd-unreachable": "API 服务器与 etcd 之间的证书问题：证书均有效，无法连接 etcd 另有原因",
     "bootstrap-kubeconfig-missing": "kubelet 客户端证书失效：磁盘上的证书有效",
     "wrong-kubelet-client": "kubelet 客户端证书文件有误：文件有效",
-    "loopback-certificate-expired": "apiserver 的自用证书过期：apiserver 启动还不到一年",
+    "loopback-certificate-expired": "API 服务器的回环证书过期：API 服务器启动还不到一年",
   },
   evidence: {
     log: ({ source, line, count, at, component, text }) =>
@@ -189,7 +189,7 @@ export const diagnoseZh: typeof diagnoseEn = {
     "all-well": ({ names, firstEnd }) =>
       `在有效期内，私钥和 CA 均匹配：${shortList(names)}${firstEnd === null ? "" : `（最早 ${formatDateIso(firstEnd)} 到期）`}`,
     "renewed-since": ({ name, changedAt }) => `${name} 的文件最后写入于 ${formatDateIso(changedAt)}`,
-    listening: ({ port, isThere }) => (isThere ? `端口 ${port} 现在有进程监听` : `端口 ${port} 现在无人监听`),
+    listening: ({ port, isThere }) => (isThere ? `端口 ${port} 现在有进程监听` : `端口 ${port} 现在没有进程监听`),
     "file-is-there": ({ path }) => `${path} 存在`,
     "clock-behind-log": ({ source, newestAt }) =>
       `${source} 中有 ${formatDateIso(newestAt)} 的日志，晚于本机时钟`,
@@ -200,29 +200,29 @@ export const diagnoseZh: typeof diagnoseEn = {
     "clock-ahead": clockAheadZh,
     "clock-of-writer": ({ currentAt }) => `写日志的进程当时的时钟是 ${formatDateIso(currentAt)}`,
     "running-since": ({ consumer, startedAt }) => `${consumer} 自 ${formatDateIso(startedAt)} 起一直在运行`,
-    "no-facts": () => "没有查看任何节点：请在节点上运行，或指明其文件所在的根目录，才能确认",
+    "no-facts": () => "未检查任何节点：如需确认，请在节点上运行，或用 --root 指定其文件的副本",
   },
   harms: {
-    "api-refused": "kubectl、kubelet 和各控制器都拒绝连接 apiserver",
-    "api-down": "apiserver 连不上 etcd 而退出",
-    "etcd-clients": "客户端拒绝连接 etcd",
+    "api-refused": "kubectl、kubelet 和各控制器拒绝 API 服务器的证书",
+    "api-down": "API 服务器因无法连接 etcd 而退出",
+    "etcd-clients": "etcd 的客户端拒绝其证书",
     "worker-clients": "工作节点上使用这些客户端证书的程序（如网络插件）会被拒绝",
-    quorum: "重新连接的 etcd 成员会掉线，最终失去法定人数",
+    quorum: "etcd 成员无法重新连接，最终失去法定人数",
     "exec-logs": "kubectl logs、exec 失败",
     "exec-logs-if-verified":
-      "仅当 apiserver 设置了 --kubelet-certificate-authority 时，kubectl logs、exec 才会失败",
-    "kubelet-clients": "只有校验 kubelet 证书的客户端会拒绝它，apiserver 不做此校验",
+      "仅当 API 服务器设置了 --kubelet-certificate-authority 时，kubectl logs、exec 才会失败",
+    "kubelet-clients": "只有校验 kubelet 证书的客户端会拒绝它，API 服务器不做此校验",
     "aggregated-apis": "聚合 API（metrics-server）失败",
-    controllers: "控制器停摆：不再创建、伸缩和自愈",
+    controllers: "控制器停止工作：不再创建、扩缩或替换工作负载",
     scheduling: "新 Pod 无法调度",
     "node-not-ready": "节点变为 NotReady",
     "kubelet-start": "kubelet 无法再次启动",
     "admin-access": "管理员无法登录",
     "emergency-access": "不受 RBAC 限制的应急登录（super-admin.conf）失效",
-    "api-address": "客户端访问 apiserver 所用的地址（VIP）丢失",
+    "api-address": "API 服务器的虚拟 IP 地址（VIP）不可用",
     "etcd-probe": "使用该证书的 etcdctl 以及旧版本 etcd 的存活探针失败",
-    "everything-signed": "该 CA 签发的一切都被拒绝",
-    "old-in-memory": "该进程对外或对内的连接在重启之前都被拒绝",
+    "everything-signed": "该 CA 签发的所有证书都被拒绝",
+    "old-in-memory": "该进程的入站或出站连接在重启之前都会失败",
     tokens: "Pod 的令牌被拒绝",
     "handed-out": "角色变更时 Manager 会把这些证书分发给节点",
     "web-page": "浏览器拒绝打开该网页",
@@ -230,14 +230,14 @@ export const diagnoseZh: typeof diagnoseEn = {
     metrics: "metrics-server 以及其他会验证 kubelet 证书的程序",
     "new-pods": "该节点上的新 Pod 无法启动",
     join: "新节点无法加入",
-    soon: "目前没有；到期之后，凡用到它的都会受影响",
-    unknown: "日志中提到的那个连接",
+    soon: "暂无；过期后，其使用者都会受影响",
+    unknown: "日志中提到的连接失败",
   },
   spares: {
     containers: "正在运行的容器及其流量",
     data: "etcd 中的数据",
-    tokens: "sa 密钥对",
-    files: "磁盘上的文件（都是对的）",
+    tokens: "ServiceAccount 密钥对",
+    files: "磁盘上的文件（均有效）",
     "mesh-traffic": "网格中业务的流量",
     cluster: "集群及其 API",
     now: "目前一切正常",
@@ -248,10 +248,10 @@ export const diagnoseZh: typeof diagnoseEn = {
   ended: (notAfter, at) =>
     notAfter < at ? `已于 ${formatDateIso(notAfter)} 过期` : `${formatDateIso(notAfter)} 到期`,
   heading: (node, sources, lines) =>
-    `${node === null ? "仅日志" : `节点 ${node}`}：${sources === 0 ? "没有日志，只看文件" : `${sources} 份日志，共 ${lines} 行`}`,
+    `${node === null ? "仅日志" : `节点 ${node}`}：${sources === 0 ? "仅检查文件，没有日志" : `${sources} 份日志，共 ${lines} 行`}`,
   logsThere: (command) => `连同该节点的日志（通过 SSH 读取）：${command}`,
   unread: (list) => `未能读取：${list}`,
-  nothing: "没有发现与证书有关的内容。",
+  nothing: "未发现证书问题。",
   more: (count) => `另有 ${count} 项，见 -o json`,
   also: "另外：",
   next: (note) => `下一步：${note}`,
@@ -260,23 +260,23 @@ export const diagnoseZh: typeof diagnoseEn = {
   unharmed: (list) => `不受影响：${list}`,
   recovery: {
     renew: (count, isCluster) =>
-      `恢复办法：用${isCluster ? "集群" : "节点上"}现有的 CA 续期 ${count} 个证书，不需要 apiserver`,
+      `恢复办法：用${isCluster ? "集群" : "节点上"}现有的 CA 续期 ${count} 个证书，不依赖 API 服务器`,
     leftOut: (names, count) =>
       `此次续期不包括：${names.join("、")}${count > names.length ? ` 等 ${count} 个证书` : ""}`,
-    together: (members) => `续期范围：所有 master 一起；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
+    together: (members) => `续期范围：在一次运行中为所有控制平面节点续期；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
     withWorkers: (nodes) =>
       `续期范围：每个 kubelet 都保存有 CA 的副本，须在一次运行中为全部 ${nodes} 个节点续期`,
-    perhapsTogether: (api) => `续期范围：若还有其他 master 提供 ${api}，须在一次运行中全部续期`,
-    elsewhere: (count) => `恢复办法：${count} 个证书的 CA 私钥不在节点上：生成签名请求，在保存私钥的地方签发`,
+    perhapsTogether: (api) => `续期范围：若还有其他控制平面节点提供 ${api}，须在一次运行中全部续期`,
+    elsewhere: (count) => `恢复办法：${count} 个证书由外部 CA 签发：请生成 CSR 并交给该 CA 签发`,
     compareClock: "先确认时钟准确：如果偏快，校准后证书就仍然有效",
     clock: "恢复办法：先校准时钟，在此之前各项日期都不可信",
-    authority: "恢复办法：先续期 CA；过期的 CA 签出的新证书没有用",
-    files: "恢复办法：先找回续期无法重新生成的文件（其他控制平面节点、备份），再检查一次",
+    authority: "恢复办法：先续期 CA；由过期 CA 签发的证书会被拒绝",
+    files: "恢复办法：先从其他控制平面节点或备份恢复续期无法重新生成的文件，再重新检查",
     copyAuthority:
       "请先检查其他控制平面节点：若有节点存有 front-proxy-ca，把其证书和私钥复制到本节点，不要再建一个 CA",
-    kubelet: "恢复办法：先修复 kubelet 的文件；没有 kubelet 就无从重启各组件",
+    kubelet: "恢复办法：先修复 kubelet 的文件；重启其他组件需要 kubelet",
   },
-  orderInPods: "顺序：先 etcd 和 apiserver，再重启登录它的组件",
+  orderInPods: "顺序：先重启 etcd 和 API 服务器，再重启它们的客户端",
   order: "顺序：kubelet（若已停）、etcd、kube-apiserver、kube-scheduler，最后 kube-controller-manager",
   others: (count) => `另有 ${count} 项`,
   colon: "：",

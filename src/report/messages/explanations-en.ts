@@ -40,7 +40,7 @@ const reissue: Readonly<Record<CertificatePresenter, string>> = {
   "etcd-server": "Reissue it from etcd's CA, then restart the members one at a time.",
   "etcd-peer": "Reissue it on that member from etcd's CA, then restart the member.",
   "kubelet-server":
-    "Reissue it on that node from the cluster's CA, or set serverTLSBootstrap and approve the request. Then restart the kubelet. The API server's certificate and the CA need no change.",
+    "Reissue it on that node from the cluster's CA, or set serverTLSBootstrap and approve the CSR. Then restart the kubelet. The API server's certificate and the CA need no change.",
   "kubelet-client":
     "Give that node a new kubelet.conf signed by the cluster's CA, move kubelet-client-current.pem aside, and restart the kubelet.",
   "apiserver-kubelet-client": `${onControlPlane} kube-apiserver.`,
@@ -162,7 +162,7 @@ export const explanationsEn: ExplanationMessages = {
     fix: "Install ca-certificates in its image or on its host, or mount a CA bundle. The server's certificate needs no change.",
   }),
   "default-certificate": (e) => ({
-    cause: `an ingress controller answers with its default certificate (${e.name ?? ""})`,
+    cause: `an ingress controller responds with its default certificate (${e.name ?? ""})`,
     fix: "Check that an Ingress lists this host under tls, and that its Secret exists in the same namespace and covers the host. If you meant the API server, correct the address or enable TLS passthrough.",
   }),
   "https-proxy": () => ({
@@ -170,7 +170,7 @@ export const explanationsEn: ExplanationMessages = {
     fix: "Most proxies need an http:// URL, even in HTTPS_PROXY. Add the cluster's addresses to NO_PROXY, then restart the client.",
   }),
   "plain-server": (e) => ({
-    cause: `${server(e)} answers without TLS, and the client expects TLS`,
+    cause: `${server(e)} responds without TLS, and the client expects TLS`,
     fix:
       e.holder === "registry"
         ? "Enable TLS on the registry, or declare it as an HTTP registry on every node (hosts.toml for containerd, insecure-registries for Docker)."
@@ -201,11 +201,11 @@ export const explanationsEn: ExplanationMessages = {
     fix: "Give that user access to the file and its directories, as owner or through a group, and check SELinux labels. Do not make a key or kubeconfig readable by everyone. The certificate needs no renewal.",
   }),
   "files-of-other-ca": ({ name }) => ({
-    cause: `kubeadm found ${name ?? "a file"}, which belongs to another CA than the one on this node`,
+    cause: `kubeadm found ${name ?? "a file"}, which belongs to a different CA than the one on this node`,
     fix: "First check that this node's CA is the cluster's: compare it with another control-plane node. If it is, move the leftover file away so that kubeadm creates it again. If not, restore the cluster's CA.",
   }),
   "token-of-other-ca": () => ({
-    cause: "the join token contains the hash of another CA than the server presents",
+    cause: "the CA hash in the join token does not match the CA that the server presents",
     fix: "Use the current token from server/token on a server of this cluster, and check that the server URL leads to that cluster. A reinstalled server has a new CA.",
   }),
   "supervisor-port": () => ({
@@ -236,8 +236,8 @@ export const explanationsEn: ExplanationMessages = {
     fix: "Reissue the certificate in --cert-file with both serverAuth and clientAuth, then restart the members one at a time. If it has both, another local client presents a server-only certificate.",
   }),
   "replaced-ca": (e) => ({
-    cause: `${certificate(e)} is signed by another CA than the one that is trusted, although both are named "${e.name ?? ""}"`,
-    fix: `A CA was regenerated, or a file comes from another cluster or an earlier installation. Compare the fingerprint of ${trust[e.holder]} with the CA on every node that issues or serves it. Replace the outdated or deviating copy, reissue what it signed, and restart. Do not create another CA.`,
+    cause: `${certificate(e)} is not signed by the trusted CA, although both are named "${e.name ?? ""}"`,
+    fix: `A CA was regenerated, or a file comes from another cluster or an earlier installation. Compare the fingerprint of ${trust[e.holder]} with the CA on every node that issues or serves it. Replace the outdated or different copy, reissue the certificates that it signed, and restart. Do not create another CA.`,
   }),
   intermediary: (e) => ({
     cause: `${server(e)} presents a certificate that is not from the cluster's CA; a load balancer or proxy probably terminates TLS`,
@@ -268,7 +268,7 @@ export const explanationsEn: ExplanationMessages = {
     fix: `${reissue[e.holder]} If it was already renewed, a process or a copy still has the old one.`,
   }),
   "outside-validity": (e) => ({
-    cause: `${certificate(e)} has expired, or a clock is wrong; the line has no dates to tell which`,
+    cause: `${certificate(e)} has expired, or a clock is wrong; the log line contains no dates`,
     fix: `First check the clocks at both ends. If they are correct, it has expired. ${reissue[e.holder]}`,
   }),
   "unknown-issuer": (e) => ({
@@ -309,7 +309,7 @@ export const explanationsEn: ExplanationMessages = {
   unauthorized: (e) =>
     e.holder === "client"
       ? {
-          fix: 'The line does not say why; the API server\'s log does, after "Unable to authenticate the request". A pod gets a new token when it is recreated.',
+          fix: 'The API server\'s log has the reason, after "Unable to authenticate the request". A pod gets a new token when it is recreated.',
         }
       : {
           cause: `${certificate(e)} is rejected: it has probably expired, or ${trust[e.holder]} holds another CA`,

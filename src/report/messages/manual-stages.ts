@@ -4,7 +4,7 @@ export const manualStagesEn = {
   heading: "Afterwards, in the cluster's API",
   notSearched: "The API could not be fully searched for outdated copies when this plan was made.",
   withTool:
-    "The steps for the nodes do not change the API. When it answers, this command searches it, updates the selected objects and restarts the workloads:",
+    "The steps for the nodes do not change the API. When the API server is available, this command searches the API, updates the selected objects and restarts the workloads:",
   withoutTool: "Without Perennial, do the following on a control-plane node, in this order.",
   clusterInfo: "Update cluster-info:",
   objects: (names: readonly string[]): string =>

@@ -3,19 +3,19 @@ import type { OtherFault } from "../../core/model/diagnosis.ts";
 
 /** English: the cause. */
 export const otherFaultsEn: Readonly<Record<OtherFault, string>> = {
-  "etcd-full": "etcd's database has reached its quota and takes no more writes",
+  "etcd-full": "etcd's database has reached its quota and rejects writes",
   "disk-full": "a disk is full",
-  evicted: "the kubelet evicted a pod of the control plane: disk or memory ran short",
-  swap: "the kubelet does not start while swap is on",
-  "cgroup-driver": "the kubelet does not start: its cgroup driver is not the container runtime's",
+  evicted: "the kubelet evicted a control-plane pod because of disk or memory pressure",
+  swap: "the kubelet fails to start while swap is enabled",
+  "cgroup-driver": "the kubelet fails to start: its cgroup driver differs from the container runtime's",
   "too-many-files": "the limit of inotify instances or open files is reached",
-  "runtime-down": "the container runtime does not answer",
-  "etcd-damaged": "etcd's data is damaged, as after a power failure",
+  "runtime-down": "the container runtime is not responding",
+  "etcd-damaged": "etcd's data is corrupted, for example after a power failure",
   "member-removed":
-    "this etcd member was taken out of the cluster, and its old data keeps it from coming back",
-  "webhook-silent": "a webhook does not answer, so the API refuses what it has to judge",
-  "admin-unbound": "kubernetes-admin is known and has no rights: the binding of its group is missing",
-  "out-of-memory": "the kernel ended a process of the control plane: memory ran out",
+    "this etcd member was removed from the cluster, and its old data prevents it from rejoining",
+  "webhook-silent": "an admission webhook is not responding, so the API server rejects matching requests",
+  "admin-unbound": "kubernetes-admin is authenticated but has no permissions: its group's ClusterRoleBinding is missing",
+  "out-of-memory": "the kernel killed a control-plane process: the node ran out of memory",
   "handshake-timeout": "a TLS handshake timed out, which points to the network path or an overloaded server",
 };
 
@@ -30,7 +30,7 @@ export const otherFaultsZh: Readonly<Record<OtherFault, string>> = {
   "runtime-down": "容器运行时没有响应",
   "etcd-damaged": "etcd 数据已损坏（例如断电之后）",
   "member-removed": "该 etcd 成员已被移出集群，旧数据使它无法重新加入",
-  "webhook-silent": "某个 webhook 没有应答，需要它判断的请求都被 API 拒绝",
+  "webhook-silent": "某个准入 Webhook 没有响应，API 服务器因此拒绝与其匹配的请求",
   "admin-unbound": "kubernetes-admin 身份有效但没有权限：其用户组的绑定缺失",
   "out-of-memory": "内存耗尽，内核终止了控制平面的进程",
   "handshake-timeout": "TLS 握手超时，通常是网络路径问题或服务器过载",
@@ -39,21 +39,21 @@ export const otherFaultsZh: Readonly<Record<OtherFault, string>> = {
 /** English: what the command shows, and how to fix the problem. */
 export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
   "etcd-full":
-    "on a master: gives up old revisions, returns their space and lets etcd write again; if it is full again soon, look for what fills it, or raise --quota-backend-bytes",
-  "disk-full": "which one; make room, and the processes come back by themselves",
-  evicted: "how full the disks are; make room, and the kubelet starts the pod again",
-  swap: "where it is; turn it off with swapoff -a and in /etc/fstab, then start the kubelet",
-  "cgroup-driver": "the kubelet's; set both to systemd, then restart the runtime and the kubelet",
-  "too-many-files": "the limits; raise fs.inotify.max_user_instances and restart the kubelet",
-  "runtime-down": "which one there is, and its state; restart it, then the kubelet",
+    "on a control-plane node: compacts and defragments etcd, and allows writes again; if it fills up again soon, find the source of the writes or raise --quota-backend-bytes",
+  "disk-full": "shows which disk is full; free up space, and the processes restart automatically",
+  evicted: "shows disk usage; free up space, and the kubelet restarts the pod",
+  swap: "shows the active swap; disable it with swapoff -a and in /etc/fstab, then start the kubelet",
+  "cgroup-driver": "shows the kubelet's cgroup driver; set both drivers to systemd, then restart the runtime and the kubelet",
+  "too-many-files": "shows the limits; raise fs.inotify.max_user_instances and restart the kubelet",
+  "runtime-down": "shows the container runtime and its status; restart the runtime, then the kubelet",
   "etcd-damaged":
-    "what is left; where other members are well, take this one out of the cluster and let it join with an empty folder; else restore the newest snapshot",
+    "shows the remaining data; if the other members are healthy, remove this member and add it again with an empty data directory; otherwise restore the latest snapshot",
   "member-removed":
-    "on a master that is well: the members of today; then move the old data of this one away and join it again",
+    "on a healthy control-plane node: lists the current members; then move this member's old data away and add the member again",
   "webhook-silent":
-    "which there are, and the service behind each; its pod has to run before anything else is created",
-  "admin-unbound": "on the first master: gives the group its rights back, as kubeadm does",
-  "out-of-memory": "how much is left; find what takes it, and the processes come back by themselves",
+    "lists the webhooks and their Services; the webhook's pod must be running before other objects can be created",
+  "admin-unbound": "on the first control-plane node: restores the group's permissions, as kubeadm does",
+  "out-of-memory": "shows the available memory; stop the process that uses it up, and the control plane restarts automatically",
   "handshake-timeout":
     "where the client runs: shows each interface's MTU, which for the pod network must leave room for encapsulation; if it does, check proxies and the server's load",
 };
@@ -61,7 +61,7 @@ export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
 /** Chinese: what the command shows, and how to fix the problem. */
 export const faultNotesZh: Readonly<Record<OtherFault, string>> = {
   "etcd-full":
-    "在 master 上执行：清理旧版本、释放空间并恢复写入；若很快又满，请查找写入来源，或调大 --quota-backend-bytes",
+    "在控制平面节点上执行：清理旧版本、释放空间并恢复写入；若很快又满，请查找写入来源，或调大 --quota-backend-bytes",
   "disk-full": "查看是哪块磁盘；腾出空间后各进程会自行恢复",
   evicted: "查看磁盘用量；腾出空间后 kubelet 会重新启动该 Pod",
   swap: "查看 swap；用 swapoff -a 关闭并从 /etc/fstab 中去掉，再启动 kubelet",
@@ -69,9 +69,9 @@ export const faultNotesZh: Readonly<Record<OtherFault, string>> = {
   "too-many-files": "查看上限；调大 fs.inotify.max_user_instances 后重启 kubelet",
   "runtime-down": "查看所用运行时及其状态；先重启它，再重启 kubelet",
   "etcd-damaged": "查看剩余的数据；若其他成员正常，先把本成员移出集群，再以空目录重新加入；否则恢复最新快照",
-  "member-removed": "在正常的 master 上查看当前成员；然后移走本成员的旧数据，重新加入",
+  "member-removed": "在健康的控制平面节点上查看当前成员；然后移走本成员的旧数据，重新加入",
   "webhook-silent": "查看有哪些 webhook 及其背后的服务；先让对应的 Pod 运行",
-  "admin-unbound": "在第一个 master 上执行：恢复该用户组的权限，与 kubeadm 的做法相同",
+  "admin-unbound": "在第一个控制平面节点上执行：恢复该用户组的权限，与 kubeadm 的做法相同",
   "out-of-memory": "查看剩余内存；找出占用者，各进程会自行恢复",
   "handshake-timeout":
     "在客户端所在的机器上执行：查看各网卡的 MTU，Pod 网络的 MTU 须为封装留出余量；若无问题，请检查代理和服务器负载",

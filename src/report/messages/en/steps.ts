@@ -16,175 +16,175 @@ export const phases = {
   snapshot: {
     name: "snapshot",
     title: "save etcd's data before the first write",
-    line: () => "save etcd's data in the run's folder and read it back",
+    line: () => "save etcd's data in the run's directory and verify it",
   },
   "back-up": {
     name: "back up",
-    title: "keep the prior files",
-    line: ({ count, folder }) => `keep ${count === 1 ? "this file" : `these ${count} files`} in ${folder}`,
+    title: "back up the current files",
+    line: ({ count, folder }) => `back up ${count === 1 ? "this file" : `these ${count} files`} to ${folder}`,
   },
   archive: {
     name: "archive",
-    title: "encrypt what was saved into a file elsewhere",
+    title: "write the backups to an encrypted archive",
     line: ({ archives }) => archives,
   },
   issue: {
     name: "issue",
-    title: "make keys and certificates, in memory",
-    line: ({ count }) => `make ${counted(count, "certificate")} in memory`,
+    title: "generate keys and certificates in memory",
+    line: ({ count }) => `generate ${counted(count, "certificate")} in memory`,
   },
   stage: {
     name: "stage",
-    title: "write the new files beside the old ones and verify the whole set",
-    line: ({ count }) => `write ${counted(count, "new file")} beside them and verify the set as a whole`,
+    title: "write the new files next to the old ones and verify them as a set",
+    line: ({ count }) => `write ${counted(count, "new file")} next to the old ones and verify them as a set`,
   },
   swap: {
-    name: "swap",
+    name: "replace",
     title: "rename the new files over the old ones",
     line: ({ writesObjects }): string =>
       writesObjects
-        ? "write every Secret and ConfigMap once, with all that changes in it"
+        ? "update each Secret and ConfigMap in a single write"
         : "rename them into place in the order shown, each key before its certificate",
   },
   prove: {
-    name: "prove",
-    title: "read back and compare with the plan",
-    line: ({ count }) => `read back ${counted(count, "certificate")} and compare with what was issued`,
+    name: "verify",
+    title: "compare the stored certificates with the plan",
+    line: ({ count }) => `read back and verify ${counted(count, "certificate")}`,
   },
   roll: {
     name: "roll",
-    title: "node by node, etcd's leader last: gate, swap, prove, restart, gate",
+    title: "one node at a time, etcd's leader last: check etcd, replace, verify, restart, check etcd",
     line: () =>
-      "node by node, etcd's leader last; each is swapped, proved and restarted between two gates, and taken back alone if it fails",
+      "one node at a time, etcd's leader last: replace, verify and restart, with etcd checked before and after; only a failed node is rolled back",
   },
   gate: {
     name: "gate",
-    title: "wait until etcd is as it has to be",
-    line: () => "go on only when etcd has its quorum",
+    title: "wait until etcd is healthy",
+    line: () => "continue only when etcd has quorum",
   },
   restart: {
     name: "restart",
-    title: "cycle the processes that need it, one after the other",
-    line: ({ processes }) => `${processes}; the next step begins when all of them are back, well and serving`,
+    title: "restart the affected processes, one at a time",
+    line: ({ processes }) => `${processes}; the next step begins when all of them are healthy and serving`,
   },
   workers: {
     name: "workers",
-    title: "one batch, side by side: swap, prove, restart the kubelet, wait until the node reports",
+    title: "one batch in parallel: replace, verify, restart the kubelet, wait until the node is Ready",
     line: () =>
-      "side by side; each gets its new files and the restarts listed below, and is rolled back alone if it fails",
+      "in parallel: replace the files and run the restarts listed below; only a failed node is rolled back",
   },
   ready: {
     name: "ready",
-    title: "wait for nodes to report, and count them",
+    title: "wait for nodes to become Ready, and count them",
     line: ({ needed: need }) =>
       need === undefined
-        ? "count the nodes that report"
-        : `start controller-managers only when ${needed(need)} of all nodes report`,
+        ? "count the Ready nodes"
+        : `start controller-managers only when ${needed(need)} of all nodes are Ready`,
   },
   "prove-live": {
-    name: "prove",
-    title: "compare what is served with the plan, read etcd, write to the API",
+    name: "verify",
+    title: "compare the served certificates with the plan, read from etcd, write to the API",
     line: ({ readsEtcd, writesApi }) =>
-      `what every listener serves${readsEtcd ? ", a read of etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
+      `the certificate of every listener${readsEtcd ? ", a read from etcd" : ""}${writesApi ? ", a write to the API" : ""}`,
   },
 } satisfies Readonly<Record<PhaseId, PhaseWords>>;
 
 export const steps = {
   issue: {
     line: (name: string, authority: string) => `${name}, signed by ${authority}`,
-    why: "it is missing and was asked for by name; what it signs comes after it",
+    why: "the CA is missing and was selected by name; the certificates that it signs are issued next",
     expected:
       "`pair ok` (twice), the same subject as before, the old extensions, `OK` from verify, `extensions ok`",
-    stop: "the first certificate in the CA's file is not the serial in the comment, a pair does not match, or verify says anything but OK",
+    stop: "the first certificate in the CA's file does not have the serial in the comment, a key pair does not match, or verify does not print OK",
   },
   install: {
-    line: (name: string, authority: string) => `${name}, signed elsewhere by ${authority}`,
-    why: "the CA that keeps its key elsewhere has signed the request",
+    line: (name: string, authority: string) => `${name}, signed by external CA ${authority}`,
+    why: "the external CA has signed the CSR",
     expected: "`pair ok`, the serial in the comment, the same subject twice, `OK` from verify",
-    stop: "the serial is another one, the pair does not match, or verify says anything but OK",
+    stop: "the serial differs, the key pair does not match, or verify does not print OK",
   },
   forget: {
     line: (name: string) => `${name}: remove the pending key`,
-    why: "the key lies in its place now; a second copy is one too many",
+    why: "the key is installed, so the pending copy is no longer needed",
     expected: "no output",
-    stop: "anything in this plan is not proved: the key is needed again",
+    stop: "any verification in this plan failed: the key is still needed",
   },
   take: {
     line: (name: string, serial: string) =>
-      `${name}: take the present certificate (serial ${serial}) for its copies`,
-    why: "the original is valid; its copy is to hold the same certificate",
+      `${name}: use the current certificate (serial ${serial}) for its copies`,
+    why: "the original is valid, and its copy must contain the same certificate",
     expected: "`pair ok` and the serial of the plan",
-    stop: "the serial is another one or the pair does not match",
+    stop: "the serial differs or the key pair does not match",
   },
   "back-up": {
-    why: "the way back",
+    why: "a rollback needs the backup",
     expected: "the file's name followed by `OK`",
-    stop: "sha256sum reports FAILED: the file is not what the plan was made for; make a new plan",
+    stop: "sha256sum reports FAILED: the file changed after the plan was created; create a new plan",
   },
   archive: {
     line: ({ place, recipients, keysOf }: ArchiveWords) =>
       keysOf === null
         ? `${place}, encrypted for ${recipients}`
-        : `${place} on this machine, encrypted for ${recipients}; keys of ${keysOf.nodes} leave their ${keysOf.count === 1 ? "node" : "nodes"} for it`,
-    why: "a copy that outlives its node, and that only the recipients can read",
-    expected: "the new file, mode 0600, larger than what is in `before`",
-    stop: "the file is not there or empty: nothing live has been changed yet",
+        : `${place} on this machine, encrypted for ${recipients}; private keys are copied from ${keysOf.count === 1 ? "node" : "nodes"} ${keysOf.nodes}`,
+    why: "the archive survives the loss of the node, and only the recipients can read it",
+    expected: "the new file, mode 0600, larger than the contents of `before`",
+    stop: "the file is missing or empty; no live file has been changed yet",
   },
   stage: {
     line: (object: string, mode: string) => `${object} (mode ${mode})`,
-    why: "everything is complete on disk before the first live file changes",
-    expected: "the new file with mode and owner as planned; the old one is untouched",
+    why: "all new files are on disk before the first live file changes",
+    expected: "the new file with mode and owner as planned; the old file is unchanged",
     stop: "the new file is empty or its mode or owner differ",
   },
   swap: {
-    why: "a rename: readers see the old file or the new one, never half of one",
+    why: "a rename is atomic: readers see either the old file or the new one",
     expected: "`OK` for the hash, then no output",
-    stop: "sha256sum reports FAILED: someone changed the file; undo the swaps done so far",
+    stop: "sha256sum reports FAILED: the file was modified; roll back the files replaced so far",
   },
   prove: {
-    why: "what counts is what is stored now",
-    expected: "a new serial, an end in the future, and a line ending in `ok`",
-    stop: "the line begins with STOP; undo all swaps, last one first",
+    why: "confirms that the new certificate is stored",
+    expected: "a new serial, an expiry date in the future, and a line ending in `ok`",
+    stop: "the line begins with STOP; roll back all replaced files in reverse order",
   },
   snapshot: {
     line: (endpoints: string) => `etcd at ${endpoints}`,
-    why: "the data of the cluster is worth more than its certificates",
+    why: "the snapshot protects the cluster's data if the renewal fails",
     expected: "`snapshot ok` and a file that `etcdctl snapshot status` accepts",
     stop: "there is neither a snapshot nor a copy of the stopped member's files",
   },
   bounce: {
     line: (consumer: string, seconds: number) =>
-      `restart ${consumer} (at most ${seconds} s until it is back)`,
+      `restart ${consumer} (timeout ${seconds} s)`,
     ifNeeded: (consumer: string, seconds: number) =>
-      `${consumer} takes its new certificate within ${seconds} s, or is restarted`,
+      `${consumer} reloads its certificate within ${seconds} s, or is restarted`,
     why: "the process holds the old certificate in memory",
-    expected: "the id of a new container (for the kubelet: `active`), then `well`",
-    stop: "no new container has come after a minute, or it is unhealthy after three: read its log before you continue",
+    expected: "the ID of a new container (for the kubelet: `active`), then `healthy`",
+    stop: "no new container has started after a minute, or it is unhealthy after three: read its log before you continue",
   },
   gate: {
     line: (demand: "stable" | "quorum"): string =>
       demand === "stable"
         ? "etcd: every member healthy, one leader, one term, no alarm"
-        : "etcd: a quorum of members, and a read through it",
-    why: "a member that is stopped while another is away takes the quorum with it",
+        : "etcd: a quorum of members, and a successful read",
+    why: "stopping a member while another is down can cause a loss of quorum",
     expected: "every member `healthy`, the same leader and term in every line, no alarm",
-    stop: "a member is missing or unhealthy, or an alarm is listed: nothing may be stopped now",
+    stop: "a member is missing or unhealthy, or an alarm is listed: do not stop any member",
   },
   ready: {
     line: (step: ReadyStep): string =>
       step.of === "node"
-        ? `its kubelet reports to the API server (at most ${step.timeoutSeconds} s)`
+        ? `its kubelet reports to the API server (timeout ${step.timeoutSeconds} s)`
         : step.need === null
           ? "count the nodes that report to the API server"
-          : `${needed(step.need)} of all nodes report to the API server (at most ${step.timeoutSeconds} s; ${flags.minReady})`,
-    why: "a controller-manager moves pods away from nodes that do not report",
-    expected: "`Ready` for as many nodes as the step says, with a lease that is seconds old",
-    stop: "fewer report: repair their kubelets before a controller-manager is started",
+          : `${needed(step.need)} of all nodes report to the API server (timeout ${step.timeoutSeconds} s; ${flags.minReady})`,
+    why: "the controller manager evicts pods from nodes that are not Ready",
+    expected: "`Ready` for the required number of nodes, each with a lease renewed in the last few seconds",
+    stop: "too few nodes are Ready: repair their kubelets before you start a controller manager",
   },
   "prove-live": {
     line: (count: number, writes: boolean) =>
-      `${count === 1 ? "1 listener presents the right certificate" : `${count} listeners present the right certificates`}, everything is well${writes ? ", an object is created and deleted" : ""}`,
-    why: "a file proves nothing: what counts is what the running process presents",
+      `${count === 1 ? "1 listener presents the expected certificate" : `${count} listeners present the expected certificates`}, all processes are healthy${writes ? ", an object is created and deleted" : ""}`,
+    why: "a running process can still present the old certificate after its file is replaced",
     expected: "one line ending in `ok` per listener, and `ok` from /readyz",
     stop: "a line begins with STOP: that process still holds the old certificate",
   },

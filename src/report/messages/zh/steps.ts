@@ -22,7 +22,7 @@ export const phases: typeof englishPhases = {
   },
   archive: {
     name: "归档",
-    title: "把已保存的内容加密后写到别处",
+    title: "把备份写入加密归档",
     line: ({ archives }) => archives,
   },
   issue: {
@@ -37,7 +37,7 @@ export const phases: typeof englishPhases = {
   },
   swap: {
     name: "替换",
-    title: "用新文件改名覆盖原文件",
+    title: "用新文件重命名覆盖原文件",
     line: ({ writesObjects }): string =>
       writesObjects
         ? "每个 Secret、ConfigMap 只写一次，写完其中全部变更"
@@ -62,7 +62,7 @@ export const phases: typeof englishPhases = {
   restart: {
     name: "重启",
     title: "逐个重启需要重启的进程",
-    line: ({ processes }) => `${processes}；全部恢复正常并使用新证书后才进入下一步`,
+    line: ({ processes }) => `${processes}；全部恢复健康并使用新证书后才进入下一步`,
   },
   workers: {
     name: "工作节点",
@@ -86,13 +86,13 @@ export const phases: typeof englishPhases = {
 export const steps: typeof englishSteps = {
   issue: {
     line: (name, authority) => `${name}，由 ${authority} 签发`,
-    why: "它缺失，且已指名要求重新生成；由它签发的证书在其后",
+    why: "该 CA 缺失，且已按名称指定重新生成；随后签发其下的证书",
     expected: "两次 `pair ok`，主体与原来相同，扩展与旧证书相同，verify 输出 `OK`，以及 `extensions ok`",
     stop: "CA 证书文件中的第一个证书不是注释中的序列号、密钥对不匹配，或 verify 的输出不是 OK",
   },
   install: {
-    line: (name, authority) => `${name}，由 ${authority} 在别处签发`,
-    why: "私钥在别处的 CA 已签发该请求",
+    line: (name, authority) => `${name}，由外部 CA ${authority} 签发`,
+    why: "外部 CA 已签发该 CSR",
     expected: "`pair ok`，序列号与注释一致，两次主体相同，verify 输出 `OK`",
     stop: "序列号不同、密钥对不匹配，或 verify 的输出不是 OK",
   },
@@ -117,8 +117,8 @@ export const steps: typeof englishSteps = {
     line: ({ place, recipients, keysOf }) =>
       keysOf === null
         ? `${place}，为 ${recipients} 加密`
-        : `本机的 ${place}，为 ${recipients} 加密；${keysOf.nodes} 的私钥因此离开所在节点`,
-    why: "节点损坏后仍在的一份副本，只有接收者能读",
+        : `本机的 ${place}，为 ${recipients} 加密；${keysOf.nodes} 的私钥会从节点复制到本机`,
+    why: "节点损坏后归档仍然可用，且只有接收者能读取",
     expected: "新文件，权限 0600，比 `before` 中的内容大",
     stop: "文件不存在或为空：此时尚未改动任何在用文件",
   },
@@ -129,7 +129,7 @@ export const steps: typeof englishSteps = {
     stop: "新文件为空，或权限、属主不符",
   },
   swap: {
-    why: "改名是原子操作：读取者看到的要么是旧文件，要么是新文件",
+    why: "重命名是原子操作：读取者看到的要么是旧文件，要么是新文件",
     expected: "哈希校验输出 `OK`，之后没有输出",
     stop: "sha256sum 报告 FAILED：文件已被他人改动；回滚已完成的替换",
   },
@@ -140,16 +140,16 @@ export const steps: typeof englishSteps = {
   },
   snapshot: {
     line: (endpoints) => `etcd，地址 ${endpoints}`,
-    why: "集群的数据比证书更重要",
+    why: "续期失败时，快照可保护集群数据",
     expected: "`snapshot ok`，且 `etcdctl snapshot status` 能识别该文件",
     stop: "既没有快照，也没有已停止成员的数据文件副本",
   },
   bounce: {
-    line: (consumer, seconds) => `重启 ${consumer}（至多 ${seconds} 秒恢复）`,
+    line: (consumer, seconds) => `重启 ${consumer}（超时 ${seconds} 秒）`,
     ifNeeded: (consumer, seconds) => `${consumer} 在 ${seconds} 秒内自动加载新证书，否则重启`,
     why: "进程内存中仍是旧证书",
-    expected: "新容器的 ID（kubelet 则为 `active`），然后是 `well`",
-    stop: "一分钟后仍没有新容器，或三分钟后仍不正常：先看它的日志再继续",
+    expected: "新容器的 ID（kubelet 则为 `active`），然后是 `healthy`",
+    stop: "一分钟后仍没有新容器，或三分钟后仍不健康：先查看它的日志再继续",
   },
   gate: {
     line: (demand) =>
@@ -163,18 +163,18 @@ export const steps: typeof englishSteps = {
   ready: {
     line: (step) =>
       step.of === "node"
-        ? `其 kubelet 向 apiserver 上报（至多 ${step.timeoutSeconds} 秒）`
+        ? `其 kubelet 向 API 服务器上报（超时 ${step.timeoutSeconds} 秒）`
         : step.need === null
-          ? "统计向 apiserver 上报的节点"
-          : `${needed(step.need)}的节点向 apiserver 上报（至多 ${step.timeoutSeconds} 秒；${flags.minReady}）`,
+          ? "统计向 API 服务器上报的节点"
+          : `${needed(step.need)}的节点向 API 服务器上报（超时 ${step.timeoutSeconds} 秒；${flags.minReady}）`,
     why: "controller-manager 会驱逐未上报节点上的 Pod",
     expected: "达到该步骤要求数量的节点为 `Ready`，且其 lease 在数秒之内更新过",
     stop: "上报的节点不足：先修复其 kubelet，再启动 controller-manager",
   },
   "prove-live": {
     line: (count, writes) =>
-      `${count} 个监听端口使用正确的证书，各进程正常${writes ? "，并能创建和删除一个对象" : ""}`,
-    why: "文件不能证明什么，要看运行中的进程实际使用的证书",
+      `${count} 个监听端口使用正确的证书，各进程健康${writes ? "，并能创建和删除一个对象" : ""}`,
+    why: "文件替换后，运行中的进程仍可能使用旧证书",
     expected: "每个监听端口一行、以 `ok` 结尾，/readyz 返回 `ok`",
     stop: "某一行以 STOP 开头：该进程内存中仍是旧证书",
   },
