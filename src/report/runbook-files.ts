@@ -33,7 +33,8 @@ export function backUpCommands({ object }: BackUpStep, plan: Plan): StepCommands
   const elsewhere = inDatabase(object);
   if (elsewhere !== null) return elsewhere;
   const [path, kept, guard] = [quotedPath(object, plan), backupPath(object), findGuard(object, plan)];
-  if (guard?.presence === "absent") return { run: [`[ ! -e ${path} ] || stop "the file already exists"`], undo: [":"] };
+  if (guard?.presence === "absent")
+    return { run: [`[ ! -e ${path} ] || stop "the file already exists"`], undo: [":"] };
   return {
     run: [
       `mkdir -p ${backupDirectory(object)} && cp -p ${path} ${kept}`,
@@ -169,7 +170,9 @@ const contentWriters: { readonly [Form in Content["form"]]?: ContentWriter<Conte
       const edits = fields.map(
         ({ name, from, to }) => `-e ${shellQuote(`s/\\("${name}" *: *\\)"${from}"/\\1"${to}"/g`)}`,
       );
-      return [old === null ? 'stop "the original file is missing"' : `sed ${edits.join(" ")} ${old} > ${staged}`];
+      return [
+        old === null ? 'stop "the original file is missing"' : `sed ${edits.join(" ")} ${old} > ${staged}`,
+      ];
     },
   },
   copy: { commands: ({ from }, { staged, plan }) => [`cat ${quotedPath(from, plan)} > ${staged}`] },

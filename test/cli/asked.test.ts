@@ -43,10 +43,10 @@ describe("without a terminal", () => {
     const root = expiredMaster();
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const after = wholeTree(root);
-    const dead = /stop working, .*:\n +m1: kube-apiserver\n/;
+    const dead = /stop working until .*:\n +m1: kube-apiserver\n/;
     const silent = await runCli(["rollback", "--root", root]);
     expect(silent.err).toMatch(
-      /^error: rollback asks .*\nhint: Run \S+ replaced certificates that have ended/,
+      /^error: rollback asks .*\nhint: Run \S+ replaced certificates that have now expired/,
     );
     const meant = await runCli(["rollback", "--root", root], { answer: "yes" });
     expect(meant).toMatchObject({ code: 4 });

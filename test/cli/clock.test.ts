@@ -87,7 +87,7 @@ describe("a clock that was set back", () => {
     });
     const { out } = await on(root, "runs", "report", "last");
     expect(out).toMatch(
-      /the clock was accepted \(--accept-clock\) against: file\S+kube-apiserver\S+ 2\d{3}-/,
+      /suspected clock skew was accepted \(--accept-clock\): file\S+kube-apiserver\S+ 2\d{3}-/,
     );
   });
 

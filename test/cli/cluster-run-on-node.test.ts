@@ -58,7 +58,7 @@ describe("an interrupted cluster run, seen from one of its nodes", () => {
     for (const words of [["--root", root], ofCluster]) {
       const { out } = await runCli(["diagnose", ...words], { now });
       expect(out).toContain("CONFIRMED a certificate has expired");
-      expect(out).toContain("a run of this tool is open or at work");
+      expect(out).toContain("a Perennial run is unfinished or still running");
       expect(out).not.toContain("perennial renew");
       expect(out.trimEnd().split("\n").at(-1)).toBe(`perennial ${words.join(" ")}`);
     }

@@ -113,7 +113,7 @@ describe("diagnose confirms", () => {
     expect(certificates[0]?.name).toBe("scheduler.conf");
     const same = evidence.filter(({ code }) => code === "same-serial");
     expect(same.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/^the line names serial [0-9a-f]+: that is scheduler\.conf$/),
+      expect.stringMatching(/^the log line contains serial [0-9a-f]+, which matches scheduler\.conf$/),
     ]);
   });
 
@@ -444,7 +444,7 @@ describe("the screen", () => {
       expect(out.match(/perennial /g)).toHaveLength(1);
       expect(out).toMatch(
         lang === "en"
-          ? /CONFIRMED .*\n[^]*harms [^]*not [^]*next: /
+          ? /CONFIRMED .*\n[^]*impact [^]*intact [^]*next: /
           : /确认 .*\n[^]*影响 [^]*不影响 [^]*下一步：/,
       );
       expect(out).not.toMatch(/undefined|\[object/);
@@ -494,10 +494,10 @@ describe("the screen", () => {
     const root = fixture(expiredTree);
     const { code, out } = await runCli(["--root", root], { now });
     expect(code).toBe(3);
-    expect(out).toMatch(/^Dead or dying: the API server cannot reach etcd/m);
-    expect(out).toContain("Not harmed: running containers");
+    expect(out).toMatch(/^Impact \(now or soon\): the API server cannot connect to etcd/m);
+    expect(out).toContain("Not affected: running containers");
     expect(out).toContain("Recovery: renew 12 certificates");
-    expect(out).toMatch(/^Order: kubelet if it is dead, etcd, kube-apiserver/m);
+    expect(out).toMatch(/^Order: kubelet if it is down, etcd, kube-apiserver/m);
     expect(out).toContain("Nothing was changed.");
   });
 
@@ -508,8 +508,8 @@ describe("the screen", () => {
     const { code, out } = await runCli(["--root", root], { now });
     expect(code).toBe(3);
     expect(out).toMatch(/^a clock is wrong or was set back/);
-    expect(out).toContain("/etc/kubernetes/pki/apiserver.crt was changed Nov 23, 2026 16:00 UTC");
-    expect(out).toContain("Recovery: set the clock right first");
+    expect(out).toContain("/etc/kubernetes/pki/apiserver.crt was modified at Nov 23, 2026 16:00 UTC");
+    expect(out).toContain("Recovery: correct the clock first");
     expect(out).not.toContain("perennial plan");
   });
 

@@ -186,7 +186,7 @@ describe("following the next step", () => {
 
       expect(code).toBe(3);
       expect(out).toMatch(
-        /CONFIRMED a certificate is signed by another CA[^]* ca: \/etc\/kubernetes\/pki\/ca\.crt/,
+        /CONFIRMED a certificate is signed by a CA that the peer does not trust[^]* ca: \/etc\/kubernetes\/pki\/ca\.crt/,
       );
       expect(out).not.toMatch(/Nothing to do|next, on /);
       expect(out.trimEnd().split("\n").at(-1)).toMatch(/^mv .*m2.*ca\.crt/);

@@ -79,7 +79,7 @@ describe("a control plane of systemd units", () => {
     const root = await hardWay();
     const before = await run(root);
     expect(before.code).toBe(3);
-    expect(before.out).toContain("the API server is refused by kubectl, kubelets and controllers");
+    expect(before.out).toContain("kubectl, kubelets and controllers reject the API server");
     expect(before.out).toMatch(/^Next: perennial renew /m);
 
     const renewed = await run(root, "renew", "--yes");
@@ -278,7 +278,7 @@ describe("a kubeadm control plane with additions", () => {
     const { out } = await run(root, "check");
     expect(out).toContain("the API server's virtual IP or load balancer is unavailable");
     expect(out).toContain(`ctr -a ${root}/run/containerd/containerd.sock -n k8s.io tasks kill`);
-    expect((await run(root)).out).toMatch(/Dead or dying: .*the address that clients find the API server by/);
+    expect((await run(root)).out).toMatch(/Impact \(now or soon\): .*the API server's virtual IP address/);
     expect((await run(root, "renew", "super-admin.conf", "--yes")).out).toContain("restarted: kube-vip");
   });
 

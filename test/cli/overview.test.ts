@@ -21,7 +21,7 @@ describe("one of several control-plane nodes that have all expired", () => {
   it("is advised to renew the whole cluster by the overview and by the plan", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     const { out } = await runCli(["--root", root], { now });
-    expect(out).toContain("Together: renew all masters in one run: etcd has 3 members");
+    expect(out).toContain("Scope: renew all control-plane nodes in one run: etcd has 3 members");
     expect(out).toContain(`Next: perennial init --root ${root}; then perennial renew -f cluster.yaml`);
     const plan = await runCli(["plan", "--root", root], { now });
     expect(plan.out).toContain("etcd has 3 members and this one's certificates have expired");
@@ -42,7 +42,7 @@ describe("one of several control-plane nodes that have all expired", () => {
     const root = fixture("kubeadm-ha-expired/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toContain(
-      "Together: renew all masters in one run, if others serve https://lb.example.internal:6443 too\n",
+      "Scope: renew all control-plane nodes in one run if other nodes also serve https://lb.example.internal:6443\n",
     );
     expect(out).toContain(`Next: perennial init --root ${root}; then perennial renew -f cluster.yaml\n`);
   });
@@ -96,7 +96,7 @@ describe("the recovery step", () => {
     const root = fixture("kubeadm-half-done/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 11 certificates/m);
-    expect(out).not.toContain("bring back what is missing");
+    expect(out).not.toContain("restore the missing files");
     const command = `renew --recreate-authority front-proxy-ca --root ${root}`;
     expect(out).toContain(`Next: perennial ${command}\n`);
     expect((await runCli(command.replace("renew", "plan").split(" "), { now })).out).toMatch(
@@ -108,14 +108,14 @@ describe("the recovery step", () => {
     const root = fixture("kubeadm-external-ca-expired/m1");
     const { out } = await runCli(["--root", root], { now });
     expect(out).toMatch(/^Recovery: renew 5 certificates/m);
-    expect(out).toMatch(/^Recovery: 6 certificates are signed by a CA whose key is not on this node/m);
+    expect(out).toMatch(/^Recovery: 6 certificates are signed by an external CA/m);
     expect(out).toContain(`then perennial renew --csr-dir requests --root ${root}`);
   });
 
   it("for a missing etcd CA is not a renewal", async () => {
     const root = fixture("kubeadm-ha-expired/m3");
     rmSync(join(root, "etc/kubernetes/pki/etcd/ca.crt"));
-    expect((await runCli(["--root", root], { now })).out).toMatch(/^Recovery: bring back what is missing/m);
+    expect((await runCli(["--root", root], { now })).out).toMatch(/^Recovery: restore the missing files/m);
   });
 });
 
@@ -160,7 +160,7 @@ describe("files that the user may not read", () => {
       { lang: "en", hasColor: false, width: null },
     );
     expect(overview).toMatch(/^\d+ files are unreadable: run as root \(sudo\); 12 certificates are expired/);
-    expect(overview).not.toContain("everything signed by the CA");
+    expect(overview).not.toContain("all certificates signed by the CA");
     expect(overview).toContain("Next: sudo perennial\n");
   });
 

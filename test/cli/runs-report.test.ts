@@ -33,8 +33,8 @@ describe("runs report", () => {
       .split("\n")
       .find((line) => line.includes("/apiserver |") && line.includes(after.serialHex));
     expect(row).toContain(before.serialHex);
-    expect(out).toMatch(/\| gate: every new file is written beside its old one/);
-    expect(out).toMatch(/\| proved: \S+apiserver \|/);
+    expect(out).toMatch(/\| gate: all new files are staged/);
+    expect(out).toMatch(/\| verified: \S+apiserver \|/);
     expect(out).toContain("## Equivalent commands");
     expect(out).toMatch(/^openssl |^ *openssl /m);
     expectKeyFree(root, out);
@@ -69,12 +69,12 @@ describe("runs report", () => {
     await killedAt(root, "run.between-pair", ...renewal);
     const open = await on(root, "runs", "report");
     expect(open.code).toBe(0);
-    expect(open.out).toContain("| Ended | not ended |");
-    expect(open.out).toMatch(/\| Outcome \| open: it runs, or was cut off/);
+    expect(open.out).toContain("| Finished | not finished |");
+    expect(open.out).toMatch(/\| Outcome \| open: running or interrupted/);
     expect(await on(root, "rollback", "last", "--yes")).toMatchObject({ code: 0 });
     const undone = await on(root, "runs", "report");
     expect(undone.out).toMatch(/\| Outcome \| rolled back: /);
-    expect(undone.out).toMatch(/\| rollback begun by \S+ \|/);
+    expect(undone.out).toMatch(/\| rollback started by \S+ \|/);
     expectKeyFree(root, undone.out);
   });
 

@@ -235,7 +235,7 @@ describe.sequential("a single-host control plane", needs("lab"), () => {
     expect(readEtcd("get", "--prefix", "--keys-only", "/registry/")).toContain(
       "/leases/kube-controller-manager",
     );
-    expect(await lastLine()).toBe("Nothing to do, as far as files and logs tell.");
+    expect(await lastLine()).toBe("Nothing to do, based on the files and logs.");
     expect(await verified()).toEqual([]);
   });
 

@@ -176,7 +176,7 @@ describe.sequential("plan --script for a running control plane", needs("lab", "o
       writeFileSync(join(root, name), "of a run that was killed while it saved etcd");
     const restarts: string[] = [];
     const onText = (text: string): void => {
-      if (restarts.length > 0 || !text.includes("restart it in your own way")) return;
+      if (restarts.length > 0 || !text.includes("restart the kubelet manually")) return;
       restarts.push("kubelet");
       spawn(join(base, "bin/systemctl"), ["restart", "kubelet"], { stdio: "ignore" });
     };

@@ -29,14 +29,14 @@ describe("the preview of a rollback", () => {
   it("shows what expired when and what stops working, and asks for a specific confirmation", () => {
     expect(renderRollbackPreview(outlook, { lang: "en" })).toEqual({
       text: [
-        "Run R replaced certificates that have ended by now. Taking it back puts them in place again:",
-        "  apiserver, admin.conf (ended Jan 01, 2025)",
-        "  etcd-server (ended Feb 01, 2025)",
-        "With them these stop working, and stay down until the next renewal:",
+        "Run R replaced certificates that have now expired. A rollback restores them:",
+        "  apiserver, admin.conf (expired Jan 01, 2025)",
+        "  etcd-server (expired Feb 01, 2025)",
+        "These processes will stop working until the next renewal:",
         "  m1: etcd, kube-apiserver",
         "",
       ].join("\n"),
-      question: "Only 'expired' will be accepted to go on: ",
+      question: "Only 'expired' will be accepted to continue: ",
     });
   });
 
@@ -49,7 +49,9 @@ describe("the preview of a rollback", () => {
 
   it("names the node of each certificate if there are several nodes", () => {
     const many = { ...outlook, ended: [ended("m1", "apiserver"), ended("m2", "apiserver")], dead: [] };
-    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain("  m1/apiserver, m2/apiserver (ended");
+    expect(renderRollbackPreview(many, { lang: "en" }).text).toContain(
+      "  m1/apiserver, m2/apiserver (expired",
+    );
     expect(renderRollbackPreview(many, { lang: "en" }).text).toContain("No process depends on them.");
   });
 
@@ -80,7 +82,7 @@ describe("processes that are down after a rollback", () => {
     ];
     expect(renderDownProcesses(down, { lang: "en", ...commands })).toEqual([
       "These processes cannot work with the restored certificates, which have expired: etcd. To recover them: perennial renew",
-      "Not well: kubelet (ECONNREFUSED). What is wrong with them: perennial verify",
+      "Unhealthy: kubelet (ECONNREFUSED). To find the cause: perennial verify",
     ]);
     expect(renderDownProcesses(down, { lang: "zh", ...commands })[0]).toContain("恢复方法：perennial renew");
     expect(renderDownProcesses([], { lang: "en", ...commands })).toEqual([]);

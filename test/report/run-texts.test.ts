@@ -46,11 +46,11 @@ apiserver: adds dns:lb.example
 Kept: etcd-peer (valid until Nov 19, 2036 15:35 UTC)
 
 Steps, in this order:
-  1. issue: make 2 certificates in memory
-  2. back up: keep these 3 files in /var/lib/perennial/runs/RUN/before
-  3. stage: write 3 new files beside them and verify the set as a whole
-  4. swap: rename them into place in the order shown, each key before its certificate
-  5. prove: read back 2 certificates and compare with what was issued
+  1. issue: generate 2 certificates in memory
+  2. back up: copy these 3 files to /var/lib/perennial/runs/RUN/before
+  3. stage: write 3 new files next to the old ones and verify them as a set
+  4. replace: rename them into place in the order shown, each key before its certificate
+  5. verify: read back and verify 2 certificates
 
 Note:
   - restart afterwards, one node at a time, so that the new certificates are used: kube-apiserver

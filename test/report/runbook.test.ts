@@ -117,7 +117,7 @@ describe("the runbook", () => {
     const step = { kind: "back-up", id: "manager/back-up/row", object } as const;
     const { run } = backUpCommands(step, samplePlan());
     expect(run).toEqual([
-      "stop '/etc/db.properties!/shop/info/key=etcd.pem/value is a value in a database, which only perennial renew writes'",
+      "stop '/etc/db.properties!/shop/info/key=etcd.pem/value is stored in a database; use perennial renew to update it'",
     ]);
   });
 

@@ -67,7 +67,8 @@ const tokens: Readonly<Record<string, string>> = {
 };
 
 const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseView) => string>> = {
-  "authority-expired": () => "a CA has expired: all certificates that it signed are rejected, including new ones",
+  "authority-expired": () =>
+    "a CA has expired: all certificates that it signed are rejected, including new ones",
   "certificate-expired": () => "a certificate has expired",
   "certificate-not-yet-valid": () => "a certificate is not valid yet",
   "clock-wrong": (subject) =>
@@ -118,8 +119,7 @@ const causes: Readonly<Record<CauseCode, (subject: string | null, view?: CauseVi
     `${subject ?? "another node"} presents a copy of this node's certificate; each node needs a separate certificate`,
   "kubeconfig-of-other-cluster": () =>
     "this kubeconfig belongs to another cluster or an earlier installation: its CA and client certificate do not match this cluster",
-  "certificate-request-pending": () =>
-    "a kubelet's certificate signing request (CSR) is pending",
+  "certificate-request-pending": () => "a kubelet's certificate signing request (CSR) is pending",
   "kubelet-self-signed": () =>
     "a kubelet uses a self-signed serving certificate (the default), which clients cannot verify",
   "network-plugin-credentials": (subject) =>
@@ -158,7 +158,8 @@ const unreadForms: Readonly<Record<string, string>> = {
 /** The message for a cause that the facts rule out. */
 const ruledOut: Partial<Readonly<Record<CauseCode, string>>> = {
   "certificate-expired": "an expired certificate: none of the relevant stored certificates has expired",
-  "certificate-not-yet-valid": "a certificate that is not valid yet: no stored certificate has a start date in the future",
+  "certificate-not-yet-valid":
+    "a certificate that is not valid yet: no stored certificate has a start date in the future",
   "key-mismatch": "a key mismatch: every key on this node matches its certificate",
   "wrong-name": "a missing name: the stored certificate includes the requested name",
   "file-missing": "a missing file: the file exists now",
@@ -210,7 +211,8 @@ const evidence: EvidenceMessages = {
       : `${name} expires ${formatDate(notAfter)}, in ${spanEn(notAfter - at)}`,
   begins: ({ name, notBefore }) => `${name} is not valid before ${formatDate(notBefore)}`,
   "same-serial": ({ name, serialHex }) => `the log line contains serial ${serialHex}, which matches ${name}`,
-  "same-date": ({ name, notAfter }) => `the log line contains the expiry date ${formatDate(notAfter)}, which matches ${name}`,
+  "same-date": ({ name, notAfter }) =>
+    `the log line contains the expiry date ${formatDate(notAfter)}, which matches ${name}`,
   "same-names": ({ name, wanted }) => `the log line lists the names of ${name}; ${wanted} is not among them`,
   "name-is-there": ({ name, wanted }) => `${name} on disk includes ${wanted}`,
   "all-well": ({ names, firstEnd }) =>
@@ -226,25 +228,27 @@ const evidence: EvidenceMessages = {
   "clock-of-peer": ({ endpoint, theirs, ours }) =>
     `${endpoint} reported ${formatDate(theirs)} when this node's clock showed ${formatDate(ours)}`,
   "clock-ahead": clockAheadEn,
-  "clock-of-writer": ({ currentAt }) => `the clock of the host that logged this showed ${formatDate(currentAt)}`,
+  "clock-of-writer": ({ currentAt }) =>
+    `the clock of the host that logged this showed ${formatDate(currentAt)}`,
   "running-since": ({ consumer, startedAt }) => `${consumer} has been running since ${formatDate(startedAt)}`,
-  "no-facts": () => "no node was checked: to confirm, run this command on the node, or with --root on a copy of its files",
+  "no-facts": () =>
+    "no node was checked: to confirm, run this command on the node, or with --root on a copy of its files",
 };
 
 const harms: Readonly<Record<ImpactCode, string>> = {
-  "api-refused": "kubectl, kubelets and controllers reject the API server's certificate",
+  "api-refused": "kubectl, kubelets and controllers reject the API server",
   "api-down": "the API server cannot connect to etcd and exits",
   "etcd-clients": "etcd's clients reject its certificate",
   "worker-clients":
     "programs on the worker that use these client certificates, such as a network plugin, are rejected",
-  quorum: "etcd members cannot reconnect, and etcd eventually loses quorum",
+  quorum: "etcd loses quorum as members reconnect",
   "exec-logs": "kubectl logs and exec fail",
   "exec-logs-if-verified":
     "kubectl logs and exec fail only if the API server has --kubelet-certificate-authority",
   "kubelet-clients":
     "only clients that verify the kubelet's certificate reject it, and the API server does not verify it",
   "aggregated-apis": "aggregated APIs (metrics-server) fail",
-  controllers: "controllers stop, so workloads are not created, scaled or replaced",
+  controllers: "controllers stop managing workloads",
   scheduling: "new pods are not scheduled",
   "node-not-ready": "the node becomes NotReady",
   "kubelet-start": "the kubelet fails to restart",
@@ -306,7 +310,7 @@ export const diagnoseEn = {
   also: "Also:",
   next: (note: string) => `next: ${note}`,
   nextOn: (note: string, node: string) => `next, on ${node}: ${note}`,
-  harmed: (list: string) => `Current or expected impact: ${list}`,
+  harmed: (list: string) => `Impact (now or soon): ${list}`,
   unharmed: (list: string) => `Not affected: ${list}`,
   recovery: {
     renew: (count: number, isCluster: boolean) =>
@@ -317,7 +321,8 @@ export const diagnoseEn = {
       `Scope: renew all control-plane nodes in one run: etcd has ${members} members and needs a quorum`,
     withWorkers: (nodes: number) =>
       `Scope: renew all ${nodes} nodes in one run, because every kubelet has a copy of the CA`,
-    perhapsTogether: (api: string) => `Scope: renew all control-plane nodes in one run if other nodes also serve ${api}`,
+    perhapsTogether: (api: string) =>
+      `Scope: renew all control-plane nodes in one run if other nodes also serve ${api}`,
     elsewhere: (count: number) =>
       `Recovery: ${count} ${count === 1 ? "certificate is" : "certificates are"} signed by an external CA: generate CSRs and have that CA sign them`,
     compareClock:
@@ -328,7 +333,8 @@ export const diagnoseEn = {
       "Recovery: restore the missing files that a renewal cannot recreate (from another control-plane node or a backup), then check again",
     copyAuthority:
       "First check the other control-plane nodes: if one has front-proxy-ca, copy its certificate and key here. Do not create a second CA",
-    kubelet: "Recovery: repair the kubelet's files first; the kubelet is required to restart the other components",
+    kubelet:
+      "Recovery: repair the kubelet's files first; the kubelet is required to restart the other components",
   },
   orderInPods: "Order: etcd and the API server, then their clients",
   order: "Order: kubelet if it is down, etcd, kube-apiserver, kube-scheduler, kube-controller-manager last",

@@ -12,7 +12,8 @@ export type OwnerTitles = (attribution: Attribution, worded: Worded) => string;
 
 export const ownerTitlesEn: OwnerTitles = (attribution, { title, reason }) => {
   if (attribution.owner === "node" || attribution.owner === "service") return title;
-  if (attribution.owner === "unknown") return `${title}; the log line does not identify the certificate's owner`;
+  if (attribution.owner === "unknown")
+    return `${title}; the log line does not identify the certificate's owner`;
   const because = reason === null ? "" : ` (${reason})`;
   const client =
     attribution.owner === "host"

@@ -22,7 +22,8 @@ export const stepNotesEn: StepNotes = {
     "the CA's key is not on this node: this writes CSRs to the directory requests, for the external CA to sign",
   init: ({ members }) =>
     `${members === null ? "other control-plane nodes probably have to be renewed too" : `etcd has ${members} members, which must be recovered together`}: this lists the nodes in cluster.yaml and shows the next step`,
-  run: () => "a Perennial run is unfinished or still running on this node: this shows the run and how to continue",
+  run: () =>
+    "a Perennial run is unfinished or still running on this node: this shows the run and how to continue",
   "as-root": () => "this user does not have permission to read some files",
   authority: ({ members }) =>
     `a CA has expired or expires soon: after you confirm the plan, this renews the CA with its existing key, and its certificates that are due${members === undefined ? "" : ` on all ${members} etcd members, which must be recovered together`}`,
@@ -68,13 +69,15 @@ export const stepNotesEn: StepNotes = {
   "move-leftover": ({ path }) => `renames ${path} to ${path}.unused; nothing is deleted`,
   inspect: ({ target, isOnWriter }) =>
     `${isOnWriter === true ? "on the host or in the pod that logged this: " : ""}shows the expiry date, names and issuer of the certificate that ${target} presents`,
-  listeners: () => "first identify the process that serves the certificate; this lists the listening processes on this node",
+  listeners: () =>
+    "first identify the process that serves the certificate; this lists the listening processes on this node",
   secrets: ({ namespace }) => `shows the certificates in the Secrets of namespace ${namespace}`,
   "api-services": () => "shows the failing API and its Service",
   webhooks: () => "lists the webhooks; the certificate belongs to the webhook's Service",
   "oldest-pods": () =>
     "lists pods, oldest first: delete the pod that still has the old token or CA, and its controller recreates it",
-  nodes: () => "a client on another host has the rejected certificate; if it is a kubelet, this shows its node as NotReady",
+  nodes: () =>
+    "a client on another host has the rejected certificate; if it is a kubelet, this shows its node as NotReady",
   identity: () => "shows your identity in the cluster: log in again at your identity provider",
   requests: () =>
     "lists the kubelets' CSRs: approve one with kubectl certificate approve NAME; a kubelet requests a serving certificate only if serverTLSBootstrap is true in its configuration",
@@ -94,8 +97,7 @@ export const stepNotesEn: StepNotes = {
       : `this node's certificates are not the cause; shows the end of the journal of ${unit}`,
   "renew-there": ({ host }) =>
     `on a control-plane node: ${host} presents the wrong certificate; this issues a separate certificate to each etcd member over SSH`,
-  kubeconfig: ({ to }) =>
-    `replaces ${to} with this cluster's admin.conf, and keeps the old file as .old`,
+  kubeconfig: ({ to }) => `replaces ${to} with this cluster's admin.conf, and keeps the old file as .old`,
   "restart-platform": () => "restarts the component, which loads its certificate only at startup",
   mesh: () =>
     "shows the certificates of the mesh's API server; to renew them, follow the mesh's runbook (in this order: etcd, hosted-apiserver, ckube-remote, istiod)",

@@ -132,7 +132,8 @@ export const diagnoseZh: typeof diagnoseEn = {
       subject === null
         ? `证书被拒绝：${refusals[refusal]}`
         : `${subject === "client" ? "某个客户端" : `客户端 ${subject} `}使用的证书被拒绝：${refusals[refusal]}`,
-    "copied-certificate": (subject) => `${subject ?? "另一节点"} 使用的是本节点证书的副本；每个节点都需要单独的证书`,
+    "copied-certificate": (subject) =>
+      `${subject ?? "另一节点"} 使用的是本节点证书的副本；每个节点都需要单独的证书`,
     "kubeconfig-of-other-cluster": () =>
       "这个 kubeconfig 属于另一个集群（或重装之前的集群）：其中的 CA 和客户端证书都不是本集群的",
     "certificate-request-pending": () => "kubelet 的证书签名请求（CSR）仍在等待批准",
@@ -189,7 +190,8 @@ export const diagnoseZh: typeof diagnoseEn = {
     "all-well": ({ names, firstEnd }) =>
       `在有效期内，私钥和 CA 均匹配：${shortList(names)}${firstEnd === null ? "" : `（最早 ${formatDateIso(firstEnd)} 到期）`}`,
     "renewed-since": ({ name, changedAt }) => `${name} 的文件最后写入于 ${formatDateIso(changedAt)}`,
-    listening: ({ port, isThere }) => (isThere ? `端口 ${port} 现在有进程监听` : `端口 ${port} 现在没有进程监听`),
+    listening: ({ port, isThere }) =>
+      isThere ? `端口 ${port} 现在有进程监听` : `端口 ${port} 现在没有进程监听`,
     "file-is-there": ({ path }) => `${path} 存在`,
     "clock-behind-log": ({ source, newestAt }) =>
       `${source} 中有 ${formatDateIso(newestAt)} 的日志，晚于本机时钟`,
@@ -263,7 +265,8 @@ export const diagnoseZh: typeof diagnoseEn = {
       `恢复办法：用${isCluster ? "集群" : "节点上"}现有的 CA 续期 ${count} 个证书，不依赖 API 服务器`,
     leftOut: (names, count) =>
       `此次续期不包括：${names.join("、")}${count > names.length ? ` 等 ${count} 个证书` : ""}`,
-    together: (members) => `续期范围：在一次运行中为所有控制平面节点续期；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
+    together: (members) =>
+      `续期范围：在一次运行中为所有控制平面节点续期；etcd 有 ${members} 个成员，多数恢复后才有法定人数`,
     withWorkers: (nodes) =>
       `续期范围：每个 kubelet 都保存有 CA 的副本，须在一次运行中为全部 ${nodes} 个节点续期`,
     perhapsTogether: (api) => `续期范围：若还有其他控制平面节点提供 ${api}，须在一次运行中全部续期`,

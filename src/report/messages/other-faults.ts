@@ -14,7 +14,8 @@ export const otherFaultsEn: Readonly<Record<OtherFault, string>> = {
   "member-removed":
     "this etcd member was removed from the cluster, and its old data prevents it from rejoining",
   "webhook-silent": "an admission webhook is not responding, so the API server rejects matching requests",
-  "admin-unbound": "kubernetes-admin is authenticated but has no permissions: its group's ClusterRoleBinding is missing",
+  "admin-unbound":
+    "kubernetes-admin is authenticated but has no permissions: its group's ClusterRoleBinding is missing",
   "out-of-memory": "the kernel killed a control-plane process: the node ran out of memory",
   "handshake-timeout": "a TLS handshake timed out, which points to the network path or an overloaded server",
 };
@@ -43,7 +44,8 @@ export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
   "disk-full": "shows which disk is full; free up space, and the processes restart automatically",
   evicted: "shows disk usage; free up space, and the kubelet restarts the pod",
   swap: "shows the active swap; disable it with swapoff -a and in /etc/fstab, then start the kubelet",
-  "cgroup-driver": "shows the kubelet's cgroup driver; set both drivers to systemd, then restart the runtime and the kubelet",
+  "cgroup-driver":
+    "shows the kubelet's cgroup driver; set both drivers to systemd, then restart the runtime and the kubelet",
   "too-many-files": "shows the limits; raise fs.inotify.max_user_instances and restart the kubelet",
   "runtime-down": "shows the container runtime and its status; restart the runtime, then the kubelet",
   "etcd-damaged":
@@ -53,7 +55,8 @@ export const faultNotesEn: Readonly<Record<OtherFault, string>> = {
   "webhook-silent":
     "lists the webhooks and their Services; the webhook's pod must be running before other objects can be created",
   "admin-unbound": "on the first control-plane node: restores the group's permissions, as kubeadm does",
-  "out-of-memory": "shows the available memory; stop the process that uses it up, and the control plane restarts automatically",
+  "out-of-memory":
+    "shows the available memory; stop the process that uses it up, and the control plane restarts automatically",
   "handshake-timeout":
     "where the client runs: shows each interface's MTU, which for the pod network must leave room for encapsulation; if it does, check proxies and the server's load",
 };

@@ -8,8 +8,7 @@ export const wordForExpired = "expired";
 
 const en = {
   comma: ", ",
-  ended: (run: string) =>
-    `Run ${run} replaced certificates that have now expired. A rollback restores them:`,
+  ended: (run: string) => `Run ${run} replaced certificates that have now expired. A rollback restores them:`,
   certificates: (names: string, at: number) => `${names} (expired ${formatDay(at)})`,
   dead: "These processes will stop working until the next renewal:",
   noneDead: "No process depends on them.",

@@ -5,7 +5,8 @@ const en = {
   stop: "STOP: %s",
   step_failed: "step %s failed",
   differs: "%s: %s was %s, is %s",
-  guards_differ: "error: %s preconditions changed after the plan was created; nothing was changed. Create a new plan",
+  guards_differ:
+    "error: %s preconditions changed after the plan was created; nothing was changed. Create a new plan",
   guards_hold: "all preconditions of the plan are met",
   no_tool: "not found on this host:",
   no_root: "error: %s does not exist; on the node itself, use --root /",
@@ -54,7 +55,8 @@ const en = {
   reloaded: "%s reloaded its certificate without a restart",
   not_well: "the restarted process is unhealthy or does not present the new certificate:",
   well: "%s is healthy and presents the expected certificate",
-  not_proved: "verification failed: a listener does not present the expected certificate, or the API server rejects writes",
+  not_proved:
+    "verification failed: a listener does not present the expected certificate, or the API server rejects writes",
   no_snapshot: "skipping the etcd snapshot (--no-snapshot)",
   snapshot: "etcd snapshot saved: %s",
   cold_copy: "etcd is stopped; its files are copied to %s",

@@ -297,7 +297,7 @@ describe("a real containerd", needs("root", "containerd", "ctr", "runc", "busybo
     const second = await containerd.makePod(wish);
     expect(await cycled).toEqual({
       code: 0,
-      out: `kube-controller-manager: stopping\nkube-controller-manager: a new container runs, ${second.container}\n`,
+      out: `kube-controller-manager: stopping\nkube-controller-manager: new container ${second.container} is running\n`,
     });
   });
 

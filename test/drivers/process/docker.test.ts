@@ -190,7 +190,7 @@ describe("a real docker", needs("root", "dockerd", "docker", "containerd", "ctr"
       const second = docker.makePod("etcd");
       expect(await cycled).toEqual({
         code: 0,
-        out: `etcd: stopping\netcd: a new container runs, ${second.container}\n`,
+        out: `etcd: stopping\netcd: new container ${second.container} is running\n`,
       });
       // Run it again, as after a crash. The replacement container must not be stopped.
       expect(await inScript("cycle etcd 5", folder, environment)).toMatchObject({ code: 0 });

@@ -107,20 +107,20 @@ describe("a script that is killed", needs("openssl"), () => {
     }
   });
 
-  it("blocks the tool until it is resumed, and reports that it stopped midway", async () => {
+  it("blocks the tool until it is resumed, and reports that it interrupted: run", async () => {
     const root = fixture(tree);
     const script = renderScript(await planFor(root, { names: ["apiserver", "admin.conf"] }), { lang: "en" });
     const dying = killedAfter(script, "done m1/swap/etc/kubernetes/pki/apiserver.key");
     expect(await runScript(dying, ["apply", "--yes"])).toMatchObject({ signal: "SIGKILL" });
     expect(await runScript(script, ["status"])).toMatchObject({
       code: 0,
-      text: expect.stringContaining("stopped midway") as string,
+      text: expect.stringContaining("interrupted: run") as string,
     });
     expect(await runCli(["renew", "apiserver", "--yes", "--root", root])).toMatchObject({ code: 5 });
     expect(await runScript(script, ["apply", "--yes"])).toMatchObject({ code: 0 });
     expect(await runScript(script, ["status"])).toMatchObject({
       code: 0,
-      text: expect.stringContaining("it is done") as string,
+      text: expect.stringContaining("the plan has been applied") as string,
     });
     expect(await runCli(["renew", "apiserver", "--yes", "--root", root])).toMatchObject({ code: 0 });
   });

@@ -99,7 +99,7 @@ describe("the script with old programs", needs("openssl", "busybox"), () => {
     for (const words of [["check"], ["apply", "--yes"]]) {
       const refused = await runScript(script, words, old());
       expect(refused).toMatchObject({ code: 1 });
-      expect(refused.text).toContain("this openssl cannot dial IPv6 addresses");
+      expect(refused.text).toContain("this openssl does not support IPv6 addresses");
     }
     expect(snapshotTree(root, [])).toEqual(before);
     expect(await runScript(script, ["check"])).toMatchObject({ code: 0 });

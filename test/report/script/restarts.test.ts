@@ -123,7 +123,7 @@ describe("restarts by the script", needs("openssl"), () => {
     writeFileSync(join(one.runtime.folder, "broken"), "");
     const undone = await runScript(script, ["undo", "--yes"], one.options);
     expect(undone).toMatchObject({ code: 6 });
-    expect(undone.text).toContain("these have not come back: kubelet");
+    expect(undone.text).toContain("these processes failed to restart: kubelet");
     expect(snapshotTree(one.root)).toEqual(before);
     const first = effects(one.runtime.calls().slice(done));
     expect(first).toContain("stop -t 30 after-old-1");
@@ -144,8 +144,8 @@ describe("restarts by the script", needs("openssl"), () => {
     const calls = runtime.calls();
     const forward = await runScript(script, ["apply", "--yes"], options);
     expect(forward).toMatchObject({ code: 6 });
-    expect(forward.text).toContain("an undo was begun and is not through");
-    expect((await runScript(script, ["status"], options)).text).toContain("an undo was begun");
+    expect(forward.text).toContain("the rollback was interrupted");
+    expect((await runScript(script, ["status"], options)).text).toContain("the rollback was interrupted");
     expect(await runScript(script, ["undo", "--yes"], options)).toMatchObject({ code: 0 });
     expect(effects(runtime.calls())).toEqual(effects(calls));
     expect(snapshotTree(root)).toEqual(before);

@@ -66,7 +66,7 @@ describe("the script", () => {
         expect(keysLeft(root)).toEqual([]);
         const again = await runScript(script, ["check"], { shell });
         expect(again).toMatchObject({ code: 0 });
-        expect(again.text).toMatch(shell === "bash" ? /已完成/ : /it is done/);
+        expect(again.text).toMatch(shell === "bash" ? /计划已执行/ : /the plan has been applied/);
         const made = parsedOf(apiserver);
         expect(Buffer.from(made.subjectDer)).toEqual(Buffer.from(old.subjectDer));
         expect(made.extensions.map(({ oid }) => oid)).toEqual(old.extensions.map(({ oid }) => oid));
@@ -144,7 +144,7 @@ describe("the script", () => {
     const before = snapshotTree(root, []);
     const result = await runScript(script, ["apply", "--yes"]);
     expect(result).toMatchObject({ code: 4 });
-    expect(result.text).toContain("not in the layout of kubeadm");
+    expect(result.text).toContain("not in kubeadm's format");
     expect(snapshotTree(root, [])).toEqual(before);
   });
 
@@ -192,7 +192,7 @@ describe("the script", () => {
     const broken = script.replace(/^prove\(\) .*$/m, "prove() { return 1; }");
     const result = await runScript(broken, ["apply", "--yes"]);
     expect(result).toMatchObject({ code: 6 });
-    expect(result.text).toContain("stopped midway");
+    expect(result.text).toContain("interrupted: run");
     expect(await runScript(script, ["apply", "--yes"])).toMatchObject({ code: 0 });
   });
 

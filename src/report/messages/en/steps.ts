@@ -21,7 +21,7 @@ export const phases = {
   "back-up": {
     name: "back up",
     title: "back up the current files",
-    line: ({ count, folder }) => `back up ${count === 1 ? "this file" : `these ${count} files`} to ${folder}`,
+    line: ({ count, folder }) => `copy ${count === 1 ? "this file" : `these ${count} files`} to ${folder}`,
   },
   archive: {
     name: "archive",
@@ -153,8 +153,7 @@ export const steps = {
     stop: "there is neither a snapshot nor a copy of the stopped member's files",
   },
   bounce: {
-    line: (consumer: string, seconds: number) =>
-      `restart ${consumer} (timeout ${seconds} s)`,
+    line: (consumer: string, seconds: number) => `restart ${consumer} (timeout ${seconds} s)`,
     ifNeeded: (consumer: string, seconds: number) =>
       `${consumer} reloads its certificate within ${seconds} s, or is restarted`,
     why: "the process holds the old certificate in memory",
