@@ -473,7 +473,7 @@ describe("the screen", () => {
           input: Buffer.from(lines),
           width: 100,
         });
-        expect(out.trimEnd().split("\n").length).toBeLessThanOrEqual(40);
+        expect(out.trimEnd().split("\n").length, out).toBeLessThanOrEqual(40);
       }
   });
 

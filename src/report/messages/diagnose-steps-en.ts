@@ -15,7 +15,7 @@ export const stepNotesEn: StepNotes = {
         ? "reissues the certificate after you confirm the plan"
         : "renews all certificates that are due, after you confirm the plan",
   recreate: ({ authority }) =>
-    `if another control-plane node has CA ${authority}, copy it from there instead; after you confirm the plan, this restores the CA from a backup or creates a new one, and renews the certificates that are due`,
+    `if another control-plane node has CA ${authority}, copy it from there instead; after confirmation, this restores it from a backup or creates a new one, and renews due certificates`,
   replace: ({ repair }) =>
     `repairs ${repair.repairs.map(({ file }) => file.path).join(", ")}, and keeps a replaced file as FILE.damaged; ${repair.renewal === undefined ? "then shows the remaining steps" : "then shows the renewal plan for confirmation"}`,
   request: () =>

@@ -84,11 +84,11 @@ describe("the advice", () => {
     });
     const found = await finding("pod-crashing");
     expect(await typeAdvice("finding pod-crashing: kubectl", found, asRoot)).toContain(
-      "refuses the credentials",
+      "rejects the client's credentials",
     );
     expect(
       await typeAdvice("finding log-unauthorized: kubectl", found, { ...asRoot, only: /logs crash/ }),
-    ).toContain("refuses the credentials");
+    ).toContain("rejects the client's credentials");
     await typeAdvice("finding log-unauthorized: kubectl", found, { ...asRoot, only: /delete/ });
     expect((await verify()).out).not.toContain("default/crash");
   });
