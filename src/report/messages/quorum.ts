@@ -9,26 +9,26 @@ function memberText(name: string, id: string): string {
 }
 
 export const objectionsEn: MessagesOf<EtcdGateProblem> = {
-  "member-unreachable": (o) => `the member on ${o.node} does not answer: ${o.reason}`,
+  "member-unreachable": (o) => `the member on ${o.node} is not responding: ${o.reason}`,
   "member-unhealthy": (o) => `the member on ${o.node} is unhealthy: ${o.reason}`,
-  "no-leader": (o) => `the member on ${o.node} knows no leader`,
+  "no-leader": (o) => `the member on ${o.node} has no leader`,
   "leaders-differ": (o) => `the members follow different leaders (${o.leaders.join(", ")})`,
   "terms-differ": (o) => `the members are in different raft terms (${o.terms.join(", ")})`,
   "clusters-differ": (o) => `the members belong to different clusters (${o.clusters.join(", ")})`,
   behind: (o) => `the member on ${o.node} is ${o.entries} entries behind`,
-  alarm: (o) => `alarm ${o.kind} of member ${memberText(o.on ?? "", o.memberId)}`,
+  alarm: (o) => `alarm ${o.kind} is active on member ${memberText(o.on ?? "", o.memberId)}`,
   learner: (o) => `member ${memberText(o.name, o.memberId)} is a learner`,
-  "members-differ": (o) => `the members on ${o.nodes.join(", ")} list different members`,
-  "member-unknown": (o) => `member ${memberText(o.name, o.memberId)} is on no node of the plan`,
+  "members-differ": (o) => `the members on ${o.nodes.join(", ")} report different member lists`,
+  "member-unknown": (o) => `member ${memberText(o.name, o.memberId)} is not on any node in the plan`,
   "no-spare-voter": (o) =>
-    `only ${o.healthy} of ${o.voters} voters are healthy and ${o.needed} are needed (${o.voters}/2+1=${quorumSize(o.voters)}): none of them can be spared`,
+    `only ${o.healthy} of ${o.voters} voting members are healthy and ${o.needed} are required (${o.voters}/2+1=${quorumSize(o.voters)}): stopping one would lose quorum`,
   "too-few-voters": (o) =>
-    `${o.healthy} of ${o.voters} voters would be healthy, ${o.needed} are needed (${o.voters}/2+1=${quorumSize(o.voters)})`,
+    `${o.healthy} of ${o.voters} voting members would be healthy, but ${o.needed} are required (${o.voters}/2+1=${quorumSize(o.voters)})`,
 };
 
 export const objectionsZh: MessagesOf<EtcdGateProblem> = {
-  "member-unreachable": (o) => `${o.node} 上的成员无应答：${o.reason}`,
-  "member-unhealthy": (o) => `${o.node} 上的成员状态异常：${o.reason}`,
+  "member-unreachable": (o) => `${o.node} 上的成员无响应：${o.reason}`,
+  "member-unhealthy": (o) => `${o.node} 上的成员不健康：${o.reason}`,
   "no-leader": (o) => `${o.node} 上的成员没有 leader`,
   "leaders-differ": (o) => `各成员的 leader 不一致（${o.leaders.join("、")}）`,
   "terms-differ": (o) => `各成员的 raft term 不一致（${o.terms.join("、")}）`,
@@ -39,7 +39,7 @@ export const objectionsZh: MessagesOf<EtcdGateProblem> = {
   "members-differ": (o) => `${o.nodes.join("、")} 上的成员列表不一致`,
   "member-unknown": (o) => `成员 ${memberText(o.name, o.memberId)} 不在计划的任何节点上`,
   "no-spare-voter": (o) =>
-    `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumSize(o.voters)}），一个也不能再少`,
+    `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumSize(o.voters)}），再停止一个就会失去法定人数`,
   "too-few-voters": (o) =>
     `${o.voters} 个投票成员中只会有 ${o.healthy} 个健康，至少需要 ${o.needed} 个（${o.voters}/2+1=${quorumSize(o.voters)}）`,
 };
@@ -47,12 +47,12 @@ export const objectionsZh: MessagesOf<EtcdGateProblem> = {
 /** The objections as the daemon reports them for a cluster's current state, without mentioning a plan or a restart. */
 export const serveEn: MessagesOf<EtcdGateProblem> = {
   ...objectionsEn,
-  "member-unknown": (o) => `member ${o.name} (${o.memberId}) is on no node that was asked`,
-  "too-few-voters": (o) => `only ${o.healthy} of ${o.voters} voters are healthy, ${o.needed} are needed`,
+  "member-unknown": (o) => `member ${o.name} (${o.memberId}) is not on any scanned node`,
+  "too-few-voters": (o) => `only ${o.healthy} of ${o.voters} voting members are healthy, but ${o.needed} are required`,
 };
 
 export const serveZh: MessagesOf<EtcdGateProblem> = {
   ...objectionsZh,
-  "member-unknown": (o) => `成员 ${o.name}（${o.memberId}）不在任何被询问的节点上`,
+  "member-unknown": (o) => `成员 ${o.name}（${o.memberId}）不在任何已扫描的节点上`,
   "too-few-voters": (o) => `${o.voters} 个投票成员中只有 ${o.healthy} 个健康，至少需要 ${o.needed} 个`,
 };

@@ -8,14 +8,14 @@ type Why = Readonly<Record<UnreadyNode["why"], (reason: string) => string>>;
 
 const whyEn: Why = {
   "not-ready": (reason) => (reason === "" ? "not Ready" : `not Ready: ${reason}`),
-  "no-heartbeat": () => "nothing heard from its kubelet",
-  "no-such-node": () => "the API server knows no such node",
+  "no-heartbeat": () => "no heartbeat from its kubelet",
+  "no-such-node": () => "not registered with the API server",
 };
 
 const whyZh: Why = {
   "not-ready": (reason) => (reason === "" ? "未就绪" : `未就绪：${reason}`),
   "no-heartbeat": () => "没有收到其 kubelet 的心跳",
-  "no-such-node": () => "apiserver 中没有该节点",
+  "no-such-node": () => "未在 API 服务器中注册",
 };
 
 /** Lists the nodes, as in `w3 (REASON), w7 (REASON) and 12 more`. Returns an empty string if there are none. */

@@ -8,23 +8,23 @@ import { namedClusterEn } from "../named-cluster.ts";
 const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
   malformed: (detail) => `it is not a valid kubeconfig: ${detail}`,
   "no-context": () => "it has no current context",
-  "context-unknown": () => "there is no such context",
-  "cluster-unknown": (detail) => `the cluster ${shellQuote(detail)} that it names is not there`,
-  "user-unknown": (detail) => `the user ${shellQuote(detail)} that it names is not there`,
+  "context-unknown": () => "context not found",
+  "cluster-unknown": (detail) => `cluster ${shellQuote(detail)} not found`,
+  "user-unknown": (detail) => `user ${shellQuote(detail)} not found`,
   "server-not-https": (detail) =>
-    detail === "" ? "it has no server" : `its server ${detail} is no https address`,
-  "file-unreadable": (detail) => `a file that it names could not be read: ${detail}`,
-  "proxy-unsupported": (detail) => `its proxy ${detail} cannot be used`,
-  "auth-provider": (detail) => `it logs in by the auth-provider ${detail}, which Kubernetes has removed`,
-  "plugin-version": (detail) => `its credential plugin speaks ${detail === "" ? "no version" : detail}`,
-  "plugin-interactive": (detail) => `its credential plugin ${detail} has to talk with a person`,
+    detail === "" ? "it has no server" : `its server ${detail} is not an https URL`,
+  "file-unreadable": (detail) => `failed to read a referenced file: ${detail}`,
+  "proxy-unsupported": (detail) => `its proxy ${detail} is not supported`,
+  "auth-provider": (detail) => `it uses the auth-provider ${detail}, which Kubernetes has removed`,
+  "plugin-version": (detail) => `its credential plugin has ${detail === "" ? "no apiVersion" : `the unsupported apiVersion ${detail}`}`,
+  "plugin-interactive": (detail) => `its credential plugin ${detail} requires interactive input`,
   "plugin-failed": (detail) => `its credential plugin failed: ${detail}`,
-  "plugin-answer": (detail) => `its credential plugin ${detail} gave no credentials that can be used`,
+  "plugin-answer": (detail) => `its credential plugin ${detail} returned no usable credentials`,
 };
 
 export const errorsKubeconfigs = {
   "kubeconfig-unusable": (p) =>
     `${p.path}${p.entry === "" ? "" : `, ${p.entry}`}: ${faults[p.fault](p.detail)}`,
   "cluster-mismatch": (p) => `${namedClusterEn.sentence(p)}; nothing was changed`,
-  "kubeconfig-missing": (p) => `there is no kubeconfig (${p.tried.join(", ")})`,
+  "kubeconfig-missing": (p) => `no kubeconfig found (tried ${p.tried.join(", ")})`,
 } satisfies Partial<ErrorMessages>;

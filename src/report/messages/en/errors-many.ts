@@ -9,10 +9,10 @@ import { silentEn } from "../readiness.ts";
 import type { ErrorMessages } from "../types.ts";
 
 const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
-  untouched: "nothing was changed there yet",
-  "rolled-back": "it was taken back alone",
-  left: "it is left as it is, since its old certificates have expired",
-  stuck: "it could not be taken back either",
+  untouched: "the node was not changed",
+  "rolled-back": "only this node was rolled back",
+  left: "the node was not rolled back, because its old certificates have expired",
+  stuck: "the rollback of this node also failed",
 };
 
 function failure({
@@ -26,23 +26,23 @@ function failure({
 /** Describes which cluster a run belongs to, and where it was started. */
 function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfinished-elsewhere"]): string {
   const on = node === "" ? "" : ` on ${node}`;
-  const of = cluster === "" ? `of the node's own${on}` : `of cluster ${cluster}${on}`;
-  return `${of}, begun by ${user}@${host} on ${formatDate(startedAt)},`;
+  const of = cluster === "" ? `of a single node${on}` : `of cluster ${cluster}${on}`;
+  return `${of}, started by ${user}@${host} on ${formatDate(startedAt)},`;
 }
 
 export const errorsMany = {
   "gate-refused": (p) =>
     `etcd is not healthy enough to continue with ${p.node}: ${p.objections.map((o) => messageForCode(o, objectionsEn)).join("; ")}`,
   "node-failed": (p) =>
-    `${p.node} did not come through${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; done and proved: ${p.done.join(", ")}`}`,
+    `renewal failed on ${p.node}${p.step === "" ? "" : ` (step ${p.step})`}; ${outcomes[p.outcome]}${p.done.length === 0 ? "" : `; renewed and verified: ${p.done.join(", ")}`}`,
   "run-lacks-quorum": (p) =>
     `run ${p.run} cannot finish: etcd has no quorum without members that its plan does not include (${p.members})`,
   "nodes-not-ready": (p) =>
     p.problem === ""
-      ? `${p.ready} of ${p.of} nodes report to the API server, ${p.needed} are needed to go on${p.silent.length === 0 ? "" : `; not yet: ${silentEn(p.silent)}`}`
-      : `no API server could be asked which nodes report: ${p.problem}`,
+      ? `${p.ready} of ${p.of} nodes are Ready, but ${p.needed} are required to continue${p.silent.length === 0 ? "" : `; waiting for: ${silentEn(p.silent)}`}`
+      : `failed to get the node status from any API server: ${p.problem}`,
   "workers-failed": (p) =>
-    `${p.failures.length} of ${p.of} workers did not come through: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all others are done" : `; not begun: ${p.left.join(", ")}`}`,
+    `renewal failed on ${p.failures.length} of ${p.of} workers: ${p.failures.map(failure).join("; ")}${p.left.length === 0 ? "; all others succeeded" : `; not started: ${p.left.join(", ")}`}`,
   "run-unfinished-elsewhere": (p) =>
-    `run ${p.run} ${whose(p)} is not finished: its files lie beside the live ones and must not be disturbed`,
+    `run ${p.run} ${whose(p)} is not finished: its staged files are still on the node and must not be changed`,
 } satisfies Partial<ErrorMessages>;

@@ -3,15 +3,15 @@ import type { ErrorMessages } from "../types.ts";
 
 export const errorsStore = {
   "store-unreadable": (p) =>
-    `${p.address} could not be read: ${p.reason}${p.cause === p.reason ? "" : ` (${p.cause})`}`,
-  "store-not-regular": (p) => `${p.address} is not a regular file but ${p.type}`,
+    `failed to read ${p.address}: ${p.reason}${p.cause === p.reason ? "" : ` (${p.cause})`}`,
+  "store-not-regular": (p) => `${p.address} is not a regular file (${p.type})`,
   "store-too-large": (p) =>
-    `${p.address} has ${p.bytes} bytes, more than the ${p.limitBytes} that a certificate file can have`,
+    `${p.address} is too large for a certificate file: ${p.bytes} bytes, the limit is ${p.limitBytes}`,
   "store-link-refused": (p) =>
-    `${p.address} is a link to ${p.target}, outside the tree that is managed; it was not followed`,
+    `${p.address} is a link to ${p.target}, outside the managed directories; the link was not followed`,
   "store-conflict": (p) =>
-    `${p.address} was changed by someone else: expected ${p.expected}, found ${p.found}; it was not written`,
-  "store-write-failed": (p) => `${p.address} could not be written (${p.operation}): ${p.cause}`,
+    `${p.address} was changed by another writer: expected ${p.expected}, found ${p.found}; it was not written`,
+  "store-write-failed": (p) => `failed to write ${p.address} (${p.operation}): ${p.cause}`,
   "store-mismatch": (p) =>
-    `${p.address} does not hold what was just written: expected ${p.expected}, found ${p.found}`,
+    `${p.address} does not match the data just written: expected ${p.expected}, found ${p.found}`,
 } satisfies Partial<ErrorMessages>;

@@ -15,27 +15,27 @@ import { errorsServers } from "./errors-servers.ts";
 import { renewsEn } from "./owners.ts";
 
 const factsFaults = {
-  "no-beginning": "its first line (=== perennial facts 1 ===) is missing, or this is something else",
-  "other-version": "it is of a version of perennial collect that this one does not know",
-  "no-end": "its last line (=== perennial facts end N ===) is missing: the end was not copied",
+  "no-beginning": "the first line (=== perennial facts 1 ===) is missing, or this is not output of perennial collect",
+  "other-version": "they were written by an unsupported version of perennial collect",
+  "no-end": "the last line (=== perennial facts end N ===) is missing: the text is truncated",
   missing: "is missing",
-  unfinished: "was not copied to its end",
-  "sum-differs": "was changed on the way: its sum differs",
-  "two-contents": "is there twice and not the same: texts of two collections, one file each is needed",
-  "not-understood": "is whole, but not of a kind this version knows",
+  unfinished: "is truncated",
+  "sum-differs": "was modified in transit: checksum mismatch",
+  "two-contents": "occurs twice with different content: save each collection in a separate file",
+  "not-understood": "has a type that this version does not support",
 } as const;
 
 const outputWork = {
-  looked: "the command only reads, and nothing was changed",
-  done: "the command itself has done its work to the end",
-  failed: "the command itself did not succeed, as told above",
-  "not-begun": "the plan could not be shown, so nothing was begun or changed",
+  looked: "the command is read-only, so nothing was changed",
+  done: "the command itself completed successfully",
+  failed: "the command itself failed, as reported above",
+  "not-begun": "the plan could not be shown, so nothing was started or changed",
 } as const;
 
 function factsDamage({ section, title, fault }: FactsDamage): string {
   if (section === null) return factsFaults[fault];
   if (fault === "missing")
-    return `section ${section}${title === "" ? "" : ` (behind ${title})`} ${factsFaults[fault]}`;
+    return `section ${section}${title === "" ? "" : ` (after ${title})`} ${factsFaults[fault]}`;
   return `section ${section} (${title}) ${factsFaults[fault]}`;
 }
 
@@ -52,39 +52,39 @@ export const errors: ErrorMessages = {
   ...hostErrors,
   usage: (p) => p.reason,
   "needs-probe": ({ nodes }) =>
-    `verify looks at what runs, and only files${nodes.length === 0 ? "" : ` of ${nodes.join(", ")}`} are named: nothing is dialled without ${flags.probe}`,
+    `verify checks running processes, but only files${nodes.length === 0 ? "" : ` of ${nodes.join(", ")}`} were specified: no connection is made without ${flags.probe}`,
   "lab-keys-missing": ({ authorities }) =>
-    `the keys of these CAs are not in the lab, so what they have signed cannot end on another day: ${authorities.join(", ")}; nothing was changed`,
+    `the keys of these CAs are not in the lab, so the expiry dates of their certificates cannot be changed: ${authorities.join(", ")}; nothing was changed`,
   "name-unknown": (p) =>
-    p.option === undefined ? `there is no certificate ${p.name}` : `${p.option} knows no ${p.name}`,
+    p.option === undefined ? `certificate ${p.name} not found` : `unknown name ${p.name} for ${p.option}`,
   "not-a-node": (p) =>
     p.cause === undefined
-      ? `${p.root} does not look like a control-plane node: no kubeadm certificates or manifests below it`
-      : `${p.root} cannot be looked into as a node's file system: ${p.cause}`,
+      ? `${p.root} does not look like a control-plane node: no kubeadm certificates or manifests found`
+      : `failed to read ${p.root} as a node's file system: ${p.cause}`,
   "not-kubeadm": (p) =>
-    `${p.root} is a node of ${p.owner.title} (${p.path}): this tool lists its certificates and never writes them; they are renewed by ${renewsEn(p.owner)}`,
+    `${p.root} is a node of ${p.owner.title} (${p.path}): Perennial lists its certificates but never changes them; they are renewed by ${renewsEn(p.owner)}`,
   "place-unknown": (p) => {
     const where = `namespace ${p.namespace} of ${p.context ?? "this cluster"} (${p.server})`;
     if (p.known.length === 0) return `${where} has no ${p.title}: is it the right cluster?`;
     return p.name === null
-      ? `${where} has several of ${p.title}: ${p.known.join(", ")}`
-      : `${where} has no ${p.title} named ${p.name}; there are: ${p.known.join(", ")}`;
+      ? `${where} has more than one ${p.title}: ${p.known.join(", ")}`
+      : `${where} has no ${p.title} named ${p.name}; available: ${p.known.join(", ")}`;
   },
-  "input-unreadable": (p) => `${p.path} could not be read: ${p.reason}`,
+  "input-unreadable": (p) => `failed to read ${p.path}: ${p.reason}`,
   "secret-open": (p) =>
-    `${p.path} holds a password, and others on this machine can read it (mode ${p.mode}): it is not used`,
+    `${p.path} contains a password and is readable by other users (mode ${p.mode}); it was not used`,
   "not-collected": (p) => `${p.path} is not in the collected facts`,
   "no-password": () => "standard input ended before a password was read",
-  "input-packed": (p) => `${p.path} is packed (${p.form}), and this tool unpacks gzip only`,
+  "input-packed": (p) => `${p.path} is compressed (${p.form}), and Perennial supports only gzip`,
   "facts-damaged": (p) =>
-    `the collected facts in ${p.path} are not whole: ${p.damages.map(factsDamage).join("; ")}`,
+    `the collected facts in ${p.path} are incomplete or corrupt: ${p.damages.map(factsDamage).join("; ")}`,
   refused: (p) =>
-    `refused for ${p.refusals.length === 1 ? "one reason" : `${p.refusals.length} reasons`}, nothing was changed`,
-  "out-failed": (p) => `${p.path} could not be written: ${p.cause}`,
+    `refused for ${p.refusals.length === 1 ? "one reason" : `${p.refusals.length} reasons`}; nothing was changed`,
+  "out-failed": (p) => `failed to write ${p.path}: ${p.cause}`,
   "output-lost": (p) =>
-    `the answer could not be written to standard output, or not to its end: ${p.cause}; ${outputWork[p.work]}`,
+    `failed to write the complete result to standard output: ${p.cause}; ${outputWork[p.work]}`,
   "confirmation-needed": (p) =>
-    `${p.command} asks before it changes anything, and there is no terminal to ask on`,
-  declined: (p) => `${p.command} was not confirmed, nothing was changed`,
+    `${p.command} requires confirmation, but no terminal is available`,
+  declined: (p) => `${p.command} was not confirmed; nothing was changed`,
   internal: (p) => `internal error: ${p.reason}`,
 };

@@ -19,23 +19,23 @@ const names = (refusal: Refusal): string => refusedNames(refusal).join(", ");
 
 export const refusalsNodes: Pick<RefusalMessages, Codes> = {
   "outage-not-accepted": (r) =>
-    `restarting ${names(r)} takes etcd's quorum away (${r.needed} of ${r.voters} voters are needed): the API does not answer meanwhile`,
+    `restarting ${names(r)} makes etcd lose quorum (${r.needed} of ${r.voters} voting members are required): the API is unavailable during the restart`,
   "node-unreachable": (r) => {
     const { reason, error } = r;
     const cause = error === undefined ? reason : saidError(error, errors);
     // This error names the node itself.
     return error?.code === "host-unreachable" || error?.code === "ssh-missing"
       ? cause
-      : `${names(r)} cannot be reached: ${cause}`;
+      : `failed to connect to ${names(r)}: ${cause}`;
   },
   "quorum-out-of-reach": (r) =>
-    `etcd answers again only with ${r.needed} of ${r.voters} members, and ${names(r)} cannot be reached: renewing ${r.coveredNodes.join(", ")} alone brings nothing back`,
+    `etcd needs ${r.needed} of ${r.voters} members for a quorum, and ${names(r)} cannot be reached: renewing only ${r.coveredNodes.join(", ")} would not restore it`,
   "members-missing": (r) =>
     `etcd needs ${r.needed} of ${r.voters} members for a quorum, and this plan covers only ${r.coveredNodes.join(", ")}; these members are down or have expired certificates: ${names(r)}`,
   "manifest-missing": (r) =>
-    `${names(r)} has no ${r.path}, and the file is in none of the usual places: without ${r.component} the API server there does not come back`,
+    `${names(r)} has no ${r.path}, and no copy was found in the usual locations: without ${r.component}, the API server on that node cannot recover`,
   "shared-file-wrong": (r) =>
-    `${r.path} on ${names(r)} is missing or is not the one that the rest of the cluster uses; copy it from another node before the renewal`,
+    `${r.path} on ${names(r)} is missing or differs from the rest of the cluster; copy it from another node before the renewal`,
   "other-node": (r) =>
-    `${names(r)} belongs to another node (${r.node}); certificates with a node's names are made on that node`,
+    `${names(r)} belongs to another node (${r.node}); node-specific certificates must be issued on their own node`,
 };

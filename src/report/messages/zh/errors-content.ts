@@ -11,7 +11,7 @@ export const errorsContent = {
   "key-malformed": (p) => `不是有效的私钥：${p.reason}`,
   "key-encrypted": (p) => `私钥已加密（${p.format}），无法使用`,
   "key-unsupported": (p) => `不支持 ${p.algorithm} 类型的密钥`,
-  "issue-refused": (p) => `未签发证书：${p.reason}`,
+  "issue-refused": (p) => `签发证书失败：${p.reason}`,
   "value-invalid": (p) =>
     `${p.what}${/[A-Za-z]$/.test(p.what) ? " " : ""}${p.value === "" ? "为空" : `的值 ${p.value} 无效`}，应为${/^[\x20-\x7e]/.test(p.expected) ? " " : ""}${isList.test(p.expected) ? p.expected.replaceAll(", ", "、") : p.expected}`,
   "yaml-malformed": (p) => `YAML 在第 ${p.line} 行无效：${p.reason}`,

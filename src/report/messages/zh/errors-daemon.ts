@@ -4,22 +4,22 @@ import type { RequestConflict } from "../../../core/model/faults.ts";
 import type { ErrorMessages, RequestFaultWords } from "../types.ts";
 
 const requestFaults: RequestFaultWords = {
-  "not-signed-in": () => "此操作需要登录，而该请求没有用户",
+  "not-signed-in": () => "此操作需要登录",
   "wrong-password": () => "用户名或密码不正确",
   role: (role) => `此操作需要 ${role} 角色`,
-  token: () => "请求没有携带其会话的令牌，未做任何改动",
+  token: () => "请求没有有效的 CSRF 令牌，未做任何改动",
   "too-many": () => "来自该地址的请求过多",
-  host: (host) => `${host || "空名称"} 不是本机自己的名称`,
-  form: (detail) => `请求不符合该地址要求的格式：${detail}`,
+  host: (host) => `${host || "空名称"} 不是本机的主机名`,
+  form: (detail) => `请求无效：${detail}`,
   "not-there": (address) => `${address} 不存在`,
 };
 
 const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
-  answered: () => "这份计划不再等待答复：已有答复，或已被新计划取代",
+  answered: () => "该计划已审批，或已被新计划取代",
   "plan-ambiguous": (detail) => `该 ID 是计划校验值，以下多个集群都有校验值相同的计划：${detail}`,
   "nothing-due": (detail) => `${detail} 没有需要续期的证书`,
-  "not-allowed": () => "这份计划会中断 etcd 和 apiserver，而答复中没有允许",
-  "no-such-start": (detail) => `${detail} 不是这份计划可选的开始时间`,
+  "not-allowed": () => "该计划会停止 etcd 和 API 服务器，但审批时未允许停机",
+  "no-such-start": (detail) => `${detail} 不是该计划可选的开始时间`,
   "run-over": (detail) => `运行 ${detail} 已结束`,
   "nothing-open": (detail) => `${detail} 没有中断的运行`,
   busy: (detail) => `${detail} 的另一次运行正在执行`,
@@ -31,7 +31,7 @@ export const errorsDaemon = {
   "web-pair-unusable": ({ certificate, key, cause }) =>
     `守护进程无法使用证书 ${certificate} 和私钥 ${key} 提供服务：${cause}`,
   "listen-refused": ({ address, path, lacks }) =>
-    `其他机器可以访问 ${address}，而${path === "" ? "没有配置 TLS 和用户的 Web 配置文件" : lacks === "tls" ? `${path} 中没有 tls_server_config：密码可能在传输中被读取` : `${path} 中没有 basic_auth_users：任何人都可以续期证书`}`,
+    `其他机器可以访问 ${address}，而${path === "" ? "没有配置 TLS 和用户的 Web 配置文件" : lacks === "tls" ? `${path} 中没有 tls_server_config：密码将以明文传输` : `${path} 中没有 basic_auth_users：任何人都可以续期证书`}`,
   "web-restart-needed": ({ path }) => `${path} 开启或关闭了 TLS 或客户端证书，需要重新启动才能生效`,
   "not-now": ({ why, detail }) => notNow[why](detail),
   "tool-failed": ({ command, said }) => `perennial ${command} 失败：${said}`,

@@ -7,8 +7,8 @@ import { namedClusterZh } from "../named-cluster.ts";
 /** The meaning of `detail` depends on the fault. */
 const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
   malformed: (detail) => `不是有效的 kubeconfig：${detail}`,
-  "no-context": () => "没有当前 context",
-  "context-unknown": () => "没有这个 context",
+  "no-context": () => "未设置当前上下文",
+  "context-unknown": () => "该上下文不存在",
   "cluster-unknown": (detail) => `其中指定的集群 ${shellQuote(detail)} 不存在`,
   "user-unknown": (detail) => `其中指定的用户 ${shellQuote(detail)} 不存在`,
   "server-not-https": (detail) => (detail === "" ? "没有 server" : `server ${detail} 不是 https 地址`),
@@ -18,12 +18,12 @@ const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
   "plugin-version": (detail) => `凭据插件的版本不受支持：${detail === "" ? "未写明" : detail}`,
   "plugin-interactive": (detail) => `凭据插件 ${detail} 需要人工交互`,
   "plugin-failed": (detail) => `凭据插件执行失败：${detail}`,
-  "plugin-answer": (detail) => `凭据插件 ${detail} 没有给出可用的凭据`,
+  "plugin-answer": (detail) => `凭据插件 ${detail} 未返回可用的凭据`,
 };
 
 export const errorsKubeconfigs = {
   "kubeconfig-unusable": (p) =>
     `${p.path}${p.entry === "" ? "" : `，${p.entry}`}：${faults[p.fault](p.detail)}`,
   "cluster-mismatch": (p) => `${namedClusterZh.sentence(p)}；未做任何改动`,
-  "kubeconfig-missing": (p) => `没有 kubeconfig（${p.tried.join("、")}）`,
+  "kubeconfig-missing": (p) => `未找到 kubeconfig（已尝试 ${p.tried.join("、")}）`,
 } satisfies Partial<ErrorMessages>;

@@ -10,9 +10,9 @@ import type { ErrorMessages } from "../types.ts";
 
 const outcomes: Readonly<Record<NodeFailureOutcome, string>> = {
   untouched: "该节点尚未改动",
-  "rolled-back": "已单独回滚",
-  left: "旧证书已过期，故保持现状",
-  stuck: "也未能回滚",
+  "rolled-back": "仅回滚了该节点",
+  left: "旧证书已过期，因此未回滚",
+  stuck: "回滚也失败了",
 };
 
 function failure({
@@ -25,7 +25,7 @@ function failure({
 
 function whose({ cluster, node, user, host, startedAt }: ErrorParams["run-unfinished-elsewhere"]): string {
   const on = node === "" ? "" : `（${node} 上）`;
-  const of = cluster === "" ? `节点自身的运行${on}` : `集群 ${cluster} 的运行${on}`;
+  const of = cluster === "" ? `单节点运行${on}` : `集群 ${cluster} 的运行${on}`;
   return `${of}，由 ${user}@${host} 于 ${formatDateIso(startedAt)} 开始`;
 }
 
@@ -33,15 +33,15 @@ export const errorsMany = {
   "gate-refused": (p) =>
     `etcd 状态不满足继续处理 ${p.node} 的要求：${p.objections.map((o) => messageForCode(o, objectionsZh)).join("；")}`,
   "node-failed": (p) =>
-    `${p.node} 未能通过${p.step === "" ? "" : `（步骤 ${p.step}）`}，${outcomes[p.outcome]}${p.done.length === 0 ? "" : `；已完成并通过验证：${p.done.join("、")}`}`,
+    `${p.node} 续期失败${p.step === "" ? "" : `（步骤 ${p.step}）`}，${outcomes[p.outcome]}${p.done.length === 0 ? "" : `；已完成并通过验证：${p.done.join("、")}`}`,
   "run-lacks-quorum": (p) =>
     `运行 ${p.run} 无法完成：其计划不包含部分成员（${p.members}），缺少它们 etcd 没有法定人数`,
   "nodes-not-ready": (p) =>
     p.problem === ""
-      ? `${p.of} 个节点中有 ${p.ready} 个向 apiserver 上报，至少需要 ${p.needed} 个才能继续${p.silent.length === 0 ? "" : `；尚未上报：${silentZh(p.silent)}`}`
-      : `没有 apiserver 能回答哪些节点在上报：${p.problem}`,
+      ? `${p.of} 个节点中有 ${p.ready} 个已就绪，至少需要 ${p.needed} 个才能继续${p.silent.length === 0 ? "" : `；仍在等待：${silentZh(p.silent)}`}`
+      : `无法从任何 API 服务器获取节点状态：${p.problem}`,
   "workers-failed": (p) =>
-    `${p.of} 个工作节点中有 ${p.failures.length} 个未能通过：${p.failures.map(failure).join("；")}${p.left.length === 0 ? "；其余均已完成" : `；尚未开始：${p.left.join("、")}`}`,
+    `${p.of} 个工作节点中有 ${p.failures.length} 个续期失败：${p.failures.map(failure).join("；")}${p.left.length === 0 ? "；其余均已完成" : `；尚未开始：${p.left.join("、")}`}`,
   "run-unfinished-elsewhere": (p) =>
-    `运行 ${p.run} 尚未结束（${whose(p)}）：它的文件就在在用文件旁，不能被扰动`,
+    `运行 ${p.run} 尚未结束（${whose(p)}）：其暂存文件仍在节点上，不得改动`,
 } satisfies Partial<ErrorMessages>;

@@ -31,7 +31,7 @@ const recipientProblems = {
   "file-empty": "中没有接收者",
 } as const;
 
-const kept = { run: "备份、日志与暂存文件", lock: "锁" } as const;
+const kept = { run: "备份、操作日志与暂存文件", lock: "锁" } as const;
 
 const stale = {
   change: ({ what, planned, found }: PlanDifference) =>
@@ -58,8 +58,8 @@ export const errorsRuns = {
   locked: (p) =>
     p.pid === 0
       ? `${p.holder} 自 ${formatDateIso(p.sinceAt)} 起正在${p.node === undefined ? "本节点" : ` ${p.node} `}上手工操作（${p.what}），并持有锁 ${p.path}`
-      : `${p.node === undefined ? "" : `${p.node} 上的`}锁 ${p.path} 被另一次运行占用：${p.holder} 自 ${formatDateIso(p.sinceAt)} 起在 ${p.host} 上执行 ${p.what}（pid ${p.pid}），${p.alive ? "仍在进行" : "从这里无法确认该进程是否还在"}`,
-  "lock-lost": (p) => `锁 ${p.path} 已被另一次运行接管（token ${p.token}，现为 ${p.found}），本次已停止`,
+      : `${p.node === undefined ? "" : `${p.node} 上的`}锁 ${p.path} 被另一次运行占用：${p.holder} 自 ${formatDateIso(p.sinceAt)} 起在 ${p.host} 上执行 ${p.what}（pid ${p.pid}），${p.alive ? "仍在进行" : "无法从本机确认该进程的状态"}`,
+  "lock-lost": (p) => `锁 ${p.path} 已被另一次运行接管（令牌 ${p.token}，现为 ${p.found}），本次已停止`,
   "plan-stale": (p) => `计划已不符合现状：${staleFiles(p.differences, stale)}`,
   "plan-done": (p) => `运行 ${p.run} 已执行过这份计划；本次未做任何改动`,
   "plan-invalid": (p) => `${p.path} 不是可执行的计划：${p.reason}`,
@@ -68,29 +68,29 @@ export const errorsRuns = {
   "clock-stepped": (p) =>
     `生成证书期间，时钟被${p.byMs < 0 ? "往回" : "往前"}调了 ${Math.round(Math.abs(p.byMs) / 60_000)} 分钟`,
   "digest-differs": (p) => `该计划不是审批过的计划：审批的是 ${p.approved}，实际是 ${p.found}`,
-  "run-unfinished": (p) => `运行 ${p.run} 中途中断，须先了结它才能开始新的运行`,
+  "run-unfinished": (p) => `运行 ${p.run} 已中断，须先继续或回滚，才能开始新的运行`,
   "run-unknown": (p) => (p.run === "last" ? "还没有任何运行记录" : `没有运行记录 ${p.run}`),
   "run-not-open": (p) => `运行 ${p.run} 不能继续或回滚：状态为“${runs.states[p.state]}”`,
-  "journal-damaged": (p) => `日志 ${p.path} 在第 ${p.line} 行损坏：${p.reason}`,
+  "journal-damaged": (p) => `操作日志 ${p.path} 在第 ${p.line} 行损坏：${p.reason}`,
   "rollback-refused": (p) =>
-    `运行 ${p.run} 未回滚：以下内容之后被${p.later ? "后来的运行" : "他人"}改动：${p.changed.join("、")}`,
+    `运行 ${p.run} 未回滚：以下内容之后被${p.later ? "后来的运行" : "其他写入方"}改动：${p.changed.join("、")}`,
   "stage-api-lost": (p) =>
     p.isRollback
       ? `运行 ${p.run} 已在节点上回滚，但无法恢复 API 中的对象：${p.reason}`
       : `节点已处理完毕，但 API 无响应，运行 ${p.run} 无法完成 ${p.stage} 阶段：${p.reason}`,
-  "rollback-expired": (p) => `回滚运行 ${p.run} 会换回过期的旧证书：${p.names.join("、")}`,
-  "proof-failed": (p) => `${p.slot} 与计划不符：${p.reason}`,
-  "probe-needed": (p) => `运行 ${p.run} 要重启进程并验证其提供的证书，而本次只处理文件；本次没有做任何事`,
+  "rollback-expired": (p) => `回滚运行 ${p.run} 会恢复已过期的旧证书：${p.names.join("、")}`,
+  "proof-failed": (p) => `${p.slot} 验证失败：${p.reason}`,
+  "probe-needed": (p) => `运行 ${p.run} 要重启进程并验证其提供的证书，而本次只处理文件；未做任何改动`,
   "step-failed": (p) => `步骤 ${p.step} 失败：${p.reason}`,
   "bounce-failed": (p) =>
     p.stage === "return"
-      ? `${p.consumer} 没有恢复：${p.reason}`
+      ? `${p.consumer} 重启失败：${p.reason}`
       : p.stage === "health"
-        ? `${p.consumer} 已重新启动，但状态异常：${p.reason}`
-        : `${p.consumer} 已重新启动，但 ${p.where} 不符合要求：${p.reason}`,
+        ? `${p.consumer} 已重新启动，但不健康：${p.reason}`
+        : `${p.consumer} 已重新启动，但 ${p.where} 验证失败：${p.reason}`,
   "rebounce-failed": (p) =>
-    `所有文件都已恢复原样，但并非所有进程都已恢复：${p.failures.map(({ consumer, reason }) => `${consumer}（${reason}）`).join("；")}`,
-  "snapshot-failed": (p) => `无法保存 etcd 数据，未做任何改动：${p.reason}`,
+    `所有文件都已恢复原样，但部分进程重启失败：${p.failures.map(({ consumer, reason }) => `${consumer}（${reason}）`).join("；")}`,
+  "snapshot-failed": (p) => `备份 etcd 失败，未做任何改动：${p.reason}`,
   "script-unsupported": (p) => `脚本无法执行以下步骤：${p.steps.join("、")}`,
   "live-proof-failed": (p) => `运行中的节点未能全部通过验证：${p.where}：${p.reason}`,
   "state-unsafe": ({ path, fault, reason }) => stateFaults[fault](path, reason),
@@ -104,6 +104,6 @@ export const errorsRuns = {
     `${p.path} 所在磁盘空间不足以写入加密备份：最多需要 ${kib(p.needed)}，可用 ${kib(p.free, Math.floor)}；未做任何改动`,
   "archive-damaged": (p) => `加密备份 ${p.path} 回读后与写入的不一致；未做任何改动`,
   "recipient-invalid": (p) =>
-    `${p.from === "" ? "" : `${p.from}：`}${p.given === "" ? "它" : `${p.given} `}${recipientProblems[p.problem]}`,
+    `${p.from === "" ? "" : `${p.from}：`}${p.given === "" ? "该值" : `${p.given} `}${recipientProblems[p.problem]}`,
   interrupted: (p) => `被 ${p.signal} 中断`,
 } satisfies Partial<ErrorMessages>;
