@@ -164,7 +164,8 @@ describe("the layering of imports", () => {
       // The findings in the output of a scan.
       "daemon/known.ts",
       "engine/stages/outcomes.ts",
-      // The failure in a journal.
+      // The skipped steps and the failure in a journal.
+      "report/run-report.ts",
       "report/runs-text.ts",
     ]);
   });

@@ -1,5 +1,6 @@
 // Renders the report of a run for a change ticket: who ran it, when and why, the changes, their verification, and the equivalent
 // manual commands.
+import { decodeReason } from "../core/model/decode-reason.ts";
 import type { StoredRefusal } from "../core/model/encode-refusal.ts";
 import type { Plan, Step } from "../core/model/plan.ts";
 import type { Actor, IssuedCertificateInfo, JournalEntry, RunStepSummary } from "../core/model/run.ts";
@@ -14,6 +15,7 @@ import { runReportEn } from "./messages/run-report-en.ts";
 import { runReportZh } from "./messages/run-report-zh.ts";
 import { manualBlocks } from "./manual-text.ts";
 import { messagesFor } from "./messages.ts";
+import { reasonText } from "./reason-text.ts";
 import { preamble } from "./runbook-helpers.ts";
 import { stepRenderers } from "./steps.ts";
 
@@ -46,7 +48,7 @@ export function renderRunReport(
     ...section(words.snapshot, words.snapshotColumns, snapshotRows(context)),
     ...section(words.archives, words.archiveColumns, archiveRows(context)),
     ...section(words.restarts, words.restartColumns, restartRows(context)),
-    ...section(words.events, words.eventColumns, eventRows(context)),
+    ...section(words.events, words.eventColumns, eventRows(context, lang)),
     ...commands(context),
     ...byHand(context, lang),
   ];
@@ -176,15 +178,15 @@ function restartRows({ entries, plan, words }: Context): readonly (readonly stri
   });
 }
 
-function eventRows({ entries, words }: Context): readonly (readonly string[])[] {
+function eventRows({ entries, words }: Context, lang: Language): readonly (readonly string[])[] {
   return entries.flatMap(({ at, body }) => {
-    const text = eventText(body, words);
+    const text = eventText(body, words, lang);
     return text === null ? [] : [[words.date(at), text]];
   });
 }
 
 /** Describes a journal entry. Returns null for entries that the other tables already cover. */
-function eventText(body: JournalEntry["body"], { event, states }: Words): string | null {
+function eventText(body: JournalEntry["body"], { event, states }: Words, lang: Language): string | null {
   switch (body.type) {
     case "run-started":
       return event.started(personOf(body.actor)) + overruled(body.clock, event);
@@ -215,7 +217,7 @@ function eventText(body: JournalEntry["body"], { event, states }: Words): string
     case "stage-ended":
       return event.stageEnded(body.stage);
     case "left":
-      return event.left(body.step, body.reason);
+      return event.left(body.step, reasonText(decodeReason(body.reason), lang));
     case "intent":
     case "before-image":
     case "issued":

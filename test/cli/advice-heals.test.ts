@@ -159,7 +159,7 @@ describe("expired CAs", () => {
 
 it("does not report an unknown parameter as a certificate", async () => {
   const { err } = await ask(await controlPlane({ issuedAt }), "check", "--set", "pkidir=/x");
-  expect(err).toMatch(/^error: --set knows no pkidir\nhint: known here: .*pkiDir/);
+  expect(err).toMatch(/^error: unknown name pkidir for --set\nhint: valid names: .*pkiDir/);
 });
 
 it.each(["/srv/other.crt", "pki/etcd/ca.crt"])(

@@ -152,7 +152,7 @@ describe("an encrypted backup", () => {
     expect(report).toContain(sha256);
     expect((await on(root, "runs", "show")).out).toMatch(/ m1\/archive +done /);
     const again = await on(root, "plan", "--all", ...to(file));
-    expect(again).toMatchObject({ code: 4, err: expect.stringContaining("a file has this name already") });
+    expect(again).toMatchObject({ code: 4, err: expect.stringContaining("the file already exists") });
   });
 
   it("is written when a saved plan is applied, with the same destination and recipients", async () => {
@@ -182,7 +182,7 @@ describe("refusals before anything is written", () => {
     for (const [words, reason] of [
       [["--backup-to", out], "--backup-to needs --backup-recipient"],
       [["--backup-recipient", reader().recipient], "--backup-recipient needs --backup-to"],
-      [["--csr-dir", join(out, "csr"), ...to(out)], "--csr-dir and --backup-to exclude each other"],
+      [["--csr-dir", join(out, "csr"), ...to(out)], "--csr-dir and --backup-to are mutually exclusive"],
     ] as const)
       expect(await on(root, ...renewal, ...words)).toMatchObject({
         code: 2,
@@ -200,7 +200,7 @@ describe("refusals before anything is written", () => {
     expect(await planWith(wrong)).toMatchObject({
       code: 2,
       out: "",
-      err: expect.stringContaining(`error: ${wrong} is a damaged age recipient`),
+      err: expect.stringContaining(`error: ${wrong} is an invalid age recipient`),
     });
     const secret = await planWith(identity);
     expect(secret).toMatchObject({ code: 2, out: "", err: expect.stringContaining("is a secret key") });
@@ -216,7 +216,7 @@ describe("refusals before anything is written", () => {
     const saved = join(freshFolder(), "plan.json");
     await on(root, "plan", "--out", saved, ...to(join(out, "a.age")));
     rmSync(out, { recursive: true });
-    const refused = { code: 4, err: expect.stringContaining("there is no such directory") as string };
+    const refused = { code: 4, err: expect.stringContaining("the directory does not exist") as string };
     expect(await on(root, "plan", ...to(join(out, "a.age")))).toMatchObject(refused);
     expect(await on(root, "apply", saved, "--yes")).toMatchObject(refused);
     mkdirSync(out);
@@ -234,11 +234,11 @@ describe("refusals before anything is written", () => {
     execFileSync("mount", ["-o", "remount,ro", readOnly]);
     expect(await on(root, ...renewal, ...to(full))).toMatchObject({
       code: 4,
-      err: expect.stringContaining("too full for the encrypted backup"),
+      err: expect.stringContaining("for the encrypted backup: up to"),
     });
     expect(await on(root, ...renewal, ...to(readOnly))).toMatchObject({
       code: 4,
-      err: expect.stringContaining("it cannot be written to (the file system is read-only (EROFS))"),
+      err: expect.stringContaining("it is not writable (the file system is read-only (EROFS))"),
     });
     expect(readdirSync(full)).toEqual([]);
     expect(wholeTree(root)).toEqual(before);

@@ -17,12 +17,12 @@ describe("without a terminal", () => {
     expect(applied).toMatchObject({ code: 2 });
     expect(applied.out).toContain("Plan for cluster");
     expect(applied.err).toBe(
-      "error: apply asks before it changes anything, and there is no terminal to ask on\n" +
-        `hint: read the output above\nhint: if that is right: perennial apply '${plan}' --root ${root} --yes\n`,
+      "error: apply requires confirmation, but no terminal is available\n" +
+        `hint: read the output above\nhint: to confirm: perennial apply '${plan}' --root ${root} --yes\n`,
     );
     const renewed = await runCli(["renew", "apiserver", "-o", "json", "--root", root]);
     expect(renewed.err).toContain(
-      `see what it would do: perennial plan --root ${root}\nhint: if that is right: perennial renew apiserver -o json --root ${root} --yes`,
+      `preview the changes: perennial plan --root ${root}\nhint: to confirm: perennial renew apiserver -o json --root ${root} --yes`,
     );
     expect(wholeTree(root)).toEqual(before);
   });
@@ -34,7 +34,7 @@ describe("without a terminal", () => {
     const asked = await runCli(["rollback", "--root", root]);
     expect(asked).toMatchObject({ code: 2, out: "" });
     expect(asked.err).toContain(
-      `hint: see what it would do: perennial runs show ${run?.run} --root ${root}\nhint: if that is right: perennial rollback --root ${root} --yes`,
+      `hint: preview the changes: perennial runs show ${run?.run} --root ${root}\nhint: to confirm: perennial rollback --root ${root} --yes`,
     );
     expect((await runsOf(root)).map(({ state }) => state)).toEqual(["succeeded"]);
   });
@@ -51,7 +51,7 @@ describe("without a terminal", () => {
     const meant = await runCli(["rollback", "--root", root], { answer: "yes" });
     expect(meant).toMatchObject({ code: 4 });
     expect(meant.out).toMatch(dead);
-    expect(meant.err).toContain("only the word expired is taken as consent");
+    expect(meant.err).toContain("only the word expired confirms the operation");
     expect(wholeTree(root)).toEqual(after);
     const undone = await runCli(["rollback", "--root", root], { answer: "expired" });
     expect(undone).toMatchObject({ code: 0 });
@@ -96,7 +96,7 @@ describe("a node without runs", () => {
     expect(await on(root, ...renewal)).toMatchObject({ code: 0 });
     const told = await on(root, "resume", "last");
     expect(told).toMatchObject({ code: 4 });
-    expect(told.err).toContain("cannot be continued or undone: its state is succeeded");
+    expect(told.err).toContain("cannot be resumed or rolled back: its state is succeeded");
   });
 });
 
@@ -123,7 +123,7 @@ describe("a stale saved plan", () => {
     const again = await on(root, "apply", next, "--yes");
     expect(again).toMatchObject({ code: 4 });
     expect(again.err).toMatch(
-      new RegExp(`^error: run ${run?.run} has already done this plan; nothing was changed now\nhint: `),
+      new RegExp(`^error: run ${run?.run} has already applied this plan; nothing was changed\nhint: `),
     );
   });
 });
@@ -134,7 +134,7 @@ describe("an interrupted run", () => {
     expect((await killedAt(root, "run.between-pair", ...renewal)).signal).toBe("SIGKILL");
     const refused = await on(root, "renew", "--all", "--yes");
     expect(refused).toMatchObject({ code: 6, out: "" });
-    expect(refused.err).toMatch(/^error: run \S+ was cut off and must be ended/);
+    expect(refused.err).toMatch(/^error: run \S+ was interrupted; resume it or roll it back/);
   });
 });
 

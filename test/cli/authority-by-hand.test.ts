@@ -71,7 +71,7 @@ it(
       "--state-dir",
       freshFolder(),
     ]);
-    expect([code, err]).toEqual([4, expect.stringContaining("its key under another name")]);
+    expect([code, err]).toEqual([4, expect.stringContaining("the CA with this key has a different subject")]);
   },
 );
 

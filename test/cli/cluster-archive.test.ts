@@ -140,7 +140,7 @@ describe("an encrypted backup of a cluster", () => {
     const saved = join(freshFolder(), "plan.json");
     await runCli(here.words("plan", "apiserver", "--out", saved, ...backUpTo(here.out)));
     rmSync(here.out, { recursive: true });
-    const missing = { code: 4, err: expect.stringContaining("there is no such directory") as string };
+    const missing = { code: 4, err: expect.stringContaining("the directory does not exist") as string };
     expect(await runCli(here.words("plan", ...backUpTo(`${here.out}/`)))).toMatchObject(missing);
     expect(await runCli(here.words("apply", saved, "--yes"))).toMatchObject(missing);
     expect(await runCli(here.words("renew", "--yes", "--backup-to", "x"))).toMatchObject({ code: 2 });

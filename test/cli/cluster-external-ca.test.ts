@@ -244,12 +244,12 @@ describe("three control-plane nodes with an external CA", () => {
       expect(here.trees()).toEqual(here.before);
       expect((await install(here, "--all")).err).toContain("--signed takes what is in DIR");
       expect((await ask(here, "--validity", "90d")).err).toContain(
-        "--csr-dir and --validity exclude each other",
+        "--csr-dir and --validity are mutually exclusive",
       );
       rmSync(here.team.answers, { recursive: true });
       mkdirSync(here.team.answers);
       writeFileSync(join(here.team.answers, "note.txt"), "nothing yet\n");
-      expect((await install(here)).err).toContain("there is no certificate in it");
+      expect((await install(here)).err).toContain("it contains no certificate");
     },
   );
 

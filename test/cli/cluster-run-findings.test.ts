@@ -135,7 +135,7 @@ describe("unreadable run state", () => {
     };
     const context = { at: 0, nodes: ["m3"], root: "/" };
     expect(renderFinding(finding, context, "en").sentence).toContain(
-      "the state directory /var/lib/perennial cannot be opened: permission denied (EACCES)",
+      "failed to open the state directory /var/lib/perennial: permission denied (EACCES)",
     );
     expect(renderFinding(finding, context, "zh").sentence).toContain("无法打开：没有权限（EACCES）");
     expect(renderFinding(finding, context, "en").actions.map(({ code }) => code)).toContain("open-as-root");

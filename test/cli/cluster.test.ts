@@ -274,11 +274,11 @@ describe("check -f", () => {
     const words = ["--profile", "kubeadm", ...state];
     const said = await runCli(["check", "-f", path, ...words], { now });
     expect([said.code, said.err]).toEqual([3, ""]);
-    expect((await runCli(["verify", "-f", path, ...words], { now })).err).not.toContain("exclude each other");
+    expect((await runCli(["verify", "-f", path, ...words], { now })).err).not.toContain("mutually exclusive");
     const several = await runCli(["check", "-f", folder, ...state], { now });
     expect([several.code, several.err]).toEqual([
       2,
-      expect.stringContaining("--state-dir and --file DIR exclude each other"),
+      expect.stringContaining("--state-dir and --file DIR are mutually exclusive"),
     ]);
   });
 
@@ -287,7 +287,7 @@ describe("check -f", () => {
     const empty = await runCli(["check", "-f", freshFolder()], { now });
     expect([empty.code, empty.err]).toEqual([
       1,
-      expect.stringContaining("there is no *.yaml in this folder"),
+      expect.stringContaining("the directory contains no *.yaml file"),
     ]);
     for (const command of ["inspect", "collect"]) {
       const { code, err } = await runCli([command, "-f", path, ...(command === "inspect" ? ["x"] : [])], {
@@ -360,8 +360,8 @@ describe("plan -f", () => {
     const path = clusterFile(freshFolder(), "prod.yaml", lines());
     const { code, err } = await runCli(["plan", "-f", path], { now });
     expect(code).toBe(4);
-    expect(err).toMatch(/^ {2}m2 cannot be reached: nothing listens there \(.*\)$/m);
-    expect(err).toContain("hint: try the same connection by hand: ssh -v -p 1 127.0.0.9 true\n");
+    expect(err).toMatch(/^ {2}failed to connect to m2: connection refused \(.*\)$/m);
+    expect(err).toContain("hint: try the same connection manually: ssh -v -p 1 127.0.0.9 true\n");
     expect(err).toContain("--skip-unreachable");
   });
 
@@ -371,7 +371,7 @@ describe("plan -f", () => {
     const { code, err } = await runCli(["plan", "-f", path], { now });
     expect(code).toBe(4);
     expect(err).toContain(
-      "hint: list the path: ls -ld /nowhere/m2\nhint: the cluster file sets how a node is reached,",
+      "hint: list the path: ls -ld /nowhere/m2\nhint: check the node's connection settings in the cluster file,",
     );
     expect(err).not.toContain("--root");
   });
@@ -415,7 +415,7 @@ describe("nodes that are recognised as different distributions", () => {
       expect([code, err.split("\n")]).toEqual([
         1,
         [
-          "error: the nodes of cluster mixed look like different distributions: kubeadm (m1); tkestack (m2)",
+          "error: the nodes of cluster mixed appear to run different distributions: kubeadm (m1); tkestack (m2)",
           "hint: set profile: in the cluster file",
           "hint: see the available profiles: perennial profile list",
           "",
@@ -675,7 +675,7 @@ describe("init", () => {
     const [root, out] = [freshFolder(), join(freshFolder(), "cluster.yaml")];
     const refused = await runCli(["init", "--root", root, "--out", out], { now });
     expect(refused.err).toContain(
-      "name those nodes to reach them over SSH: perennial init --node NAME=ADDRESS",
+      "specify the nodes to connect to over SSH: perennial init --node NAME=ADDRESS",
     );
     const words = ["--node", "m1=192.0.2.11", "--node", "m2=192.0.2.12"];
     const done = await runCli(["init", "--root", root, "--out", out, ...words], { now });

@@ -334,7 +334,7 @@ describe("collected facts of a node with every kind of problem", needs("openssl"
     const refused = await runCli(["check", "--facts", saved(damaged)], { now });
     expect(refused.code).toBe(1);
     expect(refused.err).toContain(
-      `section ${number} (file /etc/kubernetes/pki/ca.crt) was changed on the way: its sum differs`,
+      `section ${number} (file /etc/kubernetes/pki/ca.crt) was modified in transit: checksum mismatch`,
     );
     const chinese = await runCli(["check", "--facts", saved(damaged)], { now, lang: "zh" });
     expect(chinese.err).toContain(`第 ${number} 段（file /etc/kubernetes/pki/ca.crt）在传递中被改动`);
@@ -351,7 +351,7 @@ describe("collected facts that were compressed in transit", () => {
     writeFileSync(packed, Buffer.from("fd377a585a000004", "hex"));
     const { code, err } = await runCli(["check", "--facts", packed]);
     expect(code).not.toBe(0);
-    expect(err).toContain(`${packed} is packed (xz)`);
+    expect(err).toContain(`${packed} is compressed (xz)`);
     expect(err).toContain(`xz -dc ${packed} | perennial check --facts -`);
   });
 });
@@ -464,7 +464,7 @@ describe("a node without openssl", () => {
       );
     const text = collect(tree("kubeadm-ha-expired/m1"), [join(bin, "dash")], { PATH: bin });
     const { out } = await runCli(["check", "--facts", saved(text), "-o", "json"], { now });
-    expect(out).toContain("there was no openssl to read it with");
+    expect(out).toContain("openssl was not available to read it");
   });
 });
 

@@ -232,10 +232,10 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     const path = join(root, state);
     expect(err.replace(/up to \d+ KiB/, "up to N KiB")).toBe(
       [
-        `error: the disk of ${path} is too full to begin: up to N KiB for the run's backup, journal and staged files, 4 KiB free; nothing was changed`,
-        `hint: see what fills the disk, and free space: df -h ${path}`,
+        `error: not enough disk space in ${path}: up to N KiB needed for the run's backup, journal and staged files, 4 KiB free; nothing was changed`,
+        `hint: check the disk usage and free some space: df -h ${path}`,
         `hint: remove old runs: perennial runs prune --root ${root}`,
-        "hint: or keep the run on another disk of this node: add --state-dir DIR, also to resume and rollback",
+        "hint: or store the run on another disk of this node: add --state-dir DIR, also to resume and rollback",
         "",
       ].join("\n"),
     );
@@ -246,7 +246,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     // The lock stays on the node, and its own disk is still full.
     const other = await on(root, ...renewal, "--state-dir", elsewhere);
     expect(other.code).toBe(4);
-    expect(other.err).toContain(`the disk of ${path} is too full to begin: up to 32 KiB for the lock`);
+    expect(other.err).toContain(`not enough disk space in ${path}: up to 32 KiB needed for the lock`);
     fill(join(root, state), 16);
     expect(await on(root, ...renewal, "--state-dir", elsewhere)).toMatchObject({ code: 0, err: "" });
   });
@@ -259,7 +259,7 @@ describe("a state directory whose disk is", needs("mounts"), () => {
     fill(disk, 3);
     const refused = await on(root, ...renewal, "--state-dir", join(disk, "deep/state"));
     expect(refused.code).toBe(4);
-    expect(refused.err).toContain(`the disk of ${join(disk, "deep/state")} is too full to begin`);
+    expect(refused.err).toContain(`not enough disk space in ${join(disk, "deep/state")}:`);
     expect(refused.err).toContain(`df -h ${disk}\n`);
     expect(wholeTree(root)).toEqual(original);
     expect(lockState(root)).toBe("none");

@@ -186,7 +186,7 @@ describe("a node with an external CA", () => {
     signOne(middle, "apiserver");
     signOne(middle, "admin.conf");
     expect((await install(here)).err).toContain(
-      "does not lead to the CA on this node (/etc/kubernetes/pki/ca.crt: no-path",
+      "does not chain to the CA on this node (/etc/kubernetes/pki/ca.crt: no certificate chain found",
     );
     copyFileSync(crt!, join(here.team.answers, "middle.pem"));
     expect(await install(here)).toMatchObject({ code: 0, err: "" });
@@ -262,7 +262,7 @@ describe("a node with an external CA", () => {
     expect(code).toBe(3);
     const named = await ask(here, "apiserver");
     expect(named.err).toContain(
-      "/etc/kubernetes/pki/apiserver.crt does not exist: what a CA elsewhere signs",
+      "/etc/kubernetes/pki/apiserver.crt does not exist: a certificate from an external CA",
     );
     expect(named.code).toBe(4);
   });
@@ -281,32 +281,32 @@ const apiserverExtensions =
 
 describe("a wrong signed certificate", needs("openssl"), () => {
   it.each([
-    ["without extensions", { extensions: "" }, "lacks names that were asked for: dns:kubernetes,"],
+    ["without extensions", { extensions: "" }, "lacks requested subject alternative names: dns:kubernetes,"],
     [
       "without its usages",
       { extensions: apiserverExtensions.replace(/extendedKey.*\n/, "") },
-      "lacks usages that were asked for: serverAuth",
+      "lacks requested extended key usages: serverAuth",
     ],
     [
       "with fewer names",
       { extensions: apiserverExtensions.replace("DNS:m1,", "") },
-      "lacks names that were asked for: dns:m1\n",
+      "lacks requested subject alternative names: dns:m1\n",
     ],
     [
       "with fewer key usages",
       { extensions: apiserverExtensions.replace(",keyEncipherment", "") },
-      "lacks key usages that were asked for: keyEncipherment",
+      "lacks requested key usages: keyEncipherment",
     ],
     [
       "that is a CA",
       { extensions: `${apiserverExtensions}basicConstraints=critical,CA:TRUE\n` },
-      "says CA:TRUE",
+      "has CA:TRUE",
     ],
     ["that has expired", { days: -1 }, "apiserver.crt expired "],
     [
       "with another subject",
       { more: ["-subj", "/CN=somebody"] },
-      "has another subject: CN=kube-apiserver was requested",
+      "has a different subject: CN=kube-apiserver was requested",
     ],
   ])("%s is refused", async (_, signing, text) => {
     const here = await site();
@@ -328,11 +328,11 @@ describe("a wrong signed certificate", needs("openssl"), () => {
       "apiserver",
     );
     expect((await install(here)).err).toContain(
-      "does not lead to the CA on this node (/etc/kubernetes/pki/ca.crt: no-path",
+      "does not chain to the CA on this node (/etc/kubernetes/pki/ca.crt: no certificate chain found",
     );
     signOne(here.team, "apiserver");
     signOne(here.team, "apiserver", { as: "again.crt" });
-    expect((await install(here)).err).toContain("two different certificates answer one request");
+    expect((await install(here)).err).toContain("two different certificates match the same CSR");
     await ask(there, "apiserver");
     signOne(there.team, "apiserver");
     execFileSync("rm", [join(here.team.answers, "again.crt")]);
@@ -352,7 +352,7 @@ describe("a wrong signed certificate", needs("openssl"), () => {
     const before = wholeTree(here.root);
     const words = ["renew", "--signed", here.team.answers, "--yes", "--root", here.root];
     const { code, err } = await runCli(words, { now: Date.now() - 86_400_000 });
-    expect(err).toMatch(/the certificate in \/.*apiserver\.crt is valid only from [A-Z][a-z]{2} \d\d, 20/);
+    expect(err).toMatch(/the certificate in \/.*apiserver\.crt is not valid before [A-Z][a-z]{2} \d\d, 20/);
     expect(code).toBe(4);
     expect(wholeTree(here.root)).toEqual(before);
   });

@@ -391,7 +391,7 @@ describe("a damaged file", () => {
     expect(out).toContain("Done: 10 certificates renewed");
     expect(err).toMatch(/^error: left out, not renewed: m1\/apiserver: .*\nhint: .*\n$/);
     expect(err).toContain(
-      `hint: perennial check --root ${root} says what to do for each; then make a new plan: perennial plan --root ${root}\n`,
+      `hint: perennial check --root ${root} says what to do for each; then create a new plan: perennial plan --root ${root}\n`,
     );
     expect((await ask(root, ["rollback", "--yes"])).code).toBe(0);
     expect((await ask(root, ["plan", "--out", saved])).code).toBe(0);

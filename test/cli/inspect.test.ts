@@ -284,14 +284,14 @@ describe("inspect of a listener", () => {
     const { port } = await http((_, answer) => void answer.end());
     const plain = await inspect([`127.0.0.1:${port}`]);
     expect(plain).toMatchObject({ code: 1, out: "" });
-    expect(plain.err).toContain(`https://127.0.0.1:${port} could not be asked: it does not speak TLS`);
+    expect(plain.err).toContain(`failed to query https://127.0.0.1:${port}: the server does not use TLS`);
     await closeServers();
-    expect((await inspect([`127.0.0.1:${port}`])).err).toContain("nothing listens there");
+    expect((await inspect([`127.0.0.1:${port}`])).err).toContain("connection refused");
   });
 
   it("times out if it never responds", async () => {
     const { port } = await silent();
-    expect((await inspect([`127.0.0.1:${port}`])).err).toContain("it did not answer in time");
+    expect((await inspect([`127.0.0.1:${port}`])).err).toContain("timed out");
   });
 
   it("treats the argument as a file if one has that name, or under another root", async () => {
@@ -336,7 +336,7 @@ describe("files as users save them", () => {
     const twice = Buffer.from(Buffer.from(pem).toString("base64")).toString("base64");
     const text = `apiVersion: v1\nkind: Config\nclusters:\n- name: c\n  cluster: {server: "https://192.0.2.1:6443", certificate-authority-data: ${twice}}\n`;
     const { code, out } = await runCli(["inspect", "-"], { input: Buffer.from(text), now: today });
-    expect([code, out]).toEqual([3, expect.stringContaining("it is in base64 twice, and is decoded once")]);
+    expect([code, out]).toEqual([3, expect.stringContaining("it is base64-encoded twice")]);
   });
 
   it("are read as far as possible if a list of Secrets is truncated", async () => {
@@ -347,7 +347,7 @@ describe("files as users save them", () => {
       const { code, out } = await runCli(["inspect", "-"], { input: Buffer.from(text), now: today });
       expect(code).toBe(3);
       expect(out).toContain("secrets/shop/one/tls.crt");
-      expect(out).toMatch(/damaged at line \d+: its end is missing/);
+      expect(out).toMatch(/damaged at line \d+: it is truncated/);
     }
     expect(await found(Buffer.from(json))).toEqual([
       "objects",

@@ -34,7 +34,7 @@ describe.each([
     const { code, out, err } = await runCli(["lab", command, "--dir", dir]);
     expect({ code, out }).toEqual({ code: 1, out: "" });
     expect(err).toContain(
-      `${join(dir, "lab.json")} could not be read: a root outside of the lab's directory: `,
+      `failed to read ${join(dir, "lab.json")}: a host's root directory is outside the lab directory: `,
     );
     expect(snapshotTree(folder)).toEqual(before);
   }
@@ -62,6 +62,6 @@ describe.each([
     writeFileSync(join(dir, "lab.json"), "{}");
     const { code, err } = await runCli(["lab", "down", "--dir", dir]);
     expect(code).toBe(1);
-    expect(err).toContain("could not be read: it describes no lab");
+    expect(err).toContain(": it is not a lab description");
   });
 });

@@ -36,7 +36,7 @@ describe("stdout on a full disk", () => {
       const { code, err } = intoFull(words);
       expect(code).toBe(1);
       expect(err).toMatch(
-        /^error: the answer could not be written .*no space is left on the device \(ENOSPC\); .*nothing was changed$/m,
+        /^error: failed to write the complete result .*no space left on device \(ENOSPC\); .*nothing was changed$/m,
       );
       expect(err).not.toMatch(/internal|fault of perennial|rollback|resume/);
       expect(snapshotTree(root, [])).toEqual(before);
@@ -47,7 +47,7 @@ describe("stdout on a full disk", () => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");
     const { code, err } = intoFull(["renew", "--yes", "--root", tree]);
     expect(code).toBe(1);
-    expect(err).toContain("has done its work to the end");
+    expect(err).toContain("completed successfully");
     expect(err).toContain(`perennial runs show last --root ${tree}`);
     expect(readdirSync(join(tree, "var/lib/perennial/runs"))).toHaveLength(1);
     const list = await runCli(["runs", "list", "-o", "json", "--root", tree]);
@@ -70,18 +70,18 @@ describe("no prompt follows output that could not be written", () => {
       unwritten: "ENOSPC",
     });
     expect(result.code).toBe(1);
-    expect(result.err).toContain("nothing was begun or changed");
+    expect(result.err).toContain("nothing was started or changed");
     expect(result.err.match(/^error: /gm)).toHaveLength(1);
     expect(snapshotTree(tree, [])).toEqual(before);
   });
 });
 
 it.each([
-  ["plan", "--out", "/dev/full", "no space is left on the device (ENOSPC)"],
-  ["plan", "--out", "/nonexistent/x", "there is no such file or directory (ENOENT)"],
+  ["plan", "--out", "/dev/full", "no space left on device (ENOSPC)"],
+  ["plan", "--out", "/nonexistent/x", "no such file or directory (ENOENT)"],
 ])("%s %s %s does not mention a run", async (command, option, path, why) => {
   const result = await runCli([command, option, path, "--root", root], { now: today });
   expect(result.code).toBe(1);
-  expect(result.err).toContain(`error: ${path} could not be written: ${why}`);
+  expect(result.err).toContain(`error: failed to write ${path}: ${why}`);
   expect(result.err).not.toMatch(/resume|rollback|lsattr/);
 });

@@ -67,7 +67,7 @@ describe("collected facts", () => {
 
   it("are refused in combination with a tree", async () => {
     const { code, err } = await runCli(["check", "--facts", collected(), "--root", freshFolder()], { now });
-    expect([code, err]).toEqual([2, expect.stringContaining("--facts and --root exclude each other")]);
+    expect([code, err]).toEqual([2, expect.stringContaining("--facts and --root are mutually exclusive")]);
   });
 
   it("list their contents if something else is requested", async () => {

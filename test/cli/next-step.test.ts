@@ -157,7 +157,7 @@ describe("following the next step", () => {
       const { code, err } = await runCli(["renew", ...target, "--yes"]);
 
       expect(code).toBe(4);
-      expect(err).toContain("on m2 is missing or is not the one that the rest of the cluster uses");
+      expect(err).toContain("on m2 is missing or differs from the rest of the cluster");
       expect(err.trimEnd().split("\n").at(-1)).toMatch(/^hint: .*: perennial -f /);
       expect(wholeTree(join(folder, "m2"))).toEqual(before);
     });

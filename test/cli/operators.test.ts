@@ -51,7 +51,7 @@ describe.concurrent("a second operator", () => {
         expect(second.err).toContain(`wait for it, or ask `);
         expect(second.err).toContain(`ps -fp ${first.pid}`);
         expect(second.err).toContain(
-          `hint: if it hangs, end that process (kill), then continue its run: perennial resume --root ${root}\nhint: only if it cannot be ended, repeat the command with --break-lock: it stops at its next write\n`,
+          `hint: if it hangs, kill that process, then resume its run: perennial resume --root ${root}\nhint: only if it cannot be killed, repeat the command with --break-lock: the other run stops at its next write\n`,
         );
       }
       expect(wholeTree(root)).toEqual(before);

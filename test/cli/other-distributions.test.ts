@@ -59,7 +59,7 @@ describe("a node of another distribution", () => {
     expect(err).toContain(`is a node of ${owner.title} (`);
     expect(err).toContain(actionLines(ownerProcedure(owner), "en")[0]);
     const chinese = await runCli(["plan", "--root", root], { lang: "zh" });
-    expect(chinese.err).toContain("本工具只列出其证书，从不写入");
+    expect(chinese.err).toContain("Perennial 只列出其证书，不会修改");
   });
 
   it("is not detected as kubeadm from a kubelet.conf, which OpenShift has too", async () => {

@@ -158,7 +158,7 @@ describe("a saved plan is stale", () => {
     expect(await on(saved.root, "apply", saved.plan, "--yes")).toMatchObject({ code: 0, err: "" });
     const result = await on(saved.root, "apply", saved.plan, "--yes");
     expect(result).toMatchObject({ code: 4 });
-    expect(result.err).toMatch(/^error: run \S+ has already done this plan/);
+    expect(result.err).toMatch(/^error: run \S+ has already applied this plan/);
   });
 });
 

@@ -99,7 +99,7 @@ describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
   it("is refused before anything is written, with the next step in both languages", async () => {
     const { code, err } = await on("renew", "admin.conf", "--yes");
     expect(code).toBe(4);
-    expect(err).toContain("it does not run, no unit starts it, and how it was started is not known");
+    expect(err).toContain("it is not running, it has no systemd unit, and its start command is unknown");
     expect(err).toContain("--process kubelet.start=COMMAND");
     expect(err).toContain("renew --no-probe");
     const chinese = await runCli(["plan", "--root", scene.root, "--probe"], { lang: "zh" });
@@ -170,7 +170,7 @@ describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
     expect(out).toContain("sh -c 'openssl s_server -quiet");
     expect(out).not.toContain("systemctl");
     expect((await on("plan", ...scene.words, "--script")).err).toMatch(
-      /a script cannot do these steps: \S+\/bounce\/kubelet/,
+      /these steps are not supported in a script: \S+\/bounce\/kubelet/,
     );
     const script = () => on("plan", ...scene.words, "--script");
     expect(await typeAdvice("error script-unsupported: perennial plan", script)).toMatch(/^#!/);

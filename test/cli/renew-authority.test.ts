@@ -248,7 +248,7 @@ describe("the key of a CA", () => {
     copyFileSync(pki(root, "ca.key"), pki(root, "etcd/ca.key"));
     const { code, err } = await renew(root, "--authority", "etcd-ca", "--yes");
     expect(code).toBe(4);
-    expect(err).toContain("is not that of the installed CA etcd-ca");
+    expect(err).toContain("does not match the installed CA etcd-ca");
   });
 });
 

@@ -89,7 +89,7 @@ describe("Transwarp TOS", () => {
     expect(code).toBe(4);
     expect(err).toContain("--skip-unreachable");
     expect(err).not.toContain("--authority-key");
-    expect((await run("renew", "--skip-unreachable")).err).toContain("hint: name a file");
+    expect((await run("renew", "--skip-unreachable")).err).toContain("hint: specify a file");
   });
 
   it("points to the manager if the cluster file lacks it", async () => {

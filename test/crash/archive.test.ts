@@ -58,7 +58,7 @@ describe.concurrent("an encrypted backup killed with SIGKILL", () => {
       const { root, out, original } = await cutOff(at);
       rmSync(out, { recursive: true });
       const resumed = await on(root, "resume");
-      expect(resumed.err).toContain("there is no such directory");
+      expect(resumed.err).toContain("the directory does not exist");
       expect(wholeTree(root)).toEqual(original);
       expectTidy(root, original);
       const second = await cutOff(at);

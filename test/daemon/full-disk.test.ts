@@ -55,7 +55,7 @@ it("keeps what was answered on a full disk, and starts on it again", needs("moun
   await service.approve(approved, { start: "now", ticket: "", allowed: false }, wei);
   await clock.pass(1000);
   expect(service.runs("en")).toEqual([]);
-  expect(service.cluster("pay-prod", "en")?.row.detail).toMatch(/runs.* could not be written: no space/);
+  expect(service.cluster("pay-prod", "en")?.row.detail).toMatch(/failed to write .*runs.*: no space/);
   expect(service.troubles("en")).toHaveLength(2);
   // Looks go on.
   const readAt = service.cluster("search-prod", "en")?.row.readAt ?? 0;

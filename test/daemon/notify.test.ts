@@ -193,7 +193,7 @@ it.each(["url", "secret"])("takes no %s that others can read, at the start or la
   chmodSync(path, 0o644);
   is("down");
   end();
-  expect(logged).toEqual([expect.stringContaining(`${path} holds a password`)]);
+  expect(logged).toEqual([expect.stringContaining(`${path} contains a password`)]);
   await expect(readNotifyConfig(join(folder, "notify.yaml"))).rejects.toMatchObject({ code: "secret-open" });
 });
 

@@ -165,7 +165,7 @@ describe("a single node", needs("cluster"), () => {
     expect(await shell("perennial rollback last")).toMatchObject({
       code: 2,
       out: "",
-      err: expect.stringContaining("rollback asks before it changes anything"),
+      err: expect.stringContaining("rollback requires confirmation"),
     });
     expect(storedFiles(cluster)).toEqual(renewed);
   });

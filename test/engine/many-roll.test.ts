@@ -108,7 +108,7 @@ describe("a health gate", () => {
     [
       "2 of 3 members are well",
       (scene: ManyScene) => scene.many.sick.add("m3"),
-      "the member on m3 knows no leader",
+      "the member on m3 has no leader",
     ],
     ["there is an alarm", (scene: ManyScene) => (scene.many.twist = alarm), "alarm NOSPACE of member m2 (2)"],
     ["there is a learner", (scene: ManyScene) => (scene.many.twist = learner), "member m9 (9) is a learner"],
@@ -162,7 +162,7 @@ describe("a health gate", () => {
       needed: 2,
     });
     const cause = formatError(refused, "en", []);
-    expect(cause).toContain("1 of 3 voters would be healthy, 2 are needed (3/2+1=2)");
+    expect(cause).toContain("1 of 3 voting members would be healthy, but 2 are required (3/2+1=2)");
     expect(scene.many.log.filter((line) => line.includes("stop etcd"))).toEqual([]);
     expect(scene.many.trees()).toEqual(scene.before);
   });

@@ -76,7 +76,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       const before = lab.files(scheduler);
       const { code, err } = await lab.perennial("apply", plan, "--yes");
       expect(code).toBe(4);
-      expect(err).toContain(`the plan is stale: m2:/${scheduler}: other content`);
+      expect(err).toContain(`the plan is stale: m2:/${scheduler}: content changed`);
       const data = await lab.perennial("apply", plan, "--yes", "-o", "json");
       const found = before[`m2/${scheduler}`] ?? "";
       expect(data.out).toContain(`"what":"bytes","planned":"${planned}","found":"${found}"`);
@@ -100,7 +100,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     const noSudo = await lab.on(file, renewal);
     repair();
     expect(noSudo.code).toBe(4);
-    expect(noSudo.err).toMatch(/m3 cannot be reached.*sudo/s);
+    expect(noSudo.err).toMatch(/failed to connect to m3.*sudo/s);
     expect(lab.files(scheduler)).toEqual(before);
   });
 
@@ -117,7 +117,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       await colleague.ended;
       const refused = await lab.perennial(...renewal);
       expect(refused.code).toBe(6);
-      expect(refused.err).toMatch(/run \S+ was cut off and must be ended.*perennial resume/s);
+      expect(refused.err).toMatch(/run \S+ was interrupted; resume it or roll it back.*perennial resume/s);
       expect(lab.files(scheduler)).toEqual(before);
       expect(await lab.perennial("rollback", "last", "--yes")).toMatchObject({ code: 0, err: "" });
       expect(await lab.perennial(...renewal)).toMatchObject({ code: 0, err: "" });
@@ -136,7 +136,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
     const skipped = await lab.perennial(...renewal, "--skip-unreachable");
     lab.link(second, "up");
     expect(refused.code).toBe(4);
-    expect(refused.err).toContain(`${second} cannot be reached`);
+    expect(refused.err).toContain(`failed to connect to ${second}`);
     expect(refused.err).toContain("--skip-unreachable");
     expect(skipped.code).toBe(0);
     expect(skipped.out).toContain(second);
@@ -163,7 +163,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
         expect(gated.code).toBe(6);
         expect(gated.err).toContain("nothing was stopped; make the members healthy first");
         expect(gated.err).toContain(`the member on ${last} does not answer`);
-        expect(gated.err).toContain("only 2 of 3 voters are healthy and 2 are needed (3/2+1=2)");
+        expect(gated.err).toContain("only 2 of 3 voting members are healthy and 2 are required (3/2+1=2)");
         expect(gated.err).toContain("perennial resume");
         expect(gated.out).not.toContain(`${first} kube-scheduler: stopping`);
         expect(lab.files(scheduler)).toEqual(before);
@@ -279,8 +279,8 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       run.letGo();
       const { code, err } = await run.ended;
       expect(code).toBe(6);
-      expect(err).toContain(`${second} did not come through`);
-      expect(err).toContain(`done and proved: ${first}`);
+      expect(err).toContain(`renewal failed on ${second}`);
+      expect(err).toContain(`renewed and verified: ${first}`);
       expect(lab.hash(second, scheduler)).toBe(his);
       expect(lab.hash(last, scheduler)).toBe(before[`${last}/${scheduler}`]);
       const done = lab.hash(first, scheduler);
@@ -325,9 +325,9 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       run.letGo();
       const { code, err } = await run.ended;
       expect(code).toBe(6);
-      expect(err).toContain(`${second} did not come through`);
-      expect(err).toContain("it could not be taken back either");
-      expect(err).toContain(`done and proved: ${first}`);
+      expect(err).toContain(`renewal failed on ${second}`);
+      expect(err).toContain("the rollback of this node also failed");
+      expect(err).toContain(`renewed and verified: ${first}`);
       expect(err).toContain("perennial resume");
       const cut = lab.files(scheduler);
       expect(cut[`${first}/${scheduler}`]).not.toBe(before[`${first}/${scheduler}`]);
@@ -351,7 +351,7 @@ describe.sequential("failures on three control-plane nodes", needs("lab-hosts"),
       const alone = await lab.perennial("renew", "--yes", "--skip-unreachable");
       for (const host of ["m2", "m3"]) lab.link(host, "up");
       expect(alone).toMatchObject({ code: 4, out: "" });
-      expect(alone.err).toContain("etcd answers again only with 2 of 3 members");
+      expect(alone.err).toContain("etcd needs 2 of 3 members for a quorum");
       expect(lab.files(scheduler)).toEqual(before);
       const killed = await lab.killedAt("run.after-bounce:2", "renew", "--yes");
       expect(killed).toMatchObject({ signal: "SIGKILL" });

@@ -176,7 +176,7 @@ describe.sequential("hosts in separate namespaces", needs("lab-hosts"), () => {
       execFileSync("mount", ["-t", "tmpfs", "none", mounted]);
       const refused = await lab(half, "down");
       execFileSync("umount", [mounted]);
-      expect(refused.err).toContain(`something is mounted below it: ${mounted}`);
+      expect(refused.err).toContain(`it contains a mount point: ${mounted}`);
       expect(existsSync(join(half, "m1/etc/hostname"))).toBe(true);
       expect(await lab(half, "down")).toMatchObject({ code: 0, err: "" });
       expect(traces(known)).toEqual([]);

@@ -92,8 +92,8 @@ describe("hosts on loopback addresses, with an etcd that does not reload its fil
 
 describe("arguments that a multi-host lab refuses", () => {
   const refused = [
-    { words: ["--hosts", "0"], says: "a whole number from 1 to 7" },
-    { words: ["--workers", "1"], says: "--hosts with it" },
+    { words: ["--hosts", "0"], says: "an integer from 1 to 7" },
+    { words: ["--workers", "1"], says: "--hosts as well" },
     { words: ["--hosts", "2", "--ipv6", "--loopback"], says: "root, namespaces, iproute2 and sshd" },
   ] as const;
 

@@ -154,9 +154,9 @@ describe.sequential("three etcd members that must be restarted", needs("lab-host
       const repair = dislikeNewCertificates(second);
       const { code, out, err } = await lab.perennial("apply", plan, "--yes");
       expect(code).toBe(6);
-      expect(err).toContain(`${second} did not come through (step ${second}/`);
-      expect(err).toContain("it was taken back alone");
-      expect(err).toContain(`done and proved: ${first}`);
+      expect(err).toContain(`renewal failed on ${second} (step ${second}/`);
+      expect(err).toContain("only this node was rolled back");
+      expect(err).toContain(`renewed and verified: ${first}`);
       expect(err).toContain("etcd has");
       expect(stopped(out)).not.toContain(last);
       const after = lab.files(served);

@@ -145,7 +145,7 @@ export function describeRecoveries(dir: string): void {
       ]);
       rmSync(file);
       expect(code).toBe(4);
-      expect(err).toContain("m9 cannot be reached");
+      expect(err).toContain("failed to connect to m9");
       expect(err).toContain("--skip-unreachable");
       expect(serials(dir, "apiserver.crt")).toEqual(before);
     });

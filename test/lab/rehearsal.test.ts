@@ -223,11 +223,9 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     const facts = await collected(join(unpackFixtures(), "kubeadm-ha-expired/m1"));
     const dir = join(freshFolder(), "l");
     const up = (...words: readonly string[]) => runCli(["lab", "up", "--dir", dir, ...words], { now });
-    expect((await up("--files-only")).err).toContain("--like with it");
-    expect((await up("--like", facts, "--hosts", "3")).err).toContain("no --like with it");
-    expect((await up("--like", facts, facts, "--files-only")).err).toContain(
-      "one text of facts for each node",
-    );
+    expect((await up("--files-only")).err).toContain("--like as well");
+    expect((await up("--like", facts, "--hosts", "3")).err).toContain("use without --like");
+    expect((await up("--like", facts, facts, "--files-only")).err).toContain("one facts file per node");
     writeFileSync(facts, readFileSync(facts, "utf8").replace(/=== perennial facts end.*/, ""));
     expect(await up("--like", facts, "--files-only")).toMatchObject({ code: 1 });
     expect(() => lstatSync(dir)).toThrow("ENOENT");

@@ -10,6 +10,7 @@ import { findEtcdInstability } from "../../src/core/policy/quorum.ts";
 import { orUnreachable } from "../../src/engine/members.ts";
 import { renderError } from "../../src/report/error-text.ts";
 import { renderFinding } from "../../src/report/finding-text.ts";
+import { reasonText } from "../../src/report/reason-text.ts";
 import { finding, validAt } from "./check-samples.ts";
 import { errorSamples } from "./samples.ts";
 
@@ -30,8 +31,8 @@ describe("a member that cannot be queried", () => {
   it.each([
     [
       new AppError("endpoint-unreachable", { endpoint, reason: "timeout", detail: "ETIMEDOUT" }),
-      "the member on m2 does not answer: it did not answer in time (ETIMEDOUT)",
-      "m2 上的成员无应答：超时（ETIMEDOUT）",
+      "the member on m2 is not responding: timed out (ETIMEDOUT)",
+      "m2 上的成员无响应：超时（ETIMEDOUT）",
     ],
     [
       new AppError("endpoint-unreachable", {
@@ -39,23 +40,23 @@ describe("a member that cannot be queried", () => {
         reason: "server-expired",
         detail: "CERT_HAS_EXPIRED",
       }),
-      "the member on m2 does not answer: its certificate has expired (CERT_HAS_EXPIRED)",
-      "m2 上的成员无应答：其证书已过期（CERT_HAS_EXPIRED）",
+      "the member on m2 is not responding: its certificate has expired (CERT_HAS_EXPIRED)",
+      "m2 上的成员无响应：其证书已过期（CERT_HAS_EXPIRED）",
     ],
     [
       new AppError("endpoint-unreachable", { endpoint, reason: "client-refused", detail: "" }),
-      "the member on m2 does not answer: it refuses our client certificate",
-      "m2 上的成员无应答：它拒绝了我们的客户端证书",
+      "the member on m2 is not responding: the server rejected the client certificate",
+      "m2 上的成员无响应：服务器拒绝了客户端证书",
     ],
     [
       new AppError("sudo-refused", { host: "m2", reason: "not-allowed", detail: "no" }),
-      "the member on m2 does not answer: sudo: this user may not run sh (no)",
-      "m2 上的成员无应答：sudo：该用户无权运行 sh（no）",
+      "the member on m2 is not responding: sudo: this user is not allowed to run sh (no)",
+      "m2 上的成员无响应：sudo：该用户无权运行 sh（no）",
     ],
     [
       new AppError("etcd-not-supported", { endpoint, what: "status", since: "3.4" }),
-      "the member on m2 does not answer: this version of etcd cannot be asked that",
-      "m2 上的成员无应答：该版本的 etcd 不支持这一询问",
+      "the member on m2 is not responding: this version of etcd does not support the request",
+      "m2 上的成员无响应：该版本的 etcd 不支持该请求",
     ],
   ])("gets a readable message from a gate: %s", async (error, english, chinese) => {
     const [en, zh] = await gateSays(error);
@@ -68,7 +69,7 @@ describe("a member that cannot be queried", () => {
       const one = finding("etcd-unwell", { problem: "no-status", detail });
       const context = { at: validAt, nodes: ["m1"], root: "/" };
       expect(renderFinding(one, context, "en").sentence).toBe(
-        `failed to get the status of the etcd member: ${String(detail)}`,
+        `failed to get the status of the etcd member: ${reasonText(detail, "en")}`,
       );
       const chinese = renderFinding(one, context, "zh").sentence;
       expect(chinese).not.toContain(words);

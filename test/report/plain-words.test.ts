@@ -12,7 +12,7 @@ describe("a state directory that cannot be used", () => {
   it("advises running as root if root owns it and the user is not root", () => {
     const error = new AppError("state-unsafe", { path: state, fault: "of-root", reason: "owned by uid 0" });
     expect(formatError(error, "en")).toMatch(
-      /is root's, and this user is not root\n(?:hint: .*\n)*hint: run as root/,
+      /is owned by root, and the current user is not root\n(?:hint: .*\n)*hint: run as root/,
     );
     expect(formatError(error, "zh")).toMatch(
       /属于 root，而当前用户不是 root\n(?:hint: .*\n)*hint: 请以 root 身份执行/,
@@ -34,7 +34,7 @@ describe("a state directory that cannot be used", () => {
     const reason = makeReason("it holds other things: {}", "passwd");
     const text = formatError(new AppError("state-unsafe", { path: state, fault: "in-use", reason }), lang);
     expect(text).toMatch(
-      lang === "en" ? /: it holds other things: passwd\n/ : /：其中另有其他内容：passwd\n/,
+      lang === "en" ? /: it contains unrelated files: passwd\n/ : /：其中另有其他内容：passwd\n/,
     );
     expect(text).toMatch(/--state-dir DIR/);
     expect(text).not.toMatch(/chown/);
@@ -71,9 +71,7 @@ describe("a refusal", () => {
 describe("a missing root", () => {
   it("is reported as missing in a readable message", async () => {
     const { err } = await runCli(["check", "--root", "/nonexistent"]);
-    expect(err).toMatch(
-      /^error: \/nonexistent cannot be looked into .*there is no such file or directory \(ENOENT\)$/m,
-    );
+    expect(err).toMatch(/^error: failed to read \/nonexistent as .*no such file or directory \(ENOENT\)$/m);
     expect(err).not.toContain("does not look like");
   });
 });

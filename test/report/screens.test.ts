@@ -95,7 +95,7 @@ describe("usage", () => {
     [["inspect"], "error: argument FILE is missing\n"],
     [
       ["renew", "--keep-key", "--key-algorithm", "RSA-2048"],
-      "error: --keep-key and --key-algorithm exclude each other\n",
+      "error: --keep-key and --key-algorithm are mutually exclusive\n",
     ],
   ])("%j exits with code 2", async (words, line) => {
     const { code, err, out } = await runCli(words, { now });

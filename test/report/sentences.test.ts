@@ -97,8 +97,8 @@ describe("messages", () => {
     const params = { node: "m2", step: "m2/bounce/etcd", outcome: "stuck", done: ["m1"] } as const;
     const text = renderError(new AppError("node-failed", params, { cause }), "en", ["-f", "c.yaml"]);
     expect(text.error.split("\n")).toEqual([
-      "m2 did not come through (step m2/bounce/etcd); it could not be taken back either; done and proved: m1",
-      "  etcd has restarted but is unhealthy: no answer in time",
+      "renewal failed on m2 (step m2/bounce/etcd); the rollback of this node also failed; renewed and verified: m1",
+      "  etcd has restarted but is unhealthy: timed out",
       `  ${renderError(undo, "en").error}`,
     ]);
     expect(text.actions.filter(({ code }) => code === "resume")).toMatchObject([
@@ -116,15 +116,17 @@ describe("messages", () => {
     const refused = { host: "m3", reason: "not-allowed", detail: "no" } as const;
     const noSudo = { ...refusal, error: { code: "sudo-refused", params: refused } as const };
     const en = renderRefusal(noSudo, "en");
-    expect(en.error).toBe("m3 cannot be reached: sudo on m3: this user may not run sh (no)");
+    expect(en.error).toBe(
+      "failed to connect to m3: sudo failed on m3: this user is not allowed to run sh (no)",
+    );
     expect(en.hint).toEqual([
-      "see what this user may do: ssh -t m3 sudo -l",
+      "list the sudo permissions of this user: ssh -t m3 sudo -l",
       expect.stringContaining("--skip-unreachable"),
     ]);
     expect(renderRefusal(noSudo, "zh").error).toMatch(/^无法连接 m3：m3 上的 sudo：[^a-z]*sh/);
     const away = { host: "m3", reason: "refused", detail: "errno 111" } as const;
     const silent = { ...refusal, error: { code: "host-unreachable", params: away } as const };
-    expect(renderRefusal(silent, "en").error).toBe("m3 cannot be reached: nothing listens there (errno 111)");
+    expect(renderRefusal(silent, "en").error).toBe("failed to connect to m3: connection refused (errno 111)");
     expect(renderRefusal(silent, "zh").error.split("m3")).toHaveLength(2);
   });
 

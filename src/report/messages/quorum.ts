@@ -48,7 +48,8 @@ export const objectionsZh: MessagesOf<EtcdGateProblem> = {
 export const serveEn: MessagesOf<EtcdGateProblem> = {
   ...objectionsEn,
   "member-unknown": (o) => `member ${o.name} (${o.memberId}) is not on any scanned node`,
-  "too-few-voters": (o) => `only ${o.healthy} of ${o.voters} voting members are healthy, but ${o.needed} are required`,
+  "too-few-voters": (o) =>
+    `only ${o.healthy} of ${o.voters} voting members are healthy, but ${o.needed} are required`,
 };
 
 export const serveZh: MessagesOf<EtcdGateProblem> = {

@@ -285,10 +285,10 @@ describe("an error in a cluster file", () => {
       faults: faultsOf([...head, "nodes:", "- {name: a, rol: 1}"].join("\n")),
     });
     expect(renderError(error, "en").error).toBe(
-      `${path} does not describe a cluster:\n  line 5: nodes[0].rol is no key that is known here: name, address, roles, local, root, ssh`,
+      `${path} is not a valid cluster file:\n  line 5: nodes[0].rol is an unknown key; allowed keys: name, address, roles, local, root, ssh`,
     );
     expect(renderError(error, "zh").error).toBe(
-      `${path} 没有正确描述一个集群：\n  第 5 行：nodes[0].rol 不是此处可用的键，可用：name、address、roles、local、root、ssh`,
+      `${path} 不是有效的集群文件：\n  第 5 行：nodes[0].rol 不是此处可用的键，可用：name、address、roles、local、root、ssh`,
     );
   });
 

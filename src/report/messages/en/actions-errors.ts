@@ -48,7 +48,8 @@ export const errorActions = {
     `the server accepts: ${p.methods.join(", ")}`,
   "list-agent-keys":
     "the user and key of a host are set in ~/.ssh/config or cluster.yaml; to list the keys of the agent",
-  "ask-ssh-password": (p: Texts<"option">) => `or use a password: ${p.option} (-k) prompts once for all nodes`,
+  "ask-ssh-password": (p: Texts<"option">) =>
+    `or use a password: ${p.option} (-k) prompts once for all nodes`,
   "host-requirements": "the host needs only POSIX sh and coreutils (or busybox)",
   "renew-mounted": "without them, mount or copy its files here, with their owners and modes",
   "ask-sudo-password": (p: Texts<"option">) =>
@@ -99,7 +100,8 @@ export const errorActions = {
     "copy the damaged section again, from its @N line to its @N end line, and put it anywhere before the last line: a complete copy of a section replaces a damaged one",
   "collect-to-file": "or collect again into a file and copy that",
   "renew-others": "fix the problems above, or specify only the other certificates",
-  "check-output-directory": "nothing else was changed; specify another file with --out, or check the directory",
+  "check-output-directory":
+    "nothing else was changed; specify another file with --out, or check the directory",
   "report-run": "print the report of the run",
   "find-full-disk": "write the output to another location or to the terminal; to see which disk is full",
   warning: (p: Texts<"text">) => p.text,
@@ -134,13 +136,13 @@ export const errorActions = {
   "use-existing-file": "write another file with --out FILE, or continue with this one",
   "await-holder": (p: Texts<"holder">) => `wait for it, or ask ${p.holder}; to see the process`,
   "await-pod": "wait for it; to read its log",
-  "delete-locking-pod":
-    "if it hangs, delete the pod; its Job then starts another one, which resumes the run",
+  "delete-locking-pod": "if it hangs, delete the pod; its Job then starts another one, which resumes the run",
   "await-runbook": (p: Texts<"holder">) =>
     `wait until the last step of that runbook releases it, or ask ${p.holder}`,
   "break-runbook-lock": (p: Texts<"option">) =>
     `if that work has stopped, repeat the command with ${p.option}`,
-  "break-dead-lock": (p: Texts<"option">) => `if that process no longer exists, repeat the command with ${p.option}`,
+  "break-dead-lock": (p: Texts<"option">) =>
+    `if that process no longer exists, repeat the command with ${p.option}`,
   "kill-and-resume": "if it hangs, kill that process, then resume its run",
   "break-live-lock": (p: Texts<"option">) =>
     `only if it cannot be killed, repeat the command with ${p.option}: the other run stops at its next write`,
@@ -223,7 +225,8 @@ export const errorActions = {
   "inspect-listener": "see which certificate it presents",
   "inspect-client": "check the client certificate, its expiry date, and whether the key matches",
   "replace-token-pod": "the token of this pod's service account is not accepted; a new pod gets a new one",
-  "inspect-credentials": "the credentials have expired or belong to another cluster; to see their expiry date",
+  "inspect-credentials":
+    "the credentials have expired or belong to another cluster; to see their expiry date",
   "request-permission": "this user lacks a permission; request it, then check",
   "list-kinds": "the API server does not serve this resource type; to list the available types",
   "parent-missing": "the object that it belongs to does not exist, such as its namespace",

@@ -100,7 +100,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "its public half is not that of its secret": "its public key does not match its private key",
   "no private key but {}": "{} instead of a private key",
   "DER, where PEM is needed": "DER data instead of PEM",
-  "a byte order mark in front of it hides it from Kubernetes: remove the first three bytes": "a leading byte order mark prevents Kubernetes from reading it: remove the first three bytes",
+  "a byte order mark in front of it hides it from Kubernetes: remove the first three bytes":
+    "a leading byte order mark prevents Kubernetes from reading it: remove the first three bytes",
   "bad-base64": "a block is not valid base64",
   "label-differs": "the BEGIN and END labels differ",
   "nested-begin": "a block begins inside another",
@@ -111,10 +112,12 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "the issuer may not sign certificates": "the issuer is not allowed to sign certificates",
   "the authority is not self-signed": "the CA is not self-signed",
   // Kubeconfigs, manifests and systemd units
-  "impossible": "invalid structure",
+  impossible: "invalid structure",
   "a line of ``` is left of the page it was copied from": "it contains a Markdown code fence (```)",
-  "a full-width colon stands where a colon and a space belong": "found a full-width colon, expected an ASCII colon and a space",
-  "a no-break or full-width space stands where a space belongs": "found a no-break or full-width space, expected an ASCII space",
+  "a full-width colon stands where a colon and a space belong":
+    "found a full-width colon, expected an ASCII colon and a space",
+  "a no-break or full-width space stands where a space belongs":
+    "found a no-break or full-width space, expected an ASCII space",
   "there is no space behind the colon": "a space is missing after the colon",
   "{} has the name {} twice": "{} has a duplicate name {}",
   "{} is not text": "{} is not a string",
@@ -122,11 +125,13 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "its file {} is not there": "its file {} does not exist",
   "there is no {} beside {}": "{2} is set without {1}",
   "only systemd knows what {} is: {}": "{} can be resolved only by systemd: {}",
-  "{}-data stands behind an anchor, an alias or a merge key": "{}-data uses a YAML anchor, alias or merge key",
+  "{}-data stands behind an anchor, an alias or a merge key":
+    "{}-data uses a YAML anchor, alias or merge key",
   "{} would not get its value": "{} would not be set to the new value",
   // Plans and journals
   "the digest is not that of the content": "the digest does not match the content",
-  "this version of the tool does not know such a step": "this version of Perennial does not support this step",
+  "this version of the tool does not know such a step":
+    "this version of Perennial does not support this step",
   "a step uses it but there is no guard": "a step uses it, but the plan does not record its expected state",
   "nothing is issued for {}": "no certificate is issued for {}",
   "it is swapped without a step {}": "the plan replaces it but has no {} step for it",
@@ -134,7 +139,8 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "the path is not absolute and plain": "the path is not absolute and normalized",
   "it was made for the root {}, not {}": "it was created for the root directory {}, not {}",
   "it was made for cluster {}, not {}": "it was created for cluster {}, not {}",
-  "it is for the nodes of cluster {}: give its cluster.yaml with -f": "it is for the nodes of cluster {}: pass its cluster.yaml with -f",
+  "it is for the nodes of cluster {}: give its cluster.yaml with -f":
+    "it is for the nodes of cluster {}: pass its cluster.yaml with -f",
   "it is not the plan that the journal names": "it does not match the plan recorded in the journal",
   "the checksum does not follow": "checksum mismatch",
   "it parts from another copy of the same journal": "it diverges from another copy of the same journal",
@@ -147,12 +153,14 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "its private key is damaged": "its private key is corrupt",
   "no certificate of this node is its original": "it is a copy, and its original was not found on this node",
   "no authority is known for it": "its CA is unknown",
-  "other nodes have its key under another name": "on other nodes, the CA with this key has a different subject",
+  "other nodes have its key under another name":
+    "on other nodes, the CA with this key has a different subject",
   "it may not sign certificates": "it is not allowed to sign certificates",
   "{} uses the same key; keep it: --keep-key": "{} uses the same key; keep the key with --keep-key",
   "it does not belong to the certificate": "it does not match the certificate",
   // Steps and verification
-  "authority {} no longer has the certificate with serial {}": "CA {} no longer has the certificate with serial {}",
+  "authority {} no longer has the certificate with serial {}":
+    "CA {} no longer has the certificate with serial {}",
   "nothing was issued for this slot": "no certificate was issued for it",
   "the original or its key is not there": "the original or its key is missing",
   "there are no old bytes to start from": "there is no existing content to update",
@@ -199,7 +207,7 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "not a regular file but a {}": "a {}, not a regular file",
   "a link to {}, outside the root": "a link to {}, outside the root directory",
   "a link to {}, which is not there": "a link to {}, which does not exist",
-  "vanished": "it no longer exists",
+  vanished: "it no longer exists",
   "it holds other things: {}": "it contains unrelated files: {}",
   "there is no *.yaml in this folder": "the directory contains no *.yaml file",
   "it describes no lab": "it is not a lab description",
@@ -208,30 +216,40 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "only the running process knows this path": "this path can be resolved only from the running process",
   "there was no openssl to read it with": "openssl was not available to read it",
   // Expected values and usage
-  "two instants, the first before the second: 2026-11-22T22:00/2026-11-23T02:00Z": "START/END, with START before END: 2026-11-22T22:00/2026-11-23T02:00Z",
+  "two instants, the first before the second: 2026-11-22T22:00/2026-11-23T02:00Z":
+    "START/END, with START before END: 2026-11-22T22:00/2026-11-23T02:00Z",
   "every name once": "unique names",
   "more than nothing": "a value greater than zero",
-  "a number of nodes or a share of them: 5, 75%; 0 waits for none": "a number or percentage of nodes, such as 5 or 75%; 0 disables waiting",
+  "a number of nodes or a share of them: 5, 75%; 0 waits for none":
+    "a number or percentage of nodes, such as 5 or 75%; 0 disables waiting",
   "a number of workers or a share of them: 10, 10%": "a number or percentage of workers, such as 10 or 10%",
-  "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, a line each": "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, each on one line",
-  "--process needs the running node: no --no-probe, and --probe with --root": "--process requires a running node: omit --no-probe, and add --probe if you use --root",
+  "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, a line each":
+    "NAME.stop=COMMAND, NAME.start=COMMAND or NAME.status=COMMAND, each on one line",
+  "--process needs the running node: no --no-probe, and --probe with --root":
+    "--process requires a running node: omit --no-probe, and add --probe if you use --root",
   "{} and {} exclude each other": "{} and {} are mutually exclusive",
-  "--signed takes what is in DIR: no names, no other choice": "--signed installs the certificates in DIR and cannot be combined with names or other selection flags",
-  "no jdbc:mysql://, jdbc:mariadb:// or jdbc:postgresql:// URL is in it": "it contains no jdbc:mysql://, jdbc:mariadb:// or jdbc:postgresql:// URL",
+  "--signed takes what is in DIR: no names, no other choice":
+    "--signed installs the certificates in DIR and cannot be combined with names or other selection flags",
+  "no jdbc:mysql://, jdbc:mariadb:// or jdbc:postgresql:// URL is in it":
+    "it contains no jdbc:mysql://, jdbc:mariadb:// or jdbc:postgresql:// URL",
   "{} is not answered: {}": "no response to {}: {}",
   "{} is answered with {}": "{} returned {}",
   "text in one line": "a single line of text",
-  "it needs the running node, and only files are worked on": "it requires a running node, but this command was limited to files",
+  "it needs the running node, and only files are worked on":
+    "it requires a running node, but this command was limited to files",
   "nothing here can encrypt": "encryption is not available",
-  "a shorter path: a socket below it has at most 107 bytes": "a shorter path: socket paths under it are limited to 107 bytes",
+  "a shorter path: a socket below it has at most 107 bytes":
+    "a shorter path: socket paths under it are limited to 107 bytes",
   "a number above 0, up to 1": "a number greater than 0 and at most 1",
   "a whole number from {} to {}": "an integer from {} to {}",
   "--hosts with it": "--hosts as well",
   "--like with it": "--like as well",
   "no --like with it": "use without --like",
-  "one text of facts for each node, a node's name in it": "one facts file per node, each containing the node's name",
+  "one text of facts for each node, a node's name in it":
+    "one facts file per node, each containing the node's name",
   "something is mounted below it: {}": "it contains a mount point: {}",
-  "it signs service-account tokens; keep it: --keep-key": "it signs service-account tokens; keep the key with --keep-key",
+  "it signs service-account tokens; keep it: --keep-key":
+    "it signs service-account tokens; keep the key with --keep-key",
   // Hosts and servers
   "no answer in time": "timed out",
   "nothing listens there": "connection refused",
@@ -244,8 +262,10 @@ const reasons: Readonly<Partial<Record<ReasonTemplate, string>>> = {
   "it does not speak TLS": "the server does not use TLS",
   "it does not speak gRPC": "the server does not support gRPC",
   "its certificate is for another name": "its certificate is not valid for this host name",
-  "the SSH server of the node forwards no connections (AllowTcpForwarding)": "the node's SSH server does not allow TCP forwarding (AllowTcpForwarding)",
-  "it presents another key than the one in its certificate file": "the key that it presents does not match its certificate file",
+  "the SSH server of the node forwards no connections (AllowTcpForwarding)":
+    "the node's SSH server does not allow TCP forwarding (AllowTcpForwarding)",
+  "it presents another key than the one in its certificate file":
+    "the key that it presents does not match its certificate file",
   "it refuses our client certificate": "the server rejected the client certificate",
   "our client certificate and key cannot be used": "the client certificate and key cannot be used",
   "it and ssh have no algorithm in common": "the SSH client and server have no algorithm in common",

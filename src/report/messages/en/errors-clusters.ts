@@ -15,11 +15,13 @@ const faults: { readonly [C in ConfigProblemCode]: (fault: Worded<ConfigProblem>
   "not-a-boolean": () => "must be true or false",
   "not-of-form": ({ value, detail }) => `${value} is invalid; expected format: ${detail}`,
   "not-one-of": ({ value, detail }) => `${value} is not one of ${detail}`,
-  "not-a-name": ({ value }) => `${value} is not a valid name: use letters, digits, dots, dashes and underscores`,
+  "not-a-name": ({ value }) =>
+    `${value} is not a valid name: use letters, digits, dots, dashes and underscores`,
   "not-a-host": ({ value }) => `${value} is not a valid host name or IP address`,
   "not-a-port": ({ value }) => `${value} is not a valid port: use 1 to 65535`,
   "not-a-user": ({ value }) => `${value} is not a valid user name`,
-  "not-a-jump": ({ value }) => `${value} is not a valid jump host: use [USER@]HOST[:PORT], separated by commas`,
+  "not-a-jump": ({ value }) =>
+    `${value} is not a valid jump host: use [USER@]HOST[:PORT], separated by commas`,
   "not-a-path": ({ value }) => `${value} is not a valid path`,
   "not-a-hash": () => `is not a bcrypt hash; generate one with htpasswd -nBC 10 NAME`,
   "not-a-duration": ({ value }) => `${value} is not a duration such as 100ms, 5s or 1m`,
@@ -37,7 +39,8 @@ export function faultLine(fault: Worded<ConfigProblem>): string {
 
 export const errorsClusters = {
   "cluster-invalid": (p) => [`${p.path} is not a valid cluster file:`, ...p.faults.map(faultLine)].join("\n"),
-  "reach-unsupported": (p) => `node ${p.node} uses the connection method ${p.reach}, which this command does not support`,
+  "reach-unsupported": (p) =>
+    `node ${p.node} uses the connection method ${p.reach}, which this command does not support`,
   "node-is-another": (p) => `the host configured as node ${p.node} identifies itself as ${p.found}`,
   "profiles-differ": (p) =>
     `the nodes of cluster ${p.cluster} appear to run different distributions: ${p.profiles.join("; ")}`,

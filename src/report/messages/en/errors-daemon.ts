@@ -15,7 +15,8 @@ const requestFaults: RequestFaultWords = {
 };
 
 const notNow: Readonly<Record<RequestConflict, (detail: string) => string>> = {
-  answered: () => "this plan is no longer awaiting approval: it was already approved or rejected, or a newer plan replaced it",
+  answered: () =>
+    "this plan is no longer awaiting approval: it was already approved or rejected, or a newer plan replaced it",
   "plan-ambiguous": (detail) =>
     `this ID is a plan digest, and several clusters have a plan with that digest: ${detail}`,
   "nothing-due": (detail) => `no certificate of ${detail} is due for renewal`,

@@ -16,7 +16,8 @@ const faults: Readonly<Record<KubeconfigFault, (detail: string) => string>> = {
   "file-unreadable": (detail) => `failed to read a referenced file: ${detail}`,
   "proxy-unsupported": (detail) => `its proxy ${detail} is not supported`,
   "auth-provider": (detail) => `it uses the auth-provider ${detail}, which Kubernetes has removed`,
-  "plugin-version": (detail) => `its credential plugin has ${detail === "" ? "no apiVersion" : `the unsupported apiVersion ${detail}`}`,
+  "plugin-version": (detail) =>
+    `its credential plugin has ${detail === "" ? "no apiVersion" : `the unsupported apiVersion ${detail}`}`,
   "plugin-interactive": (detail) => `its credential plugin ${detail} requires interactive input`,
   "plugin-failed": (detail) => `its credential plugin failed: ${detail}`,
   "plugin-answer": (detail) => `its credential plugin ${detail} returned no usable credentials`,

@@ -29,6 +29,5 @@ export const errorsServers = {
     `the response from ${p.server} for ${p.path} is larger than ${p.limitBytes} bytes`,
   "protobuf-malformed": (p) => `not a valid protocol buffer at byte ${p.offset}: ${p.reason}`,
   "etcd-not-supported": (p) => `${p.endpoint} is too old for ${p.what}, which requires etcd ${p.since}`,
-  "snapshot-damaged": (p) =>
-    `the snapshot ${p.source} cannot be used: ${faultText(p.reason)} (${p.detail})`,
+  "snapshot-damaged": (p) => `the snapshot ${p.source} cannot be used: ${faultText(p.reason)} (${p.detail})`,
 } satisfies Partial<ErrorMessages>;

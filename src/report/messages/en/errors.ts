@@ -15,7 +15,8 @@ import { errorsServers } from "./errors-servers.ts";
 import { renewsEn } from "./owners.ts";
 
 const factsFaults = {
-  "no-beginning": "the first line (=== perennial facts 1 ===) is missing, or this is not output of perennial collect",
+  "no-beginning":
+    "the first line (=== perennial facts 1 ===) is missing, or this is not output of perennial collect",
   "other-version": "they were written by an unsupported version of perennial collect",
   "no-end": "the last line (=== perennial facts end N ===) is missing: the text is truncated",
   missing: "is missing",
@@ -83,8 +84,7 @@ export const errors: ErrorMessages = {
   "out-failed": (p) => `failed to write ${p.path}: ${p.cause}`,
   "output-lost": (p) =>
     `failed to write the complete result to standard output: ${p.cause}; ${outputWork[p.work]}`,
-  "confirmation-needed": (p) =>
-    `${p.command} requires confirmation, but no terminal is available`,
+  "confirmation-needed": (p) => `${p.command} requires confirmation, but no terminal is available`,
   declined: (p) => `${p.command} was not confirmed; nothing was changed`,
   internal: (p) => `internal error: ${p.reason}`,
 };

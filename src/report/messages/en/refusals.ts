@@ -101,7 +101,6 @@ export const refusals: RefusalMessages = {
     `two different certificates match the same CSR: ${r.address} and ${r.other.path}, ${r.other.serialHex}`,
   "subject-differs": (r) =>
     `the certificate in ${r.address} has a different subject: ${r.expected} was requested`,
-  "ku-lost": (r) =>
-    `the certificate in ${r.address} lacks requested key usages: ${r.missing.join(", ")}`,
+  "ku-lost": (r) => `the certificate in ${r.address} lacks requested key usages: ${r.missing.join(", ")}`,
   "authority-key-here": (r) => `the key of CA ${r.authority} is on this node: no external CA is needed`,
 };

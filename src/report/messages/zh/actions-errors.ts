@@ -144,8 +144,7 @@ export const errorActions: typeof english = {
   "name-cluster-file": "查看集群范围的运行时，请加上 -f FILE",
   "list-backup": "原来的文件完好；需要时可用 cp -p 复制回去",
   "roll-back-later-first": "请先回滚之后的运行，从最新的开始",
-  "restore-written-content":
-    "请把被改动的对象恢复为该运行写入的内容，或从它的目录中逐个复制文件；列出备份",
+  "restore-written-content": "请把被改动的对象恢复为该运行写入的内容，或从它的目录中逐个复制文件；列出备份",
   "close-run": "或保留这些改动并关闭该运行",
   "resume-with-probe": "在运行中的节点上继续",
   "roll-back-if-down": "如果节点未运行，请恢复文件",

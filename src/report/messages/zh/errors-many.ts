@@ -42,6 +42,5 @@ export const errorsMany = {
       : `无法从任何 API 服务器获取节点状态：${p.problem}`,
   "workers-failed": (p) =>
     `${p.of} 个工作节点中有 ${p.failures.length} 个续期失败：${p.failures.map(failure).join("；")}${p.left.length === 0 ? "；其余均已完成" : `；尚未开始：${p.left.join("、")}`}`,
-  "run-unfinished-elsewhere": (p) =>
-    `运行 ${p.run} 尚未结束（${whose(p)}）：其暂存文件仍在节点上，不得改动`,
+  "run-unfinished-elsewhere": (p) => `运行 ${p.run} 尚未结束（${whose(p)}）：其暂存文件仍在节点上，不得改动`,
 } satisfies Partial<ErrorMessages>;
