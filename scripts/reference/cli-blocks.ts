@@ -1,7 +1,9 @@
 // Generates the commands and flags of docs/reference/cli.md from the commander program.
 import type { Command, Option } from "commander";
+import { assignHelpGroups } from "../../src/cli/help-groups.ts";
 import type { Io } from "../../src/cli/io.ts";
 import { createProgram } from "../../src/cli/program.ts";
+import { cliMessages } from "../../src/report/cli-messages.ts";
 import type { Language } from "../../src/report/language.ts";
 import { exitCodeTable } from "./exit-code-table.ts";
 import { type Blocks, code, codeList, table } from "./markdown.ts";
@@ -38,6 +40,7 @@ interface Flag {
 export function cliBlocks(lang: Language): Blocks {
   // Defining the commands reads only the language. No command is run.
   const program = createProgram({ lang } as Io, () => {});
+  assignHelpGroups(program, cliMessages(lang));
   const commands = [program, ...runnableCommands(program)];
   const flags = collectFlags(commands, lang);
   const groups = sharedGroups(flags);
@@ -159,7 +162,7 @@ function commandSection(
     .map(({ option }) => option.long ?? option.flags);
   return [
     `### ${fullName(command)}`,
-    helpToMarkdown(command.description()),
+    ...command.description().split("\n\n").map(helpToMarkdown),
     `    ${fullName(command)} ${command.usage()}`,
     ...(rows.length > 0 ? [table(labels[lang].parameters, rows)] : []),
     ...(sharedNames.length > 0 ? [labels[lang].alsoAccepts(codeList(sharedNames, lang))] : []),

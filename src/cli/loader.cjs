@@ -6,7 +6,7 @@ const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
   console.error(`error: Node.js ${process.versions.node} is too old`);
   console.error(
-    "hint: Perennial needs Node.js 20.19 or newer; the self-contained package brings it (glibc 2.28)",
+    "hint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (glibc 2.28)",
   );
   process.exit(1);
 }

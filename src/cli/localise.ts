@@ -3,6 +3,7 @@ import type { Argument, Command, Option } from "commander";
 import { displayWidth } from "../core/model/display-width.ts";
 import { wrapText } from "../report/wrap.ts";
 import type { CommandMessages } from "./command-parts.ts";
+import { formatHelp } from "./format-help.ts";
 import type { Io } from "./io.ts";
 
 /** Returns an option's description. It replaces commander's, which appends an English `(default: [])` and repeats the choices. */
@@ -30,6 +31,9 @@ export function localise(command: Command, words: CommandMessages, io: Io): void
     .exitOverride()
     .helpOption("-h, --help", words.help)
     .configureHelp({
+      formatHelp: (shown, helper) => formatHelp(shown, helper, words),
+      // The default of 40 leaves the descriptions next to a long `--output <...>` unwrapped.
+      minWidthToWrap: 24,
       styleTitle: (title) => titles[title] ?? title,
       optionDescription: (option) => optionText(option, words),
       argumentDescription: (argument) => argumentText(argument, words),

@@ -40,11 +40,11 @@ const groups = [
   { commands: ["copies"], add: addCopies },
   { commands: ["diagnose"], add: addDiagnose },
   { commands: ["collect"], add: addCollect },
-  { commands: ["init"], add: addInit },
   { commands: ["plan", "renew", "apply"], add: addRenewCommands },
   { commands: ["resume", "rollback", "runs"], add: addRuns },
   { commands: ["job"], add: addJob },
   { commands: ["serve"], add: addServe },
+  { commands: ["init"], add: addInit },
   { commands: ["profile"], add: addProfiles },
   { commands: ["lab"], add: addLab },
   { commands: ["version"], add: addVersion },
@@ -63,7 +63,8 @@ export function createProgram(io: Io, finish: Finish, first?: string): Command {
   const program = new Command("perennial");
   const done = async (code: Promise<number>): Promise<void> => finish(await code);
   program
-    .description(words.tool)
+    .summary(words.tool)
+    .description(`${words.tool}\n\n${words.withoutCommand}`)
     .usage("[options] [command]")
     .addOption(languageOption(words))
     .version(`perennial ${toolVersion}`, "-V, --version", words.commands.version)
@@ -175,7 +176,7 @@ function addCompletion(program: Command, { io, words, done }: CommandContext): v
     .description(words.commands.manual)
     .action(async () => {
       const { manualPage } = await import("./commands/manual.ts");
-      io.out(manualPage(whole(), words.exits));
+      io.out(manualPage(whole(), words));
       await done(Promise.resolve(0));
     });
 }

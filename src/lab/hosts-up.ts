@@ -48,7 +48,7 @@ export async function hostsUp(options: HostsUpOptions): Promise<Lab> {
   const lab = await planHosts({ ...options, kind });
   const { hosts, network } = lab;
   const [longest] = hosts.toSorted((a, b) => b.name.length - a.name.length);
-  if (!network || !longest) throw new TypeError("a lab has hosts");
+  if (!network || !longest) throw new TypeError("the lab has no hosts");
   createLabDirectory(lab, longest);
   writeLab(lab);
   const etcdVersion = options.hasOldEtcd ? "3.1.18" : null;

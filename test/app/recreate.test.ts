@@ -140,10 +140,10 @@ describe("a half-finished manual renewal (kubeadm-half-done)", () => {
       const { code, err, out } = await runCli(["renew", "--yes", "--root", root]);
       expect(code).toBe(3);
       expect(err).toContain(
-        "left out, not renewed: m1/front-proxy-client: missing, and so is its CA front-proxy-ca",
+        "skipped, not renewed: m1/front-proxy-client: missing, and so is its CA front-proxy-ca",
       );
       expect(err).toContain("/etc/kubernetes/pki.bak/front-proxy-ca.crt");
-      expect(out).toContain("10 certificates renewed and proved");
+      expect(out).toContain("10 certificates renewed and verified");
       verifyAll(root, ["ca", "etcd/ca"]);
       expect(existsSync(pki(root, "front-proxy-ca.crt"))).toBe(false);
       expect(existsSync(pki(root, "front-proxy-client.crt"))).toBe(false);
@@ -312,7 +312,7 @@ describe("without any old certificate", () => {
     expect(code).toBe(4);
     expect(err).toContain("No old certificate was found for m1/apiserver, ");
     expect(err).toMatch(/^m1\/apiserver: .*kubernetes\.default\.svc/m);
-    expect(err).not.toContain("Only 'yes' will be accepted to go on");
+    expect(err).not.toContain("Only 'yes' will be accepted to continue");
     expect(snapshotTree(root)).toEqual(before);
     const agreed = await runCli(["renew", "--key-algorithm", "ECDSA-P256", "--root", root], {
       answer: "yes",

@@ -110,7 +110,7 @@ describe("with a corporate PKI", () => {
         "belongs to the intermediate CA CN=kubernetes-intermediate",
       );
       const asked = await ask(root, "renew", "--csr-dir", join(root, "requests"));
-      expect(asked.out).toMatch(new RegExp(`is signed here: perennial renew --root ${root}\n$`));
+      expect(asked.out).toMatch(new RegExp(`To renew with the local CA: perennial renew --root ${root}\n$`));
       const { code, err } = await ask(root, "renew", "apiserver", "apiserver-kubelet-client", "--yes");
       expect({ code, err }).toEqual({ code: 0, err: "" });
       expect(await findings(root)).toEqual([]);

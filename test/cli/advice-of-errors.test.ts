@@ -59,7 +59,7 @@ type Scenes = Readonly<Partial<Record<Advice, Prepare>>>;
 const renewal = ["renew", "apiserver", "--yes"];
 const checking = ["check", "-o", "json"];
 const undoing = ["rollback", "last", "--yes"];
-const done = "renewed and proved";
+const done = "renewed and verified";
 const on = (root: string, words: Words, options?: CliOptions) => runCli([...words, "--root", root], options);
 const plain =
   (...words: Words): Ask =>
@@ -850,7 +850,7 @@ function signalled(root: string, point: string): Ask {
   };
 }
 
-const undone = "is undone";
+const undone = "was rolled back";
 
 const ofBrokenRuns: Scenes = {
   "error issue-refused: perennial plan": (root) => ({
@@ -934,7 +934,7 @@ it("advises no rollback for a run that closed automatically, as it would undo th
   const root = await controlPlane({ issuedAt });
   await on(root, renewal);
   const { err } = await on(root, renewal, { environment: { PERENNIAL_FAILPOINT: "run.before-stage:throw" } });
-  expect(err).toContain("No live file was changed");
+  expect(err).toContain("No file in use was changed");
   expect(err + (await on(root, ["runs", "show", "last"])).out).not.toContain("rollback last");
 });
 

@@ -83,7 +83,7 @@ describe("advice for an unreachable node", needs("ssh-server"), () => {
     });
     const DIR = fixture("kubeadm-ecdsa-expired/m1");
     expect(await typeAdvice("error host-unfit: perennial renew", ask, { shell, fill: { DIR } })).toContain(
-      "renewed and proved",
+      "renewed and verified",
     );
   });
 });

@@ -55,7 +55,7 @@ describe("without a terminal", () => {
     expect(wholeTree(root)).toEqual(after);
     const undone = await runCli(["rollback", "--root", root], { answer: "expired" });
     expect(undone).toMatchObject({ code: 0 });
-    expect(undone.out).toContain("every file is as it was before it");
+    expect(undone.out).toContain("was rolled back. All files were restored");
   });
 });
 
@@ -76,7 +76,9 @@ describe("runs prune", () => {
     expect(wholeTree(root)).toEqual(before);
     const asked = await runCli(words, { answer: "yes" });
     expect(asked).toMatchObject({ code: 0 });
-    expect(asked.err).toMatch(/^This run is forgotten, .*no rollback any more/);
+    expect(asked.err).toMatch(
+      /^This run and its backup will be deleted\. Rollback will no longer be possible/,
+    );
     expect(await runsOf(root)).toEqual([]);
   });
 });
@@ -167,7 +169,9 @@ describe("a plan created with --root and applied without it", () => {
     expect(await on(root, "plan", "--keep-key", "--out", plan)).toMatchObject({ code: 0 });
     const applied = await runCli(["apply", plan, "--yes"]);
     expect(applied).toMatchObject({ code: 0 });
-    expect(applied.err).toBe(`hint: the plan was made for the root ${root}, and is applied there\n`);
+    expect(applied.err).toBe(
+      `hint: applying the plan to ${root}, the root directory that it was created for\n`,
+    );
     expect((await runsOf(root)).map(({ state }) => state)).toEqual(["succeeded"]);
   });
 });

@@ -167,7 +167,7 @@ describe("a clock that is far ahead, without another machine to compare with", (
     const root = await wellMaster();
     const before = wholeTree(root);
     const asked = await runCli(["renew", "--root", root], { answer: "no" });
-    expect(asked.err).toMatch(/The clock of this machine says .* Is that right\?/);
+    expect(asked.err).toMatch(/The time on this machine is .* Is that correct\?/);
     expect(asked.code).not.toBe(0);
     expect(wholeTree(root)).toEqual(before);
   });

@@ -69,9 +69,9 @@ describe("three control-plane nodes with an external CA", () => {
       const here = site();
       const asked = await ask(here, "apiserver", "admin.conf", ...ecdsa);
       expect(asked).toMatchObject({ code: 0, err: "" });
-      expect(asked.out).toContain("6 requests in ");
+      expect(asked.out).toContain("6 CSRs in ");
       expect(asked.out).toContain(
-        "Each key waits on the node that will use it, in /var/lib/perennial/pending.\n",
+        "Each private key is stored on the node that will use it, in /var/lib/perennial/pending.\n",
       );
       expect(asked.out).toContain(`then: perennial renew --signed ${here.team.requests} -f `);
       expect(readdirSync(here.team.requests).toSorted()).toEqual(
@@ -223,11 +223,11 @@ describe("three control-plane nodes with an external CA", () => {
     const here = site();
     const renewed = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("left out, not renewed: m2/apiserver: the key of CA ca is not here\n");
+    expect(renewed.err).toContain("skipped, not renewed: m2/apiserver: the key of CA ca is not here\n");
     expect(renewed.err).toMatch(/hint: .*perennial renew --csr-dir DIR --all -f \S+prod\.yaml/);
     await ask(here, "--all", ...ecdsa);
     const again = await runCli(here.words("renew", "--all", "--yes", ...ecdsa));
-    expect(again.err).toMatch(/hint: requests for them were made.*perennial renew --signed DIR -f/);
+    expect(again.err).toMatch(/hint: their CSRs already exist.*perennial renew --signed DIR -f/);
   });
 
   it(

@@ -218,7 +218,7 @@ describe("a run that can be neither resumed nor rolled back", () => {
     expect(await runCli(["runs", "close", ...where])).toMatchObject({ code: 2 });
     expect(await runCli(["runs", "close", "--yes", ...where])).toMatchObject({
       code: 0,
-      out: expect.stringContaining("may be left on m3."),
+      out: expect.stringContaining("may remain on m3."),
     });
     writeFileSync(scene.file, whole);
     expect(await runCli(["resume", ...where])).toMatchObject({ code: 0 });

@@ -111,7 +111,7 @@ describe("SSH and sudo passwords", { ...needs("ssh-passwords"), timeout: 90_000 
     expect(sudo.out).toContain("--ask-become-pass (-K)");
     expect(await runCli(["check", "-K"])).toMatchObject({
       code: 2,
-      err: expect.stringContaining("for the nodes of -f") as string,
+      err: expect.stringContaining("require -f") as string,
     });
   });
 });

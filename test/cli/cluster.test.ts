@@ -293,7 +293,7 @@ describe("check -f", () => {
       const { code, err } = await runCli([command, "-f", path, ...(command === "inspect" ? ["x"] : [])], {
         now,
       });
-      expect([code, err]).toEqual([2, expect.stringContaining(`${command} works on one node`)]);
+      expect([code, err]).toEqual([2, expect.stringContaining(`${command} works on a single node`)]);
     }
   });
 });
@@ -390,7 +390,7 @@ describe("plan -f", () => {
     expect(out).toContain("\nTogether:  all nodes that can be reached; renew afterwards: m3\n");
     // The last line is the operator's next step.
     const next = `perennial renew -f ${path} ${state.join(" ")}`;
-    expect(out).toMatch(/\nNot reached and not renewed: m3\. Once they can be reached: .*\n$/);
+    expect(out).toMatch(/\nUnreachable and not renewed: m3\. When they are reachable: .*\n$/);
     expect(out.trimEnd().endsWith(next)).toBe(true);
     const { certificates } = await json("check", "-f", path);
     const renewed = certificates.filter(
@@ -594,9 +594,9 @@ describe("init", () => {
     const done = await runCli(["init", "--root", root, "--out", out], { now });
     expect([done.code, done.err]).toEqual([0, ""]);
     expect(done.out).toBe(
-      `Written: ${out} (nodes: m1).\n` +
-        `No file here names another node. If there are others, name each: rm ${out} && perennial init --out ${out} --node NAME=ADDRESS --worker NAME=ADDRESS --root ${root}\n` +
-        `Next, if these are all the masters: perennial renew -f ${out}\n`,
+      `Wrote ${out} (nodes: m1).\n` +
+        `No other node was found in this node's files. If there are others, specify them: rm ${out} && perennial init --out ${out} --node NAME=ADDRESS --worker NAME=ADDRESS --root ${root}\n` +
+        `Next, if these are all the control-plane nodes: perennial renew -f ${out}\n`,
     );
     const text = readFileSync(out, "utf8");
     expect(text).toContain(
@@ -682,7 +682,7 @@ describe("init", () => {
     expect([done.code, done.err, done.out]).toEqual([
       0,
       "",
-      `Written: ${out} (nodes: m1=192.0.2.11, m2=192.0.2.12).\nNext, if these are all the masters: perennial -f ${out}\n`,
+      `Wrote ${out} (nodes: m1=192.0.2.11, m2=192.0.2.12).\nNext, if these are all the control-plane nodes: perennial -f ${out}\n`,
     ]);
     const { nodes } = parseCluster(readFileSync(out, "utf8"), out);
     expect(nodes.map(({ name, address, reach }) => [name, address, reach.kind])).toEqual([

@@ -35,7 +35,9 @@ function collect(
     encoding: "utf8",
     env: { PATH: process.env["PATH"] ?? "", ROOT: root, ...environment },
   });
-  expect(stderr).toBe(process.geteuid?.() === 0 ? "" : "hint: run it as root, or much will be unreadable\n");
+  expect(stderr).toBe(
+    process.geteuid?.() === 0 ? "" : "hint: run as root, or many files will be unreadable\n",
+  );
   expect(status).toBe(0);
   return stdout;
 }

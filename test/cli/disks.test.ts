@@ -165,7 +165,7 @@ describe("a disk that is", needs("mounts"), () => {
       expect(stopped).toMatchObject({ code: 1, signal: null });
       expect(stopped.err).toContain(`/${pki}/apiserver.`);
       expect(stopped.err).toContain("ENOSPC");
-      expect(stopped.err).toContain("hint: No live file was changed.");
+      expect(stopped.err).toContain("hint: No file in use was changed.");
       expect(wholeTree(root)).toEqual(original);
       expectTidy(root, original);
       expect(await runsOf(root)).toMatchObject([{ state: "abandoned" }]);
@@ -404,7 +404,7 @@ describe("a target with chattr +i", needs("immutable-files"), () => {
     expect(stopped).toMatchObject({ code: 1, signal: null });
     expect(stopped.err).toContain("/etc/kubernetes/pki/apiserver.crt");
     expect(stopped.err).toContain("EPERM");
-    expect(stopped.err).toContain("hint: Every file is as it was before.");
+    expect(stopped.err).toContain("hint: All files were restored.");
     expect(wholeTree(root)).toEqual(original);
     expectTidy(root, original);
     expect(lockState(root)).toBe("free");

@@ -102,21 +102,21 @@ describe("a node with an external CA", () => {
     const here = await site();
     const renewed = await on(here.root, "renew", "--all", "--yes");
     expect(renewed.code).toBe(3);
-    expect(renewed.err).toContain("left out, not renewed: m1/apiserver: the key of CA ca is not here\n");
+    expect(renewed.err).toContain("skipped, not renewed: m1/apiserver: the key of CA ca is not here\n");
     expect(renewed.err).toContain(`perennial renew --csr-dir DIR --all --root ${here.root}, then`);
     await ask(here, "--all");
     const again = await on(here.root, "renew", "--all", "--yes");
-    expect(again.err).toMatch(/hint: requests for them were made.*perennial renew --signed DIR --root/);
+    expect(again.err).toMatch(/hint: their CSRs already exist.*perennial renew --signed DIR --root/);
   });
 
   it("returns the same CSR again, and a new one if the request changes", needs("openssl"), async () => {
     const here = await site();
     await ask(here, "apiserver");
     const first = readFileSync(join(here.team.requests, "apiserver.csr"), "utf8");
-    expect((await ask(here, "apiserver")).out).toContain("as before");
+    expect((await ask(here, "apiserver")).out).toContain("unchanged");
     expect(readFileSync(join(here.team.requests, "apiserver.csr"), "utf8")).toBe(first);
     const more = await ask(here, "apiserver", "--add-san", "new.example");
-    expect(more.out).toContain("replaces an earlier request");
+    expect(more.out).toContain("replaces an earlier CSR");
     signOne(here.team, "apiserver");
     expect((await install(here)).code).toBe(0);
     const names = subjectAltNames(certificateIn(pki(here.root, "apiserver.crt"))).map(({ value }) => value);
@@ -257,8 +257,8 @@ describe("a node with an external CA", () => {
     const here = await site();
     rmSync(pki(here.root, "apiserver.crt"));
     const { code, out, err } = await ask(here, "--all");
-    expect(err).toContain("left out, not renewed: m1/apiserver: ");
-    expect(out).toContain("5 requests in ");
+    expect(err).toContain("skipped, not renewed: m1/apiserver: ");
+    expect(out).toContain("5 CSRs in ");
     expect(code).toBe(3);
     const named = await ask(here, "apiserver");
     expect(named.err).toContain(

@@ -157,7 +157,7 @@ describe("modes and owners", needs("root"), () => {
     // Each certificate is reported once, with the plan.
     expect(renew.out).toContain(`/${key} cannot be read: permission denied (EACCES)`);
     expect(renew.err).toMatch(
-      /^error: left out, not renewed: \d+ certificates whose files are unreadable: run as root \(sudo\)\nhint: sudo perennial renew --root [^\n]*\n$/,
+      /^error: skipped, not renewed: \d+ certificates whose files are unreadable: run as root \(sudo\)\nhint: sudo perennial renew --root [^\n]*\n$/,
     );
     expect(snapshotTree(root)).toEqual(before);
     rmSync(join(cli, ".."), { recursive: true });
@@ -355,7 +355,7 @@ describe("a damaged file", () => {
     const { code, out, err } = await ask(root, ["renew", "--yes"]);
     expect(code).toBe(3);
     expect(out).not.toContain("Nothing is due");
-    expect(err).toMatch(/^error: left out, not renewed: m1\/apiserver: .*\nhint: perennial check --root /);
+    expect(err).toMatch(/^error: skipped, not renewed: m1\/apiserver: .*\nhint: perennial check --root /);
     expect(snapshotTree(root)).toEqual(before);
     writeFileSync(join(root, crt), whole);
     const again = await ask(root, ["renew", "--yes"]);
@@ -389,9 +389,9 @@ describe("a damaged file", () => {
     expect(code).toBe(3);
     expect(out).toMatch(/^Left out, not renewed: apiserver \(/m);
     expect(out).toContain("Done: 10 certificates renewed");
-    expect(err).toMatch(/^error: left out, not renewed: m1\/apiserver: .*\nhint: .*\n$/);
+    expect(err).toMatch(/^error: skipped, not renewed: m1\/apiserver: .*\nhint: .*\n$/);
     expect(err).toContain(
-      `hint: perennial check --root ${root} says what to do for each; then create a new plan: perennial plan --root ${root}\n`,
+      `hint: perennial check --root ${root} shows how to fix each one; then create a new plan: perennial plan --root ${root}\n`,
     );
     expect((await ask(root, ["rollback", "--yes"])).code).toBe(0);
     expect((await ask(root, ["plan", "--out", saved])).code).toBe(0);
@@ -419,7 +419,7 @@ describe("a damaged file", () => {
       expect(out).not.toMatch(/Nothing (to do|is due)/);
     }
     expect((await ask(root, ["renew", "--yes"], { slow: true, now: later })).out).toMatch(
-      /^Nothing was changed, and not because all is well: 1 certificate/m,
+      /^Nothing was changed, but 1 certificate was skipped/m,
     );
     expect(snapshotTree(root)).toEqual(before);
   });
@@ -430,7 +430,7 @@ describe("a damaged file", () => {
     const { code, err } = await ask(root, ["renew", "--yes"]);
     expect(code).toBe(3);
     expect(err).toMatch(
-      /^error: left out, not renewed: m1\/etcd-server: the private key file:m1:\/etc\/kubernetes\/pki\/etcd\/ca\.key does not belong/m,
+      /^error: skipped, not renewed: m1\/etcd-server: the private key file:m1:\/etc\/kubernetes\/pki\/etcd\/ca\.key does not belong/m,
     );
     const lines = summary(await checkTree(root, [], Date.now())).filter((line) =>
       line.startsWith("critical"),

@@ -57,7 +57,7 @@ describe("perennial job", () => {
       },
     ]);
     expect(out).toContain(
-      `To renew once more: perennial job --profile hosted-mesh --kubeconfig ${kubeconfig} --image images.example/perennial:1 --within 60d | kubectl --kubeconfig ${kubeconfig} apply -f -\n`,
+      `To renew again: perennial job --profile hosted-mesh --kubeconfig ${kubeconfig} --image images.example/perennial:1 --within 60d | kubectl --kubeconfig ${kubeconfig} apply -f -\n`,
     );
   });
 

@@ -37,7 +37,7 @@ describe("skipped certificates", () => {
     expect(told({ apiserver: { code: "unreadable", reason: "EACCES" }, "etcd-peer": closedKey })).toEqual({
       code: 3,
       err:
-        "error: left out, not renewed: 2 certificates whose files are unreadable: run as root (sudo)\n" +
+        "error: skipped, not renewed: 2 certificates whose files are unreadable: run as root (sudo)\n" +
         "hint: sudo perennial renew --root /tmp/n\n",
     });
   });
@@ -52,8 +52,8 @@ describe("skipped certificates", () => {
     const reason = "its key /srv/EACCES/a.key cannot be read: EIO";
     const { code, err } = told({ apiserver: { code: "not-usable", reason }, "etcd-peer": closedKey });
     expect(code).toBe(3);
-    expect(err).toMatch(/^error: left out, not renewed: m1\/apiserver: .*\/srv\/EACCES\/a\.key/);
-    expect(err).toMatch(/\nerror: left out, not renewed: 1 certificate whose files are unreadable/);
+    expect(err).toMatch(/^error: skipped, not renewed: m1\/apiserver: .*\/srv\/EACCES\/a\.key/);
+    expect(err).toMatch(/\nerror: skipped, not renewed: 1 certificate whose files are unreadable/);
     expect(err).not.toMatch(/^hint: sudo/m);
   });
 });

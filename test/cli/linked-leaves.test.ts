@@ -42,7 +42,7 @@ describe("a pair behind certbot's symbolic links", () => {
     const root = await setUp();
     const [other] = await addService(root, "other");
     const { code, err } = await on(root, "renew", ...names, "--yes");
-    expect(err).toMatch(/left out.*opt\/sym\/live\/cert.pem/);
+    expect(err).toMatch(/skipped.*opt\/sym\/live\/cert.pem/);
     expect(code).toBe(3);
     expect(certificateIn(join(root, other)).notAfter).toBeGreaterThan(Date.now());
     expect(certificateIn(join(root, live[0])).notAfter).toBeLessThan(Date.now());

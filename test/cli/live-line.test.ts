@@ -112,14 +112,14 @@ describe("the first Ctrl-C", () => {
     controller.abort("SIGINT");
     const { code, err } = await aborting;
     expect(code).toBe(130);
-    expect(err).toMatch(/No live file was changed|interrupted by SIGINT/);
+    expect(err).toMatch(/No file in use was changed|interrupted by SIGINT/);
   });
 
   it("explains what a second one does", () => {
     expect(cliMessages("en").stopping("SIGINT")).toMatch(
-      /^SIGINT: stopping at the next safe point.*second one/,
+      /^SIGINT: stopping at the next safe point.*second signal/,
     );
-    expect(cliMessages("zh").stopping("SIGINT")).toMatch(/安全点.*再按一次/);
+    expect(cliMessages("zh").stopping("SIGINT")).toMatch(/安全点.*再次收到信号/);
   });
 });
 
@@ -127,16 +127,16 @@ describe("the closing line", () => {
   it("reports where the run was verified", () => {
     const { done } = cliMessages("en");
     expect(done({ issued: 2, files: 3 }, "r", { isLive: true, isCluster: false })).toBe(
-      "Done: 2 certificates renewed and proved on the running node by run r.",
+      "Done: 2 certificates renewed and verified on the running node by run r.",
     );
     expect(done({ issued: 2, files: 3 }, "r", { isLive: false, isCluster: false })).toBe(
-      "Done: 2 certificates renewed and proved on disk by run r.",
+      "Done: 2 certificates renewed and verified on disk by run r.",
     );
     expect(done({ issued: 2, files: 3 }, "r", { isLive: true, isCluster: true })).toBe(
-      "Done: 2 certificates renewed and proved on the running nodes by run r.",
+      "Done: 2 certificates renewed and verified on the running nodes by run r.",
     );
     expect(done({ issued: 0, files: 0 }, "r", { isLive: true, isCluster: false })).toBe(
-      "Done: no file had to change; proved on the running node by run r.",
+      "Done: no file needed to change; verified on the running node by run r.",
     );
   });
 });

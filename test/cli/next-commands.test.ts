@@ -41,7 +41,7 @@ describe("a directory without signed certificates", () => {
     expect(await runCli([...asked, "--yes", "--root", root], { now })).toMatchObject({ code: 0 });
     const waiting = await runCli(install, { now });
     expect(waiting.code).toBe(3);
-    expect(waiting.out).toContain("No answer to a waiting request was found in the folder");
+    expect(waiting.out).toContain("No certificate in the directory matches a pending CSR");
     expect(waiting.out).not.toMatch(/is due/);
   });
 });

@@ -88,7 +88,7 @@ describe.concurrent("a second operator", () => {
     const resumed = await on(root, "resume");
     expect(resumed).toMatchObject({ code: 0, err: "" });
     expect(resumed.out).toContain(
-      "These still hold the old certificates in memory until they are restarted: kube-apiserver\n",
+      "These processes use the old certificates until they are restarted: kube-apiserver\n",
     );
     expect(validPairs(root)).toEqual(renewed);
     await expectRolledBack(root, original);
@@ -181,7 +181,7 @@ describe("four operators at once", () => {
     const results = await Promise.all(
       [1, 2, 3, 4].map(() => spawnCli(["renew", "--yes", "--key-algorithm", "ECDSA-P256", "--root", root])),
     );
-    const done = results.filter(({ out }) => out.includes("proved on disk by run"));
+    const done = results.filter(({ out }) => out.includes("verified on disk by run"));
     expect(done).toHaveLength(1);
     const others = results.filter((result) => !done.includes(result));
     for (const { code, err } of others) {
@@ -240,7 +240,7 @@ describe.concurrent("Ctrl-C", () => {
       await signalled(held, signal);
       const stopped = await held.ended;
       expect(stopped).toMatchObject({ code, signal: null });
-      expect(stopped.err).toContain("hint: No live file was changed.");
+      expect(stopped.err).toContain("hint: No file in use was changed.");
       expect(wholeTree(root)).toEqual(original);
       expectTidy(root, original);
       expect(await unfinishedBy(root)).toBeNull();

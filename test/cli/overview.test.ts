@@ -86,7 +86,7 @@ describe("the first line", () => {
       [],
       options,
     );
-    expect(text).toMatch(/^1 matter needs attention \(m1\)\n/);
+    expect(text).toMatch(/^1 problem needs attention \(m1\)\n/);
     expect(text).toContain("Next: perennial resume\n");
   });
 });

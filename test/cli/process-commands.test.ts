@@ -111,7 +111,7 @@ describe("a stopped kubelet that no unit starts", needs("openssl"), () => {
     const said = await typeAdvice("refusal process-not-startable: perennial renew", () =>
       on("renew", "--yes"),
     );
-    expect(said).toContain("renewed and proved on disk");
+    expect(said).toContain("renewed and verified on disk");
   });
 
   it("is started by the saved plan's own commands, and again by its rollback", async () => {

@@ -10,7 +10,7 @@ it.each(["kubeadm", "tkestack", "k3s", "hard-way"])("the output of show for %s p
   writeFileSync(path, (await runCli(["profile", "show", id])).out);
   expect(await runCli(["profile", "lint", path])).toEqual({
     code: 0,
-    out: `profile ${id}: no fault found\n`,
+    out: `profile ${id}: no problems found\n`,
     err: "",
   });
 });

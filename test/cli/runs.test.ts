@@ -156,16 +156,16 @@ describe("runs prune", () => {
     const { root, ids } = await sevenRuns();
     expect(ids).toHaveLength(7);
     at(89);
-    expect(await on(root, "runs", "prune", "--yes")).toMatchObject({ code: 0, out: "0 runs forgotten.\n" });
+    expect(await on(root, "runs", "prune", "--yes")).toMatchObject({ code: 0, out: "0 runs deleted.\n" });
     at(90.5);
     expect(await on(root, "runs", "prune", "--yes")).toMatchObject({
       code: 0,
-      out: expect.stringMatching(/\n1 run forgotten\.\n$/),
+      out: expect.stringMatching(/\n1 run deleted\.\n$/),
     });
     at(365);
     expect(await on(root, "runs", "prune", "--yes")).toMatchObject({
       code: 0,
-      out: expect.stringMatching(/\n1 run forgotten\.\n$/),
+      out: expect.stringMatching(/\n1 run deleted\.\n$/),
     });
     expect((await runsOf(root)).map(({ run }) => run)).toEqual(ids.slice(0, 5));
     expect(runFolders(root)).toHaveLength(5);
@@ -184,7 +184,7 @@ describe("runs prune", () => {
     const run = await unfinishedBy(root);
     vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 1000 * dayMs });
     const pruned = await on(root, "runs", "prune", "--yes", "--keep", "0", "--older-than", "1s");
-    expect(pruned).toMatchObject({ code: 0, out: "0 runs forgotten.\n" });
+    expect(pruned).toMatchObject({ code: 0, out: "0 runs deleted.\n" });
     vi.useRealTimers();
     expect(await unfinishedBy(root)).toBe(run);
     expect(existsSync(join(runFolders(root)[0] ?? "", "before"))).toBe(true);

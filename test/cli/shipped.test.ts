@@ -66,7 +66,7 @@ describe("the shipped command", () => {
     expect(asked).toContain("refusals");
     for (const sentence of [
       "The plan has no steps: there is nothing to do.",
-      "Every certificate has ended at",
+      "All certificates expired on",
     ]) {
       const holders = ["perennial.cjs", "late.cjs", "check.cjs"].filter((name) =>
         texts(name).includes(sentence),
@@ -96,7 +96,7 @@ describe("the shipped command", () => {
   });
 
   it.each([
-    ["en", "Only 'yes' will be accepted to go on: "],
+    ["en", "Only 'yes' will be accepted to continue: "],
     ["zh", "只有输入 yes 才会继续："],
   ])("prompts on a terminal, and follows the answer (%s)", async (language, question) => {
     const tree = fixture("kubeadm-ecdsa-expired/m1");

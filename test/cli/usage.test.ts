@@ -96,7 +96,7 @@ describe("other input", () => {
   it.each(["verify", "init"])("%s --help does not mention restarts", async (command) => {
     const { out } = await runCli([command, "--help"]);
     expect(out).toContain("--probe");
-    expect(out.replace(/nothing is\s+restarted/, "")).not.toMatch(/restart/);
+    expect(out).not.toMatch(/restart/i);
   });
 
   it("names a tree that is not a node", async () => {

@@ -38,10 +38,12 @@ export async function commandsOf(
   return all;
 }
 
-/** Returns the entries of a help section. Lines with deeper indentation continue the previous description. */
+/** Returns the entries of all sections whose heading ends in `title`. Lines with deeper indentation continue an entry. */
 function sectionOf(help: string, title: string): readonly string[] {
-  const [, section = ""] = new RegExp(`^${title}:\\n((?: .*\\n?)+)`, "m").exec(help) ?? [];
-  return section.split("\n").flatMap((line) => /^ {2}(\S.*)$/.exec(line)?.[1] ?? []);
+  const sections = help.matchAll(new RegExp(`^(?:\\w.* )?${title}:\\n((?: .*\\n?)+)`, "gim"));
+  return [...sections]
+    .flatMap(([, section = ""]) => section.split("\n"))
+    .flatMap((line) => /^ {2}(\S.*)$/.exec(line)?.[1] ?? []);
 }
 
 function argumentsIn(help: string): readonly string[] {

@@ -109,7 +109,7 @@ async function goOn(root: string, failpoint: string, original: Record<string, st
   const result = await on(root, "resume");
   expect(result).toMatchObject({ code: 0, err: "" });
   if (!beforeRun.has(failpoint) && !failpointsAfterRun.has(failpoint)) return result;
-  expect(result.out).toBe("No run is unfinished: nothing to do.\n");
+  expect(result.out).toBe("There is no interrupted run to resume.\n");
   if (failpointsAfterRun.has(failpoint)) return result;
   expect(wholeTree(root)).toEqual(original);
   const again = await on(root, ...renewal);

@@ -477,7 +477,7 @@ describe("a rollback", () => {
     const result = await rollbackRun(scene.world.spawn().ports, "last", { acceptExpired: true });
     expect(result.restarted?.toSorted()).toEqual(["kube-apiserver", "kube-scheduler", "kubelet"]);
     const told = cliMessages("en").rolledBack(result.run, result.restarted, "perennial verify");
-    expect(told).toContain("Restarted once more, with the old certificates: ");
+    expect(told).toContain("Restarted with the old certificates: ");
     expect(told).not.toContain("until it is restarted again");
   });
 

@@ -66,7 +66,7 @@ describe.sequential("the expiry date of a lab's certificates", needs("lab"), () 
     const at = written(Date.now() - 3 * day);
     const expired = await lab("expire", "--at", at);
     expect(expired.code).toBe(0);
-    expect(expired.out).toContain(`Every certificate has ended at ${formatDate(Date.parse(at))}`);
+    expect(expired.out).toContain(`All certificates expired on ${formatDate(Date.parse(at))}`);
     expect(endsOf(leafs)).toEqual([at]);
     for (const name of ["admin.conf", "scheduler.conf", "controller-manager.conf"])
       expect(written(Date.parse(embedded(name).validTo))).toBe(at);

@@ -118,7 +118,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     }
     expect(read(root, "apiserver.crt").verify(read(root, "ca.crt").publicKey)).toBe(true);
     expect(read(root, "apiserver.crt").checkIssued(read(root, "ca.crt"))).toBe(true);
-    expect(said).toContain("the private keys in 16 files: new ones of the same kind and size");
+    expect(said).toContain("the private keys in 16 files: generated with the same algorithm and size");
   });
 
   it("is renewed and verified as the node's own files would be", { timeout: 900_000 }, async () => {
@@ -215,7 +215,7 @@ describe("a rehearsal of collected files", needs("openssl"), () => {
     const { root, said } = await rehearsed(facts);
     expect(() => lstatSync(outside)).toThrow("ENOENT");
     expect(() => lstatSync(join(root, "lab/init"))).toThrow("ENOENT");
-    expect(said).toContain("where the lab has its own");
+    expect(said).toContain("at paths that the lab itself uses");
     expect(() => lstatSync(join(root, outside, "a"))).toThrow("ENOENT");
   });
 

@@ -164,7 +164,7 @@ describe("the packages", () => {
     });
     expect(result.status).toBe(1);
     expect(result.stderr).toBe(
-      "error: Node.js 18.20.0 is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package brings it (glibc 2.28)\n",
+      "error: Node.js 18.20.0 is too old\nhint: Perennial needs Node.js 20.19 or newer; the self-contained package includes it (glibc 2.28)\n",
     );
   });
 
@@ -222,7 +222,7 @@ describe("the packages", () => {
     const environment = { PATH: pathWith("sh", "readlink", "uname", "getconf") };
     const { code, err } = run(join(home, "bin/perennial"), ["version"], environment);
     expect(code).toBe(1);
-    expect(err).toMatch(/^error: .*glibc 2\.28 or newer is needed.*\(here: glibc \d+\.\d+, \S+\)\n/);
+    expect(err).toMatch(/^error: .*requires glibc 2\.28 or newer.*\(this host: glibc \d+\.\d+, \S+\)\n/);
     expect(err).toContain("perennial collect");
     expect(err).toContain("plan --script");
     const chinese = run(join(home, "bin/perennial"), ["version"], { ...environment, LANG: "zh_CN.UTF-8" });

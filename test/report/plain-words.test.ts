@@ -94,6 +94,6 @@ describe("inspect", () => {
 
 it("profile list describes each profile", async () => {
   const { out } = await runCli(["profile", "list"]);
-  expect(out).toMatch(/^kubeadm {2,}control planes that kubeadm has made$/m);
+  expect(out).toMatch(/^kubeadm {2,}control planes created by kubeadm$/m);
   expect(out).toMatch(/^tkestack {2,}\S/m);
 });

@@ -91,8 +91,11 @@ describe("usage", () => {
     [["chek"], "error: unknown command chek - did you mean check?\n"],
     [["frobnicate"], "error: unknown command frobnicate\n"],
     [["check", "--rot", "/x"], "error: unknown option --rot - did you mean --root?\n"],
-    [["check", "-o", "foo"], "error: foo is not a value of --output: table, wide, json, yaml, prometheus\n"],
-    [["inspect"], "error: argument FILE is missing\n"],
+    [
+      ["check", "-o", "foo"],
+      "error: invalid value foo for --output; allowed values: table, wide, json, yaml, prometheus\n",
+    ],
+    [["inspect"], "error: missing argument FILE\n"],
     [
       ["renew", "--keep-key", "--key-algorithm", "RSA-2048"],
       "error: --keep-key and --key-algorithm are mutually exclusive\n",

@@ -122,7 +122,7 @@ async function prepareCsr(
   fence: Lock["fence"],
 ): Promise<PreparedCsr> {
   if (before && key === null) return toPreparedCsr(each, before.record, "reused");
-  if (key === null) throw new TypeError(`${each.slot.slot.id} is asked for without a key`);
+  if (key === null) throw new TypeError(`${each.slot.slot.id} has no private key for its CSR`);
   const made = await key;
   await fence(each.slot.slot.node);
   const record = recordFor(ports, each, made);

@@ -153,7 +153,7 @@ async function choosePlace(
   { id, params: given }: SessionOptions["choice"],
 ): Promise<HostedControlPlane> {
   const { place } = profile;
-  if (place === undefined) throw new TypeError(`${profile.id} is no profile of an API`);
+  if (place === undefined) throw new TypeError(`${profile.id} is not a profile for a hosted control plane`);
   const paramsWith = (name: string): Record<string, string> =>
     resolveParams(profile, { ...given, [place.name]: name });
   const asked = given[place.name] ?? null;

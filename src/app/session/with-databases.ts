@@ -118,7 +118,7 @@ async function commitTo(
   try {
     const store = await open();
     if (store !== null) return await commitGroups(store, groups, wanted);
-    throw new TypeError("values were staged in a database that there is not");
+    throw new TypeError("values were staged in a database that does not exist");
   } catch (error) {
     return { committed: [], failure: { error } };
   }

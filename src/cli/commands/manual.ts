@@ -2,6 +2,7 @@
 import type { Command, Option } from "commander";
 import { toolVersion } from "../../app/version.ts";
 import type { CommandMessages } from "../command-parts.ts";
+import { helpExamples } from "../help-examples.ts";
 
 /** Escapes the characters that are special in roff: backslashes, hyphens, and a leading dot or apostrophe. */
 function safe(text: string): string {
@@ -12,26 +13,32 @@ function safe(text: string): string {
 }
 
 /** Returns the man page in roff format. `program` must have all commands registered. */
-export function manualPage(program: Command, exits: CommandMessages["exits"]): string {
+export function manualPage(program: Command, words: CommandMessages): string {
   const help = program.createHelp();
   const commands = help.visibleCommands(program).filter((command) => command.name() !== "help");
   return [
     `.TH PERENNIAL 1 "" "perennial ${toolVersion}" "User Commands"`,
     ".SH NAME",
-    `perennial \\- ${safe(program.description())}`,
+    `perennial \\- ${safe(program.summary())}`,
     ".SH SYNOPSIS",
     ".B perennial",
     "[\\fIOPTIONS\\fR] [\\fICOMMAND\\fR]",
+    ".SH DESCRIPTION",
+    safe(words.withoutCommand),
     ".SH OPTIONS",
     ...optionsOf(program),
     ".SH COMMANDS",
     ...commands.flatMap((command) => commandText(command, command.name())),
+    ".SH EXAMPLES",
+    ...[program, ...commands]
+      .flatMap((command) => helpExamples(command, words))
+      .flatMap(({ caption, line }) => [".TP", `.B ${safe(line)}`, safe(caption)]),
     ".SH EXIT STATUS",
-    ...Object.entries(exits).flatMap(([code, text]) => [".TP", `.B ${code}`, safe(text)]),
+    ...Object.entries(words.exits).flatMap(([code, text]) => [".TP", `.B ${code}`, safe(text)]),
     ".SH FILES",
     ".TP",
     ".I /var/lib/perennial",
-    "lock, journals and backups of runs",
+    safe(words.stateFiles),
     "",
   ].join("\n");
 }

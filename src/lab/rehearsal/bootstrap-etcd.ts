@@ -45,7 +45,7 @@ export function listCollectedMembers(lab: Lab, hosts: readonly CollectedHost[]):
 export async function bootstrapEtcd(lab: Lab, members: readonly Member[]): Promise<void> {
   if (members.length === 0) return;
   const [first] = lab.hosts;
-  if (!first) throw new TypeError("a lab has hosts");
+  if (!first) throw new TypeError("the lab has no hosts");
   const own = lab.hosts.flatMap(({ rehearsed }) => rehearsed?.addresses ?? []);
   const script = `ip link set lo up\n${buildRouteScript(lab, { own, device: "lo" })}exec "$@"`;
   const program = [process.execPath, ...componentArgs(lab, first, "founder"), "--", JSON.stringify(members)];
@@ -105,7 +105,7 @@ function startMember(
 async function untilServing(child: ChildProcess): Promise<void> {
   await spawned(child);
   const { stderr } = child;
-  if (!stderr) throw new TypeError("etcd speaks to nobody");
+  if (!stderr) throw new TypeError("etcd's stderr is not piped");
   let last = "";
   await new Promise<void>((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error(`etcd has no leader: ${last}`)), patienceMs);

@@ -64,7 +64,7 @@ export async function rehearseUp(options: RehearseOptions): Promise<Rehearsal> {
   const [longest] = lab.hosts.toSorted(
     (a, b) => runtimeSocketPath(lab, b).length - runtimeSocketPath(lab, a).length,
   );
-  if (!longest || !lab.network) throw new TypeError("a rehearsal has nodes");
+  if (!longest || !lab.network) throw new TypeError("the rehearsal has no nodes");
   createLabDirectory(lab, longest);
   writeLab(lab);
   const trees = await writeTrees(lab, hosts);

@@ -17,45 +17,46 @@ function filesOf(count: number): string {
 }
 
 export const cliLabEn = {
-  well: "well",
+  well: "healthy",
   lookAt: (look: string, repair: string | null) =>
-    `Look at it: ${look}${repair === null ? "" : `\nRepair it:  ${repair}`}`,
+    `Check it:  ${look}${repair === null ? "" : `\nRepair it: ${repair}`}`,
   expired: (at: number, isRunning: boolean) =>
-    `Every certificate has ended at ${formatDate(at)}${isRunning ? ", and everything was restarted" : ""}.`,
+    `All certificates expired on ${formatDate(at)}${isRunning ? ", and all processes were restarted" : ""}.`,
   host: (name: string, role: string, address: string) => `${name}  ${role}  ${address}`,
-  silent: "does not answer",
+  silent: "not responding",
   ready: (state: string | null) =>
-    `node ${state === "True" ? "Ready" : state === null ? "unknown: no API server says it" : "NotReady"}`,
+    `node ${state === "True" ? "Ready" : state === null ? "status unknown: no API server reports it" : "NotReady"}`,
   together: (state: LabTogether) =>
     [
-      `etcd: ${state.healthy} of ${state.members} members well, ${state.hasQuorum ? "quorum" : "no quorum"}`,
-      `API servers: ${state.apiServers} of ${state.members} well, ${state.endpoint}`,
+      `etcd: ${state.healthy} of ${state.members} members healthy, ${state.hasQuorum ? "quorum" : "no quorum"}`,
+      `API servers: ${state.apiServers} of ${state.members} healthy, ${state.endpoint}`,
       ...(state.workers === 0
         ? []
         : [
             state.ready === null
-              ? `workers: ${state.workers}, and nobody says how many are Ready`
+              ? `workers: ${state.workers}, readiness unknown`
               : `workers: ${state.ready} of ${state.workers} Ready`,
           ]),
     ].join("\n"),
   cluster: (file: string, login: string | null) =>
     `Cluster:  ${file}${login === null ? "" : `\nLog in:   ${login}`}`,
-  down: (count: number) => `${count} ${count === 1 ? "process" : "processes"} ended, the lab is removed.`,
+  down: (count: number) => `${count} ${count === 1 ? "process" : "processes"} stopped. The lab was deleted.`,
   madeUp: {
-    head: "A rehearsal of the collected cluster. Not collected, and made up:",
-    key: (count: number) => `the private keys in ${filesOf(count)}: new ones of the same kind and size`,
+    head: "This is a rehearsal of the collected cluster. The following was not collected and is simulated:",
+    key: (count: number) =>
+      `the private keys in ${filesOf(count)}: generated with the same algorithm and size`,
     "key-unread": (count: number) =>
-      `the keys in ${filesOf(count)} that the node could not read: taken for those of the certificates beside them`,
+      `the keys in ${filesOf(count)} that were unreadable on the node: assumed to match their certificates`,
     "key-faulty": (count: number) =>
-      `${count === 1 ? "1 key that is" : `${count} keys that are`} encrypted, cut off or broken there, and here`,
+      `${count === 1 ? "1 key that is" : `${count} keys that are`} encrypted, truncated or corrupt, as on the node`,
     kept: (count: number) =>
-      `${filesOf(count)} with keys of a kind that cannot be made here: their certificates are the node's own`,
+      `${filesOf(count)} with a key type that cannot be generated: the node's original certificates are used`,
     content: (count: number) => `the contents of ${filesOf(count)}`,
     name: (count: number) =>
-      `what ${count === 1 ? "1 name stands for: it is" : `${count} names stand for: they are`} empty here`,
-    unread: (count: number) => `${filesOf(count)} that could not be read on the node, missing here`,
-    "left-out": (count: number) => `${filesOf(count)} where the lab has its own, missing here`,
+      `${count === 1 ? "1 entry" : `${count} entries`} known only by name: empty in the lab`,
+    unread: (count: number) => `${filesOf(count)} that could not be read on the node: omitted`,
+    "left-out": (count: number) => `${filesOf(count)} at paths that the lab itself uses: omitted`,
     more: (count: number) => `and ${count} more`,
-    always: "what etcd holds, what processes have in memory, and who is not among the nodes given",
+    always: "etcd's data, the memory of processes, and any nodes that were not collected",
   },
 };
