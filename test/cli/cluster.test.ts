@@ -371,7 +371,7 @@ describe("plan -f", () => {
     const { code, err } = await runCli(["plan", "-f", path], { now });
     expect(code).toBe(4);
     expect(err).toContain(
-      "hint: list the path: ls -ld /nowhere/m2\nhint: check the node's connection settings in the cluster file,",
+      "hint: check the path: ls -ld /nowhere/m2\nhint: check the node's connection settings in the cluster file,",
     );
     expect(err).not.toContain("--root");
   });

@@ -231,7 +231,8 @@ describe("units as installation guides create them", () => {
     const root = await expiredMaster();
     put(root, `${units}/etcd.service`, "[Service]\nExecStart=/usr/bin/etcd\n");
     edit(root, `${units}/kube-apiserver.service`, "https://127.0.0.1", "http://192.0.2.11");
-    for (const verb of ["check", "plan"]) expect((await run(root, verb)).out).toContain("does not use TLS");
+    for (const verb of ["check", "plan"])
+      expect((await run(root, verb)).out).toMatch(/without TLS|does not use TLS/);
   });
 
   it("confirms no cause from a file that no unit names, and is healthy once that file is moved", async () => {

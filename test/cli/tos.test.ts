@@ -83,7 +83,7 @@ describe("Transwarp TOS", () => {
     const folder = join(root, "manager/etc/transwarp-manager/master");
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, "db.properties"), "db.url=jdbc:mysql://localhost/transwarp_manager\n");
-    expect((await run("renew")).err).toContain("the login in manager:/etc/");
+    expect((await run("renew")).err).toContain("the account in manager:/etc/");
     rmSync(join(root, "manager"), { recursive: true });
     const { code, err } = await run("renew");
     expect(code).toBe(4);

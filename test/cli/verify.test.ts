@@ -369,7 +369,7 @@ describe("verify", () => {
     expect(out).toMatch(
       /^kube-apiserver 127\.0\.0\.1:\d+ +verified +matches disk, serial [0-9a-f]+, valid until /m,
     );
-    expect(out).toMatch(/^object created and deleted +proved +the API accepts writes$/m);
+    expect(out).toMatch(/^object created and deleted +verified +the API accepts writes$/m);
     expect(out).toContain("nothing was changed, except that a test object was created and deleted");
     expect(out).toMatch(/^Live checks: \d+ verified, \d+ failed, \d+ skipped$/m);
   });

@@ -65,7 +65,7 @@ export const findingActions = {
     "the path is readable only in the process's environment; use a regular path on the node to have its expiry date checked",
   "restore-or-unname": (p: Texts<"consumer" | "source">) =>
     `if ${p.consumer} needs it, restore it from a backup or another node before the next restart; if not, remove it from ${p.source}`,
-  "list-file": "list the path",
+  "list-file": "check the path",
   "move-manifest-back": "move the manifest back first",
   "restart-pod":
     "if the run did not restart the pod, restart its container, which keeps the old file until then",
