@@ -20,7 +20,7 @@ export function post({ url, body }: Message): Promise<void> {
       answer.setEncoding("utf8");
       answer.on("data", (part: string) => {
         text += part;
-        if (text.length > mostBytes) answer.destroy(new Error("the answer is too long"));
+        if (text.length > mostBytes) answer.destroy(new Error("the response is too large"));
       });
       answer.once("error", ({ message }) => fail(message));
       answer.once("end", () => {

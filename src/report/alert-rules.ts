@@ -30,8 +30,8 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "{{ $labels.subject_CN }} on {{ $labels.node }} ends in {{ $value | humanizeDuration }}",
-        description: `${place}. How it is renewed: perennial check${again}`,
+        summary: "{{ $labels.subject_CN }} on {{ $labels.node }} expires in {{ $value | humanizeDuration }}",
+        description: `${place}. To see how to renew it, run: perennial check${again}`,
       },
       zh: {
         summary: "{{ $labels.node }} 上的 {{ $labels.subject_CN }} 还有 {{ $value | humanizeDuration }} 到期",
@@ -46,12 +46,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "critical",
     text: {
       en: {
-        summary: "{{ $labels.subject_CN }} on {{ $labels.node }} ends in less than 14 days, or has ended",
-        description: `${place}. Renew it: perennial renew${again}. For a CA, and for what others renew: perennial check${again}`,
+        summary: "{{ $labels.subject_CN }} on {{ $labels.node }} has expired or expires in less than 14 days",
+        description: `${place}. To renew it, run: perennial renew${again}. For a CA or an externally managed certificate, run: perennial check${again}`,
       },
       zh: {
         summary: "{{ $labels.node }} 上的 {{ $labels.subject_CN }} 将在 14 天内到期或已过期",
-        description: `${place}。请续期：perennial renew${again}。若是 CA 或由别处续期的证书：perennial check${again}`,
+        description: `${place}。请续期：perennial renew${again}。对于 CA 或由外部管理的证书，请执行：perennial check${again}`,
       },
     },
   },
@@ -62,12 +62,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "critical",
     text: {
       en: {
-        summary: "the hosted mesh {{ $labels.node }} stops with {{ $labels.secret_name }}",
-        description: "perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
+        summary: "Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has a certificate that has expired or expires in less than 14 days",
+        description: "The mesh stops working when the certificate expires. To renew it, run: perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
       },
       zh: {
-        summary: "托管网格 {{ $labels.node }} 将随 {{ $labels.secret_name }} 到期而停止",
-        description: "perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
+        summary: "托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 14 天内到期",
+        description: "证书过期后网格将停止工作。请续期：perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
       },
     },
   },
@@ -78,12 +78,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "critical",
     text: {
       en: {
-        summary: "{{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} of {{ $labels.cluster }}",
-        description: `perennial check${again} says where and what to do`,
+        summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
+        description: `For details and next steps, run: perennial check${again}`,
       },
       zh: {
-        summary: "{{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 上有 {{ $labels.code }}",
-        description: `perennial check${again} 会指出位置和处理办法`,
+        summary: "{{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 上发现严重问题 {{ $labels.code }}",
+        description: `查看详情和后续步骤：perennial check${again}`,
       },
     },
   },
@@ -94,12 +94,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "no check of {{ $labels.cluster }} for two days: its dates are not watched",
-        description: `what is in its way is said by perennial check${again}`,
+        summary: "Cluster {{ $labels.cluster }} has not been checked for two days, so its certificates are not monitored",
+        description: `To see the cause, run: perennial check${again}`,
       },
       zh: {
-        summary: "{{ $labels.cluster }} 已两天没有检查，其到期时间无人监控",
-        description: `执行此命令可知原因：perennial check${again}`,
+        summary: "{{ $labels.cluster }} 已两天没有检查，其证书未受监控",
+        description: `查看原因：perennial check${again}`,
       },
     },
   },
@@ -110,9 +110,9 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "no certificate is watched: nothing looks at them, or Prometheus does not get the metrics",
+        summary: "No certificates are monitored: no check is running, or Prometheus is not receiving the metrics",
         description:
-          "where perennial check has a timer: systemctl --no-pager status perennial-check.timer perennial-check; where the daemon runs: journalctl -u perennial -n 50 --no-pager",
+          "If you use the timer, run: systemctl --no-pager status perennial-check.timer perennial-check. If you use the daemon, run: journalctl -u perennial -n 50 --no-pager",
       },
       zh: {
         summary: "没有证书受到监控：没有进行检查，或 Prometheus 没有收到指标",
@@ -129,12 +129,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "check",
     text: {
       en: {
-        summary: "{{ $labels.path }} gave no answer: the dates of its cluster are not watched",
-        description: "perennial check -f {{ $labels.path }} says why",
+        summary: "Failed to check the cluster in {{ $labels.path }}, so its certificates are not monitored",
+        description: "To see the cause, run: perennial check -f {{ $labels.path }}",
       },
       zh: {
-        summary: "{{ $labels.path }} 没有得到结果，该集群的到期时间无人监控",
-        description: "执行此命令可知原因：perennial check -f {{ $labels.path }}",
+        summary: "检查 {{ $labels.path }} 中的集群失败，其证书未受监控",
+        description: "查看原因：perennial check -f {{ $labels.path }}",
       },
     },
   },
@@ -146,9 +146,9 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "daemon",
     text: {
       en: {
-        summary: "perennial serve gives no metrics: it does not run, or Prometheus cannot reach it",
+        summary: "No metrics from perennial serve: the daemon is not running, or Prometheus cannot connect to it",
         description:
-          "on its machine: systemctl --no-pager status perennial; journalctl -u perennial -n 50 --no-pager",
+          "On the daemon's host, run: systemctl --no-pager status perennial; journalctl -u perennial -n 50 --no-pager",
       },
       zh: {
         summary: "perennial serve 没有指标：它没有运行，或 Prometheus 无法访问它",
@@ -166,12 +166,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     text: {
       en: {
         summary:
-          "{{ $labels.source_name }} has given no answer for an hour: its dates are those of the last look",
-        description: `its page says why; perennial check -f ${directory}{{ $labels.source_name }}.yaml tries the same`,
+          "Cluster {{ $labels.source_name }} has been unreachable for an hour. Its expiry dates are from the last successful scan",
+        description: `The dashboard shows the cause. To test the connection, run: perennial check -f ${directory}{{ $labels.source_name }}.yaml`,
       },
       zh: {
-        summary: "{{ $labels.source_name }} 已一小时没有应答，显示的是上次检查的日期",
-        description: `原因见其页面；perennial check -f ${directory}{{ $labels.source_name }}.yaml 可重试`,
+        summary: "{{ $labels.source_name }} 已一小时无法连接，到期日来自上次成功的扫描",
+        description: `原因见仪表板。测试连接：perennial check -f ${directory}{{ $labels.source_name }}.yaml`,
       },
     },
   },
@@ -184,13 +184,13 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     text: {
       en: {
         summary:
-          "{{ $labels.served_by }} on {{ $labels.node }} of {{ $labels.cluster }} serves a certificate that is not the one on disk",
-        description: `It was renewed and the process not restarted. What it serves ends in {{ $value | humanizeDuration }}. perennial verify${again} says what to restart`,
+          "{{ $labels.served_by }} on {{ $labels.node }} in cluster {{ $labels.cluster }} is serving a certificate that differs from the one on disk",
+        description: `The process was not restarted after a renewal. The served certificate expires in {{ $value | humanizeDuration }}. To list the processes to restart, run: perennial verify${again}`,
       },
       zh: {
         summary:
           "{{ $labels.cluster }} 的 {{ $labels.node }} 上的 {{ $labels.served_by }} 使用的证书与磁盘上的不同",
-        description: `证书已更换而进程未重启。正在使用的证书还有 {{ $value | humanizeDuration }} 到期。perennial verify${again} 会指出要重启什么`,
+        description: `证书已更换而进程未重启。正在使用的证书还有 {{ $value | humanizeDuration }} 到期。查看需要重启的进程：perennial verify${again}`,
       },
     },
   },
@@ -201,12 +201,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "{{ $labels.code }} on {{ $labels.node }} of {{ $labels.cluster }}",
-        description: `A copy was missed, or a certificate ends after its CA. perennial check${again} says where and what to do`,
+        summary: "Finding {{ $labels.code }} on {{ $labels.node }} in cluster {{ $labels.cluster }}",
+        description: `A copy is out of date, or a certificate expires after its CA. For details and next steps, run: perennial check${again}`,
       },
       zh: {
-        summary: "{{ $labels.cluster }} 的 {{ $labels.node }} 上有 {{ $labels.code }}",
-        description: `有副本未更新，或证书的到期时间晚于其 CA。perennial check${again} 会指出位置和处理办法`,
+        summary: "{{ $labels.cluster }} 的 {{ $labels.node }} 上发现问题 {{ $labels.code }}",
+        description: `有副本未更新，或证书的到期时间晚于其 CA。查看详情和后续步骤：perennial check${again}`,
       },
     },
   },
@@ -218,12 +218,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "daemon",
     text: {
       en: {
-        summary: `the run ${run} did not end well`,
-        description: `Its page says what is half done. perennial resume${again} goes on, perennial rollback${again} takes it back`,
+        summary: `Run ${run} failed or was interrupted`,
+        description: `The dashboard shows the incomplete steps. To resume, run: perennial resume${again}. To roll back, run: perennial rollback${again}`,
       },
       zh: {
-        summary: `运行 ${run} 没有正常结束`,
-        description: `其页面会说明哪些只完成了一半。perennial resume${again} 继续，perennial rollback${again} 回滚`,
+        summary: `运行 ${run} 失败或被中断`,
+        description: `未完成的步骤见仪表板。继续：perennial resume${again}。回滚：perennial rollback${again}`,
       },
     },
   },
@@ -235,12 +235,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "daemon",
     text: {
       en: {
-        summary: `the run ${run} has been going on for more than two hours`,
-        description: `Its page shows the step that it waits for; so does perennial runs show last${again}`,
+        summary: `Run ${run} has been in progress for more than two hours`,
+        description: `To see the current step, open the dashboard or run: perennial runs show last${again}`,
       },
       zh: {
         summary: `运行 ${run} 已持续两个多小时`,
-        description: `其页面显示它正在等待的步骤；也可执行 perennial runs show last${again}`,
+        description: `当前步骤见仪表板，也可执行：perennial runs show last${again}`,
       },
     },
   },
@@ -252,12 +252,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "daemon",
     text: {
       en: {
-        summary: `{{ $labels.holder }} has held the lock of ${run} for more than six hours`,
-        description: `Ask them whether they are still at it; perennial runs list${again} shows the run`,
+        summary: `{{ $labels.holder }} has held the lock for run ${run} for more than six hours`,
+        description: `Ask the lock holder whether the run is still in progress. To see the run, use: perennial runs list${again}`,
       },
       zh: {
         summary: `{{ $labels.holder }} 持有 ${run} 的锁已超过六小时`,
-        description: `请询问其是否仍在操作；perennial runs list${again} 可查看该运行`,
+        description: `请向锁的持有者确认该运行是否仍在进行。查看该运行：perennial runs list${again}`,
       },
     },
   },
@@ -270,13 +270,13 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     text: {
       en: {
         summary:
-          "the plan for {{ $labels.cluster }} has to begin {{ if gt $value 0.0 }}within {{ $value | humanizeDuration }}{{ else }}at once{{ end }}",
-        description: `It waits for somebody who says yes on the page, and certificates end without it. perennial renew${again} does the same in a shell`,
+          "The plan for cluster {{ $labels.cluster }} must start {{ if gt $value 0.0 }}within {{ $value | humanizeDuration }}{{ else }}immediately{{ end }}",
+        description: `The plan is awaiting approval, and certificates will expire unless it runs. Approve it on the dashboard, or run: perennial renew${again}`,
       },
       zh: {
         summary:
           "{{ $labels.cluster }} 的计划必须{{ if gt $value 0.0 }}在 {{ $value | humanizeDuration }} 内{{ else }}立即{{ end }}开始",
-        description: `它在等待有人在页面上批准；逾期证书将过期。也可在终端执行 perennial renew${again}`,
+        description: `该计划待审批，不执行则证书将过期。请在仪表板上批准，或执行：perennial renew${again}`,
       },
     },
   },
@@ -289,12 +289,12 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     text: {
       en: {
         summary:
-          "the clock of {{ $labels.node }} of {{ $labels.cluster }} may be ahead by {{ $value | humanizeDuration }}",
-        description: "Certificates are judged and issued by it. Compare it: date -u; then chronyc tracking",
+          "The clock on {{ $labels.node }} in cluster {{ $labels.cluster }} may be ahead by {{ $value | humanizeDuration }}",
+        description: "Certificates are validated and issued with this clock. To check it, run on the node: date -u; chronyc tracking",
       },
       zh: {
         summary: "{{ $labels.cluster }} 的 {{ $labels.node }} 的时钟可能快了 {{ $value | humanizeDuration }}",
-        description: "证书的判断和签发都依据该时钟。请核对：date -u；再执行 chronyc tracking",
+        description: "证书的验证和签发都依据该时钟。请在节点上核对：date -u；再执行 chronyc tracking",
       },
     },
   },

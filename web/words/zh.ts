@@ -1,18 +1,18 @@
-// What the page says by itself, in Chinese: own sentences with the words of the glossary, not translations word by word.
+// Chinese: the dashboard's own text, in the terms of the glossary.
 import type { PlanState, Role, RunRow, Standing } from "../../src/daemon/views.ts";
 import type { Words } from "./en.ts";
 
 const groups: Record<Standing | "unread", string> = {
-  down: "已中断",
-  due: "等你批准",
+  down: "不可用",
+  due: "待审批",
   running: "正在续期",
   unreachable: "无法连接",
-  unread: "正在读取",
-  well: "无需处理",
+  unread: "正在扫描",
+  well: "健康",
 };
 const roles: Record<Role, string> = { viewer: "只读用户", approver: "审批人", admin: "管理员" };
 const planStates: Record<PlanState, string> = {
-  waiting: "等待批准",
+  waiting: "待审批",
   approved: "已批准",
   rejected: "已拒绝",
   running: "正在执行",
@@ -24,7 +24,7 @@ const runStates: Record<RunRow["state"], string> = {
   running: "进行中",
   succeeded: "已续期并通过验证",
   "rolled-back": "已回滚",
-  stopped: "中途停止",
+  stopped: "已中断",
   ended: "已在命令行结束",
   failed: "失败",
 };
@@ -62,15 +62,15 @@ export const zh: Words = {
   password: "密码",
   timesIn: (zone) => `时间均为 ${zone} 时区。`,
 
-  reading: "正在读取集群",
-  readingMore: (count) => `还有 ${count} 个集群正在读取。`,
+  reading: "正在扫描集群",
+  readingMore: (count) => `还有 ${count} 个集群正在扫描。`,
   noClusters: "还没有集群",
-  watches: "Perennial 会监控此文件夹中的每个集群文件：",
-  writesOne: "在 master 上执行下面的命令，即可根据该节点的信息生成一个：",
-  appears: "几秒后会出现在这里。不会改动集群上的任何内容。",
+  watches: "Perennial 会监控此目录中的每个集群文件：",
+  writesOne: "在控制平面节点上执行以下命令，生成集群文件：",
+  appears: "集群会在几秒后显示在这里。该命令不会更改集群。",
   mayBeOld: "本页数据可能不是最新的",
-  old: (minutes) => (minutes < 1 ? "守护进程无应答" : `本页数据是 ${minutes} 分钟前的`),
-  noAnswer: "守护进程无应答。集群不受影响，节点上的命令照常可用。",
+  old: (minutes) => (minutes < 1 ? "守护进程无响应" : `上次更新于 ${minutes} 分钟前`),
+  noAnswer: "守护进程无响应。集群不受影响，节点上的命令照常可用。",
 
   timeShown: "时间范围",
   ranges: { 90: "3 个月", 365: "1 年", 3650: "10 年" },
@@ -81,12 +81,12 @@ export const zh: Words = {
   monthLabel: (month, count) => `${month} ${count} 张证书到期。只显示这些`,
   markLabel: (day, count, isAuthority) =>
     isAuthority ? `${day}：${count} 个 CA` : `${day}：${count} 张证书`,
-  ended: (days) => (days < 1 ? "今天到期" : `已到期 ${days} 天`),
+  ended: (days) => (days < 1 ? "今天已过期" : `已过期 ${days} 天`),
   legend: {
-    ends: "到期，需要批准",
+    ends: "到期，续期需要审批",
     renews: "竖线处自动续期，圆环处为原到期日",
     authority: "CA",
-    old: "最后一次读取的结果",
+    old: "上次扫描的结果",
   },
   reviewAndRenew: "查看并续期",
   reviewPlan: "查看计划",
@@ -94,8 +94,8 @@ export const zh: Words = {
   watch: "查看进度",
   resumeOrUndo: "继续或回滚",
   resume: "继续执行",
-  look: "重新读取",
-  looking: "正在读取…",
+  look: "立即扫描",
+  looking: "正在扫描…",
 
   endBetween: (from, to, certificates, clusters) =>
     `${from}至${to}，${clusters} 个集群的 ${certificates} 张证书到期`,
@@ -103,7 +103,7 @@ export const zh: Words = {
     certificates === 0
       ? `${clusters} 个集群`
       : `${clusters} 个集群中的${isMore ? "超过" : ""} ${certificates} 张证书`,
-  nothingFound: "没有找到",
+  nothingFound: "没有匹配的结果",
   searching: "正在搜索",
   foundWith: "名称、SAN、序列号或指纹中包含",
   showAll: "显示全部",
@@ -111,15 +111,15 @@ export const zh: Words = {
 
   readAgo: (seconds) =>
     seconds < 90
-      ? `${Math.max(0, Math.round(seconds))} 秒前读取`
+      ? `${Math.max(0, Math.round(seconds))} 秒前扫描`
       : seconds < 5400
-        ? `${Math.round(seconds / 60)} 分钟前读取`
-        : `${Math.round(seconds / 3600)} 小时前读取`,
-  datesFrom: (at) => `日期读取于 ${at}。`,
-  lastRead: (at) => `最后读取：${at}`,
+        ? `${Math.round(seconds / 60)} 分钟前扫描`
+        : `${Math.round(seconds / 3600)} 小时前扫描`,
+  datesFrom: (at) => `日期来自上次扫描（${at}）。`,
+  lastRead: (at) => `上次扫描：${at}`,
   nodes: (count) => `${count} 个节点`,
-  findings: "发现的问题",
-  whichOnes: "具体是哪些",
+  findings: "检查结果",
+  whichOnes: "显示列表",
   moreFindings: (count) => `再显示 ${count} 个`,
   authority: "CA",
   certificateAndEnd: "证书、到期日",
@@ -130,8 +130,8 @@ export const zh: Words = {
   served: "提供者",
   loaded: "加载者",
   endsOn: (day) => `${day} 到期`,
-  endedOn: (day) => `已于 ${day} 到期`,
-  unknownAuthority: "不在这些文件中",
+  endedOn: (day) => `已于 ${day} 过期`,
+  unknownAuthority: "扫描的文件中未找到",
   endUnknown: "到期日未知",
   names: "名称",
   noNames: "无：客户端证书",
@@ -145,8 +145,8 @@ export const zh: Words = {
   notSame: "不一致：",
   historyOf: "历史",
 
-  plansWait: (count) => (count === 0 ? "没有等待批准的计划" : `${count} 份计划等待批准`),
-  plansLead: "批准之前不会执行。其他集群无需询问即可续期。",
+  plansWait: (count) => (count === 0 ? "没有待审批的计划" : `${count} 份计划待审批`),
+  plansLead: "这些计划经批准后才会执行。自动续期的集群无需审批。",
   answered: "已处理",
   cluster: "集群",
   plan: "计划",
@@ -154,24 +154,24 @@ export const zh: Words = {
   state: "状态",
   overdue: "已逾期",
   review: "查看",
-  noPlans: "集群需要计划时，会出现在这里。",
+  noPlans: "集群需要续期时，计划会显示在这里。",
 
-  yourYes: "你的批准",
+  yourYes: "审批",
   start: "开始时间",
   note: "工单或理由（可选）",
   approve: "批准",
   approveAndStart: "批准并开始",
   reject: "拒绝",
-  takeBack: "撤回",
-  exactly: "你批准的正是这份计划。若开始前其依据有任何变化，则不会执行。",
+  takeBack: "撤回批准",
+  exactly: "批准仅对这份计划有效。如果计划依赖的对象在开始前发生变化，计划不会执行。",
   inTerminal: "或在终端执行：",
   onlyLooks: "只读用户不能审批，需由审批人或管理员处理。",
   order1: "步骤",
   certificates: "证书",
   ends: (day) => `${day} 到期`,
-  endedAlready: (day) => `已于 ${day} 到期`,
+  endedAlready: (day) => `已于 ${day} 过期`,
   on: "，节点",
-  printed: "命令行输出的计划",
+  printed: "完整计划（命令行输出）",
   answeredBy: {
     waiting: () => "",
     approved: (by, at) => `${by} 已于 ${at} 批准`,
@@ -183,27 +183,27 @@ export const zh: Words = {
   },
   whatNow: {
     waiting: "",
-    approved: "若届时没有变化，将在选定的时间开始。",
+    approved: "如果集群没有变化，计划将在选定的时间开始。",
     rejected: "未做任何改动。该集群仍需续期。",
     running: "已开始执行。",
     done: "已完成并通过验证。",
-    failed: "未能正常完成。运行页面说明原因和处理办法。",
-    stale: "其依据已发生变化，因此无法执行。可在集群页面生成新计划。",
+    failed: "计划执行失败。原因和后续步骤见运行页面。",
+    stale: "集群已发生变化，该计划无法执行。请在集群页面生成新计划。",
   },
   toRun: "查看运行",
   toCluster: "查看集群",
 
   runsHead: (running) => (running === 0 ? "没有正在进行的运行" : `${running} 个运行正在进行`),
-  runsLead: "每次运行都逐步记录，并且可以回滚。",
-  noRuns: "还没有运行过。",
+  runsLead: "每次运行都会记入操作日志，并且可以回滚。",
+  noRuns: "暂无运行记录。",
   run: "运行",
-  incomplete: "API 中有未完成的工作",
-  incompleteAnswer: (cluster) => `${cluster}：运行已结束，API 中仍有未完成的工作`,
+  incomplete: "API 更新未完成",
+  incompleteAnswer: (cluster) => `${cluster}：运行已结束，但部分 API 更新未完成`,
   runAnswer: {
     running: (cluster, place) => `${cluster}：正在执行${place}`,
     succeeded: (cluster) => `${cluster}：已完成并通过验证`,
-    "rolled-back": (cluster) => `${cluster}：已全部恢复原状`,
-    stopped: (cluster, _, isOver) => (isOver ? `${cluster}：中途停止` : `${cluster}：中途停止，请继续或回滚`),
+    "rolled-back": (cluster) => `${cluster}：所有更改已回滚`,
+    stopped: (cluster, _, isOver) => (isOver ? `${cluster}：运行已中断` : `${cluster}：运行已中断，请继续或回滚`),
     ended: (cluster) => `${cluster}：该运行已在命令行结束`,
     failed: (cluster) => `${cluster}：运行失败`,
   },
@@ -225,37 +225,37 @@ export const zh: Words = {
   undo: "回滚…",
   undoTitle: "回滚本次运行",
   undoText:
-    "每个文件、Secret 和数据行都恢复为运行前的内容，相关进程随之重启。若旧证书在此期间已经到期，恢复后仍是到期的。",
-  onlyAdmins: "在本页面上只有管理员可以回滚；有节点权限的人可以执行旁边的命令。",
-  undoNow: "全部恢复",
-  next: "处理办法",
+    "Perennial 会从备份恢复所有已更改的文件、Secret 和数据库记录，并重启使用它们的进程。旧证书即使已过期，也会被恢复。",
+  onlyAdmins: "只有管理员可以在本页面回滚。有节点访问权限的用户可以执行该命令。",
+  undoNow: "确认回滚",
+  next: "后续步骤",
   quorum: (healthy, members) =>
     healthy === members
       ? `etcd：${members} 个成员全部健康。`
       : `etcd：${members} 个成员中 ${healthy} 个健康。`,
   mayStop: (needed, spare) =>
-    spare > 0 ? `需要 ${needed} 个，因此可停 ${spare} 个。` : `需要 ${needed} 个，因此一个也不能停。`,
-  noQuorum: (needed) => `恢复到 ${needed} 个后，etcd 才会应答。`,
-  needed: (count) => `需要 ${count} 个`,
+    spare > 0 ? `法定人数为 ${needed}，可以停止 ${spare} 个。` : `法定人数为 ${needed}，不能停止任何成员。`,
+  noQuorum: (needed) => `健康成员达到 ${needed} 个之前，etcd 不可用。`,
+  needed: (count) => `法定人数：${count}`,
   node: "节点",
   cells: { "to-come": "待执行", now: "进行中", done: "已完成", failed: "失败" },
   stepDone: (node, phase) => `${node}：${phase} 已完成`,
   stepFailed: (node, phase) => `${node}：${phase} 失败`,
-  proof: "验证：现在实际使用的证书",
+  proof: "验证实际使用的证书",
   listener: "监听端口",
   was: "原证书",
-  is: "现证书",
+  is: "当前证书",
   outcomes: { proved: "已验证", failed: "未通过验证", "to-come": "待验证" },
   log: "日志",
 
   whatHappened: "历史",
-  historyLead: "运行、审批，以及他人所做的改动。",
+  historyLead: "运行、审批，以及在守护进程之外所做的更改。",
   noHistory: "还没有记录。",
   older: "更早",
-  of: (cluster) => `仅 ${cluster}。`,
+  of: (cluster) => `仅显示 ${cluster}。`,
 
-  notThere: "没有这个页面",
-  notThereText: "它已被删除，或者地址有误。",
+  notThere: "页面不存在",
+  notThereText: "该内容已被删除，或 URL 有误。",
   keyNames: {
     search: "搜索",
     rows: "下一行、上一行",
@@ -264,7 +264,7 @@ export const zh: Words = {
     plans: "计划",
     runs: "运行",
     history: "历史",
-    back: "返回全部",
-    keys: "本列表",
+    back: "返回概览",
+    keys: "显示快捷键",
   },
 };

@@ -10,14 +10,14 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
   const { day, moment, isToday } = localTime(now, "en");
   const when = (at: number): string => `${isToday(at) ? "at" : "on"} ${moment(at)}`;
   return {
-    ended: ({ count, at }) => `${certificates(count)} ended ${when(at)}.`,
-    "authority-ended": ({ name, at }) => `The CA ${name} ended ${when(at)}.`,
+    ended: ({ count, at }) => `${certificates(count)} expired ${when(at)}.`,
+    "authority-ended": ({ name, at }) => `The CA ${name} expired ${when(at)}.`,
     "served-ended": ({ subject, node, at }) =>
-      `${subject}${node === "" ? "" : ` on ${node}`} presents a certificate that ended ${when(at)}.`,
-    "process-down": ({ names }) => `${names.join(", ")} ${names.length === 1 ? "does" : "do"} not work.`,
-    "etcd-unwell": () => "etcd does not work as it should.",
-    "api-unwell": () => "The API takes no changes.",
-    "run-open": () => "A run was cut off before its end.",
+      `${subject}${node === "" ? "" : ` on ${node}`} is serving a certificate that expired ${when(at)}.`,
+    "process-down": ({ names }) => `${names.join(", ")} ${names.length === 1 ? "is" : "are"} unhealthy.`,
+    "etcd-unwell": () => "etcd is unhealthy.",
+    "api-unwell": () => "The API server is not accepting writes.",
+    "run-open": () => "A run was interrupted.",
     "not-restarted": ({ names }) =>
       `${names.join(", ")} still ${names.length === 1 ? "uses" : "use"} the old certificate.`,
     "copies-differ": ({ count }) =>
@@ -27,45 +27,45 @@ const reasons = (now: number): MessagesOf<ClusterStatusReason> => {
     "api-outdated": () => "Objects in the API or running pods hold outdated certificates.",
     broken: ({ count, name }) =>
       count === 1
-        ? `The certificate ${name} is not in order.`
-        : `${count} certificates are not in order, ${name} first.`,
-    ends: ({ count, at }) => `${certificates(count)} ${count === 1 ? "ends" : "end"} on ${day(at)}.`,
-    "authority-ends": ({ name, at }) => `The CA ${name} ends on ${day(at)}.`,
-    held: ({ by, since }) => `${by} works on it since ${moment(since)}.`,
+        ? `The certificate ${name} has a problem.`
+        : `${count} certificates have problems, including ${name}.`,
+    ends: ({ count, at }) => `${certificates(count)} ${count === 1 ? "expires" : "expire"} on ${day(at)}.`,
+    "authority-ends": ({ name, at }) => `The CA ${name} expires on ${day(at)}.`,
+    held: ({ by, since }) => `Locked by ${by} since ${moment(since)}.`,
     renewing: ({ done, nodes }) =>
-      nodes < 2 ? "It is being renewed." : `It is being renewed: ${done} of ${nodes} nodes are done.`,
-    undoing: () => "A renewal is being undone.",
-    "no-answer": ({ since }) => `No answer since ${moment(since)}.`,
-    "node-silent": ({ nodes }) => `No answer from ${nodes.join(", ")}.`,
-    "file-broken": () => "Its file is not in order.",
-    "not-read-yet": () => "It has not been looked at yet.",
-    "renews-itself": ({ at }) => `Renews itself on ${day(at)}.`,
-    "asks-later": ({ at, endsAt }) => `Asks you on ${day(at)}, ends on ${day(endsAt)}.`,
-    "no-certificates": () => "No certificate was found.",
+      nodes < 2 ? "Renewal in progress." : `Renewal in progress: ${done} of ${nodes} nodes completed.`,
+    undoing: () => "Rollback in progress.",
+    "no-answer": ({ since }) => `No response since ${moment(since)}.`,
+    "node-silent": ({ nodes }) => `No response from ${nodes.join(", ")}.`,
+    "file-broken": () => "The cluster file is invalid.",
+    "not-read-yet": () => "Not scanned yet.",
+    "renews-itself": ({ at }) => `Renews automatically on ${day(at)}.`,
+    "asks-later": ({ at, endsAt }) => `Needs approval on ${day(at)}. Expires on ${day(endsAt)}.`,
+    "no-certificates": () => "No certificates were found.",
   };
 };
 
 const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
-  "pods-go-on": () => "Running pods go on. kubectl and new pods fail.",
+  "pods-go-on": () => "Existing pods keep running. kubectl and new pods fail.",
   "not-in-use": () => "The control plane is not affected. Clients that use an expired certificate fail.",
-  "restart-only": () => "One restart.",
-  "not-selected": () => "The daemon does not update them. The findings show what to do.",
-  rolling: () => "The API stays up.",
-  outage: () => "The API stops while it is renewed.",
-  said: ({ text }) => `Why: ${text.en}`,
-  "no-plan": ({ text }) => `No plan can be made: ${text.en}`,
+  "restart-only": () => "Only a restart is needed.",
+  "not-selected": () => "The daemon does not update them. See the findings for the next steps.",
+  rolling: () => "The API stays available.",
+  outage: () => "The API is unavailable during the renewal.",
+  said: ({ text }) => `Cause: ${text.en}`,
+  "no-plan": ({ text }) => `Failed to create a plan: ${text.en}`,
   "once-more": () =>
-    "The last run failed. What needs no yes is tried once more, an hour later at the earliest.",
+    "The last run failed. Automatic renewal is retried once, after at least an hour.",
   paused: ({ failures }) =>
-    `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed: nothing starts by itself before you approve a plan.`,
-  starts: ({ at }) => `Approved: it is renewed from ${localTime(now, "en").moment(at)} on.`,
+    `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Automatic renewal is paused until you approve a plan.`,
+  starts: ({ at }) => `Approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
   warnings: ({ count }) => (count === 1 ? "1 warning." : `${count} warnings.`),
-  "run-first": ({ run }) => `The run ${run} was cut off: resume it or undo it before anything else.`,
-  "resume-or-undo": () => "Resume it or undo it before anything else.",
+  "run-first": ({ run }) => `Run ${run} was interrupted. Resume it or roll it back first.`,
+  "resume-or-undo": () => "Resume it or roll it back first.",
 });
 
 export const serveEn = {
-  listening: (url: string) => `The page is at ${url}; Ctrl-C ends the daemon, runs go on.`,
+  listening: (url: string) => `The dashboard is at ${url}; press Ctrl-C to stop the daemon. Runs in progress will continue.`,
   reasons,
   details,
   plan: {
@@ -76,18 +76,18 @@ export const serveEn = {
       if (objects === 0) return `Restart ${restart}`;
       return `Update ${objects} ${objects === 1 ? "object" : "objects"} in the API${workloads === 0 ? "" : ` and restart ${restart}`}`;
     },
-    nodesUnchanged: "No file on the nodes changes.",
-    podsWithStages: "Keep running, except the workloads that a stage in the API restarts",
-    failureInApi: "The other objects and workloads are still processed, and the run lists what is left.",
-    undoInApi: "It can be rolled back: the objects get their previous values.",
-    apiStays: "Stays up",
-    apiStops: "Stops while etcd is restarted",
-    apiRestarts: "Stops while it is restarted",
-    apiReturns: "Comes back with this run",
+    nodesUnchanged: "No files on the nodes are changed.",
+    podsWithStages: "Keep running, except the workloads that an API stage restarts",
+    failureInApi: "The other objects and workloads are still processed. The run lists the incomplete updates.",
+    undoInApi: "A rollback restores the previous values of the objects.",
+    apiStays: "Stays available",
+    apiStops: "Unavailable while etcd restarts",
+    apiRestarts: "Unavailable during its restart",
+    apiReturns: "Restored by this run",
     lead: (nodes: readonly string[], order: "rolling" | "outage" | "alone") => {
-      if (order === "rolling") return `${joined(nodes)}, one after the other, etcd's leader last.`;
+      if (order === "rolling") return `${joined(nodes)}, one at a time. The etcd leader is last.`;
       return order === "outage"
-        ? `${joined(nodes)}, all together: etcd has no quorum to keep.`
+        ? `${joined(nodes)}, all at once, because etcd has no quorum.`
         : `${joined(nodes)}.`;
     },
     labels: {
@@ -95,66 +95,66 @@ export const serveEn = {
       api: "API",
       pods: "Running pods",
       failure: "If a step fails",
-      undo: "Afterwards",
+      undo: "Rollback",
     },
-    pods: "Go on",
-    failure: "The node gets its old files back and is restarted; nodes that are done stay renewed.",
-    failureAtOnce: "It stops and says why; resume and rollback both work from there.",
-    undo: "It can be undone: every file gets its old bytes back.",
+    pods: "Keep running",
+    failure: "The node's old files are restored and its components are restarted. Completed nodes stay renewed.",
+    failureAtOnce: "The run stops and reports the cause. You can then resume it or roll it back.",
+    undo: "A rollback restores every file from its backup.",
     now: "Start now",
-    mayStop: "etcd and the API may stop during this run",
+    mayStop: "Allow etcd and the API to be unavailable during this run",
   },
   run: {
     renew: (count: number, authorities: readonly string[]) => `Renewal of ${renewed(count, authorities)}`,
     update: "Update of copies in the API",
-    resume: "Rest of a run that was cut off",
-    undo: "Undo of a run",
+    resume: "Resumption of an interrupted run",
+    undo: "Rollback of a run",
     columns: {
-      save: "save",
+      save: "back up",
       issue: "issue",
       stage: "stage",
-      gate: "gate",
-      swap: "swap",
+      gate: "check",
+      swap: "replace",
       restart: "restart",
-      prove: "prove",
+      prove: "verify",
     },
     failed: "failed",
-    notBegun: "It did not begin, and changed nothing. When the cause is gone, go on from the cluster's page.",
-    elsewhere: "It was cut off here and ended in a shell. What was done there",
-    cutOff: "the process ended without a result",
+    notBegun: "The run did not start, and nothing was changed. Fix the cause, then try again from the cluster's page.",
+    elsewhere: "The run was interrupted, and later finished from the CLI. To see the result",
+    cutOff: "the process exited without a result",
   },
   notKept: (why: string) =>
-    `Plans and answers are not written at present and would be lost with the daemon: ${why}`,
-  noHistory: (why: string) => `The history is not written at present and waits: ${why}`,
+    `Failed to save plans and approvals, which will be lost if the daemon stops: ${why}`,
+  noHistory: (why: string) => `Failed to save the history, so new entries are queued: ${why}`,
   silence: {
-    late: (minutes: number) => `no answer within ${minutes} minutes`,
-    flood: "the answer has no end",
+    late: (minutes: number) => `timed out after ${minutes} minutes`,
+    flood: "the output exceeded the size limit",
   },
   /** The reason that is recorded in the journal of a run. */
   reason: (by: string) =>
-    `perennial serve, ${by === "perennial" ? "by the cluster's upkeep" : `approved by ${by}`}`,
+    `perennial serve, ${by === "perennial" ? "automatic renewal" : `approved by ${by}`}`,
   history: {
     standings: {
       down: "down",
-      due: "needs a yes",
-      running: "at work",
-      unreachable: "no answer",
-      well: "well",
+      due: "needs approval",
+      running: "running",
+      unreachable: "unreachable",
+      well: "healthy",
     },
     outcomes: {
-      running: "at work",
-      succeeded: "renewed and proved",
-      "rolled-back": "old state restored",
-      stopped: "cut off",
-      ended: "ended in a shell",
+      running: "running",
+      succeeded: "renewed and verified",
+      "rolled-back": "rolled back",
+      stopped: "interrupted",
+      ended: "finished from the CLI",
       failed: "failed",
     },
-    incomplete: "incomplete in the API",
+    incomplete: "API updates incomplete",
     changed: (names: readonly string[], nodes: readonly string[]) =>
-      `${shortened(names)} on ${joined(nodes)} changed, not by this daemon.`,
-    appeared: (told: string) => `New: ${told}.`,
-    ended: (told: string) => `Solved: ${told}.`,
-    alike: (sentence: string, more: number) => `${sentence} (and ${more} more of this kind)`,
+      `${shortened(names)} on ${joined(nodes)} changed outside this daemon.`,
+    appeared: (told: string) => `New finding: ${told}.`,
+    ended: (told: string) => `Resolved: ${told}.`,
+    alike: (sentence: string, more: number) => `${sentence} (and ${more} similar)`,
     approved: (title: string, by: string, note: string) =>
       `${by} approved: ${title}${note === "" ? "" : ` (${note})`}.`,
     rejected: (title: string, by: string, note: string) =>
@@ -162,53 +162,53 @@ export const serveEn = {
     lapsed: (title: string, by: string, note: string) =>
       `The approval by ${by} is no longer valid, because its time has passed or the maintenance windows changed: ${title}${note === "" ? "" : ` (${note})`}.`,
     run: (title: string, by: string) =>
-      `${title}, ${by === "perennial" ? "no yes needed" : `approved by ${by}`}.`,
+      `${title}, ${by === "perennial" ? "started automatically" : `approved by ${by}`}.`,
     asked: {
-      look: (by: string) => `${by} asked for a look.`,
-      plan: (by: string) => `${by} asked for a plan.`,
+      look: (by: string) => `${by} requested a scan.`,
+      plan: (by: string) => `${by} requested a plan.`,
       stop: (by: string) => `${by} stopped a run.`,
-      undo: (by: string) => `${by} had a run undone.`,
-      resume: (by: string) => `${by} had a run resumed.`,
+      undo: (by: string) => `${by} requested a rollback.`,
+      resume: (by: string) => `${by} resumed a run.`,
     },
   },
   /** The phases of plans for simulated clusters. */
   simulated: {
-    "back-up": "keep the prior files",
-    issue: "make the certificates in memory",
-    stage: "write the new files beside the old ones and verify the set as a whole",
-    roll: "node by node: gate, swap, restart, prove",
-    "prove-live": "compare what is served with the plan, read etcd, write to the API",
-    printed: "Plan of an invented cluster",
+    "back-up": "back up the current files",
+    issue: "issue the certificates in memory",
+    stage: "stage the new files next to the old ones and verify them together",
+    roll: "one node at a time: check, replace, restart, verify",
+    "prove-live": "verify the served certificates, read from etcd, write to the API",
+    printed: "Plan for a simulated cluster",
   } as Readonly<Record<string, string>>,
   /** A cluster's renewal policy. */
   policy: {
     days: (ms: number) => `${Math.round(ms / 86_400_000)} days`,
-    share: (share: number) => `${Math.round(share * 100)} % of their lifetime`,
-    ask: (span: string) => `asks you ${span} before certificates end`,
-    alone: (span: string) => `renews itself ${span} before certificates end`,
+    share: (share: number) => `${Math.round(share * 100)}% of their lifetime`,
+    ask: (span: string) => `requests approval ${span} before certificates expire`,
+    alone: (span: string) => `renews automatically ${span} before certificates expire`,
   },
   stored: {
-    states: { missing: "missing", unreadable: "cannot be read", broken: "broken" },
-    ends: (at: number, now: number) => `ends on ${localTime(now, "en").day(at)}`,
-    oldInMemory: "has the old one in memory",
-    old: (at: number, now: number) => `serves the old one, ends ${localTime(now, "en").day(at)}`,
+    states: { missing: "missing", unreadable: "unreadable", broken: "damaged" },
+    ends: (at: number, now: number) => `expires on ${localTime(now, "en").day(at)}`,
+    oldInMemory: "has the old certificate in memory",
+    old: (at: number, now: number) => `serves the old certificate, which expires on ${localTime(now, "en").day(at)}`,
   },
   /** The headline of the dashboard's overview. */
   overview: {
-    none: "No cluster is known yet",
-    well: (count: number) => (count === 1 ? "The cluster is well" : `All ${count} clusters are well`),
+    none: "No clusters yet",
+    well: (count: number) => (count === 1 ? "The cluster is healthy" : `All ${count} clusters are healthy`),
     down: (names: readonly string[], more: number) => {
       const list = more > 0 ? `${names.join(", ")} and ${more} more` : joined(names);
       return `${list} ${names.length + more === 1 ? "is" : "are"} down`;
     },
     due: (count: number, hasDown: boolean) =>
-      `${count}${hasDown ? " more" : ` ${count === 1 ? "cluster" : "clusters"}`} ${count === 1 ? "needs" : "need"} your yes`,
-    unreachable: (count: number) => `${count} ${count === 1 ? "cluster" : "clusters"} cannot be read`,
+      `${count}${hasDown ? " more" : ` ${count === 1 ? "cluster" : "clusters"}`} ${count === 1 ? "needs" : "need"} approval`,
+    unreachable: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} unreachable`,
     running: (count: number) => `${count} ${count === 1 ? "cluster is" : "clusters are"} being renewed`,
     join: (parts: readonly string[]) => parts.join(", "),
     next: (name: string, at: number, now: number) =>
-      `The next end: ${name}, on ${localTime(now, "en").day(at)}.`,
-    empty: (folder: string) => `Clusters are files in ${folder}. The first one is made by the command below.`,
+      `Next expiry: ${name}, on ${localTime(now, "en").day(at)}.`,
+    empty: (folder: string) => `Add a cluster file to ${folder}. The command below generates one.`,
   },
 };
 
