@@ -4,18 +4,18 @@ title: Canonical Kubernetes
 recognise:
   all: [/var/snap/k8s/common/args]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml]
-look:
+certificateFiles:
   - /etc/kubernetes/pki/*.crt
   - /etc/kubernetes/pki/etcd/*.crt
   - /etc/kubernetes/*.conf
   - /var/snap/k8s/common/var/lib/k8s-dqlite/cluster.crt
 exceptions:
   - paths: [/var/snap/k8s/common/var/lib/k8s-dqlite/cluster.crt]
-    ways: []
+    procedures: []
 arguments: [/var/snap/k8s/common/args]
 owner:
   renews: on-command
-  ways:
+  procedures:
     - { for: all, on: node, run: ["k8s refresh-certs --expires-in 1y"] }
   order: one-at-a-time
   stale: [/etc/kubernetes/pki/etcd/server.crt, /etc/kubernetes/pki/etcd/peer.crt, /root/.kube/config]

@@ -2,8 +2,8 @@
 id: eks-anywhere-bottlerocket
 title: EKS Anywhere on Bottlerocket
 recognise: [/var/lib/kubeadm/pki]
-look: [/var/lib/kubeadm/pki/*.crt, /var/lib/kubeadm/pki/etcd/*.crt, /var/lib/kubeadm/*.conf, /var/lib/kubelet/pki/*-current.pem]
+certificateFiles: [/var/lib/kubeadm/pki/*.crt, /var/lib/kubeadm/pki/etcd/*.crt, /var/lib/kubeadm/*.conf, /var/lib/kubelet/pki/*-current.pem]
 owner:
   renews: with-upgrade
-  ways: []
+  procedures: []
   stale: []

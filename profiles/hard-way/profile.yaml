@@ -18,4 +18,4 @@ kubeconfigs:
     organizations: []
 copies:
   files: [/root/admin.kubeconfig, /root/.kube/config, "/home/*/admin.kubeconfig", "/home/*/.kube/config"]
-elsewhere: ["~/.kube/config where kubectl runs"]
+externalCopies: ["~/.kube/config where kubectl runs"]

@@ -4,7 +4,7 @@ title: k0s
 recognise:
   any: [/var/lib/k0s/pki, /etc/k0s/k0s.yaml, /etc/systemd/system/k0scontroller.service, /etc/systemd/system/k0sworker.service]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look:
+certificateFiles:
   - /var/lib/k0s/pki/*.crt
   - /var/lib/k0s/pki/etcd/*.crt
   - /var/lib/k0s/pki/*.conf
@@ -18,10 +18,10 @@ dataDirectory:
 exceptions:
   # The kubelet rotates this one only while it is valid.
   - paths: [/var/lib/k0s/kubelet/pki/kubelet-client-current.pem]
-    ways: [{ for: rejoin, on: admin, run: ["k0s token create --role=worker"] }]
+    procedures: [{ for: rejoin, on: admin, run: ["k0s token create --role=worker"] }]
   # k0s has no command for its CA. A controller generates a new one if the files are missing.
   - paths: [/var/lib/k0s/pki/ca.crt]
-    ways:
+    procedures:
       - for: regenerate-authority
         on: node
         run: ["mkdir -m 700 /var/lib/k0s/pki.old", "systemctl stop k0scontroller", "mv /var/lib/k0s/pki/ca.crt /var/lib/k0s/pki/ca.key /var/lib/k0s/pki/sa.pub /var/lib/k0s/pki/sa.key /var/lib/k0s/pki.old/", "systemctl start k0scontroller"]
@@ -29,7 +29,7 @@ owner:
   renews: at-start
   unit: k0scontroller
   names: { file: /etc/k0s/k0s.yaml, setting: spec.api.sans }
-  ways:
+  procedures:
     - { for: all, on: node, run: ["systemctl restart k0scontroller"] }
   order: one-at-a-time
   stale: [/root/.kube/config]
@@ -38,5 +38,5 @@ agents:
   owner:
     renews: while-running
     unit: k0sworker
-    ways: [{ for: all, on: node, run: ["systemctl restart k0sworker"] }]
+    procedures: [{ for: all, on: node, run: ["systemctl restart k0sworker"] }]
     stale: []

@@ -5,7 +5,7 @@ recognise:
   any: [/var/lib/rancher/k3s/server/tls, /var/lib/rancher/k3s/agent, /etc/rancher/k3s]
   # A folder that k3s left behind on a node of kubeadm hinders nothing.
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look:
+certificateFiles:
   - /var/lib/rancher/k3s/server/tls/*.crt
   - /var/lib/rancher/k3s/server/tls/etcd/*.crt
   - /var/lib/rancher/k3s/server/tls/kube-*/*.crt
@@ -20,18 +20,18 @@ dataDirectory:
 exceptions:
   # The certificate that the supervisor port presents. It is cached here and in the Secret k3s-serving, and a restart reuses it.
   - paths: [/var/lib/rancher/k3s/server/tls/dynamic-cert.json]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["k3s kubectl --insecure-skip-tls-verify -n kube-system delete secret k3s-serving --ignore-not-found", "rm -f /var/lib/rancher/k3s/server/tls/dynamic-cert.json", "systemctl restart k3s"]
   # Self-signed by the component when Rancher passes --cert-dir, and generated again only if the files are missing.
   - paths: [/var/lib/rancher/k3s/server/tls/kube-controller-manager/kube-controller-manager.crt]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/k3s/server/tls/kube-controller-manager/kube-controller-manager.crt /var/lib/rancher/k3s/server/tls/kube-controller-manager/kube-controller-manager.key", "systemctl restart k3s"]
   - paths: [/var/lib/rancher/k3s/server/tls/kube-scheduler/kube-scheduler.crt]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/k3s/server/tls/kube-scheduler/kube-scheduler.crt /var/lib/rancher/k3s/server/tls/kube-scheduler/kube-scheduler.key", "systemctl restart k3s"]
@@ -44,7 +44,7 @@ exceptions:
       - /var/lib/rancher/k3s/server/tls/etcd/peer-ca.crt
       - /var/lib/rancher/k3s/agent/server-ca.crt
       - /var/lib/rancher/k3s/agent/client-ca.crt
-    ways:
+    procedures:
       - for: rotate-authority
         on: /var/lib/rancher/k3s/server/token
         run: ["curl -fsSLO https://github.com/k3s-io/k3s/raw/main/contrib/util/rotate-default-ca-certs.sh", "bash rotate-default-ca-certs.sh", "k3s certificate rotate-ca --path=/var/lib/rancher/k3s/server/rotate-ca"]
@@ -54,7 +54,7 @@ owner:
   names: { file: /etc/rancher/k3s/config.yaml, setting: tls-san }
   # 90 before 1.33.1, 1.32.5, 1.31.9 and 1.30.13.
   withinDays: 120
-  ways:
+  procedures:
     - { for: all, on: node, run: ["systemctl restart k3s"] }
     - { for: sooner, on: node, run: ["systemctl stop k3s", "k3s certificate rotate", "systemctl start k3s"] }
   order: servers-first
@@ -71,6 +71,6 @@ agents:
   owner:
     renews: at-start
     unit: k3s-agent
-    ways: [{ for: all, on: node, run: ["systemctl restart k3s-agent"] }]
+    procedures: [{ for: all, on: node, run: ["systemctl restart k3s-agent"] }]
     order: servers-first
     stale: []

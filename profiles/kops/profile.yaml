@@ -2,7 +2,7 @@
 id: kops
 title: kOps
 recognise: [/etc/kubernetes/manifests/kube-apiserver.manifest, /opt/kops/conf/kube_env.yaml]
-look:
+certificateFiles:
   - /srv/kubernetes/*.crt
   - /srv/kubernetes/*/*.crt
   - /etc/kubernetes/kops-controller/*.crt
@@ -11,7 +11,7 @@ look:
 manifests: [/etc/kubernetes/manifests]
 owner:
   renews: with-upgrade
-  ways:
+  procedures:
     - { for: all, on: admin, run: ["kops rolling-update cluster --force --yes"] }
     # A regular update validates and drains through the API. Current versions accept "master" as an alias of "control-plane".
     - { for: api-down, on: admin, run: ["kops rolling-update cluster --instance-group-roles=master --cloudonly --force --yes"] }

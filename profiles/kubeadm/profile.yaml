@@ -23,7 +23,7 @@ recognise:
   - "{kubernetesDir}/kubelet.conf"
   - "{kubernetesDir}/admin.conf"
 # With one of these it fits whatever else is there: other distributions have files of the other names, too.
-certain:
+preferWhen:
   any:
     - "{manifestsDir}/kube-apiserver.yaml"
     - "{pkiDir}/ca.crt"
@@ -206,7 +206,7 @@ backups:
     - "{kubernetesDir}/backup*"
     - "/root/conf_bak*"
   kubelet: ["{kubeletPkiDir}/kubelet-client-*.pem"]
-  endings: [.bak, .old, .orig, .backup, _bak, "~"]
+  suffixes: [.bak, .old, .orig, .backup, _bak, "~"]
 # Certificates beside the known ones are shown, never written.
 scan: ["{pkiDir}/*.crt", "{pkiDir}/*.pem", "{pkiDir}/etcd/*.crt", "{pkiDir}/etcd/*.pem"]
 

@@ -6,4 +6,4 @@ recognise:
   all: [/etc/kubernetes/ssl/kubernetes.pem, /etc/kubernetes/ssl/aggregator-proxy.pem]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml]
 # What this node's files do not reach.
-elsewhere: ["~/.kube/config and /etc/kubeasz where ezctl runs", "Secret kube-system/calico-etcd-secrets", /etc/calico/ssl]
+externalCopies: ["~/.kube/config and /etc/kubeasz where ezctl runs", "Secret kube-system/calico-etcd-secrets", /etc/calico/ssl]

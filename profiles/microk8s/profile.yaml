@@ -4,23 +4,23 @@ title: MicroK8s
 recognise:
   any: [/var/snap/microk8s/current/certs]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look:
+certificateFiles:
   - /var/snap/microk8s/current/certs/*.crt
   - /var/snap/microk8s/current/credentials/*.config
   - /var/snap/microk8s/current/var/kubernetes/backend/cluster.crt
 kubeconfig: /var/snap/microk8s/current/credentials/client.config
 exceptions:
   - paths: [/var/snap/microk8s/current/certs/ca.crt]
-    ways: [{ for: new-authority, on: node, run: ["microk8s refresh-certs -e ca.crt"] }]
+    procedures: [{ for: new-authority, on: node, run: ["microk8s refresh-certs -e ca.crt"] }]
   # refresh-certs renews neither the kubelet's certificate (canonical/microk8s#5290) nor dqlite's.
   - paths: [/var/snap/microk8s/current/certs/kubelet.crt, /var/snap/microk8s/current/var/kubernetes/backend/cluster.crt]
-    ways: []
+    procedures: []
 arguments: [/var/snap/microk8s/current/args]
 owner:
   renews: on-command
   unit: snap.microk8s.daemon-kubelite
   names: { file: /var/snap/microk8s/current/certs/csr.conf.template, setting: alt_names }
-  ways:
+  procedures:
     - for: all
       on: node
       run: ["microk8s refresh-certs -e server.crt", "microk8s refresh-certs -e front-proxy-client.crt"]
@@ -31,5 +31,5 @@ agents:
   owner:
     renews: on-command
     unit: snap.microk8s.daemon-kubelite
-    ways: [{ for: rejoin, on: admin, run: ["microk8s add-node"] }]
+    procedures: [{ for: rejoin, on: admin, run: ["microk8s add-node"] }]
     stale: []

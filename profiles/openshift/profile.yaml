@@ -4,7 +4,7 @@ title: OpenShift
 recognise:
   any: [/etc/kubernetes/static-pod-resources, /etc/machine-config-daemon]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look:
+certificateFiles:
   - /etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/*/tls.crt
   - /etc/kubernetes/static-pod-resources/kube-controller-manager-certs/secrets/*/tls.crt
   - /etc/kubernetes/static-pod-resources/kube-scheduler-certs/secrets/*/tls.crt
@@ -13,6 +13,6 @@ look:
   - /var/lib/kubelet/pki/kubelet-server-current.pem
 owner:
   renews: while-running
-  ways:
+  procedures:
     - { for: after-outage, on: admin, run: ["oc get csr", "oc adm certificate approve NAME"] }
   stale: []

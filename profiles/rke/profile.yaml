@@ -4,16 +4,16 @@ title: RKE
 recognise:
   any: [/etc/kubernetes/ssl/kube-ca.pem, /opt/rke/etc/kubernetes/ssl/kube-ca.pem]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look: [/etc/kubernetes/ssl/*.pem, /opt/rke/etc/kubernetes/ssl/*.pem]
+certificateFiles: [/etc/kubernetes/ssl/*.pem, /opt/rke/etc/kubernetes/ssl/*.pem]
 exceptions:
   - paths:
       - /etc/kubernetes/ssl/kube-ca.pem
       - /etc/kubernetes/ssl/kube-apiserver-requestheader-ca.pem
       - /opt/rke/etc/kubernetes/ssl/kube-ca.pem
       - /opt/rke/etc/kubernetes/ssl/kube-apiserver-requestheader-ca.pem
-    ways: [{ for: new-authority, on: cluster.yml, run: ["rke cert rotate --rotate-ca --config cluster.yml"] }]
+    procedures: [{ for: new-authority, on: cluster.yml, run: ["rke cert rotate --rotate-ca --config cluster.yml"] }]
 owner:
   renews: on-command
-  ways:
+  procedures:
     - { for: all, on: cluster.yml, run: ["rke cert rotate --config cluster.yml"] }
   stale: [kube_config_cluster.yml]

@@ -4,7 +4,7 @@ title: RKE2
 recognise:
   any: [/var/lib/rancher/rke2/server/tls, /var/lib/rancher/rke2/agent, /etc/rancher/rke2]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml, /etc/kubernetes/pki/ca.crt]
-look:
+certificateFiles:
   - /var/lib/rancher/rke2/server/tls/*.crt
   - /var/lib/rancher/rke2/server/tls/etcd/*.crt
   - /var/lib/rancher/rke2/server/tls/kube-*/*.crt
@@ -20,18 +20,18 @@ dataDirectory:
 exceptions:
   # The certificate that the supervisor port presents. It is cached here and in the Secret rke2-serving, and a restart reuses it.
   - paths: [/var/lib/rancher/rke2/server/tls/dynamic-cert.json]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["systemctl stop rke2-server", "rke2 certificate rotate", "systemctl start rke2-server"]
   # Self-signed by the component when Rancher passes --cert-dir, and generated again only if the files are missing.
   - paths: [/var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.crt]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.crt /var/lib/rancher/rke2/server/tls/kube-controller-manager/kube-controller-manager.key", "/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock stop $(/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock ps -q --name kube-controller-manager)"]
   - paths: [/var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.crt]
-    ways:
+    procedures:
       - for: all
         on: node
         run: ["rm -f /var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.crt /var/lib/rancher/rke2/server/tls/kube-scheduler/kube-scheduler.key", "/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock stop $(/var/lib/rancher/rke2/bin/crictl -r unix:///run/k3s/containerd/containerd.sock ps -q --name kube-scheduler)"]
@@ -44,7 +44,7 @@ exceptions:
       - /var/lib/rancher/rke2/server/tls/etcd/peer-ca.crt
       - /var/lib/rancher/rke2/agent/server-ca.crt
       - /var/lib/rancher/rke2/agent/client-ca.crt
-    ways:
+    procedures:
       - for: rotate-authority
         on: /var/lib/rancher/rke2/server/token
         run: ["curl -fsSLO https://github.com/k3s-io/k3s/raw/master/contrib/util/rotate-default-ca-certs.sh", "PRODUCT=rke2 bash rotate-default-ca-certs.sh", "rke2 certificate rotate-ca --path=/var/lib/rancher/rke2/server/rotate-ca"]
@@ -53,7 +53,7 @@ owner:
   unit: rke2-server
   names: { file: /etc/rancher/rke2/config.yaml, setting: tls-san }
   withinDays: 120
-  ways:
+  procedures:
     - { for: all, on: node, run: ["systemctl restart rke2-server"] }
     - { for: sooner, on: node, run: ["systemctl stop rke2-server", "rke2 certificate rotate", "systemctl start rke2-server"] }
   order: servers-first
@@ -70,6 +70,6 @@ agents:
   owner:
     renews: at-start
     unit: rke2-agent
-    ways: [{ for: all, on: node, run: ["systemctl restart rke2-agent"] }]
+    procedures: [{ for: all, on: node, run: ["systemctl restart rke2-agent"] }]
     order: servers-first
     stale: []

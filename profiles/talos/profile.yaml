@@ -4,13 +4,13 @@ title: Talos
 recognise:
   any: [/system/secrets/kubernetes, /system/secrets/kubelet, /system/secrets/etcd]
   none: [/etc/kubernetes/manifests/kube-apiserver.yaml, /etc/kubernetes/manifests/etcd.yaml]
-look:
+certificateFiles:
   - /system/secrets/kubernetes/*/*.crt
   - /system/secrets/kubernetes/*/kubeconfig
   - /system/secrets/etcd/*.crt
   - /var/lib/kubelet/pki/*-current.pem
 owner:
   renews: while-running
-  ways:
+  procedures:
     - { for: kubeconfig, on: admin, run: ["talosctl kubeconfig"] }
   stale: ["~/.talos/config"]

@@ -11,7 +11,7 @@ params:
   tkeNamespace: tke
 
 # Files that the platform writes on every machine of a cluster, and on masters only.
-marks:
+markerFiles:
   - "/etc/sysctl.d/99-tke.conf"
   - "/etc/modules-load.d/tke.conf"
   - "{kubernetesDir}/known_tokens.csv"

@@ -27,14 +27,14 @@ recognise:
 settings: [{ file: "{templates}/config.json", name: expiry, from: 87600h, to: "{expiry}" }]
 
 # A manager: what it hands out has to be new before anything is started anew.
-handsOut: ["{templates}/etcd-ca.pem"]
+distributorFiles: ["{templates}/etcd-ca.pem"]
 
 authorities:
   - name: etcd-ca
     certificate: "{pkiDir}/etcd-ca.pem"
     key: "{pkiDir}/etcd-ca-key.pem"
     givenKey: "{etcdCaKey}"
-    folders: ["{templates}", /root/gencerts]
+    directories: ["{templates}", /root/gencerts]
     part: etcd
     renewed: when-due
     flags:
@@ -100,13 +100,13 @@ keyPairs: []
 # flannel reads the certificates, and so may others: what they mount tells. They are started anew last, one after the other.
 dependents: pods
 
-# `aside`: where step 6.2 of the vendor's text leaves a manifest.
+# `movedManifest`: where step 6.2 of the vendor's text leaves a manifest.
 consumers:
   - name: etcd
     manifest: "{manifestsDir}/tos-etcd.manifest"
-    aside: /opt/kubernetes/tos-etcd.manifest
+    movedManifest: /opt/kubernetes/tos-etcd.manifest
     reads: [etcd-server, etcd-peer]
   - name: kube-apiserver
     manifest: "{manifestsDir}/tos-apiserver.manifest"
-    aside: /opt/kubernetes/tos-apiserver.manifest
+    movedManifest: /opt/kubernetes/tos-apiserver.manifest
     reads: [apiserver-etcd-client]

@@ -35,7 +35,7 @@ const sections: readonly Section[] = [
   { name: "layouts", schema: entries.layouts.wrapped.item, descriptions: keys.layoutKeys },
   { name: "read-only", schema: ownedSchema, descriptions: keys.readOnlyKeys },
   { name: "owner", schema: owner, descriptions: keys.ownerKeys },
-  { name: "ways", schema: owner.entries.ways.item, descriptions: keys.procedureKeys },
+  { name: "procedures", schema: owner.entries.procedures.item, descriptions: keys.procedureKeys },
 ];
 
 const labels = {

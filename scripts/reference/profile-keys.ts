@@ -5,7 +5,7 @@ import type { Descriptions } from "./markdown.ts";
 
 type Profile = InferOutput<typeof profileSchema>;
 type ReadOnlyProfile = InferOutput<typeof ownedSchema>;
-type Procedure = ReadOnlyProfile["owner"]["ways"][number];
+type Procedure = ReadOnlyProfile["owner"]["procedures"][number];
 type ItemKey<List extends readonly object[] | undefined> = keyof NonNullable<List>[number] & string;
 
 export const profileKeys: Descriptions<keyof Profile> = {
@@ -22,11 +22,11 @@ export const profileKeys: Descriptions<keyof Profile> = {
     en: "The paths by which a built-in profile is [detected](../distributions/README.md#how-a-profile-is-detected)",
     zh: "用于[识别](../distributions/README.md#profile-的识别方式)内置 profile 的路径",
   },
-  certain: {
+  preferWhen: {
     en: "Paths that select this profile even if another distribution is also detected",
     zh: "即使同时识别出其他发行版，也选用本 profile 的路径",
   },
-  marks: {
+  markerFiles: {
     en: "Paths of which one must also exist. They distinguish the profile from the one that it extends.",
     zh: "其中之一也必须存在的路径，用于区别于所继承的 profile",
   },
@@ -42,7 +42,7 @@ export const profileKeys: Descriptions<keyof Profile> = {
     en: "Also restarts scheduled pods that mount the node's certificates",
     zh: "同时重启挂载了节点证书的普通 Pod",
   },
-  handsOut: {
+  distributorFiles: {
     en: "Files that identify a node that distributes certificates to the other nodes",
     zh: "用于识别向其他节点分发证书的节点的文件",
   },
@@ -55,7 +55,7 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "其他清单目录，其中的 Pod 可能加载证书",
   },
   platform: { en: "The management platform that created the cluster", zh: "创建该集群的管理平台" },
-  elsewhere: {
+  externalCopies: {
     en: "Copies that Perennial does not update: files on other machines, or `Secret NAMESPACE/NAME`",
     zh: "Perennial 不会更新的副本：其他机器上的文件，或 `Secret NAMESPACE/NAME`",
   },
@@ -72,8 +72,8 @@ export const profileKeys: Descriptions<keyof Profile> = {
     zh: "kubeadm 配置文件的路径（集群由 kubeadm 配置时）",
   },
   backups: {
-    en: "Where to find old copies of files. `endings` lists the suffixes of backups next to the original.",
-    zh: "查找文件旧副本的位置。`endings` 是与原文件同目录的备份的后缀。",
+    en: "Where to find old copies of files. `suffixes` lists the suffixes of backups next to the original.",
+    zh: "查找文件旧副本的位置。`suffixes` 是与原文件同目录的备份的后缀。",
   },
   scan: { en: "Where to find additional certificates to report", zh: "查找其他需要报告的证书的位置" },
   keyPairs: {
@@ -99,7 +99,7 @@ export const authorityKeys: Descriptions<ItemKey<Profile["authorities"]>> = {
     en: "A key path that the operator supplies through a parameter",
     zh: "由操作者通过参数提供的私钥路径",
   },
-  folders: {
+  directories: {
     en: "Other directories that may contain the files. The first match is used.",
     zh: "可能存放这些文件的其他目录，使用第一个匹配的",
   },
@@ -205,7 +205,7 @@ export const consumerKeys: Descriptions<ItemKey<Profile["consumers"]>> = {
     en: "The path of its static pod manifest. The pod must be in `kube-system`.",
     zh: "静态 Pod 清单的路径。该 Pod 必须位于 `kube-system`。",
   },
-  aside: {
+  movedManifest: {
     en: "Where the distribution's own procedure moves the manifest during a restart. A manifest found there is moved back.",
     zh: "发行版自身的流程在重启时将清单移到的位置。在此找到的清单会被移回。",
   },
@@ -289,13 +289,13 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
     en: "The paths by which a built-in profile is [detected](../distributions/README.md#how-a-profile-is-detected)",
     zh: "用于[识别](../distributions/README.md#profile-的识别方式)内置 profile 的路径",
   },
-  look: {
+  certificateFiles: {
     en: "The certificates and kubeconfigs to check. One path segment may contain `*`.",
     zh: "要检查的证书和 kubeconfig。路径中可有一段包含 `*`。",
   },
   expects: {
-    en: "The certificate to report as missing if `look` finds none",
-    zh: "`look` 未找到证书时报告为缺失的证书",
+    en: "The certificate to report as missing if `certificateFiles` finds none",
+    zh: "`certificateFiles` 未找到证书时报告为缺失的证书",
   },
   kubeconfig: {
     en: "The admin kubeconfig that replaces an expired copy in a home directory",
@@ -306,8 +306,8 @@ export const readOnlyKeys: Descriptions<keyof ReadOnlyProfile> = {
     zh: "默认的数据目录，以及可通过 `data-dir` 更改它的文件（`setIn`）",
   },
   exceptions: {
-    en: "Files that `owner.ways` does not renew, each with its own procedures. If several certificates have expired, their procedures are joined into one command.",
-    zh: "`owner.ways` 不会续期的文件及各自的步骤。多张证书过期时，其步骤合并为一条命令。",
+    en: "Files that `owner.procedures` does not renew, each with its own procedures. If several certificates have expired, their procedures are joined into one command.",
+    zh: "`owner.procedures` 不会续期的文件及各自的步骤。多张证书过期时，其步骤合并为一条命令。",
   },
   arguments: {
     en: "Directories with an arguments file for each process, as snaps use them",
@@ -338,7 +338,7 @@ export const ownerKeys: Descriptions<keyof ReadOnlyProfile["owner"]> = {
     en: "Where additional names of the API server are configured. `diagnose` suggests this setting for a missing name.",
     zh: "为 API 服务器添加名称的配置位置。缺少名称时 `diagnose` 会给出建议。",
   },
-  ways: { en: "The renewal procedures, most useful first", zh: "续期步骤，最常用的排在最前" },
+  procedures: { en: "The renewal procedures, most useful first", zh: "续期步骤，最常用的排在最前" },
   order: { en: "The order in which to renew the nodes", zh: "各节点的续期顺序" },
   stale: {
     en: "Copies that the procedures do not update: files, or `Secret NAMESPACE/NAME`",

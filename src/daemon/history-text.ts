@@ -11,6 +11,7 @@ import type { Known } from "./known.ts";
 import { rowOfPlan } from "./plan-view.ts";
 import { rowOfRun } from "./run-view.ts";
 import type { Happened, Kept } from "./store/history.ts";
+import { toClusterStatus } from "./rows.ts";
 import type { HistoryEntry, RunRow } from "./views.ts";
 import type { WorkEvent } from "./work.ts";
 
@@ -49,7 +50,18 @@ export function entryOf({ id, at, cluster, standing, run, body }: Kept, lang: La
       : standing === null
         ? ""
         : words.standings[standing];
-  return { id, at, cluster, standing, run, outcome, text: textOf(body, at, lang), more: moreOf(body, lang) };
+  const status = standing === null ? null : toClusterStatus(standing);
+  return {
+    id,
+    at,
+    cluster,
+    standing,
+    status,
+    run,
+    outcome,
+    text: textOf(body, at, lang),
+    more: moreOf(body, lang),
+  };
 }
 
 /** `at`: when it happened. */

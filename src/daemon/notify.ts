@@ -90,7 +90,12 @@ function queueTo(receiver: Receiver, { service, config, clock, log }: QueueParts
       try {
         const told = { row, at: clock.now(), page: config.page };
         await post(messageTo(receiver.kind, told, secretsOf(receiver)));
-        log("info", "notified", { receiver: receiver.kind, cluster: id, standing: row.standing });
+        log("info", "notified", {
+          receiver: receiver.kind,
+          cluster: id,
+          standing: row.standing,
+          status: row.status,
+        });
         failed = 0;
       } catch (error) {
         if (isClosed) return;

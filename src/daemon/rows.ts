@@ -5,7 +5,7 @@ import { statusDetailText, statusHeadline, serveMessages } from "../report/clust
 import { shellQuote } from "../report/shell.ts";
 import { toolCommand } from "../report/tool-command.ts";
 import { type ClusterState, type Verdict, stepBeforeRenewal } from "./standing.ts";
-import type { ClusterRow, Overview, Standing } from "./views.ts";
+import type { ClusterRow, ClusterStatus, Overview, Standing } from "./views.ts";
 
 export interface RowSource {
   readonly id: string;
@@ -24,6 +24,7 @@ export function rowOf({ id, state, verdict, since }: RowSource, now: number, lan
     id,
     kind: kindOf(state.known?.profile ?? ""),
     standing,
+    status: toClusterStatus(standing),
     headline: statusHeadline(reason, now, lang),
     detail: statusDetailText(detail, now, lang),
     command: command === null ? firstCommand(state, standing) : toolCommand(["-f", state.path])(command),
@@ -33,6 +34,11 @@ export function rowOf({ id, state, verdict, since }: RowSource, now: number, lan
     since,
     ...(state.failures === 0 ? {} : { failures: state.failures }),
   };
+}
+
+/** Converts the released value of `standing` to the value of `status`. */
+export function toClusterStatus(standing: Standing): ClusterStatus {
+  return standing === "well" ? "healthy" : standing;
 }
 
 /** Returns the first command of a next step that is not a renewal. */

@@ -14,6 +14,9 @@ export type Standing =
   /** Nothing to do, or renewed without a question when its time comes. */
   | "well";
 
+/** The value of `status`. It equals `standing`, except that `well` has its standard name. */
+export type ClusterStatus = Exclude<Standing, "well"> | "healthy";
+
 /** A day on the timeline on which certificates of a cluster end. */
 export interface Mark {
   readonly at: number;
@@ -38,6 +41,7 @@ export interface ClusterRow {
   /** As people call it: kubeadm, hosted mesh, TOS. */
   readonly kind: string;
   readonly standing: Standing;
+  readonly status: ClusterStatus;
   /** What decides, one sentence. */
   readonly headline: string;
   /** What follows from it; empty when nothing does. */
@@ -248,6 +252,7 @@ export interface HistoryEntry {
   /** What else came or went with it. */
   readonly more: readonly string[];
   readonly standing: Standing | null;
+  readonly status: ClusterStatus | null;
   readonly outcome: string;
   readonly run: string | null;
 }

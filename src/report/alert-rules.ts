@@ -62,12 +62,16 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "critical",
     text: {
       en: {
-        summary: "Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has a certificate that has expired or expires in less than 14 days",
-        description: "The mesh stops working when the certificate expires. To renew it, run: perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
+        summary:
+          "Secret {{ $labels.secret_name }} of hosted mesh {{ $labels.node }} has a certificate that has expired or expires in less than 14 days",
+        description:
+          "The mesh stops working when the certificate expires. To renew it, run: perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
       },
       zh: {
-        summary: "托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 14 天内到期",
-        description: "证书过期后网格将停止工作。请续期：perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
+        summary:
+          "托管网格 {{ $labels.node }} 的 Secret {{ $labels.secret_name }} 中有证书已过期或将在 14 天内到期",
+        description:
+          "证书过期后网格将停止工作。请续期：perennial renew --profile hosted-mesh --set mesh={{ $labels.node }}",
       },
     },
   },
@@ -78,11 +82,13 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "critical",
     text: {
       en: {
-        summary: "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
+        summary:
+          "Critical finding {{ $labels.code }}{{ with $labels.node }} on {{ . }}{{ end }} in cluster {{ $labels.cluster }}",
         description: `For details and next steps, run: perennial check${again}`,
       },
       zh: {
-        summary: "{{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 上发现严重问题 {{ $labels.code }}",
+        summary:
+          "{{ $labels.cluster }}{{ with $labels.node }} 的 {{ . }}{{ end }} 上发现严重问题 {{ $labels.code }}",
         description: `查看详情和后续步骤：perennial check${again}`,
       },
     },
@@ -94,7 +100,8 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "Cluster {{ $labels.cluster }} has not been checked for two days, so its certificates are not monitored",
+        summary:
+          "Cluster {{ $labels.cluster }} has not been checked for two days, so its certificates are not monitored",
         description: `To see the cause, run: perennial check${again}`,
       },
       zh: {
@@ -110,7 +117,8 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     severity: "warning",
     text: {
       en: {
-        summary: "No certificates are monitored: no check is running, or Prometheus is not receiving the metrics",
+        summary:
+          "No certificates are monitored: no check is running, or Prometheus is not receiving the metrics",
         description:
           "If you use the timer, run: systemctl --no-pager status perennial-check.timer perennial-check. If you use the daemon, run: journalctl -u perennial -n 50 --no-pager",
       },
@@ -146,7 +154,8 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
     only: "daemon",
     text: {
       en: {
-        summary: "No metrics from perennial serve: the daemon is not running, or Prometheus cannot connect to it",
+        summary:
+          "No metrics from perennial serve: the daemon is not running, or Prometheus cannot connect to it",
         description:
           "On the daemon's host, run: systemctl --no-pager status perennial; journalctl -u perennial -n 50 --no-pager",
       },
@@ -290,7 +299,8 @@ const rulesWith = (again: string, directory: string): readonly AlertRule[] => [
       en: {
         summary:
           "The clock on {{ $labels.node }} in cluster {{ $labels.cluster }} may be ahead by {{ $value | humanizeDuration }}",
-        description: "Certificates are validated and issued with this clock. To check it, run on the node: date -u; chronyc tracking",
+        description:
+          "Certificates are validated and issued with this clock. To check it, run on the node: date -u; chronyc tracking",
       },
       zh: {
         summary: "{{ $labels.cluster }} 的 {{ $labels.node }} 的时钟可能快了 {{ $value | humanizeDuration }}",

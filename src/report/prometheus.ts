@@ -32,7 +32,8 @@ export const metricHelp = {
   perennial_served_not_after_timestamp_seconds:
     "Expiry time of the served certificate, as a Unix timestamp. The stored label is false if the certificate on disk differs, and empty if the process generates its own",
   perennial_process_old: "Processes that still use an old certificate. The because label is the evidence",
-  perennial_clock_jump_seconds: "Seconds between the last recorded activity on the node and its current time, if its clock may be ahead",
+  perennial_clock_jump_seconds:
+    "Seconds between the last recorded activity on the node and its current time, if its clock may be ahead",
   perennial_lock_timestamp_seconds: "Time when the lock of a run was acquired, as a Unix timestamp",
   perennial_run: "State of the cluster's latest run",
   perennial_run_started_timestamp_seconds: "Start time of the cluster's latest run, as a Unix timestamp",

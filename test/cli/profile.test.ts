@@ -19,10 +19,10 @@ it("reports every error with its line number", async () => {
   const path = join(freshFolder(), "toy.yaml");
   writeFileSync(
     path,
-    "id: toy\ntitle: Toy\nrecognise: [/opt/toy]\nlook: [opt/toy]\nowner:\n  renews: sometimes\n  ways: []\n  stale: []\n",
+    "id: toy\ntitle: Toy\nrecognise: [/opt/toy]\ncertificateFiles: [opt/toy]\nowner:\n  renews: sometimes\n  procedures: []\n  stale: []\n",
   );
   const { code, err } = await runCli(["profile", "lint", path]);
   expect(code).toBe(1);
-  expect(err).toMatch(/line 4: look\[0\]: /);
+  expect(err).toMatch(/line 4: certificateFiles\[0\]: /);
   expect(err).toMatch(/line 6: owner\.renews: /);
 });

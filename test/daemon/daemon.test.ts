@@ -113,7 +113,7 @@ it("makes plans ahead for what needs a yes, runs what was approved, and looks ag
   );
   expect(ended?.proofs.map(({ outcome }) => outcome)).toEqual(Array(9).fill("proved"));
   expect(service.plan(id ?? "", "en")).toMatchObject({ state: "done", answeredBy: "wei", run: run?.id });
-  expect(service.cluster("pay-prod", "en")?.row.standing).toBe("well");
+  expect(service.cluster("pay-prod", "en")?.row).toMatchObject({ standing: "well", status: "healthy" });
   const { entries } = await service.history({ before: null, cluster: "pay-prod" }, "en");
   expect(entries.map(({ standing, text }) => `${standing ?? ""} ${text}`)).toEqual([
     " Solved: 30 certificates expired on Mar 04, 2031 (25 minutes ago).",

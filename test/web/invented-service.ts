@@ -1,6 +1,7 @@
 // A fake service for the dashboard tests: one cluster in each state, a plan that awaits approval, and a run that
 // advances step by step.
 import { AppError } from "../../src/core/model/errors.ts";
+import { toClusterStatus } from "../../src/daemon/rows.ts";
 import type { Service } from "../../src/daemon/service.ts";
 import type {
   Change,
@@ -53,6 +54,7 @@ export function inventService(more = 0): InventedService {
   let ticks = 0;
   const rowOf = (one: Invented, lang: Language): ClusterRow => ({
     ...one,
+    status: toClusterStatus(one.standing),
     headline: said(one.headline, lang),
     detail: said(one.detail ?? ["", ""], lang),
     command:
@@ -484,6 +486,7 @@ function historyEntries(now: number, lang: Language): readonly HistoryEntry[] {
     text: said(text, lang),
     more: id === 5 ? [said(["1 kubeconfig is out of date", "1 份 kubeconfig 不是最新的"], lang)] : [],
     standing: id === 5 ? "down" : id === 6 ? "running" : "well",
+    status: id === 5 ? "down" : id === 6 ? "running" : "healthy",
     outcome: said(outcome, lang),
     run: id === 6 ? runId : null,
   });

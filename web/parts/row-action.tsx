@@ -85,7 +85,7 @@ export function ScanButton({ row: { id } }: { readonly row: ClusterRow }): JSX.E
   const { isBusy, problem, run } = useAction();
   if (session.role === "viewer") return null;
   const look = async (): Promise<void> => {
-    await api.send("POST", `clusters/${encodeURIComponent(id)}/look`);
+    await api.send("POST", `clusters/${encodeURIComponent(id)}/scan`);
   };
   return (
     <>

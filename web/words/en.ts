@@ -204,7 +204,8 @@ export const en = {
   toRun: "View run",
   toCluster: "View cluster",
 
-  runsHead: (running: number) => (running === 0 ? "No runs in progress" : `${counted(running, "run")} in progress`),
+  runsHead: (running: number) =>
+    running === 0 ? "No runs in progress" : `${counted(running, "run")} in progress`,
   runsLead: "Each run is recorded in a journal and can be rolled back.",
   noRuns: "No runs yet.",
   run: "Run",
@@ -238,7 +239,8 @@ export const en = {
   undoTitle: "Roll back this run",
   undoText:
     "Perennial restores every changed file, Secret and database row from its backup, and restarts the processes that use them. The old certificates are restored even if they have expired.",
-  onlyAdmins: "Only an admin can roll back from the dashboard. Anyone with access to the nodes can run the command.",
+  onlyAdmins:
+    "Only an admin can roll back from the dashboard. Anyone with access to the nodes can run the command.",
   undoNow: "Confirm rollback",
   next: "Next steps",
   quorum: (healthy: number, members: number) => `etcd: ${healthy} of ${members} healthy.`,
@@ -246,7 +248,8 @@ export const en = {
     spare > 0
       ? `Quorum requires ${needed}, so ${spare} can be stopped.`
       : `Quorum requires ${needed}, so none can be stopped.`,
-  noQuorum: (needed: number) => `etcd is unavailable until ${counted(needed, "member")} ${needed === 1 ? "is" : "are"} healthy.`,
+  noQuorum: (needed: number) =>
+    `etcd is unavailable until ${counted(needed, "member")} ${needed === 1 ? "is" : "are"} healthy.`,
   needed: (count: number) => `quorum: ${count}`,
   node: "Node",
   cells: { "to-come": "pending", now: "running", done: "done", failed: "failed" },

@@ -203,7 +203,8 @@ export const zh: Words = {
     running: (cluster, place) => `${cluster}：正在执行${place}`,
     succeeded: (cluster) => `${cluster}：已完成并通过验证`,
     "rolled-back": (cluster) => `${cluster}：所有更改已回滚`,
-    stopped: (cluster, _, isOver) => (isOver ? `${cluster}：运行已中断` : `${cluster}：运行已中断，请继续或回滚`),
+    stopped: (cluster, _, isOver) =>
+      isOver ? `${cluster}：运行已中断` : `${cluster}：运行已中断，请继续或回滚`,
     ended: (cluster) => `${cluster}：该运行已在命令行结束`,
     failed: (cluster) => `${cluster}：运行失败`,
   },

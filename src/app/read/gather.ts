@@ -400,8 +400,8 @@ function marksOfAll({ params }: ProfileChoice): readonly string[] {
   return [...recognisableProfiles()].flatMap(({ profile }) => {
     const resolved = attempt(() => resolveParams(profile, params));
     if (isAppError(resolved)) return [];
-    const { recognise: signs, certain = [], marks = [] } = profile;
-    return [...listRecognitionFiles(signs), ...listRecognitionFiles(certain), ...marks].map((mark) =>
+    const { recognise: signs, preferWhen = [], markerFiles = [] } = profile;
+    return [...listRecognitionFiles(signs), ...listRecognitionFiles(preferWhen), ...markerFiles].map((mark) =>
       substitute(mark, resolved, profile.id),
     );
   });
@@ -415,7 +415,7 @@ async function isCertain(
 ): Promise<boolean> {
   if (profile.processes === "units") return true;
   // An etcd unit is not conclusive either, because k3s can have one.
-  const certain = { ...profile, recognise: profile.certain ?? profile.recognise, consumers: [] };
+  const certain = { ...profile, recognise: profile.preferWhen ?? profile.recognise, consumers: [] };
   return nodeMatchesProfile(view, certain, params);
 }
 

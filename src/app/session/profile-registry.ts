@@ -11,6 +11,7 @@ import {
   profilesToTry,
 } from "../../core/profile/builtin.ts";
 import { isProfilePath } from "../../core/profile/is-profile-path.ts";
+import { normalizeKeys } from "../../core/profile/key-aliases.ts";
 import type { OwnedProfile, BuiltinOwned } from "../../core/profile/owned.ts";
 import { type ResolvedProfile, resolveProfile } from "../../core/profile/resolve.ts";
 
@@ -86,6 +87,8 @@ export async function loadProfile(path: string): Promise<RegisteredProfile> {
  * Returns the profile that a plan was made with, without reading a file; null for a built-in id that this version does not have.
  */
 export function profileOfPlan({ profile: { id, ...stored } }: Pick<Plan, "profile">): ResolvedProfile | null {
-  if (stored.definition !== undefined) return { ...stored, profile: resolveProfile(stored.definition) };
+  // The definition itself stays as it was stored, because the plan's digest covers it.
+  if (stored.definition !== undefined)
+    return { ...stored, profile: resolveProfile(normalizeKeys(stored.definition)) };
   return builtinProfileIds().includes(id) ? builtinProfile(id) : null;
 }

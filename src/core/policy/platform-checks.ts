@@ -29,7 +29,7 @@ export function platformFindings({ node, platform: found }: NodeInventory): read
 
 /** Checks whether the profile has a manager node that distributes certificates, and none was read. */
 export function isManagerUnread({ profile, inventory }: Facts): boolean {
-  return profile?.handsOut !== undefined && !inventory.nodes.some(({ handsOut }) => handsOut);
+  return profile?.distributorFiles !== undefined && !inventory.nodes.some(({ handsOut }) => handsOut);
 }
 
 /**

@@ -26,7 +26,7 @@ export interface DeclaredConsumer {
   readonly name: string;
   /** Path of its static pod manifest. */
   readonly manifest?: string | undefined;
-  readonly aside?: string | undefined;
+  readonly movedManifest?: string | undefined;
   /** The systemd unit that runs it where it has no manifest. */
   readonly unit?: string | undefined;
   /** Names of the certificates and kubeconfigs that it loads. */

@@ -7,8 +7,8 @@ export interface OwnedProfile {
   readonly title: string;
   readonly recognise: readonly string[] | Recognition;
   /** Paths of the certificates and kubeconfigs to check. One path segment may contain a `*`. */
-  readonly look: readonly string[];
-  /** A certificate that every node has. It is reported as missing if `look` finds no certificate file. */
+  readonly certificateFiles: readonly string[];
+  /** A certificate that every node has. It is reported as missing if `certificateFiles` finds no certificate file. */
   readonly expects?: string | undefined;
   /** The admin kubeconfig that the distribution keeps current. An expired copy in a home directory is replaced with it. */
   readonly kubeconfig?: string | undefined;
@@ -16,13 +16,13 @@ export interface OwnedProfile {
   readonly dataDirectory?: { readonly path: string; readonly setIn: readonly string[] } | undefined;
   /** Files that the owner's usual procedure does not renew, with the procedure that does. */
   readonly exceptions?:
-    | readonly { readonly paths: readonly string[]; readonly ways: readonly OwnerProcedure[] }[]
+    | readonly { readonly paths: readonly string[]; readonly procedures: readonly OwnerProcedure[] }[]
     | undefined;
   /** Directories with an arguments file for each process, as used by snaps. */
   readonly arguments?: readonly string[] | undefined;
   /** Directories of static pod manifests. */
   readonly manifests?: readonly string[] | undefined;
-  readonly owner: Omit<Owner, "id" | "title">;
+  readonly owner: Omit<Owner, "id" | "title" | "ways"> & { readonly procedures: Owner["ways"] };
   /** How nodes without a control plane are recognised and renewed. */
   readonly agents?: Agents | undefined;
 }
@@ -39,6 +39,7 @@ export interface BuiltinOwned {
   readonly profile: OwnedProfile;
 }
 
-export function ownerOf({ id, title, owner }: OwnedProfile): Owner {
-  return { id, title, ...owner };
+/** Returns the owner as facts and JSON output have it, where `procedures` keeps its released name, `ways`. */
+export function ownerOf({ id, title, owner: { procedures, ...owner } }: OwnedProfile): Owner {
+  return { id, title, ...owner, ways: procedures };
 }

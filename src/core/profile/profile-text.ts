@@ -3,6 +3,7 @@ import { loadYaml } from "../kubeconfig/yaml-package.cjs";
 import { isObject } from "../model/untrusted-json.ts";
 import type { ProfileFault } from "../model/profile-fault.ts";
 import type { ProfileSource } from "./extend.ts";
+import { keyAliases, normalizeKeys } from "./key-aliases.ts";
 import type { DataFault, DataPath } from "./profile-rules.ts";
 
 export interface ProfileText {
@@ -31,7 +32,7 @@ export function parseProfileText(text: string): ProfileText | { readonly faults:
   }
   if (!isObject(source)) return refuse(source === null ? "empty" : "not-mapping");
   return {
-    source,
+    source: normalizeKeys(source),
     locate: ({ path, ...fault }, whole) => ({
       line: lineAt(findOffset(document.contents, whole, path)),
       at: formatPath(whole, path).replace(/^\./, ""),
@@ -60,7 +61,8 @@ function findOffset(node: unknown, data: unknown, [key, ...rest]: DataPath): num
   if (key === undefined) return own;
   const value = valueAt(data, key);
   if (isMap(node)) {
-    const pair = node.items.find((item) => isScalar(item.key) && String(item.key.value) === key);
+    const names = node.items.map((item) => (isScalar(item.key) ? String(item.key.value) : ""));
+    const pair = node.items[names.findIndex((name) => name === key || keyAliases.get(name) === key)];
     if (pair === undefined) return own;
     const isLast = rest.length === 0 || !isNode(pair.value);
     return isLast ? startOf(pair.key) : findOffset(pair.value, value, rest);

@@ -25,7 +25,7 @@ export interface AuthorityDescription {
   /** A key path that the operator supplies. If the value is not a path, the key is expected next to the certificate. */
   readonly givenKey?: string | undefined;
   /** Other directories that may contain files with these names. The first match is used. */
-  readonly folders?: readonly string[] | undefined;
+  readonly directories?: readonly string[] | undefined;
   /** `when-due`: the CA is renewed automatically with its existing key, like any other certificate. */
   readonly renewed?: "when-due" | undefined;
   readonly part?: "etcd" | undefined;
@@ -121,9 +121,9 @@ export interface Profile {
   readonly params: Readonly<Record<string, string>>;
   readonly recognise: readonly string[] | Recognition;
   /** Files that select this profile even if there are signs of another distribution. */
-  readonly certain?: readonly string[] | Recognition | undefined;
+  readonly preferWhen?: readonly string[] | Recognition | undefined;
   /** One of these files must also exist. They distinguish this profile's nodes from those of the profile that it extends. */
-  readonly marks?: readonly string[] | undefined;
+  readonly markerFiles?: readonly string[] | undefined;
   /**
    * How the processes run. `units`: systemd runs them all, and only the files named in their flags and configuration exist.
    * `workloads`: another cluster runs them in pods, at `place`.
@@ -138,11 +138,11 @@ export interface Profile {
   /** Fields of JSON files that are changed when a CA of the node is renewed. */
   readonly settings?: readonly (JsonField & { readonly file: string })[] | undefined;
   /** A node that has one of these files distributes certificates to the other nodes. */
-  readonly handsOut?: readonly string[] | undefined;
+  readonly distributorFiles?: readonly string[] | undefined;
   /** Additional manifest directories whose pods may read the certificates. */
   readonly pods?: readonly string[] | undefined;
   /** Copies of its certificates that this tool does not reach: files of other machines, or `Secret NAMESPACE/NAME`. */
-  readonly elsewhere?: readonly string[] | undefined;
+  readonly externalCopies?: readonly string[] | undefined;
   /** The discovery function that collects additional facts about the platform. */
   readonly platform?: "tkestack" | undefined;
   readonly apiCopies?: readonly ApiCopyDescription[] | undefined;
@@ -171,7 +171,7 @@ export interface Profile {
         /** Files with a kubelet's client certificate. */
         readonly kubelet: readonly string[];
         /** The suffixes of backup copies next to the original file. */
-        readonly endings: readonly string[];
+        readonly suffixes: readonly string[];
       }
     | undefined;
   readonly scan: readonly string[];
@@ -190,7 +190,7 @@ export interface Profile {
     readonly name: string;
     readonly manifest: string;
     /** Where the distribution's runbook moves the manifest during a restart. A manifest found there is moved back. */
-    readonly aside?: string | undefined;
+    readonly movedManifest?: string | undefined;
     /** The systemd unit that runs it if there is no manifest. The discovery function of the same name reads it. */
     readonly unit?: string | undefined;
     readonly reads: readonly string[];

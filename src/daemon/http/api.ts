@@ -81,7 +81,8 @@ export function makeApi({ service, access, events }: ApiParts): Hono<Env> {
     assertMay(entry, needed, c.req.raw.headers);
     return entry.visitor;
   };
-  api.post("/clusters/:id/look", (c) => {
+  // `look` is the released name of `scan`.
+  api.on("POST", ["/clusters/:id/scan", "/clusters/:id/look"], (c) => {
     const visitor = by(c, "approver");
     found(c, service.cluster(c.req.param("id"), "en"));
     service.look(c.req.param("id"), visitor);

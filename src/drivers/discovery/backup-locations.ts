@@ -35,7 +35,7 @@ export async function findBackupLocations(discovery: Discovery): Promise<BackupL
         ...(inPki === null ? [] : pki.map((folder) => `${folder}/${inPki}`)),
         ...(inKubernetes === null ? [] : kubernetes.map((folder) => `${folder}/${inKubernetes}`)),
         ...(inPki === null ? [] : kubernetes.map((folder) => `${folder}/pki/${inPki}`)),
-        ...(backups?.endings ?? []).map((ending) => `${path}${ending}`),
+        ...(backups?.suffixes ?? []).map((ending) => `${path}${ending}`),
       ];
     },
   };

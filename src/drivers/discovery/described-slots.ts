@@ -46,13 +46,13 @@ export async function authoritySlot(
 
 function inOtherFolder(
   discovery: Discovery,
-  { folders = [], ...description }: AuthorityDescription,
+  { directories = [], ...description }: AuthorityDescription,
   which: "certificate" | "key",
 ): Promise<string | undefined> {
   const name = posix.basename(description[which]);
   return firstPresent(
     discovery,
-    folders.map((folder) => `${folder}/${name}`),
+    directories.map((directory) => `${directory}/${name}`),
   );
 }
 

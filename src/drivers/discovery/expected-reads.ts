@@ -38,7 +38,7 @@ export function expectedReads(...[profile, params]: Described): ExpectedReads {
     ]),
     ...profile.keyPairs.flatMap(({ publicKey, privateKey }) => [publicKey, privateKey]),
     ...profile.kubeconfigs.map(({ path }) => path),
-    ...(profile.marks ?? []),
+    ...(profile.markerFiles ?? []),
     ...(profile.kubeadmConfig === undefined ? [] : [profile.kubeadmConfig]),
     ...Object.values(kubelet).filter((path) => path !== undefined),
     ...patternsOf(profile).filter((pattern) => !pattern.includes("*")),

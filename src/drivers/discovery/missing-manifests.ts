@@ -29,9 +29,11 @@ export async function missingManifests(
     const manifest = expandPathTemplate(discovery, description.manifest);
     const reading = await discovery.view.read(manifest);
     if (reading.state !== "absent" || reading.danglingLink !== null) continue;
-    const { aside } = description;
+    const { movedManifest } = description;
     const left =
-      aside === undefined ? null : await manifestAt(discovery.view, expandPathTemplate(discovery, aside));
+      movedManifest === undefined
+        ? null
+        : await manifestAt(discovery.view, expandPathTemplate(discovery, movedManifest));
     const whoNeeds = component === "etcd" ? whoNeedsEtcd : whoNeedsApi;
     const neededBy = left === null ? await whoNeeds(discovery) : discovery.profile.title;
     if (neededBy === null) continue;

@@ -65,11 +65,11 @@ export async function nodeMatchesProfile(
   profile: Profile,
   params: Readonly<Record<string, string>>,
 ): Promise<boolean> {
-  const { recognise, marks = [] } = profile;
+  const { recognise, markerFiles = [] } = profile;
   const pathOf = (template: string): string => expandPathTemplate({ profile, params }, template);
   // Markers distinguish distributions, so one that is unreadable or was not collected does not count.
-  let isMarked = marks.length === 0;
-  for (const mark of marks) isMarked ||= (await view.read(pathOf(mark))).state === "present";
+  let isMarked = markerFiles.length === 0;
+  for (const mark of markerFiles) isMarked ||= (await view.read(pathOf(mark))).state === "present";
   if (!isMarked) return false;
   if ((await findIdentifyingFile(view, recognise, pathOf)) !== null) return true;
   // An etcd unit alone is not enough for a profile of systemd units.
@@ -244,9 +244,11 @@ export async function discoverNode(
     }),
     notes: discovery.notes,
     processes,
-    ...(profile.elsewhere === undefined ? {} : { elsewhere: profile.elsewhere }),
+    ...(profile.externalCopies === undefined ? {} : { elsewhere: profile.externalCopies }),
     ...(await settingsOf(discovery)),
-    ...((await firstPresent(discovery, profile.handsOut ?? [])) === undefined ? {} : { handsOut: true }),
+    ...((await firstPresent(discovery, profile.distributorFiles ?? [])) === undefined
+      ? {}
+      : { handsOut: true }),
     ...(discovery.copies.length === 0 ? {} : { copiedManifests: discovery.copies }),
     ...(missing.length === 0 ? {} : { missingManifests: missing }),
     ...platform,
@@ -368,7 +370,8 @@ async function absentManifests(
   const { size } = discovery.pods;
   const { consumers } = discovery.profile;
   const isWhole =
-    size === consumers.length || (size === 0 && consumers.every(({ aside }) => aside === undefined));
+    size === consumers.length ||
+    (size === 0 && consumers.every(({ movedManifest }) => movedManifest === undefined));
   return isWhole ? [] : (await import("./missing-manifests.ts")).missingManifests(discovery, processes);
 }
 

@@ -73,13 +73,13 @@ async function forNode(
   if (formerServer === undefined || (await findIdentifyingFile(view, formerServer.recognise)) === null)
     return { profile, isAgent: false };
   const leftover = formerServer.directory;
-  const look = profile.look.filter((pattern) => !pattern.startsWith(`${leftover}/`));
-  return { profile: { ...profile, look, owner: { ...owner, leftover } }, isAgent: true };
+  const certificateFiles = profile.certificateFiles.filter((pattern) => !pattern.startsWith(`${leftover}/`));
+  return { profile: { ...profile, certificateFiles, owner: { ...owner, leftover } }, isAgent: true };
 }
 
 function withException(slot: CertificateSlot, { exceptions = [] }: OwnedProfile): CertificateSlot {
   const exception = exceptions.find(({ paths }) => paths.includes(pathOf(slot)));
-  return exception === undefined ? slot : { ...slot, ownerWays: exception.ways };
+  return exception === undefined ? slot : { ...slot, ownerWays: exception.procedures };
 }
 
 function pathOf({ holder }: CertificateSlot): string {
@@ -91,7 +91,7 @@ async function lookedAt(
 ): Promise<readonly CertificateSlot[]> {
   const slots: CertificateSlot[] = [];
   const paths = new Set<string>();
-  for (const pattern of discovery.profile.look)
+  for (const pattern of discovery.profile.certificateFiles)
     for (const path of await expandPattern(discovery, pattern)) paths.add(path);
   for (const path of paths)
     for (const slot of await slotsAt(discovery, path))

@@ -35,7 +35,7 @@ export async function discoverPlatform(
 }
 
 async function markOf(discovery: Discovery): Promise<string | null> {
-  for (const template of discovery.profile.marks ?? []) {
+  for (const template of discovery.profile.markerFiles ?? []) {
     const path = expandPathTemplate(discovery, template);
     if ((await discovery.view.read(path)).state === "present") return path;
   }

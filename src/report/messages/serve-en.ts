@@ -54,8 +54,7 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
   outage: () => "The API is unavailable during the renewal.",
   said: ({ text }) => `Cause: ${text.en}`,
   "no-plan": ({ text }) => `Failed to create a plan: ${text.en}`,
-  "once-more": () =>
-    "The last run failed. Automatic renewal is retried once, after at least an hour.",
+  "once-more": () => "The last run failed. Automatic renewal is retried once, after at least an hour.",
   paused: ({ failures }) =>
     `${failures === 1 ? "The last run" : `The last ${failures} runs`} failed. Automatic renewal is paused until you approve a plan.`,
   starts: ({ at }) => `Approved. Scheduled start: ${localTime(now, "en").moment(at)}.`,
@@ -65,7 +64,8 @@ const details = (now: number): MessagesOf<ClusterStatusDetail> => ({
 });
 
 export const serveEn = {
-  listening: (url: string) => `The dashboard is at ${url}; press Ctrl-C to stop the daemon. Runs in progress will continue.`,
+  listening: (url: string) =>
+    `The dashboard is at ${url}; press Ctrl-C to stop the daemon. Runs in progress will continue.`,
   reasons,
   details,
   plan: {
@@ -78,7 +78,8 @@ export const serveEn = {
     },
     nodesUnchanged: "No files on the nodes are changed.",
     podsWithStages: "Keep running, except the workloads that an API stage restarts",
-    failureInApi: "The other objects and workloads are still processed. The run lists the incomplete updates.",
+    failureInApi:
+      "The other objects and workloads are still processed. The run lists the incomplete updates.",
     undoInApi: "A rollback restores the previous values of the objects.",
     apiStays: "Stays available",
     apiStops: "Unavailable while etcd restarts",
@@ -98,7 +99,8 @@ export const serveEn = {
       undo: "Rollback",
     },
     pods: "Keep running",
-    failure: "The node's old files are restored and its components are restarted. Completed nodes stay renewed.",
+    failure:
+      "The node's old files are restored and its components are restarted. Completed nodes stay renewed.",
     failureAtOnce: "The run stops and reports the cause. You can then resume it or roll it back.",
     undo: "A rollback restores every file from its backup.",
     now: "Start now",
@@ -119,7 +121,8 @@ export const serveEn = {
       prove: "verify",
     },
     failed: "failed",
-    notBegun: "The run did not start, and nothing was changed. Fix the cause, then try again from the cluster's page.",
+    notBegun:
+      "The run did not start, and nothing was changed. Fix the cause, then try again from the cluster's page.",
     elsewhere: "The run was interrupted, and later finished from the CLI. To see the result",
     cutOff: "the process exited without a result",
   },
@@ -191,7 +194,8 @@ export const serveEn = {
     states: { missing: "missing", unreadable: "unreadable", broken: "damaged" },
     ends: (at: number, now: number) => `expires on ${localTime(now, "en").day(at)}`,
     oldInMemory: "has the old certificate in memory",
-    old: (at: number, now: number) => `serves the old certificate, which expires on ${localTime(now, "en").day(at)}`,
+    old: (at: number, now: number) =>
+      `serves the old certificate, which expires on ${localTime(now, "en").day(at)}`,
   },
   /** The headline of the dashboard's overview. */
   overview: {

@@ -111,6 +111,12 @@ describe("documents", () => {
 });
 
 describe("changes", () => {
+  it.each(["scan", "look"])("start a scan through /api/clusters/ID/%s", async (route) => {
+    expect((await change(`/api/clusters/unknown/${route}`)).status).toBe(404);
+    expect((await change(`/api/clusters/pay-prod/${route}`)).status).toBe(202);
+    expect(service.done).toEqual(["look pay-prod by ops"]);
+  });
+
   it("are done in the name of who asks", async () => {
     const answer = { start: "now", ticket: "CHG-7", allowed: false };
     const statuses = [

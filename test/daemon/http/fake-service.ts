@@ -16,6 +16,7 @@ const row: ClusterRow = {
   id: "pay-prod",
   kind: "kubeadm",
   standing: "down",
+  status: "down",
   headline: "10 certificates have ended",
   detail: "",
   command: "perennial renew",
